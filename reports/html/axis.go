@@ -12,7 +12,7 @@ type tick struct {
 }
 
 // steps returns about n round numbers from 0 to at most top.
-func steps(top float64, n int) []float64 {
+func steps(top float64, n int) (out []float64) {
 	if top <= 0 || math.IsInf(top, 0) || math.IsNaN(top) {
 		return nil
 	}
@@ -24,23 +24,8 @@ func steps(top float64, n int) []float64 {
 			break
 		}
 	}
-	var out []float64
 	for i := 0; float64(i)*size <= top*1.0001; i++ {
 		out = append(out, float64(i)*size)
-	}
-	return out
-}
-
-// decades returns the powers of ten from the one at or below low to the one at or
-// above high.
-func decades(low, high float64) []float64 {
-	from, to := math.Floor(math.Log10(low)), math.Ceil(math.Log10(high))
-	if to <= from {
-		to = from + 1
-	}
-	var out []float64
-	for e := from; e <= to; e++ {
-		out = append(out, math.Pow(10, e))
 	}
 	return out
 }

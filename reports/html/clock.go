@@ -46,6 +46,14 @@ func newClock(h *histories.History) *clock {
 // perPosition is the number of microseconds that a position is drawn as.
 const perPosition = 1000
 
+// unit returns the number of microseconds in a unit of an axis, which is a second or a position.
+func (c *clock) unit() float64 {
+	if c.timed {
+		return 1e6
+	}
+	return perPosition
+}
+
 // span returns when an operation was called and returned, in microseconds; over is
 // false if it did not return.
 func (c *clock) span(op *histories.Operation) (call, ret float64, over bool) {

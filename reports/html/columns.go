@@ -6,7 +6,8 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
-	"math"
+	"reflect"
+	"slices"
 )
 
 // columns packs numbers column by column: a header in JSON, then each column's
@@ -18,8 +19,7 @@ type columns struct {
 	body bytes.Buffer
 }
 
-// column tells the script where one column is. Type is the type of the typed array:
-// u8, u16, i32 or f64.
+// column tells the script where one column is. Type is the name of its elements' type in Go.
 type column struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
@@ -37,24 +37,13 @@ func add[T element](c *columns, name string, values []T) {
 	for c.body.Len()%8 != 0 {
 		c.body.WriteByte(0)
 	}
-	kind := ""
-	switch any(values).(type) {
-	case []uint8:
-		kind = "u8"
-	case []uint16:
-		kind = "u16"
-	case []int32:
-		kind = "i32"
-	case []float64:
-		kind = "f64"
-	}
-	c.list = append(c.list, column{name, kind, c.body.Len(), len(values)})
+	c.list = append(c.list, column{name, reflect.TypeFor[T]().Name(), c.body.Len(), len(values)})
 	// A bytes.Buffer never fails and these types have a fixed size.
 	_ = binary.Write(&c.body, binary.LittleEndian, values)
 }
 
 // pack returns the header, including the positions of the columns, and the columns as
-// base64 of gzip: four bytes of length, the JSON, padding to eight, the body.
+// base64 of gzip: eight bytes of length, the JSON, padding to eight, the body.
 func (c *columns) pack(header map[string]any) (string, error) {
 	header["columns"] = c.list
 	head, err := json.Marshal(header)
@@ -66,12 +55,9 @@ func (c *columns) pack(header map[string]any) (string, error) {
 	}
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out) // the best compression takes many times as long, and saves little
-	size := make([]byte, 8)
-	binary.LittleEndian.PutUint32(size, uint32(min(len(head), math.MaxUint32)))
-	for _, part := range [][]byte{size, head, c.body.Bytes()} {
-		if _, err := z.Write(part); err != nil {
-			return "", err
-		}
+	size := binary.LittleEndian.AppendUint64(nil, uint64(len(head)))
+	if _, err := z.Write(slices.Concat(size, head, c.body.Bytes())); err != nil {
+		return "", err
 	}
 	if err := z.Close(); err != nil {
 		return "", err

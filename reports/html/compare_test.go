@@ -55,7 +55,7 @@ func TestHostileTextStaysTextInAComparison(t *testing.T) {
 func TestStripsOfAnyWidthShowTheWrongAnswer(t *testing.T) {
 	copies := skippedAmidReads(t, 10).Verdict.Incident.Copies
 	for perStrip := 1; perStrip < 9; perStrip++ {
-		drawn := string(drawStrips(copies, perStrip, ""))
+		drawn := string(drawComparedCopies(copies, float64(100+perStrip*narrowestColumn), perStrip, ""))
 		if !strings.Contains(drawn, `stroke="`+markColors[divergence.Wrong]) || strings.Contains(drawn, " id=") {
 			t.Errorf("with %d moments in a strip: %s", perStrip, drawn)
 		}

@@ -29,7 +29,7 @@ type keyedValue struct{ key, text string }
 
 // The measures of the picture, in pixels.
 const (
-	lineHeight      = 14
+	lineHeight      = 15
 	cellGap         = 5  // around a box
 	narrowestColumn = 88 // for a leader in one line, and its epoch in the next
 	widestText      = 170
@@ -137,9 +137,7 @@ func (f *copiesFigure) drawMoments(top float64) float64 {
 	f.drawText(figureMargin+cellGap, y, smallStyle, "time →")
 	for n, m := range f.Moments {
 		lines := eventStyle.wrap(m.Event, f.roomOf(n))
-		for i, line := range lines {
-			f.drawText(f.middleOf(n), y-float64(len(lines)-i)*lineHeight, eventStyle, line)
-		}
+		f.drawLines(f.middleOf(n), y-float64(len(lines)+1)*lineHeight, eventStyle, lines)
 		f.drawText(f.middleOf(n), y, textStyle{size: 12, color: inkColor, bold: true, anchor: "middle"}, m.Label)
 	}
 	return y + 8
@@ -241,12 +239,10 @@ func (f *copiesFigure) drawLane(lane divergence.Lane, middle float64) {
 }
 
 func remarkStyleOf(cell divergence.Cell) textStyle {
-	style := remarkStyle
 	if cell.Mark == divergence.Wrong {
-		style.color = divergenceColor
-		style.bold = true
+		return textStyle{size: remarkStyle.size, color: divergenceColor, bold: true, anchor: "middle"}
 	}
-	return style
+	return remarkStyle
 }
 
 func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, middle float64) {
@@ -257,15 +253,8 @@ func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, m
 	if cell.Mark == "" {
 		ofValue.color = softColor
 	}
-	y := middle - height/2 + 2
-	for _, line := range value {
-		y += lineHeight
-		f.drawText(f.middleOf(moment), y, ofValue, line)
-	}
-	for _, line := range remarks {
-		y += lineHeight
-		f.drawText(f.middleOf(moment), y, remarkStyleOf(cell), line)
-	}
+	y := f.drawLines(f.middleOf(moment), middle-height/2+2, ofValue, value)
+	f.drawLines(f.middleOf(moment), y, remarkStyleOf(cell), remarks)
 }
 
 func (f *copiesFigure) legend() (entries []legendEntry) {

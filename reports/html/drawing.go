@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
-	"unicode/utf8"
+	"slices"
+	"strings"
 )
 
 // drawn is porcupine's drawings of all witnesses. These pages differ in little except
-// their data, so their common beginning and end are stored once.
+// their data, so the lines with which all begin and end are stored once.
 type drawn struct {
 	head, tail string
 	middles    []string
@@ -16,45 +17,32 @@ type drawn struct {
 
 // drawings collects the pages and sets the number of each anomaly's page.
 func drawings(list []*anomaly) drawn {
-	var pages [][]byte
+	var pages [][]string // each as its lines
 	for _, a := range list {
 		if a.page != nil {
 			a.drawing = len(pages)
-			pages = append(pages, a.page)
+			pages = append(pages, strings.SplitAfter(string(a.page), "\n"))
 		}
 	}
 	if len(pages) == 0 {
 		return drawn{}
 	}
-	head, tail := len(pages[0]), len(pages[0])
+	head, tail := pages[0], pages[0]
 	for _, p := range pages {
-		head = min(head, common(pages[0], p, func(b []byte, i int) byte { return b[i] }))
+		for len(head) > len(p) || !slices.Equal(head, p[:len(head)]) {
+			head = head[:len(head)-1]
+		}
 	}
 	for _, p := range pages {
-		tail = min(tail, len(p)-head, common(pages[0], p, func(b []byte, i int) byte { return b[len(b)-1-i] }))
+		for len(head)+len(tail) > len(p) || !slices.Equal(tail, p[len(p)-len(tail):]) {
+			tail = tail[1:]
+		}
 	}
-	// Neither cut may split a character.
-	for head > 0 && head < len(pages[0]) && !utf8.RuneStart(pages[0][head]) {
-		head--
-	}
-	for tail > 0 && !utf8.RuneStart(pages[0][len(pages[0])-tail]) {
-		tail--
-	}
-	d := drawn{head: string(pages[0][:head]), tail: string(pages[0][len(pages[0])-tail:])}
+	d := drawn{head: strings.Join(head, ""), tail: strings.Join(tail, "")}
 	for _, p := range pages {
-		d.middles = append(d.middles, string(p[head:len(p)-tail]))
+		d.middles = append(d.middles, strings.Join(p[len(head):len(p)-len(tail)], ""))
 	}
 	return d
-}
-
-// common returns how many bytes are the same, in the order in which take returns
-// them.
-func common(a, b []byte, take func([]byte, int) byte) int {
-	n := 0
-	for n < len(a) && n < len(b) && take(a, n) == take(b, n) {
-		n++
-	}
-	return n
 }
 
 // scriptHashes returns the hashes of the scripts in a page, in the form of a

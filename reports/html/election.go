@@ -57,13 +57,6 @@ func (f *electionFigure) draw() string {
 	return f.document(f.drawLegend(bottom+24, f.legend())+14, story)
 }
 
-// drawBand draws a box over the part of some time that is in view.
-func (f *electionFigure) drawBand(from, to, y, height float64, color string) {
-	if to >= f.ViewFrom && from <= f.ViewTo {
-		f.drawRect(f.x(from), y, max(f.x(to)-f.x(from), 2), height, color)
-	}
-}
-
 func (f *electionFigure) drawInstance(node string, y float64) {
 	const barHeight = 14
 	barY := y + 7

@@ -62,14 +62,13 @@ func (f *incidentFigure) draw(title string) string {
 	f.collectReads()
 	moments, top := f.labelMoments(f.drawParagraph(figureMargin, 8, titleStyle, title) + 10)
 	terms := f.termsInView()
-	lanesTop := top
+	y := top
 	if len(terms) > 0 {
-		lanesTop += leaderHeight + 10
+		y += leaderHeight + 10
 	}
-	bottom := lanesTop + f.captionHeight() + float64(len(f.nodes))*laneHeight
+	bottom := y + f.captionHeight() + float64(len(f.nodes))*laneHeight
 	f.drawAxis(top, bottom)
 	f.drawTerms(terms, top)
-	y := lanesTop
 	for _, node := range f.nodes {
 		y = f.drawLane(node, y)
 	}
@@ -94,7 +93,11 @@ func (f *incidentFigure) keyName() string {
 }
 
 // keyLabel returns the name of the incident's key, which is shortened to fit beside the lanes, after a prefix.
+// A phone has no room for the prefix.
 func (f *incidentFigure) keyLabel(prefix string, style textStyle) string {
+	if f.isForPhone() {
+		prefix = ""
+	}
 	names := []string{f.keyName()}
 	if f.incident.KeyName == "" {
 		for _, key := range f.h.Keys {
@@ -150,10 +153,7 @@ func (c *clock) endOf(op *histories.Operation) float64 {
 }
 
 func (f *incidentFigure) drawAxis(top, bottom float64) {
-	unit := 1e6
-	if !f.timed {
-		unit = perPosition
-	}
+	unit := f.unit()
 	step := steps((f.ViewTo-f.ViewFrom)/unit, min(10, int(f.width/70)))[1]
 	style := textStyle{size: 11, color: softColor, anchor: "middle"}
 	for n := math.Ceil(f.ViewFrom / unit / step); n*step*unit <= f.ViewTo; n++ {
@@ -221,12 +221,8 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 		f.drawWrongSpan(y, bottom)
 	}
 	f.drawText(figureMargin, y+13, nameStyle, f.nodeLabel(cmp.Or(node, "all nodes")))
-	prefix := "its value of "
-	if f.isForPhone() {
-		prefix = ""
-	}
 	if f.keyName() != "" && len(f.reads[node]) > 0 {
-		f.drawText(figureMargin, y+31, smallStyle, f.keyLabel(prefix, smallStyle))
+		f.drawText(figureMargin, y+31, smallStyle, f.keyLabel("its value of ", smallStyle))
 	}
 	f.drawDeaths(node, "dead", f.ViewFrom, f.ViewTo, y+19, 16)
 	f.drawValues(f.reads[node], y+19)
@@ -235,11 +231,17 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 }
 
 func (f *incidentFigure) drawFaults(node string, top, height float64) {
-	for i := range f.line.Faults {
-		fault := &f.line.Faults[i]
-		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
-			f.drawRect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), height, faultColor)
+	for _, fault := range f.line.Faults {
+		if from, to := f.window(&fault); slices.Contains(fault.Targets, node) {
+			f.drawBand(from, to, top, height, faultColor)
 		}
+	}
+}
+
+// drawBand draws a box over the part of some time that is in view.
+func (f *incidentFigure) drawBand(from, to, y, height float64, color string) {
+	if to >= f.ViewFrom && from <= f.ViewTo {
+		f.drawRect(f.x(from), y, max(f.x(to)-f.x(from), 2), height, color)
 	}
 }
 

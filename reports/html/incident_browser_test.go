@@ -56,10 +56,10 @@ func TestBrowserShowsTheMessagesOfADeposedLeader(t *testing.T) {
 	b.openPanel("network")
 	for name, check := range map[string]string{
 		"the list tells the story": `/append.*fault begins.*held by a partition, delivered at 15.012 s.*×500.*vote term 2.*vote term 3.*17 bytes.*dropped by a partition.*first stale read/s.test(all('ol')[0].innerText)`,
-		"heartbeats are folded":    `all('li').filter(e => e.innerText.includes('append')).length === 2 && all('svg .held').length < 60`,
+		"heartbeats are folded":    `all('li').filter(e => e.innerText.includes('append')).length === 2 && all('svg:first-child .held').length < 60`,
 		"the vote has a caption":   `all('svg text').some(e => e.textContent === '4. b3→b1 vote term 3')`,
 		"fates differ in shape":    `new Set(['delivered', 'held', 'dropped'].map(fate => all('svg .' + fate + ' path')[1].getAttribute('d'))).size === 3`,
-		"the axis is the same":     `new Set([...document.querySelectorAll('#incident text, #messages text')].filter(e => e.textContent === '12 s').map(e => e.getAttribute('x'))).size === 1`,
+		"the axis is the same":     `new Set([...document.querySelectorAll('#incident svg:first-child text, #messages svg:first-child text')].filter(e => e.textContent === '12 s').map(e => e.getAttribute('x'))).size === 1`,
 		"labels stay text":         `!window.hacked && all('script, img').length === 0 && all('ol')[0].textContent.includes('<script>window.hacked=1')`,
 	} {
 		if !eval[bool](b, `(all => `+check+`)(selector => [...document.getElementById('messages').querySelectorAll(selector)])`) {

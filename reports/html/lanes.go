@@ -190,7 +190,7 @@ func (f *lanesFigure) drawFaultBands(line *checker.Timeline, bottom float64) {
 			continue
 		}
 		f.drawRect(left, lanesTop, right-left, bottom-lanesTop, faultColor)
-		name := noteStyle.cutToWidth(faultName(&fault), f.right()-figureMargin)
+		name := noteStyle.cutToWidth(fault.Name+" "+strings.Join(fault.Targets, " "), f.right()-figureMargin)
 		f.drawTextIfFree(min(left, f.right()-noteStyle.estimatedWidth(name)), lanesTop-7, noteStyle, name)
 	}
 }
@@ -249,10 +249,6 @@ func (f *lanesFigure) legend(leftOut int) string {
 		text += " Operations that are further away are left out."
 	}
 	return text
-}
-
-func faultName(f *checker.FaultWindow) string {
-	return strings.Join(append([]string{f.Name}, f.Targets...), " ")
 }
 
 // bar is an operation in a lane. above says where it was served and recorded, and below what became of it.

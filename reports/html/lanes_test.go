@@ -30,7 +30,7 @@ func openingBars(t *testing.T, page string) (bars []string) {
 	return bars
 }
 
-func TestASmallHistoryOpensOnTheOperationThatCannotBePlaced(t *testing.T) {
+func TestASmallHistoryOpensOnTheImpossibleResult(t *testing.T) {
 	for _, test := range []struct {
 		history string
 		bars    []string
@@ -39,24 +39,24 @@ func TestASmallHistoryOpensOnTheOperationThatCannotBePlaced(t *testing.T) {
 		{
 			"0: write x 1; 1: read x 1; 0: write x 2; 2: read x 1; 1: read x 2",
 			[]string{
-				"placed: write x 1 | 1. state 1", "placed: read x → 1 | 2. state 1", "missed: write x 2 | 3. state 2, missed",
-				"wrong: read x → 1 | cannot be placed", "plain: read x → 2 | not reached",
+				"placed: write x 1 | step 1: now 1", "placed: read x → 1 | step 2: now 1", "missed: write x 2 | step 3: now 2, missed by a later read",
+				"wrong: read x → 1 | impossible result", "plain: read x → 2 | ",
 			},
 			"ends in the state 2. The operation could have returned 2.",
 		},
 		{
 			"0: enqueue q 1; 1: enqueue q 2; 1: dequeue q 2; 0: dequeue q 1",
-			[]string{"placed: enqueue q 1 | 1. state [1]", "placed: enqueue q 2 | 2. state [1 2]", "wrong: dequeue q → 2 | cannot be placed", "plain: dequeue q → 1 | not reached"},
+			[]string{"placed: enqueue q 1 | step 1: now [1]", "placed: enqueue q 2 | step 2: now [1 2]", "wrong: dequeue q → 2 | impossible result", "plain: dequeue q → 1 | "},
 			"ends in the state [1 2]. The operation could have returned 1.",
 		},
 		{
 			"0: write x 1; 0: invoke write x 2; 0: fail write x 2; 1: read x 2",
-			[]string{"placed: write x 1 | 1. state 1", "plain: write x 2 (failed) | ", "wrong: read x → 2 | cannot be placed"},
+			[]string{"placed: write x 1 | step 1: now 1", "plain: write x 2 (failed) | ", "wrong: read x → 2 | impossible result"},
 			"The operation could have returned 1.",
 		},
 		{
 			"0: acquire m nil; 1: acquire m nil",
-			[]string{"placed: acquire m | 1. state held", "wrong: acquire m | cannot be placed"},
+			[]string{"placed: acquire m | step 1: now held", "wrong: acquire m | impossible result"},
 			"ends in the state held.</text>",
 		},
 	} {
@@ -82,7 +82,7 @@ func TestAProofInALongHistoryMarksItsStaleRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	lanes := drawProof("", in.Verdict, in.Verdict.Incident.Proof, line, newClock(in.History))
-	if got := openingBars(t, `<figure id="incident">`+lanes); !slices.Contains(got, "wrong: read t-4 → old | stale") || !slices.Contains(got, "missed: write t-4 new | missed") {
+	if got := openingBars(t, `<figure id="incident">`+lanes); !slices.Contains(got, "wrong: read t-4 → old | stale") || !slices.Contains(got, "missed: write t-4 new | missed by a later read") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	notation "github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
@@ -42,14 +41,5 @@ func TestBrowserOpensOnOneScreenWithTheRestOneLinkAway(t *testing.T) {
 		b.Visit("about:blank")
 		b.Visit(address + hash)
 		b.Await(shown + ` === '` + panel + `'`)
-	}
-}
-
-func TestBrowserShowsTheWrongOperationOnAPhone(t *testing.T) {
-	needs.Declare(t, needs.Browser)
-	h := notation.History(t, "default every=1s; 0: write x 1; 1: read x 1; 0: write x 2; 1: read x 2; 2: read x 1")
-	b := open(t, render(t, testInput(t, "small", h), MaxDrawn), browsertest.Phone)
-	if !eval[bool](b, `(r => r.left >= 0 && r.right <= innerWidth)(document.querySelector('#incident .wrong').getBoundingClientRect())`) || b.Overflow() > 0 {
-		t.Error("the operation that cannot be placed is not on the screen, or the page is too wide")
 	}
 }

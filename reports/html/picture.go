@@ -258,17 +258,8 @@ var leaderText = regexp.MustCompile(`^[^/\s]{1,63}/-?\d+$`)
 // leaders reports whether the values are leaders with their epochs, such as b3/13, so
 // that each leader gets its own colour.
 func leaders(texts []string) bool {
-	some := false
-	for _, t := range texts {
-		if t == "nil" {
-			continue
-		}
-		if !leaderText.MatchString(t) {
-			return false
-		}
-		some = true
-	}
-	return some
+	isOther := func(text string) bool { return text != "nil" && !leaderText.MatchString(text) }
+	return slices.ContainsFunc(texts, leaderText.MatchString) && !slices.ContainsFunc(texts, isOther)
 }
 
 // pathIndex returns the number of a verdict's path in the history, -1 if the verdict

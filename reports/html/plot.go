@@ -29,28 +29,21 @@ type band struct {
 // series is one line or area; Class is its CSS class.
 type series struct{ Name, Class, Path string }
 
-// The area of every plot, in units of its view box.
-const (
-	plotTop    = 22.0
-	plotHeight = 142.0
-)
-
-func newPlot(title, x, y string, width float64) *plot {
-	return &plot{Title: title, XLabel: x, YLabel: y, Width: width, Height: 206, Left: 58, Right: width - 26, Top: plotTop, Bottom: plotTop + plotHeight}
-}
-
-// overTime sets the horizontal axis to the time of a run.
-func (p *plot) overTime(c *clock) func(us float64) float64 {
-	p.XLabel = "time, s"
-	unit := 1e6
-	if !c.timed {
-		p.XLabel, unit = "event", perPosition
+// newPlot returns a plot over the time of the run, with the faults in its background.
+func (d *plots) newPlot(title, yLabel string) *plot {
+	p := &plot{Title: title, XLabel: "time, s", YLabel: yLabel, Width: 920, Height: 206, Left: 58, Right: 894, Top: 22, Bottom: 164}
+	if !d.timed {
+		p.XLabel = "event"
 	}
-	x := func(us float64) float64 { return p.Left + us/c.end*(p.Right-p.Left) }
-	for _, s := range steps(c.end/unit, int(p.Width/90)) {
-		p.XTicks = append(p.XTicks, tick{x(s * unit), number(s)})
+	x := func(us float64) float64 { return p.Left + us/d.end*(p.Right-p.Left) }
+	for _, s := range steps(d.end/d.unit(), 10) {
+		p.XTicks = append(p.XTicks, tick{x(s * d.unit()), number(s)})
 	}
-	return x
+	for _, f := range d.line.Faults {
+		from, to := d.window(&f)
+		p.Bands = append(p.Bands, band{x(from), max(x(to)-x(from), 1.5), f.Text})
+	}
+	return p
 }
 
 // linear sets the vertical axis from 0 to top.
@@ -62,14 +55,13 @@ func (p *plot) linear(top float64) func(v float64) float64 {
 	return y
 }
 
-// logarithmic sets the vertical axis to powers of ten.
+// logarithmic sets the vertical axis to the powers of ten from the one at or below low to the one at or above high.
 func (p *plot) logarithmic(low, high float64) func(v float64) float64 {
-	d := decades(low, high)
-	from, to := math.Log10(d[0]), math.Log10(d[len(d)-1])
-	y := func(v float64) float64 {
-		return p.Bottom - (math.Log10(max(v, d[0]))-from)/(to-from)*(p.Bottom-p.Top)
-	}
-	for _, v := range d {
+	from := math.Floor(math.Log10(low))
+	to := max(math.Ceil(math.Log10(high)), from+1)
+	y := func(v float64) float64 { return p.Bottom - (max(math.Log10(v), from)-from)/(to-from)*(p.Bottom-p.Top) }
+	for e := from; e <= to; e++ {
+		v := math.Pow(10, e)
 		p.YTicks = append(p.YTicks, tick{y(v), number(v)})
 	}
 	return y
@@ -92,18 +84,14 @@ func (p *plot) bars(name, class string, values []float64, y func(float64) float6
 func (p *plot) line(name, class string, values []float64, y func(float64) float64) {
 	w := (p.Right - p.Left) / float64(len(values))
 	var b strings.Builder
-	pen := false
+	command := "M"
 	for n, v := range values {
 		if math.IsNaN(v) {
-			pen = false
+			command = "M"
 			continue
 		}
-		to := "L"
-		if !pen {
-			to = "M"
-		}
-		fmt.Fprintf(&b, "%s%.1f %.1f", to, p.Left+(float64(n)+0.5)*w, y(v))
-		pen = true
+		fmt.Fprintf(&b, "%s%.1f %.1f", command, p.Left+(float64(n)+0.5)*w, y(v))
+		command = "L"
 	}
 	p.Series = append(p.Series, series{name, class, b.String()})
 }

@@ -24,15 +24,6 @@ func (d *plots) slot(us float64) int {
 	return min(max(int(us/d.end*slots), 0), slots-1)
 }
 
-// bands adds the faults to the background of a plot.
-func (d *plots) bands(p *plot, x func(float64) float64) {
-	for i := range d.line.Faults {
-		f := &d.line.Faults[i]
-		from, to := d.window(f)
-		p.Bands = append(p.Bands, band{x(from), max(x(to)-x(from), 1.5), f.Text})
-	}
-}
-
 // staleness draws the lag over time of each path that had more than a few stale reads whose staleness is known.
 func (d *plots) staleness() (all []*plot) {
 	for _, p := range pathsOf(d.in) {
@@ -55,38 +46,29 @@ func (d *plots) staleness() (all []*plot) {
 }
 
 func (d *plots) lagOverTime(title string, worst []float64) *plot {
-	p := newPlot(title, "", "ms behind", 920)
+	p := d.newPlot(title, "ms behind")
 	top := slices.Max(worst)
-	x, y := p.overTime(d.clock), p.linear(max(top, 0.001)*1.05)
-	d.bands(p, x)
+	y := p.linear(max(top, 0.001) * 1.05)
 	p.bars("worst stale read", "lag", worst, y)
 	p.Summary = fmt.Sprintf("the worst stale read in each part of the run; the worst of all has %s ms", number(round(top)))
 	return p
 }
 
-// took returns how long an operation took. ok is false if it took no time, which
-// means that it was not a client's: the system did it, or it was merged in
-// afterwards.
-func (d *plots) took(op *histories.Operation) (us float64, ok bool) {
-	call, ret, over := d.span(op)
-	return ret - call, d.timed && over && ret > call
-}
-
 // latency draws how long operations took.
 func (d *plots) latency() *plot {
-	p := newPlot("Latency", "", "ms (logarithmic)", 920)
+	p := d.newPlot("Latency", "ms (logarithmic)")
 	var reads, others [slots][]float64
 	name := "writes"
 	low, high := math.Inf(1), 0.0
 	for i := range d.in.History.Operations {
 		op := &d.in.History.Operations[i]
-		us, ok := d.took(op)
-		if !ok || op.Outcome != histories.Happened {
+		call, ret, over := d.span(op)
+		// An operation that took no time was not a client's: the system did it, or it was merged in afterwards.
+		if !d.timed || !over || ret <= call || op.Outcome != histories.Happened {
 			continue
 		}
-		ms := us / 1000
+		ms := (ret - call) / 1000
 		low, high = min(low, ms), max(high, ms)
-		call, _, _ := d.span(op)
 		if op.F == histories.Txn { // may read, write or both
 			name = "operations"
 		}
@@ -99,8 +81,7 @@ func (d *plots) latency() *plot {
 	if high == 0 {
 		return nil
 	}
-	x, y := p.overTime(d.clock), p.logarithmic(low, high)
-	d.bands(p, x)
+	y := p.logarithmic(low, high)
 	for _, s := range []struct {
 		name, class string
 		of          *[slots][]float64
@@ -110,12 +91,10 @@ func (d *plots) latency() *plot {
 		{name + ", slowest", "line second faint", &others, 1}, {name + ", median", "line second", &others, 0.5},
 	} {
 		values := make([]float64, slots)
-		some := false
 		for n := range values {
 			values[n] = quantile(s.of[n], s.q)
-			some = some || len(s.of[n]) > 0
 		}
-		if some {
+		if slices.ContainsFunc(values, func(v float64) bool { return !math.IsNaN(v) }) {
 			p.line(s.name, s.class, values, y)
 		}
 	}
@@ -128,7 +107,7 @@ func (d *plots) rate() *plot {
 	if !d.timed {
 		return nil
 	}
-	p := newPlot("Rate", "", "operations per second", 920)
+	p := d.newPlot("Rate", "operations per second")
 	per := d.end / slots / 1e6
 	var done, failed, unknown [slots]float64
 	top := 0.0
@@ -150,8 +129,7 @@ func (d *plots) rate() *plot {
 	if top == 0 {
 		return nil
 	}
-	x, y := p.overTime(d.clock), p.linear(top*1.05)
-	d.bands(p, x)
+	y := p.linear(top * 1.05)
 	p.line("done", "line", done[:], y)
 	p.line("failed", "line second", failed[:], y)
 	p.line("unknown", "line third", unknown[:], y)

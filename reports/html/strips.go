@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
 
 // drawStrips draws the table below y, and returns where it ends. A table that is too wide is broken into strips, as a
@@ -22,7 +23,7 @@ func (f *copiesFigure) drawStrips(y float64) float64 {
 			moments = slices.Insert(moments, 0, end-1)
 		}
 		strip := *f
-		strip.Copies = copiesAt(f.Copies, moments)
+		strip.Copies = cells.At(f.Copies, moments)
 		strip.keysLeft = keysLeft
 		strip.edges = []float64{left}
 		for i, n := range moments {
@@ -69,7 +70,7 @@ func (f *copiesFigure) columnWidths() []float64 {
 // drawComparedCopies draws copies for the page that compares systems. It leaves out optional moments, unless strips
 // of perStrip moments have room for them.
 func drawComparedCopies(c *divergence.Copies, width float64, perStrip int, title string) template.HTML {
-	f := newCopiesFigure(&svg{width: width}, copiesAt(c, momentsToDraw(c, perStrip)), c)
+	f := newCopiesFigure(&svg{width: width}, cells.At(c, momentsToDraw(c, perStrip)), c)
 	return template.HTML(f.document(f.drawStrips(6), title)) // svg escapes all texts
 }
 
@@ -91,23 +92,4 @@ func momentsToDraw(c *divergence.Copies, perStrip int) []int {
 	chosen := slices.Concat(necessary, eventful, others)[:min(room, len(c.Moments))]
 	slices.Sort(chosen)
 	return chosen
-}
-
-// copiesAt returns the table of some moments, without the lanes that are empty then.
-func copiesAt(c *divergence.Copies, moments []int) *divergence.Copies {
-	part := &divergence.Copies{}
-	for _, n := range moments {
-		part.Moments = append(part.Moments, c.Moments[n])
-	}
-	for _, lane := range c.Lanes {
-		all := lane.Cells
-		lane.Cells = nil
-		for _, n := range moments {
-			lane.Cells = append(lane.Cells, all[n])
-		}
-		if slices.ContainsFunc(lane.Cells, func(c divergence.Cell) bool { return c.Text != "" || c.State != "" }) {
-			part.Lanes = append(part.Lanes, lane)
-		}
-	}
-	return part
 }

@@ -82,7 +82,7 @@ func (s textStyle) in(color string) textStyle {
 	return s
 }
 
-func (s textStyle) lineHeight() float64 { return s.size + 4 }
+func (s textStyle) lineHeight() float64 { return 1.25 * s.size }
 
 // charactersPerWidth returns how many characters fit into a width.
 func (s textStyle) charactersPerWidth(width float64) int {
@@ -144,10 +144,10 @@ func (p *svg) drawTextIfFree(x, y float64, style textStyle, text string) {
 	}
 }
 
-// drawLines writes lines below y, and returns where they end. They begin at x, or as far left of it as they need.
+// drawLines writes lines below y, and returns where they end. They stand at x, or as far left of it as they need.
 func (p *svg) drawLines(x, y float64, style textStyle, lines []string) float64 {
 	for _, line := range lines {
-		x = min(x, p.right()-style.estimatedWidth(line))
+		x -= max(0, float64(style.boxAt(x, y, line).Max.X)-p.right())
 	}
 	for _, line := range lines {
 		y += style.lineHeight()

@@ -14,13 +14,10 @@ import (
 func thin(h *histories.History, line *checker.Timeline, witnesses map[int32]bool, limit int) []int32 {
 	n := len(h.Operations)
 	all := make([]int32, 0, min(n, limit))
-	if n <= limit {
-		for i := range n {
-			all = append(all, int32(i))
-		}
-		return all
+	inner := make([]bool, n)
+	if n > limit {
+		inner = innerReads(h, line, witnesses)
 	}
-	inner := innerReads(h, line, witnesses)
 	count := 0
 	for _, is := range inner {
 		if is {

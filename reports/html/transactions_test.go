@@ -9,11 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-func TestThePageDrawsTheCycleOfTransactions(t *testing.T) {
-	const writeSkew = `{:index 0, :type :invoke, :process 0, :f :txn, :value [[:r :other nil] [:r :x nil] [:append :y 1]]}
+const writeSkew = `{:index 0, :type :invoke, :process 0, :f :txn, :value [[:r :other nil] [:r :x nil] [:append :y 1]]}
 {:index 1, :type :invoke, :process 1, :f :txn, :value [[:r :y nil] [:append :x 1]]}
 {:index 2, :type :ok, :process 0, :f :txn, :value [[:r :other []] [:r :x []] [:append :y 1]]}
 {:index 3, :type :ok, :process 1, :f :txn, :value [[:r :y []] [:append :x 1]]}`
+
+func TestThePageDrawsTheCycleOfTransactions(t *testing.T) {
 	h, err := histories.ReadHistory(strings.NewReader(writeSkew), histories.ReadOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -1,12 +1,10 @@
 package html
 
 import (
-	"bytes"
 	_ "embed"
 	"html/template"
 	"io"
 
-	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -25,20 +23,11 @@ type watchPage struct {
 
 // WriteWatch writes the result of a watch as one page, which has no script and loads nothing.
 func WriteWatch(w io.Writer, r *reports.WatchResult) error {
-	t, err := template.New("watch").Parse(watchText)
-	if err != nil {
-		return err
-	}
 	table, notes := r.Table()
 	headlines := r.Headlines()
 	page := watchPage{
 		WatchResult: r, Style: template.CSS(style), First: headlines[0], Others: headlines[1:],
 		Heads: table.Rows()[0], Rows: table.Rows()[1:], Notes: notes,
 	}
-	var out bytes.Buffer
-	if err := t.Execute(&out, page); err != nil {
-		return err
-	}
-	_, err = io.WriteString(w, inert.Lines(out.String()))
-	return err
+	return writeStaticPage(w, watchText, page)
 }

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
@@ -18,26 +16,16 @@ type compareView struct {
 	Title    string
 	Sides    [2]*run
 	Sentence string
-	Paths    []pathPair
-	Kinds    []kindPair
-	Differ   []settingPair
+	Paths    []pair[*pathRow]
+	Kinds    []pair[int]
+	Differ   []pair[string]
 	Alike    int // settings that are the same
 }
 
-// pathPair is one read path of both runs; nil if a run does not have it.
-type pathPair struct {
+// pair is one read path, kind of anomaly or setting of both runs. A run that lacks it has the zero value.
+type pair[T comparable] struct {
 	Name string
-	Side [2]*pathRow
-}
-
-type kindPair struct {
-	Kind string
-	Side [2]string
-}
-
-type settingPair struct {
-	Name string
-	Side [2]string
+	Side [2]T
 }
 
 var errTwo = errors.New("expected two runs to compare: select two in the list")
@@ -61,9 +49,11 @@ func (s *Server) compare(w http.ResponseWriter, r *http.Request) error {
 		v.Sides[0], v.Sides[1] = v.Sides[1], v.Sides[0]
 	}
 	v.Sentence = v.sentence()
-	v.pairPaths()
-	v.pairKinds()
-	v.pairSettings()
+	v.Paths = pairUp(v.Sides, pathsByName)
+	v.Kinds = pairUp(v.Sides, anomaliesByKind)
+	all := pairUp(v.Sides, settingsByName)
+	v.Differ = slices.DeleteFunc(all, func(p pair[string]) bool { return p.Side[0] == p.Side[1] })
+	v.Alike = len(all) - len(v.Differ)
 	return show(w, "compare.tmpl", v)
 }
 
@@ -93,60 +83,40 @@ func (v *compareView) sentence() string {
 	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.VerdictWord(a), reports.VerdictWord(b))
 }
 
-func (v *compareView) pairPaths() {
-	at := map[string]int{}
-	for side, x := range v.Sides {
-		if x.Verdict == nil {
-			continue
-		}
-		for _, row := range pathRows(x.Verdict) {
-			i, there := at[row.Name]
-			if !there {
-				i = len(v.Paths)
-				at[row.Name] = i
-				v.Paths = append(v.Paths, pathPair{Name: row.Name})
-			}
-			v.Paths[i].Side[side] = &row
-		}
-	}
-	slices.SortFunc(v.Paths, func(a, b pathPair) int { return strings.Compare(a.Name, b.Name) })
-}
-
-func (v *compareView) pairKinds() {
-	var counts [2]map[string]int
-	kinds := map[string]bool{}
-	for side, x := range v.Sides {
-		counts[side] = map[string]int{}
-		if x.Verdict == nil {
-			continue
-		}
-		for _, p := range reports.Paths(x.Verdict) {
-			for kind, n := range p.Verdict.AnomalyCounts {
-				counts[side][string(kind)] += n
-				kinds[string(kind)] = true
-			}
-		}
-	}
-	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
-		v.Kinds = append(v.Kinds, kindPair{kind, [2]string{strconv.Itoa(counts[0][kind]), strconv.Itoa(counts[1][kind])}})
-	}
-}
-
-func (v *compareView) pairSettings() {
-	both := map[string]*[2]string{}
-	for side, x := range v.Sides {
-		for _, set := range settings(&x.Info) {
-			if both[set.Name] == nil {
-				both[set.Name] = &[2]string{}
-			}
-			both[set.Name][side] = set.Value
-		}
-	}
+// pairUp returns what either run has, in the order of the names.
+func pairUp[T comparable](sides [2]*run, byName func(*run) map[string]T) (pairs []pair[T]) {
+	left := byName(sides[0])
+	right := byName(sides[1])
+	both := maps.Clone(left)
+	maps.Copy(both, right)
 	for _, name := range slices.Sorted(maps.Keys(both)) {
-		if pair := *both[name]; pair[0] == pair[1] {
-			v.Alike++
-		} else {
-			v.Differ = append(v.Differ, settingPair{name, pair})
+		pairs = append(pairs, pair[T]{name, [2]T{left[name], right[name]}})
+	}
+	return pairs
+}
+
+func pathsByName(x *run) map[string]*pathRow {
+	rows := map[string]*pathRow{}
+	for _, row := range pathRows(x) {
+		rows[row.Name] = &row
+	}
+	return rows
+}
+
+func anomaliesByKind(x *run) map[string]int {
+	counts := map[string]int{}
+	for _, p := range x.paths() {
+		for kind, n := range p.Verdict.AnomalyCounts {
+			counts[string(kind)] += n
 		}
 	}
+	return counts
+}
+
+func settingsByName(x *run) map[string]string {
+	values := map[string]string{}
+	for _, s := range settings(&x.Info) {
+		values[s.Name] = s.Value
+	}
+	return values
 }

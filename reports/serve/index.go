@@ -77,10 +77,10 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	to := min(from+runsOnPage, len(chosen))
 	v.Runs, v.From, v.To = chosen[from:to], from+1, to
 	if from > 0 {
-		v.Newer = v.page(max(from-runsOnPage, 0))
+		v.Newer = listFrom(q, max(from-runsOnPage, 0))
 	}
 	if to < len(chosen) {
-		v.Older = v.page(to)
+		v.Older = listFrom(q, to)
 	}
 	return show(w, "index.tmpl", v)
 }
@@ -97,18 +97,9 @@ func (e *entry) class() string {
 	return string(e.Verdict.Badge.Class)
 }
 
-// page returns the address of the list starting at a run, with the same filter.
-func (v *indexView) page(from int) string {
-	q := url.Values{"from": {strconv.Itoa(from)}}
-	if v.System != "" {
-		q.Set("system", v.System)
-	}
-	if v.Verdict != "" {
-		q.Set("verdict", v.Verdict)
-	}
-	if v.OnlyDemo {
-		q.Set("demo", "")
-	}
+// listFrom returns the address of the list starting at a run, with the filter of a query.
+func listFrom(q url.Values, from int) string {
+	q.Set("from", strconv.Itoa(from))
 	return "/?" + q.Encode()
 }
 

@@ -132,18 +132,12 @@ func (f *follower) read() (behind bool, err error) {
 }
 
 func (f *follower) lines(text []byte) {
-	for {
-		end := bytes.IndexByte(text, '\n')
-		if end < 0 {
-			f.rest = append(f.rest, text...)
-			return
+	for part := range bytes.Lines(text) {
+		f.rest = append(f.rest, part...)
+		if bytes.HasSuffix(part, []byte("\n")) {
+			f.tally.add(f.rest)
+			f.rest = f.rest[:0]
 		}
-		line := text[:end]
-		if len(f.rest) > 0 {
-			line = append(f.rest, line...)
-		}
-		f.tally.add(line)
-		f.rest, text = f.rest[:0], text[end+1:]
 	}
 }
 

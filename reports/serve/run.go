@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -72,7 +71,7 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	v := runView{
-		Title: x.ID, Run: x, Verdict: x.Verdict, Settings: settings(&x.Info), Command: command(&x.Info),
+		Title: x.ID, Run: x, Verdict: x.Verdict, Paths: pathRows(x), Anomalies: anomalies(x), Settings: settings(&x.Info), Command: command(&x.Info),
 		Live: x.Info.Outcome == runs.Running && x.Verdict == nil && s.store.busy(x.ID),
 	}
 	if v.Files, v.More, err = s.store.inside(x.ID); err != nil {
@@ -81,17 +80,12 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) error {
 	for _, f := range v.Files {
 		v.HasPage = v.HasPage || f.Name == reportFile || f.Name == runs.HistoryFile && !v.Live
 	}
-	if x.Verdict != nil {
-		v.Paths = pathRows(x.Verdict)
-		v.Anomalies = anomalies(x.Verdict)
-	}
 	return show(w, "run.tmpl", v)
 }
 
 // anomalies returns one anomaly of each kind and path.
-func anomalies(v *checker.Verdict) []anomalyRow {
-	var out []anomalyRow
-	for _, p := range reports.Paths(v) {
+func anomalies(x *run) (out []anomalyRow) {
+	for _, p := range x.paths() {
 		seen := map[checker.Kind]bool{}
 		for _, a := range p.Verdict.Anomalies {
 			if !seen[a.Kind] {

@@ -167,12 +167,7 @@ func show(w http.ResponseWriter, name string, data any) error {
 
 func (s *Server) asset(kind string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		text, err := assets.ReadFile("assets" + r.URL.Path)
-		if err != nil {
-			http.NotFound(w, r)
-			return
-		}
 		w.Header().Set("Content-Type", kind)
-		_, _ = w.Write(text) // an error can only be one of the connection
+		http.ServeFileFS(w, r, assets, "assets"+r.URL.Path)
 	}
 }

@@ -198,6 +198,14 @@ type run struct {
 	Verdict *checker.Verdict // nil if there is none yet
 }
 
+// paths returns the verdict of each read path, or none if the run has no verdict.
+func (x *run) paths() []reports.PathVerdict {
+	if x.Verdict == nil {
+		return nil
+	}
+	return reports.Paths(x.Verdict)
+}
+
 // open reads run.json and verdict.json. The error is errNotHere if the folder is not
 // a run.
 func (s *store) open(id string) (*run, error) {

@@ -164,10 +164,7 @@ func (t *tally) complete(e *liveLine, a asked) {
 		s.Other++
 		return
 	}
-	node := e.Node
-	if node == "" {
-		node = a.node
-	}
+	node := cmp.Or(e.Node, a.node)
 	stale := e.F == "read" && e.Version != nil && *e.Version < a.newest
 	if e.F == "read" && node != "" {
 		n := t.nodes[node]

@@ -23,7 +23,7 @@ var errFrom = errors.New("expected from to be the number of a run, from 0")
 
 // functions are the functions for the templates.
 var functions = template.FuncMap{
-	"address": address, "badge": finalBadge, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
+	"address": address, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
 	"count": count, "versions": versions, "episodes": reports.Episodes, "result": resultOf, "page": pageAddress,
 }
 
@@ -57,11 +57,8 @@ func address(id string) string {
 
 // fileAddress returns the path of a file of a run.
 func fileAddress(id, name string) string {
-	parts := strings.Split(name, "/")
-	for i := range parts {
-		parts[i] = url.PathEscape(parts[i])
-	}
-	return address(id) + "files/" + strings.Join(parts, "/")
+	file := url.URL{Path: name}
+	return address(id) + "files/" + file.EscapedPath()
 }
 
 func ms(x float64) string {
@@ -133,9 +130,8 @@ type pathRow struct {
 	Behind  string
 }
 
-func pathRows(v *checker.Verdict) []pathRow {
-	var rows []pathRow
-	for _, p := range reports.Paths(v) {
+func pathRows(x *run) (rows []pathRow) {
+	for _, p := range x.paths() {
 		rows = append(rows, newPathRow(p.Name, p.Verdict))
 	}
 	return rows
@@ -160,8 +156,7 @@ func newPathRow(name string, v *checker.Verdict) pathRow {
 type setting struct{ Name, Value string }
 
 // settings lists everything that determined a run.
-func settings(i *runs.Info) []setting {
-	var out []setting
+func settings(i *runs.Info) (out []setting) {
 	add := func(name, value string) {
 		if value != "" {
 			out = append(out, setting{name, value})

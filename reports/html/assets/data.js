@@ -3,7 +3,7 @@
 
 const STALE = 1, BROKEN = 2; // flags
 const READ = 0, HAPPENED = 1, FAILED = 2;
-const ARRAYS = { u8: Uint8Array, u16: Uint16Array, i32: Int32Array, f64: Float64Array };
+const ARRAYS = { uint8: Uint8Array, uint16: Uint16Array, int32: Int32Array, float64: Float64Array };
 
 async function unpack(text) {
   const packed = Uint8Array.from(atob(text.trim()), (c) => c.charCodeAt(0));

@@ -2,11 +2,11 @@ package browsertest
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -195,12 +195,8 @@ func (tab *Tab) Overflow() float64 {
 func (tab *Tab) Middle(selector string) (x, y float64) {
 	tab.t.Helper()
 	tab.Run(chromedp.ScrollIntoView(selector))
-	name, err := json.Marshal(selector)
-	if err != nil {
-		tab.t.Fatal(err)
-	}
 	at := Eval[[]float64](tab, `(() => {
-		const r = document.querySelector(`+string(name)+`).getBoundingClientRect();
+		const r = document.querySelector(`+strconv.Quote(selector)+`).getBoundingClientRect();
 		const middle = (from, to, most) => (Math.max(from, 0) + Math.min(to, most)) / 2;
 		return [middle(r.left, r.right, innerWidth), middle(r.top, r.bottom, innerHeight)];
 	})()`)

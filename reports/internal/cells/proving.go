@@ -65,26 +65,40 @@ func citedOperations(e *checker.Episode) map[int]bool {
 
 // withoutOptionalMoments returns a copy. An optional moment may say that the system had settled, which is still true at the next one.
 func withoutOptionalMoments(c *divergence.Copies) *divergence.Copies {
-	part := &divergence.Copies{Lanes: slices.Clone(c.Lanes)}
-	for i := range part.Lanes {
-		part.Lanes[i].Cells = nil
-	}
+	moments := slices.Clone(c.Moments)
+	var necessary []int
 	skippedEvent := ""
-	for n, moment := range c.Moments {
+	for n, moment := range moments {
 		if moment.IsOptional {
 			skippedEvent = cmp.Or(moment.Event, skippedEvent)
 			continue
 		}
 		if moment.Event == "" {
-			moment.Event = skippedEvent
+			moments[n].Event = skippedEvent
 			skippedEvent = ""
 		}
-		part.Moments = append(part.Moments, moment)
-		for i, lane := range c.Lanes {
-			part.Lanes[i].Cells = append(part.Lanes[i].Cells, lane.Cells[n])
+		necessary = append(necessary, n)
+	}
+	return At(&divergence.Copies{Moments: moments, Lanes: c.Lanes}, necessary)
+}
+
+// At returns the table of some moments, without the lanes that are empty then.
+func At(c *divergence.Copies, moments []int) *divergence.Copies {
+	part := &divergence.Copies{Moments: pick(c.Moments, moments)}
+	for _, lane := range c.Lanes {
+		lane.Cells = pick(lane.Cells, moments)
+		if slices.ContainsFunc(lane.Cells, func(c divergence.Cell) bool { return c.Text != "" || c.State != "" }) {
+			part.Lanes = append(part.Lanes, lane)
 		}
 	}
 	return part
+}
+
+func pick[T divergence.Moment | divergence.Cell](all []T, indexes []int) (some []T) {
+	for _, n := range indexes {
+		some = append(some, all[n])
+	}
+	return some
 }
 
 // clearContext empties the cells of other operations. It keeps the cells which say that a write is
