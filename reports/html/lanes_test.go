@@ -97,3 +97,12 @@ func TestOverlappingOperationsOfOneClientGetTwoLanes(t *testing.T) {
 		t.Errorf("the lanes are %q", lanes)
 	}
 }
+
+func TestAProofMarksAWriteThatTheSystemsLogLacksAsLost(t *testing.T) {
+	in := testInput(t, "lost", notation.History(t, "default every=1s; 0: write x 1; 1: read x 1"))
+	proof := checker.Anomaly{Kind: checker.KindLogLost, Witness: []checker.Witness{checker.Describe(in.History, 0)}}
+	got := openingBars(t, `<figure id="incident">`+string(proofPicture(t, in, &proof)))
+	if !slices.Equal(got, []string{"lost: write x 1 | acknowledged, but lost"}) {
+		t.Errorf("got %q", got)
+	}
+}

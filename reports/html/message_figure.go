@@ -90,7 +90,6 @@ func (f *messagesFigure) draw(p *svg, series []messageSeries, title string) stri
 	for _, node := range f.nodes {
 		f.drawNodeLine(node)
 	}
-	f.drawMoments(moments, bottom)
 	for i, s := range series {
 		f.inSeries(i+1, func() { f.drawSeries(s, maxArrows/len(series)) })
 	}
@@ -101,6 +100,7 @@ func (f *messagesFigure) draw(p *svg, series []messageSeries, title string) stri
 			}
 		}
 	}
+	f.drawMoments(moments, bottom)
 	y := f.drawLegend(bottom+24, f.legend())
 	y = f.drawParagraph(figureMargin, y+3, smallStyle, "Faint arrows are some of the similar messages that followed.")
 	return f.document(y+14, title)

@@ -191,9 +191,8 @@ func nearestSeries(all []messageSeries, us float64) []messageSeries {
 
 // otherEvents returns the faults in view, and the takeover and the wrong reads of an outline.
 func (f *messagesFigure) otherEvents(outline []outlineRow) (rows []outlineRow) {
-	for i := range f.line.Faults {
-		fault := &f.line.Faults[i]
-		from, to := f.window(fault)
+	for _, fault := range f.line.Faults {
+		from, to := f.window(&fault)
 		if to < f.ViewFrom || from > f.ViewTo || len(rows) >= maxListed {
 			continue
 		}

@@ -197,9 +197,8 @@ type faultBand struct {
 
 func (p *picture) faults() []faultBand {
 	out := []faultBand{}
-	for i := range p.line.Faults {
-		f := &p.line.Faults[i]
-		from, to := p.window(f)
+	for _, f := range p.line.Faults {
+		from, to := p.window(&f)
 		out = append(out, faultBand{f.Name, f.Text, f.Targets, from, to})
 	}
 	return out

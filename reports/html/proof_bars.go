@@ -58,7 +58,7 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 		if endsStepBack || line.Broken[operations[n]] == checker.KindRegress {
 			b.look = wrongBar
 			b.below = "went back to an older value"
-		} else if isLost(v, int(b.op.Invoked)) {
+		} else if isLost(v, b.op) || (n < len(a.Witness) && showsLoss(a, b.op)) {
 			b.look = lostBar
 			b.below = "acknowledged, but lost"
 		}
@@ -68,9 +68,14 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 	})
 }
 
-// isLost reports whether a story of the verdict says that the write at a position was lost.
-func isLost(v *checker.Verdict, position int) bool {
-	isWrite := func(f divergence.Fact) bool { return f.Role == divergence.MissedWrite && f.Index == position }
+// showsLoss reports whether an operation of a witness is the acknowledged write that the anomaly finds to be gone.
+func showsLoss(a *checker.Anomaly, op *histories.Operation) bool {
+	return (a.Kind == checker.KindLost || a.Kind == checker.KindLogLost) && op.F != histories.Read && op.Outcome == histories.Happened
+}
+
+// isLost reports whether a story of the verdict says that a write was lost.
+func isLost(v *checker.Verdict, write *histories.Operation) bool {
+	isWrite := func(f divergence.Fact) bool { return f.Role == divergence.MissedWrite && f.Index == int(write.Invoked) }
 	return slices.ContainsFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool {
 		return e.Divergence != nil && e.Divergence.Kind == divergence.Lost && slices.ContainsFunc(e.Divergence.Facts, isWrite)
 	})

@@ -15,14 +15,9 @@ func thin(h *histories.History, line *checker.Timeline, witnesses map[int32]bool
 	n := len(h.Operations)
 	all := make([]int32, 0, min(n, limit))
 	inner := make([]bool, n)
-	if n > limit {
-		inner = innerReads(h, line, witnesses)
-	}
 	count := 0
-	for _, is := range inner {
-		if is {
-			count++
-		}
+	if n > limit {
+		inner, count = innerReads(h, line, witnesses)
 	}
 	// Of count inner reads, room are kept: each one at which the share of those that may
 	// be kept grows past a whole number.
@@ -57,9 +52,9 @@ func laneOf(op *histories.Operation) lane {
 	return l
 }
 
-// innerReads marks the reads that are equal to both neighbours in their lane.
-func innerReads(h *histories.History, line *checker.Timeline, witnesses map[int32]bool) []bool {
-	inner := make([]bool, len(h.Operations))
+// innerReads marks the reads that are equal to both neighbours in their lane, and counts them.
+func innerReads(h *histories.History, line *checker.Timeline, witnesses map[int32]bool) (inner []bool, count int) {
+	inner = make([]bool, len(h.Operations))
 	last := make(map[lane]int32)  // the last read of each lane
 	before := make(map[lane]bool) // whether it is equal to the one before it
 	like := func(a, b int32) bool {
@@ -76,8 +71,9 @@ func innerReads(h *histories.History, line *checker.Timeline, witnesses map[int3
 		same := some && like(previous, int32(i))
 		if same && before[at] && !witnesses[previous] && line.Broken[previous] == "" {
 			inner[previous] = true
+			count++
 		}
 		last[at], before[at] = int32(i), same
 	}
-	return inner
+	return inner, count
 }
