@@ -1,8 +1,10 @@
 package stalemate_test
 
 import (
+	"html"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate"
@@ -32,5 +34,26 @@ func TestAStoryIsOnlyOneOfTheIncidents(t *testing.T) {
 	}
 	if got, want := len(r.Incidents), len(r.Verdict.Episodes)+len(stories); got != want {
 		t.Errorf("got %d incidents, want %d: %+v", got, want, r.Incidents)
+	}
+}
+
+func TestAdviceInGoNamesOptionsThatWork(t *testing.T) {
+	h := script.History(t, "default every=1s; 0: a write x 1; 0: a write x 2; 1: b read x 1; 1: b read x 2")
+	r, err := stalemate.Check(t.Context(), h, stalemate.Options{Policy: "none"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var page strings.Builder
+	if err := r.WriteReport(&page); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{r.String(), html.UnescapeString(page.String())} {
+		if !strings.Contains(text, `Options{Require: "ordered-lag"}`) || strings.Contains(text, "--require") {
+			t.Errorf("want an option and no flag in: %.2000s", text)
+		}
+	}
+	r, err = stalemate.Check(t.Context(), h, stalemate.Options{Policy: "none", Require: "ordered-lag"})
+	if err != nil || r.Answer != stalemate.Holds || strings.Contains(r.String(), " --") {
+		t.Errorf("%v: %s", err, r)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
@@ -72,6 +73,35 @@ func TestAPassDoesNotAdviseFailingOnKnownBehaviour(t *testing.T) {
 		advisesFailing := strings.Contains(o.NextStep, "--fail-on stale-leader")
 		if o.Label != "PASS, but a stale leader" || strings.Contains(o.Finding, "known behaviour") != isKnown || advisesFailing == isKnown {
 			t.Errorf("%s: %q", system, o.FirstLine()+" "+o.NextStep)
+		}
+	}
+}
+
+func TestAKnownBugIsNamedOnlyIfVersionAndSymptomFit(t *testing.T) {
+	const (
+		twoWinners = "default every=1s; 0: a write x 1 version=1; 0: a cas x [1 2] version=2; 1: b cas x [1 3] version=3; 2: a read x 3 version=3"
+		wentBack   = "default every=1s; 0: a write x 1 version=1; 0: a write x 2 version=2; 1: b read x 2 version=2; 1: b read x 1 version=1"
+	)
+	for _, test := range []struct {
+		steps, version string
+		isNamed        bool
+	}{{twoWinners, "2.9.10", true}, {twoWinners, "2.9.21", false}, {twoWinners, "", false}, {wentBack, "2.9.10", false}} {
+		h := script.History(t, test.steps)
+		v, err := checker.Check(h, checker.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		v.Tested = checker.NewTested(h)
+		j := ByPromises("run", v)
+		j.System = "nats"
+		j.Run = &runs.Info{Versions: map[string]string{"nats": test.version}}
+		o := j.Opening()
+		isNamed := strings.Contains(o.Finding, "NATS-4320")
+		if o.Label != "FAIL" || isNamed != test.isNamed || strings.Contains(o.NextStep, "Upgrade to 2.9.21") != test.isNamed {
+			t.Errorf("version %q: %s %s", test.version, o.FirstLine(), o.NextStep)
+		}
+		if test.steps == twoWinners && strings.Contains(o.NextStep+o.Advice, "Update") {
+			t.Errorf("it advises the operation that is broken: %s %s", o.NextStep, o.Advice)
 		}
 	}
 }

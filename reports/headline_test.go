@@ -78,7 +78,7 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 				t.Errorf("%s of %s: %s", name, steps, text)
 			}
 		}
-		if got := Ending(v, TextOptions{}); strings.Contains(got, "stale-leader reads were not tested") != (want != "") {
+		if got := Ending(v, TextOptions{Width: 1000}); strings.Contains(got, "stale-leader reads were not tested") != (want != "") {
 			t.Errorf("%s: %s", steps, got)
 		}
 		if reads, _ := v.Tested.OldLeaderReads(); reads > 0 && !strings.Contains(all["text"], "1 change of leader, with 1 read at an old leader after its successor's first write") {
@@ -107,10 +107,12 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 			v.Outages = []checker.Outage{{Of: checker.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []checker.OutageFault{fault}}}
 		}
 	}
-	const passes = "PASS: every read saw the newest acknowledged write.\nrun is linearizable and keeps its promise."
-	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this.\n"
-	const fails = "FAIL: a went back from x = 2 to 1.\nFind out in the logs of a how it came to this state.\n" +
-		"run is divergent and breaks its promise (linearizable)."
+	const passes = "PASS: every read saw the newest acknowledged write."
+	const search = "Search the logs of a up to 0.9 s for a restart, a restored snapshot or an update that arrived late."
+	const maybeLost = "\n  - 1 acknowledged write appears to be lost. At 0.9 s, x went back from 2 to 1, and the newer values were never read again. " +
+		"To tell, record the event final-reads, and read again after it."
+	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this. " + search + maybeLost
+	const fails = "FAIL: a went back from x = 2 to 1.\n" + search
 	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
@@ -124,14 +126,14 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
 		{fresh, outage(checker.MajorityNo, 7000), withOutage},
 		{fresh, outage(checker.MajorityNo, 24000), passes},
-		{regress, unpromised, divergent + "run is divergent, and passes because no consistency level was required."},
-		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, divergent + "run is divergent, and passes only because the policy allows these anomalies."},
-		{regress, nil, fails},
-		{regress, crash, fails + "\n  - a ended by itself."},
-		{fresh, crash, "UNDECIDED: a ended by itself.\nrun had a crash."},
-		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect.\nrun is undecided."},
+		{regress, unpromised, divergent},
+		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, divergent},
+		{regress, nil, fails + maybeLost},
+		{regress, crash, fails + "\n  - a ended by itself." + maybeLost},
+		{fresh, crash, "UNDECIDED: a ended by itself.\n  - No broken promise was found."},
+		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect."},
 		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
-			"FAIL: no write, or no read, succeeded for 100 ms.\nrun breaks the limit of 1ms on outages."},
+			"FAIL: no write, or no read, succeeded for 100 ms."},
 	} {
 		v := judgedSteps(t, test.steps)
 		if test.change != nil {
@@ -161,7 +163,7 @@ func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
 	if strings.Count(text, v.Tested.Topic) != 1 {
 		t.Errorf("want the topic once: %s", text)
 	}
-	for _, want := range []string{"c went back from partition 11 = 2 to 1", "b took over partition 11", "as leader of partition 11", "read partition 11 -> 1"} {
+	for _, want := range []string{"c went back from partition 11 = 2 to 1", "also the deposed leader a served stale reads of partition 11", "read partition 11 -> 1"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("want %q in: %s", want, text)
 		}

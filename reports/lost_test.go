@@ -25,7 +25,7 @@ func TestAPassLeadsWithLostWrites(t *testing.T) {
 	}
 	v.Lost.Writes = 0
 	b.Reset()
-	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.Contains(b.String(), "keeps its promises") {
+	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.Contains(b.String(), "required and held: linearizable on path get") {
 		t.Errorf("%v without a lost write:\n%s", err, b.String())
 	}
 }
@@ -40,8 +40,8 @@ func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 		},
 	}
 	var b strings.Builder
-	want := "PASS, but divergent: watch: two orders. Add --fail-on divergence to fail on this. run is divergent on path watch, which the promise of that path (monotonic-reads) allows."
-	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.HasPrefix(strings.ReplaceAll(b.String(), "\n", " "), want) {
+	want := "verdict divergent on path watch; required and held: ordered-lag on path get; monotonic-reads on path watch"
+	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.Contains(strings.Join(strings.Fields(b.String()), " "), want) {
 		t.Errorf("%v; want %q:\n%s", err, want, b.String())
 	}
 }

@@ -22,7 +22,7 @@ func (j *Judged) verdictText() string {
 	if len(names) > maxNamedRequirements+1 {
 		names = append(names[:maxNamedRequirements], fmt.Sprint("and ", len(names)-maxNamedRequirements, " more"))
 	}
-	parts := []string{j.classInWords(), prefixed("required and "+strings.ToLower(answerWord(j.answer()))+": ", strings.Join(names, "; "))}
+	parts := []string{j.classInWords() + j.divergentPaths(), prefixed("required and "+strings.ToLower(answerWord(j.answer()))+": ", strings.Join(names, "; "))}
 	switch {
 	case j.Excused():
 		parts = append(parts, "it passes only because the policy allows these anomalies")
@@ -47,16 +47,30 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 		}
 	}
 	for _, r := range inOrder {
-		where := ""
-		switch named := withoutEmpty(paths[r]...); {
-		case len(named) > 1:
-			where = " on paths " + english.List(named)
-		case len(named) == 1 && len(j.Verdict.Paths) > 0:
-			where = " on path " + named[0]
-		}
-		names = append(names, r.asked+where+inBrackets(r.source))
+		names = append(names, r.asked+j.onPaths(paths[r])+inBrackets(r.source))
 	}
 	return names
+}
+
+// divergentPaths says where a history that passes is divergent, since the requirements of other paths forbid that.
+func (j *Judged) divergentPaths() string {
+	var names []string
+	for _, p := range j.Paths() {
+		if j.PassesDivergent() && p.Verdict.Verdict == checker.ClassDivergent {
+			names = append(names, p.Name)
+		}
+	}
+	return j.onPaths(names)
+}
+
+func (j *Judged) onPaths(names []string) string {
+	switch names = withoutEmpty(names...); {
+	case len(names) > 1:
+		return " on paths " + english.List(names)
+	case len(names) == 1 && len(j.Verdict.Paths) > 0:
+		return " on path " + names[0]
+	}
+	return ""
 }
 
 // sourceOf says who made a requirement, unless that is the system or the caller in Go.

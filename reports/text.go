@@ -166,10 +166,13 @@ func wordColor(word string) string {
 	return ""
 }
 
-// Ending repeats the first line of a result, for the end of a long text.
+// Ending repeats the first line of a result and what it left untested, for the end of a long text.
 func (j *Judged) Ending(o TextOptions) string {
 	p := newPrinter(o)
 	opening := j.Opening()
+	if j.PassesBut() != butNotTested {
+		opening.Finding += prefixed("; ", untestedClause(j.Verdict))
+	}
 	if u := j.Verdict.Unfinished; u != nil {
 		opening.Finding += "; " + u.String()
 	}

@@ -29,7 +29,7 @@ func textsOfPicture(t *testing.T, in Input) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	drawn := drawIncidentFigures(in, line, newClock(checker.WithInferredTerms(in.History, in.Options)))[0].SVG
+	drawn := drawIncidentFigures(in, in.judged().Incident(), line, newClock(checker.WithInferredTerms(in.History, in.Options)))[0].SVG
 	var picture struct {
 		Texts []string `xml:"text"`
 	}

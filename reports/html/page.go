@@ -153,13 +153,6 @@ func (p *pageView) policy() template.HTMLAttr {
 	return template.HTMLAttr(`content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src ` + strings.Join(slices.Compact(hashes), " ") + `"`)
 }
 
-func plural(n int, word string) string {
-	if n == 1 {
-		return word
-	}
-	return word + "s"
-}
-
 // settings lists everything that determined the run and the verdict.
 func (p *pageView) settings(in Input) {
 	addTo := func(name, value string) {

@@ -39,7 +39,7 @@ func collect(v *checker.Verdict, r *policy.Ruling) (all []Finding) {
 		add("", &checker.Verdict{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
 	}
 	for i := range episodes {
-		all[i].preferProofOfLoss(all[len(episodes):])
+		all[i].takeProofAmong(all[len(episodes):])
 	}
 	slices.SortStableFunc(all, worseFirst)
 	if v.LostText() != "" && (len(all) == 0 || all[0].Kind != Loss) && !onlyCachesLack(v, all) {
@@ -139,17 +139,20 @@ func (f Finding) withIncidentAmong(episodes []Finding) Finding {
 	return f
 }
 
-// preferProofOfLoss gives the story of a lost write the anomaly that says that this write is lost, if there is one.
-func (f *Finding) preferProofOfLoss(anomalies []Finding) {
-	if f.Kind != Loss {
-		return
-	}
+// takeProofAmong gives the story of a lost write the anomaly that says that this write is lost, if there is one. Only
+// the worst episode of a path has a proof of its own, so it gives the others one of their stale reads.
+func (f *Finding) takeProofAmong(anomalies []Finding) {
 	isLostWrite := func(op checker.Witness) bool {
 		return slices.ContainsFunc(f.Story().Facts, func(fact divergence.Fact) bool { return fact.Role == divergence.MissedWrite && fact.Index == op.Index })
 	}
-	if i := slices.IndexFunc(anomalies, func(a Finding) bool { return a.Kind == Loss && slices.ContainsFunc(a.Proof.Witness, isLostWrite) }); i >= 0 {
-		f.Proof = anomalies[i].Proof
-		f.Count = anomalies[i].Count
+	for _, a := range anomalies {
+		provesLoss := f.Kind == Loss && a.Kind == Loss && slices.ContainsFunc(a.Proof.Witness, isLostWrite)
+		isOwnRead := f.Proof == nil && a.IsAboutProof && a.Episode == f.Episode && a.Proof.Kind == checker.KindStale
+		if provesLoss || isOwnRead {
+			f.Proof = a.Proof
+			f.Count = a.Count
+			return
+		}
 	}
 }
 
