@@ -80,10 +80,8 @@ func (a *topicAdmin) Prepare(ctx context.Context) error {
 func (a *topicAdmin) allBrokersKnowIdleTopics(ctx context.Context) bool {
 	views := a.fetchViews(ctx)
 	for _, view := range views {
-		for _, topic := range a.idleTopicNames() {
-			if len(view.partitionsOf(topic)) == 0 {
-				return false
-			}
+		if slices.ContainsFunc(a.idleTopicNames(), func(topic string) bool { return len(view.partitionsOf(topic)) == 0 }) {
+			return false
 		}
 	}
 	return len(views) == len(a.addresses)

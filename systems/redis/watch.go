@@ -88,12 +88,9 @@ func (d *directory) askWatch(ctx context.Context, site systems.Site, advertised 
 
 // knowsAll reports whether the Sentinel watches all of some servers.
 func (s sentinel) knowsAll(servers []server) bool {
-	for _, server := range servers {
-		if server.id != s.watch.master.id && !slices.ContainsFunc(s.watch.replicas, func(r instance) bool { return r.id == server.id }) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(servers, func(server server) bool {
+		return server.id != s.watch.master.id && !slices.ContainsFunc(s.watch.replicas, func(r instance) bool { return r.id == server.id })
+	})
 }
 
 // checkReady returns an error unless the Sentinel knows that many others, and that many replicas that it

@@ -1,6 +1,8 @@
 // Package implication draws the conclusions that follow from the order of consistency levels.
 package implication
 
+import "slices"
+
 // The answers that say something about other levels.
 const (
 	holds    = "holds"
@@ -27,11 +29,8 @@ func propagateAnswer[Level comparable, Answer ~string](answers map[Level]Answer,
 		if given == answer || given == violated {
 			continue
 		}
-		for _, level := range known {
-			if follows(level, other) {
-				answers[other] = answer
-				break
-			}
+		if slices.ContainsFunc(known, func(level Level) bool { return follows(level, other) }) {
+			answers[other] = answer
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package leaders
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -97,10 +99,6 @@ func (t *Timeline) HasUnknownNodes() bool {
 			isNamedByEvent[name] = true
 		}
 	}
-	for _, name := range t.history.h.Nodes {
-		if isNamedByEvent[name] {
-			return false
-		}
-	}
-	return t.NamesLeaders() && !t.Scopes.valuesAreLeaders
+	namesSomeNode := slices.ContainsFunc(t.history.h.Nodes, func(name string) bool { return isNamedByEvent[name] })
+	return !namesSomeNode && t.NamesLeaders() && !t.Scopes.valuesAreLeaders
 }

@@ -136,10 +136,8 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *findings.Path) (_ leve
 // already decides the answer. It is also so if a flaw spans several keys, since the search looks for
 // such flaws last.
 func forgetResultsOfAllowedFlaws(c *prepare.Input, flaws []order.Flaw) (isChanged bool) {
-	for _, f := range flaws {
-		if !allowsFlaw(c, &f) || f.Key == order.NoKey {
-			return false
-		}
+	if slices.ContainsFunc(flaws, func(f order.Flaw) bool { return !allowsFlaw(c, &f) || f.Key == order.NoKey }) {
+		return false
 	}
 	for _, f := range flaws {
 		// Choose the operation to forget: the last read of the flaw, or else its last successful

@@ -241,12 +241,7 @@ func MayMeanCommand(word, command string) bool {
 
 // hasWord reports whether a space-separated list contains a word.
 func hasWord(list, word string) bool {
-	for each := range strings.FieldsSeq(list) {
-		if each == word {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(strings.Fields(list), word)
 }
 
 func oneOf(list string) func(string) bool {

@@ -1,5 +1,11 @@
 package kafkacompare
 
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+)
+
 // Phase says where a cluster stands between ZooKeeper and KRaft. Its text appears in JSON and in metrics.
 type Phase string
 
@@ -77,10 +83,5 @@ func (r *passData) findPhaseInZooKeeper() Phase {
 }
 
 func (r *passData) hasZooKeeperBroker() bool {
-	for _, broker := range r.brokers.copies {
-		if broker.NextOffset == 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.brokers.copies, func(broker *kafkameta.Copy) bool { return broker.NextOffset == 0 })
 }

@@ -1,6 +1,7 @@
 package roles
 
 import (
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -234,10 +235,5 @@ func (o *leadershipTracker) isReplacedButActive(node string) bool {
 
 // awaitsName reports whether a node may have won an election that the system has not told of.
 func (o *leadershipTracker) awaitsName() bool {
-	for _, m := range o.members {
-		if m.pending != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(o.members, func(m *memberState) bool { return m.pending != nil })
 }
