@@ -114,7 +114,8 @@ func (coverage *copyCoverage) addTopic(name string, copies []*metadataCopy, grou
 	}
 }
 
-func mergeGroups(groupOf map[string]string, from, into string) {
+// mergeGroups moves the members of one group into another.
+func mergeGroups[Group comparable](groupOf map[string]Group, from, into Group) {
 	if from == into {
 		return
 	}

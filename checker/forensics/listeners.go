@@ -27,7 +27,7 @@ func assignListeners(copies []*metadataCopy) {
 		next++
 		for _, address := range addresses {
 			if earlier := listenerOf[address]; earlier != 0 && earlier != c.listener {
-				renumberListener(listenerOf, c.listener, earlier)
+				mergeGroups(listenerOf, c.listener, earlier)
 				c.listener = earlier
 			}
 			listenerOf[address] = c.listener
@@ -36,14 +36,6 @@ func assignListeners(copies []*metadataCopy) {
 	for _, c := range copies {
 		if addresses := c.answeredAddresses(); addresses != nil {
 			c.listener = listenerOf[addresses[0]]
-		}
-	}
-}
-
-func renumberListener(listenerOf map[string]int, from, to int) {
-	for address, listener := range listenerOf {
-		if listener == from {
-			listenerOf[address] = to
 		}
 	}
 }

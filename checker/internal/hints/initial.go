@@ -3,6 +3,7 @@ package hints
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
@@ -100,12 +101,8 @@ func (f *Guesser) tryUnwrittenValues(ctx context.Context) string {
 	}
 	// Give each key its own value, and keep the initial values that the user gave for other keys.
 	initial := make(map[histories.Value]histories.Value, len(o.Initial)+len(firstValues))
-	for key, value := range o.Initial {
-		initial[key] = value
-	}
-	for key, value := range firstValues {
-		initial[key] = value
-	}
+	maps.Copy(initial, o.Initial)
+	maps.Copy(initial, firstValues)
 	o.Initial = initial
 	if class, ok := improvedClass(o); ok {
 		return fmt.Sprintf("values were read that were never written, perhaps left by an earlier run: if the keys held them at first, the verdict is %s; try --initial first-read", class)

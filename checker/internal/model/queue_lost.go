@@ -61,11 +61,7 @@ func (q *queueRule) findDeadlines() (lost []*elementLifetime) {
 type earliestEnds []int32
 
 func newSoonest(moments int) earliestEnds {
-	s := make(earliestEnds, moments+2)
-	for i := range s {
-		s[i] = histories.Open
-	}
-	return s
+	return slices.Repeat(earliestEnds{histories.Open}, moments+2)
 }
 
 func (s earliestEnds) add(began, end int32) {

@@ -88,10 +88,7 @@ func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOr
 // countDependencies counts what each state waits for and lists the events.
 func (g *oneOrderGraph) countDependencies() {
 	h := g.r.v.History
-	at := make([]int32, h.Events)
-	for p := range at {
-		at[p] = noEvent
-	}
+	at := slices.Repeat([]int32{noEvent}, int(h.Events))
 	for k, reg := range g.registers {
 		if reg == nil {
 			continue

@@ -216,10 +216,7 @@ const maxBehind = 1000
 // completed first, ignoring reads that completed before the write began; noOp if none
 // did.
 func (r *keyOrderBuilder) firstKnown(reg *keyOrder) []int32 {
-	first := make([]int32, len(reg.states))
-	for s := range first {
-		first[s] = noOp
-	}
+	first := slices.Repeat([]int32{noOp}, len(reg.states))
 	ops := r.v.History.Operations
 	for _, i := range r.v.Keys[reg.key] {
 		s := r.seen[i]
