@@ -40,9 +40,7 @@ func (m *leaderTerm) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 		if f.State.Leader == m.of.broker || f.Node == m.of.broker || !mayShareTopic(f, m.began) {
 			continue
 		}
-		if best == nil {
-			best = f
-		}
+		best = cmp.Or(best, f)
 		if f.State.LeaderEpoch > best.State.LeaderEpoch {
 			break
 		}

@@ -1,6 +1,7 @@
 package forensics
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -121,9 +122,7 @@ func insteadOfClients(files []kafkalogs.Reading) string {
 			continue
 		}
 		found = true
-		if f.Client.Bootstrap != "" {
-			address = f.Client.Bootstrap
-		}
+		address = cmp.Or(f.Client.Bootstrap, address)
 		for _, topic := range f.Client.Topics {
 			topics = append(topics, regexp.QuoteMeta(topic))
 		}

@@ -1,6 +1,7 @@
 package kafkalogs
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -70,9 +71,7 @@ func (d *described) listLine(text string, f *Fact) lineResult {
 }
 
 func (d *described) beginList(prefix string, f *Fact) *topicList {
-	if prefix == "" {
-		prefix = d.lists.heading
-	}
+	prefix = cmp.Or(prefix, d.lists.heading)
 	answer := d.newAnswer(prefix, f)
 	answer.Copy.IsList = true
 	answer.Copy.Lines[logfact.AllTopics] = quoteLine(f, "(an empty list)")

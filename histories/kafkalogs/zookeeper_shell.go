@@ -1,6 +1,7 @@
 package kafkalogs
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -333,8 +334,6 @@ func (s *zooKeeperShell) continueAnswer(text string, f *Fact) lineResult {
 	}
 	result := s.readAnswer(whole, f)
 	result.quote = whole
-	if result.kind == "" {
-		result.kind = "ZooKeeper: parts of answers"
-	}
+	result.kind = cmp.Or(result.kind, "ZooKeeper: parts of answers")
 	return result
 }

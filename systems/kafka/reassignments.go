@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -175,9 +176,8 @@ func (b *broker) alterReassignments(ctx context.Context, replicas reassignment) 
 			err := kerr.ErrorForCode(p.ErrorCode)
 			if err == nil {
 				accepted++
-			} else if refusal == nil {
-				refusal = err
 			}
+			refusal = cmp.Or(refusal, err)
 		}
 	}
 	return accepted, refusal

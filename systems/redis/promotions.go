@@ -1,6 +1,9 @@
 package redis
 
-import "sync"
+import (
+	"cmp"
+	"sync"
+)
 
 // promotionOrder remembers in which order servers were first seen as masters.
 type promotionOrder struct {
@@ -23,9 +26,7 @@ func (p *promotionOrder) newestMaster(masters, replicas []string) (name string) 
 	}
 	latest := 0
 	for _, master := range masters {
-		if p.since[master] == 0 {
-			p.since[master] = p.looks
-		}
+		p.since[master] = cmp.Or(p.since[master], p.looks)
 		if since := p.since[master]; since > latest {
 			name = master
 			latest = since

@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -203,9 +204,7 @@ func CheckKey(ctx context.Context, h *histories.History, key int32, ops []int32,
 }
 
 func (o Options) withDefaults() Options {
-	if o.Engine == "" {
-		o.Engine = EngineAuto
-	}
+	o.Engine = cmp.Or(o.Engine, EngineAuto)
 	if o.Timeout <= 0 {
 		o.Timeout = DefaultTimeout
 	}
@@ -284,9 +283,7 @@ func Summarize(keys []keyOutcome) Result {
 			r.Failures = append(r.Failures, k.failure)
 			confirmed = confirmed && (k.confirmed || k.proofSkipped)
 		case Undecided:
-			if r.Reason == "" {
-				r.Reason = k.reason
-			}
+			r.Reason = cmp.Or(r.Reason, k.reason)
 			if r.Answer == Holds {
 				r.Answer = Undecided
 			}

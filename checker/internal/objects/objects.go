@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,9 +31,7 @@ import (
 func (j *judgement) judgeObject(ctx context.Context) {
 	j.reason = j.linear.Reason
 	for _, l := range level.ObjectLevels {
-		if j.answers[l] == "" {
-			j.answers[l] = level.Undecided
-		}
+		j.answers[l] = cmp.Or(j.answers[l], level.Undecided)
 	}
 	if j.linear.Answer == linear.Violated {
 		j.reason = fmt.Sprintf(NoOrderInRealTime+"; whether reads of the %s were only old is not decided", j.Spec.Model)

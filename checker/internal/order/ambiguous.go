@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
@@ -42,9 +43,7 @@ func (res *Result) decideDespiteAmbiguity(final int32) {
 		res.Answer = linear.Violated
 		res.Flaws = []Flaw{flawOfSearch(r.v.History, found)}
 	case linear.Undecided:
-		if found.Bug != "" {
-			res.Reason = found.Bug
-		}
+		res.Reason = cmp.Or(found.Bug, res.Reason)
 	}
 }
 

@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -74,8 +75,5 @@ func LacksRealTime(h *histories.History) bool {
 
 // PathName returns the name of a path in a verdict; reads without a path get a name too.
 func PathName(path string) string {
-	if path == "" {
-		return "unnamed"
-	}
-	return path
+	return cmp.Or(path, "unnamed")
 }

@@ -1,6 +1,7 @@
 package zkcompare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -281,10 +282,7 @@ func (w *Watch) screenOfData() string {
 	if found := slices.Concat(w.summaries.describeDifferences(), w.ofZnodes); len(found) > 0 {
 		return divergent + "\n  " + strings.Join(found, "\n  ")
 	}
-	if text := w.headline(); text != "" {
-		return text
-	}
-	return "the servers' data were not compared yet"
+	return cmp.Or(w.headline(), "the servers' data were not compared yet")
 }
 
 // WriteMetrics writes the state in Prometheus's text format.

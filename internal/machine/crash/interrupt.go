@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -25,10 +26,7 @@ func Interrupt(ctx context.Context, died func() error, wait func(context.Context
 			if err == nil {
 				return nil
 			}
-			if death := died(); death != nil {
-				return death
-			}
-			return err
+			return cmp.Or(died(), err)
 		case <-time.After(deathPollInterval):
 			if death := died(); death != nil {
 				cancel()

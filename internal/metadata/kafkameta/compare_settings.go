@@ -1,6 +1,7 @@
 package kafkameta
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -95,9 +96,7 @@ func (c *comparison) withOwnMetadata(item Item, views []copyValue) []copyValue {
 		told = views[0].value
 	}
 	for _, v := range views {
-		if v.Unapplied[item] != "" {
-			told = v.Unapplied[item]
-		}
+		told = cmp.Or(v.Unapplied[item], told)
 	}
 	if told == "" {
 		return views

@@ -54,9 +54,7 @@ func (f *file) learnFromTrial() error {
 		f.adoptLayout(l, s)
 		_, first = f.runTrial()
 	}
-	if f.Earlier == nil {
-		f.Earlier = first.Survey
-	}
+	f.Earlier = cmp.Or(f.Earlier, first.Survey)
 	if f.cols.HasDurations {
 		f.askAboutTiming(f.timings.Choose(f.layout, t.timed))
 	}

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -65,10 +66,7 @@ func (f *file) stepOfTimes(t *trial) (step time.Duration) {
 
 // stepOfDurations returns 1 s if all durations are written as whole seconds, and otherwise at most 1 ms.
 func (f *file) stepOfDurations(operations []timing.TimedOperation) time.Duration {
-	step := time.Second
-	if f.timings.Chosen.DurationUnit != 0 {
-		step = f.timings.Chosen.DurationUnit
-	}
+	step := cmp.Or(f.timings.Chosen.DurationUnit, time.Second)
 	for _, op := range operations {
 		length, _ := f.timings.Chosen.LengthOf(op.Took)
 		if op.Took.ShowsFraction {

@@ -1,6 +1,7 @@
 package bypass
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -104,9 +105,7 @@ func (w *cutWatch) involvesNode(node string) bool {
 func (w *cutWatch) recordLeak(traffic string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.leak == "" {
-		w.leak = traffic
-	}
+	w.leak = cmp.Or(w.leak, traffic)
 }
 
 func (w *cutWatch) recordFailure(err error) {

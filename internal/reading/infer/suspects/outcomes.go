@@ -1,6 +1,7 @@
 package suspects
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -259,9 +260,7 @@ func (s *suspicion) addFailureChoices(field string, odd []oddValue) {
 			if o.among != nil {
 				o.addOtherWords(words, field, otherwise)
 			}
-			if first == 0 {
-				first = m
-			}
+			first = cmp.Or(first, m)
 		}
 		if slices.ContainsFunc(s.choices, func(c mapping.Choice) bool { return maps.Equal(c.Words, words) }) {
 			continue

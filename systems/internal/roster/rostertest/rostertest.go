@@ -2,6 +2,7 @@
 package rostertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,10 +76,7 @@ func (s *Site) Roles(entries []systems.RosterEntry) string {
 		if container == "" {
 			container = roster.Locate(s, e.Addresses)
 		}
-		if container == "" {
-			container = "?"
-		}
-		text := container + " " + e.Role
+		text := cmp.Or(container, "?") + " " + e.Role
 		if !e.Node {
 			text = "(" + text + ")"
 		}
