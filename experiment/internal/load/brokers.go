@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/settle"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -316,10 +317,8 @@ func (v *clientEnv) Call(to protocol.ID, m protocol.Message, timeout time.Durati
 
 func (v *clientEnv) After(d time.Duration, f func()) {
 	v.next = func() {
-		select {
-		case <-time.After(d):
+		if sleep.For(v.ctx, d) {
 			f()
-		case <-v.ctx.Done():
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -16,9 +17,7 @@ import (
 func awaitService(ctx context.Context, counts func() workloads.Counts, period time.Duration) {
 	for served := 0; served < 2; {
 		before := counts().OK
-		select {
-		case <-time.After(period):
-		case <-ctx.Done():
+		if !sleep.For(ctx, period) {
 			return
 		}
 		if counts().OK > before {
