@@ -17,6 +17,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
@@ -77,5 +78,5 @@ func saveResults(news ...result) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(all.write(resultsFile), os.WriteFile(pageFile, []byte(text), 0o644))
+	return errors.Join(jsonl.Write(resultsFile, all), os.WriteFile(pageFile, []byte(text), 0o644))
 }

@@ -54,5 +54,3 @@ func readResults(file string) (results, error) {
 	all := results{}
 	return all, jsonl.Read(file, func(r result) { all[r.Attempt] = r })
 }
-
-func (all results) write(file string) error { return jsonl.Write(file, all) }
