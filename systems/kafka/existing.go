@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/systems"
@@ -300,8 +301,8 @@ func (e *existing) meet(ctx context.Context, w *Watcher) error {
 		e.Foreign = append(e.Foreign, string(b.to))
 		e.at[b.to] = b.address
 		e.versions["kafka"] = guessVersion(a.supported)
-		e.roles = e.roles && maxAPIVersion(a.supported, kmsg.Fetch) >= roleVersion
-		e.ignoresUnclean = e.ignoresUnclean && maxAPIVersion(a.supported, kmsg.Fetch) < uncleanKRaftFetchVersion
+		e.roles = e.roles && kafkacompare.NewestVersion(a.supported, kmsg.Fetch) >= roleVersion
+		e.ignoresUnclean = e.ignoresUnclean && kafkacompare.NewestVersion(a.supported, kmsg.Fetch) < uncleanKRaftFetchVersion
 		e.access.pace = e.access.pace.slowerOf(a.pace)
 	}
 	return nil

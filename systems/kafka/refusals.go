@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -42,18 +43,7 @@ var errControllerListener = errors.New("this is the listener of a controller")
 // isControllerListener reports whether an ApiVersions response comes from a controller's listener,
 // which supports no Produce requests.
 func isControllerListener(supported *kmsg.ApiVersionsResponse) bool {
-	return len(supported.ApiKeys) > 0 && maxAPIVersion(supported, kmsg.Produce) < 0
-}
-
-// maxAPIVersion returns the newest version of a request that a broker supports, or -1 if it does
-// not support the request.
-func maxAPIVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
-	for _, k := range supported.ApiKeys {
-		if k.ApiKey == request.Int16() {
-			return k.MaxVersion
-		}
-	}
-	return -1
+	return len(supported.ApiKeys) > 0 && kafkacompare.NewestVersion(supported, kmsg.Produce) < 0
 }
 
 // discoverRequirements probes a listener with TLS if the client uses TLS, and otherwise without. If

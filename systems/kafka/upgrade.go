@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/places"
@@ -190,7 +191,7 @@ func (c *Cluster) raiseFeatures(ctx context.Context) (change featureChange, err 
 func requestAllFeatures(ctx context.Context, node *broker) (*kmsg.ApiVersionsResponse, error) {
 	const versionWithAllFeatures = 4
 	versions, err := node.versions(ctx)
-	if err != nil || maxAPIVersion(versions, kmsg.ApiVersions) < versionWithAllFeatures {
+	if err != nil || kafkacompare.NewestVersion(versions, kmsg.ApiVersions) < versionWithAllFeatures {
 		return versions, err
 	}
 	request := kmsg.NewPtrApiVersionsRequest()

@@ -86,7 +86,7 @@ func describeConfigs(
 	ctx context.Context, broker kmsg.Requestor, supported *kmsg.ApiVersionsResponse, resources []kmsg.DescribeConfigsRequestResource,
 ) (map[string]describedConfigs, error) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.Version = min(newestVersion(supported, kmsg.DescribeConfigs), maxConfigsVersion)
+	request.Version = min(NewestVersion(supported, kmsg.DescribeConfigs), maxConfigsVersion)
 	if request.Version < minConfigsVersion {
 		return nil, errUnsupported
 	}
@@ -215,7 +215,7 @@ func (b *brokerSession) addTopicConfigs(topic string, configs []kmsg.DescribeCon
 
 func (b *brokerSession) readACLs(ctx context.Context) error {
 	request := kmsg.NewPtrDescribeACLsRequest()
-	request.Version = min(newestVersion(b.supported, kmsg.DescribeACLs), maxACLsVersion)
+	request.Version = min(NewestVersion(b.supported, kmsg.DescribeACLs), maxACLsVersion)
 	if request.Version < minACLsVersion {
 		return errUnsupported
 	}
@@ -246,7 +246,7 @@ func (b *brokerSession) readACLs(ctx context.Context) error {
 
 func (b *brokerSession) readQuotas(ctx context.Context) error {
 	request := kmsg.NewPtrDescribeClientQuotasRequest()
-	request.Version = min(newestVersion(b.supported, kmsg.DescribeClientQuotas), maxQuotasVersion)
+	request.Version = min(NewestVersion(b.supported, kmsg.DescribeClientQuotas), maxQuotasVersion)
 	if request.Version < 0 {
 		return errUnsupported
 	}

@@ -84,7 +84,7 @@ type brokerSession struct {
 }
 
 // usesKRaft reports whether the broker follows the metadata log. Only then can it describe that log's quorum.
-func (b *brokerSession) usesKRaft() bool { return newestVersion(b.supported, kmsg.DescribeQuorum) >= 0 }
+func (b *brokerSession) usesKRaft() bool { return NewestVersion(b.supported, kmsg.DescribeQuorum) >= 0 }
 
 // listsItself reports whether the broker believes that it is a live member of the cluster.
 func (b *brokerSession) listsItself() bool {
@@ -204,7 +204,7 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 	if err != nil {
 		return err
 	}
-	if newestVersion(broker.supported, kmsg.Metadata) < 0 {
+	if NewestVersion(broker.supported, kmsg.Metadata) < 0 {
 		return errLeftOut
 	}
 	// With KRaft, the epoch of the features is the offset of the last record that the broker has applied. It is read first,
@@ -271,7 +271,7 @@ func joinAddress(host string, port int32) string {
 
 func (r *brokerReader) readMetadata(ctx context.Context, answers *brokerAnswers, broker *brokerSession, topics []kmsg.MetadataRequestTopic) (*kmsg.MetadataResponse, error) {
 	request := kmsg.NewPtrMetadataRequest()
-	request.Version = min(newestVersion(broker.supported, kmsg.Metadata), maxMetadataVersion)
+	request.Version = min(NewestVersion(broker.supported, kmsg.Metadata), maxMetadataVersion)
 	request.Topics = topics
 	response, err := request.RequestWith(ctx, broker)
 	switch {

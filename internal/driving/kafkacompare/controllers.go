@@ -129,12 +129,12 @@ func (v *controllerView) read(ctx context.Context) (err error) {
 	switch {
 	case err != nil:
 		return err
-	case newestVersion(v.supported, kmsg.FetchSnapshot) < 0:
+	case NewestVersion(v.supported, kmsg.FetchSnapshot) < 0:
 		return unusableError{errors.New("this is not the listener of a KRaft controller; use the one that controller.listener.names names")}
-	case newestVersion(v.supported, kmsg.Fetch) < fetchVersion:
+	case NewestVersion(v.supported, kmsg.Fetch) < fetchVersion:
 		return unusableError{errors.New("this controller is too old; reading the log needs Kafka 3.3 or later")}
 	}
-	version := min(newestVersion(v.supported, kmsg.Fetch), fetchVersionWithLeaderAddress)
+	version := min(NewestVersion(v.supported, kmsg.Fetch), fetchVersionWithLeaderAddress)
 	response, err := v.fetch(ctx, version, fetchPosition{offset: math.MaxInt64})
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func (b *brokerSession) readCoordinators(ctx context.Context, kind kafkameta.Coo
 }
 
 func (b *brokerSession) findCoordinators(ctx context.Context, keyType int8, keys []string) (map[string]kmsg.FindCoordinatorResponseCoordinator, error) {
-	version := min(newestVersion(b.supported, kmsg.FindCoordinator), coordinatorVersionWithBatches)
+	version := min(NewestVersion(b.supported, kmsg.FindCoordinator), coordinatorVersionWithBatches)
 	if version < minCoordinatorVersion {
 		return nil, errUnsupported
 	}

@@ -31,7 +31,7 @@ func (e MisroutedError) Error() string {
 // CheckIdentity returns a MisroutedError if a connection is seen to lead to another broker than the expected one. supported
 // and metadata are that connection's responses. It prefers evidence that needs no further permission.
 func CheckIdentity(ctx context.Context, broker kmsg.Requestor, expected int32, supported *kmsg.ApiVersionsResponse, metadata *kmsg.MetadataResponse) error {
-	version := newestVersion(supported, kmsg.ListOffsets)
+	version := NewestVersion(supported, kmsg.ListOffsets)
 	ledBy := sampleLeaderships(metadata)
 	// An epoch has one leader, so a broker that serves a partition in the present epoch is that leader.
 	roles, _ := ReadRoles(ctx, broker, version, ledBy[expected]) // the next two requests may still tell

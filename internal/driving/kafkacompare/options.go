@@ -124,8 +124,8 @@ func (s passScope) covers(subject kafkameta.Subject) bool {
 	return subject.Field.IsSetting() && subject.Field != kafkameta.FieldTopicConfig
 }
 
-// newestVersion returns the newest version of a request that a node supports, or -1.
-func newestVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
+// NewestVersion returns the newest version of a request that a node supports, or -1.
+func NewestVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
 	for _, key := range supported.ApiKeys {
 		if key.ApiKey == request.Int16() {
 			return key.MaxVersion

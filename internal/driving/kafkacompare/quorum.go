@@ -63,7 +63,7 @@ func (q *quorum) majority() int { return len(q.voters)/2 + 1 }
 // errNotActive if the request has reached no active controller.
 func describeQuorum(ctx context.Context, node Connection, supported *kmsg.ApiVersionsResponse) (*quorum, error) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Version = min(newestVersion(supported, kmsg.DescribeQuorum), quorumVersionWithAddresses)
+	request.Version = min(NewestVersion(supported, kmsg.DescribeQuorum), quorumVersionWithAddresses)
 	if request.Version < 1 {
 		return nil, errQuorumUnsupported
 	}

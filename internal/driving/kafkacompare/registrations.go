@@ -143,7 +143,7 @@ func findReachable(ctx context.Context, reader *brokerReader, addresses map[int3
 // returns nil if no copy tells them, with an error if a broker should have.
 func (r *passData) registeredAddresses(ctx context.Context) (addresses map[int32]string, err error) {
 	for _, broker := range r.brokers.kraftBrokers() {
-		if newestVersion(broker.supported, kmsg.DescribeCluster) < firstVersionWithFencedBrokers {
+		if NewestVersion(broker.supported, kmsg.DescribeCluster) < firstVersionWithFencedBrokers {
 			continue
 		}
 		addresses, err = describeAllBrokers(ctx, broker)

@@ -70,7 +70,7 @@ func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, 
 	case replicas.LogSizes != nil:
 		mayLead = namesOfLogs(replicas.LogSizes)
 		maps.Copy(mayLead, assigned)
-	case newestVersion(broker.supported, kmsg.DescribeLogDirs) < 0: // this is not Kafka itself, and it may list nodes that serve no partitions
+	case NewestVersion(broker.supported, kmsg.DescribeLogDirs) < 0: // this is not Kafka itself, and it may list nodes that serve no partitions
 		mayLead = assigned
 		broker.explain(kafkameta.FieldActingLeader, "", errUnsupported)
 	}
@@ -116,7 +116,7 @@ func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSessi
 // log. Kafka lists no folder that it has renamed to end in -delete or -stray (LogManager.allLogs).
 func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (logSizes, error) {
 	request := kmsg.NewPtrDescribeLogDirsRequest()
-	request.Version = min(newestVersion(broker.supported, kmsg.DescribeLogDirs), maxLogDirsVersion)
+	request.Version = min(NewestVersion(broker.supported, kmsg.DescribeLogDirs), maxLogDirsVersion)
 	if request.Version < 0 {
 		return nil, errUnsupported
 	}
@@ -165,7 +165,7 @@ func (b *brokerSession) readLeads(ctx context.Context, partitions partitionSet) 
 			epochs[name] = p.LeaderEpoch
 		}
 	}
-	roles, err := ReadRoles(ctx, b, newestVersion(b.supported, kmsg.ListOffsets), epochs)
+	roles, err := ReadRoles(ctx, b, NewestVersion(b.supported, kmsg.ListOffsets), epochs)
 	b.explain(kafkameta.FieldActingLeader, "", err)
 	b.held.Replicas.Leads = make(partitionSet, len(roles))
 	for name, role := range roles {
@@ -178,7 +178,7 @@ func (b *brokerSession) readLeads(ctx context.Context, partitions partitionSet) 
 
 // readEndOffsets asks where a broker's logs of some partitions end, whether it leads them or not.
 func (b *brokerSession) readEndOffsets(ctx context.Context, epochs map[kafkameta.PartitionName]int32) {
-	roles, err := listEndOffsets(ctx, b, newestVersion(b.supported, kmsg.ListOffsets), forDebugging, epochs)
+	roles, err := listEndOffsets(ctx, b, NewestVersion(b.supported, kmsg.ListOffsets), forDebugging, epochs)
 	b.explain(kafkameta.FieldShortISR, "", err)
 	b.held.Replicas.EndOffsets = map[kafkameta.PartitionName]int64{}
 	for name, role := range roles {
@@ -192,7 +192,7 @@ func (b *brokerSession) readEndOffsets(ctx context.Context, epochs map[kafkameta
 // checkTopicIDs asks whether the logs of some replicas have the topic ids that are in the broker's metadata. A quota answers
 // with an empty response, so it then waits, and asks about fewer replicas at once.
 func (r *brokerReader) checkTopicIDs(ctx context.Context, broker *brokerSession, assigned partitionSet) error {
-	if newestVersion(broker.supported, kmsg.Fetch) < fetchVersion {
+	if NewestVersion(broker.supported, kmsg.Fetch) < fetchVersion {
 		return errUnsupported
 	}
 	var remaining []kafkameta.PartitionName
