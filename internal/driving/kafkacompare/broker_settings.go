@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -118,14 +119,10 @@ func (b *brokerSession) readBrokerConfigs(ctx context.Context) error {
 		{ResourceType: kmsg.ConfigResourceTypeBroker}, {ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: id},
 	})
 	defaults, hasDefaults := results[""]
-	switch {
-	case err != nil:
+	if err := cmp.Or(err, defaults.err, results[id].err); err != nil {
 		return err
-	case defaults.err != nil:
-		return defaults.err
-	case results[id].err != nil:
-		return results[id].err
-	case !hasDefaults || len(results[id].configs) == 0:
+	}
+	if !hasDefaults || len(results[id].configs) == 0 {
 		return errLeftOut
 	}
 	for _, config := range defaults.configs {

@@ -138,9 +138,6 @@ func describeMissingBrokers(authority *kafkameta.Copy, brokers []int32) string {
 			names = append(names, fmt.Sprint("broker ", id))
 		}
 	}
-	if names == nil {
-		return ""
-	}
 	return english.List(names)
 }
 

@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -202,9 +203,5 @@ func forEach(ctx context.Context, count int, read func(ctx context.Context, i in
 			return err
 		})
 	}
-	err := group.Wait()
-	if err != nil {
-		return err
-	}
-	return ctx.Err()
+	return cmp.Or(group.Wait(), ctx.Err())
 }
