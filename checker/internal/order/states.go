@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -416,13 +417,7 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 		if c := cmp.Compare(a.Version, b.Version); c != 0 {
 			return c
 		}
-		if x, y := isChangingCAS(h, a.Op), isChangingCAS(h, b.Op); x != y {
-			if x {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(a.Op, b.Op)
+		return cmp.Or(recorded.TrueFirst(isChangingCAS(h, a.Op), isChangingCAS(h, b.Op)), cmp.Compare(a.Op, b.Op))
 	}
 	if !slices.IsSortedFunc(rest, order) {
 		slices.SortFunc(rest, order)

@@ -3,8 +3,9 @@ package failover
 import (
 	"context"
 	"runtime"
-	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
 const (
@@ -31,14 +32,6 @@ func (t *writeTiming) noteAcknowledgedWrite(sent, now time.Time, others int) {
 	}
 }
 
-// medianWriteTime returns the median time of a write.
-func (t *writeTiming) medianWriteTime() time.Duration {
-	if len(t.took) == 0 {
-		return 0
-	}
-	return slices.Sorted(slices.Values(t.took))[len(t.took)/2]
-}
-
 // AwaitWrite returns when the next write has taken a part of the usual time, or when ctx is over.
 //
 // If part is 1, it returns when a write is acknowledged. It then prefers one with no other operation
@@ -47,7 +40,7 @@ func (t *writeTiming) medianWriteTime() time.Duration {
 func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	w.mu.Lock()
 	next := w.timing.writing.next()
-	delay := time.Duration(part * float64(w.timing.medianWriteTime()))
+	delay := time.Duration(part * float64(median.Of(w.timing.took)))
 	if part == 1 {
 		next = w.timing.written.next()
 		delay = 0

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
 func TestTheUsualTimeOfAWriteIgnoresOldAndSlowOnes(t *testing.T) {
@@ -18,7 +19,7 @@ func TestTheUsualTimeOfAWriteIgnoresOldAndSlowOnes(t *testing.T) {
 		}
 		timed.noteAcknowledgedWrite(now, now.Add(took), 0)
 	}
-	if got := timed.medianWriteTime(); got != 2*ms || len(timed.took) != timedWrites {
+	if got := median.Of(timed.took); got != 2*ms || len(timed.took) != timedWrites {
 		t.Errorf("got %v from %d writes", got, len(timed.took))
 	}
 }
