@@ -20,9 +20,6 @@ import (
 // hardwareActions lists the actions that need a simulated disk or clock.
 func hardwareActions() []action { return slices.Concat(diskActions(), clockActions()) }
 
-// clusterTriggers lists the events that a cluster itself reports, and that a script can wait for.
-func clusterTriggers() []trigger { return diskTriggers() }
-
 // basicActions lists the actions that cut off, pause or kill nodes.
 func basicActions() []action { return slices.Concat(networkActions(), processActions()) }
 

@@ -137,6 +137,7 @@ func (b brokenDisks) affectedNodes() (nodes []string) {
 // fsyncEvent is the event that a node is about to sync a file.
 const fsyncEvent = "fsync"
 
+// diskTriggers lists the events that a cluster's disks report, and that a script can wait for.
 func diskTriggers() []trigger {
 	return []trigger{{name: fsyncEvent, available: hardwareNeeded(systems.Disks), await: awaitSync}}
 }

@@ -251,7 +251,7 @@ func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 //     expression.
 func (s Settings) resolveEvent(on *eventCondition) (err error) {
 	known := append([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs))...)
-	for _, t := range clusterTriggers() {
+	for _, t := range diskTriggers() {
 		known = append(known, t.name)
 		if t.name == on.kind {
 			on.trigger = t

@@ -62,15 +62,12 @@ type periodicQuery struct {
 	outdated <-chan struct{}
 }
 
-// FollowKeys is like Follow for the keys of a workload.
+// FollowKeys is like Follower.Follow for the keys of a workload.
 func FollowKeys(rec *histories.Recorder, keys []histories.Value, l systems.Leadership) (end func()) {
-	return Follow(Options{Leadership: l, Keys: keys, Note: rec.Note, Now: rec.Now, AskFirst: true})
+	return NewFollower(Options{Leadership: l, Keys: keys, Note: rec.Note, Now: rec.Now, AskFirst: true}).Follow()
 }
 
 // Follow records roles until end is called.
-func Follow(o Options) (end func()) { return NewFollower(o).Follow() }
-
-// Follow is like the function of that name.
 func (f *Follower) Follow() (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	if f.AskFirst && f.Leaders != nil {

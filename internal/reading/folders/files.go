@@ -12,7 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 )
 
 // This file recognizes single files by their content.
@@ -102,7 +102,7 @@ func isReport(path string, head []byte) bool {
 var invokes = regexp.MustCompile(`(?s)^\s*[\[{(].*(:type :invoke|"type": ?"invoke")`)
 
 func (s *search) isHistory(path string, head []byte) bool {
-	return head != nil && !isReport(path, head) && (formats.IsHistoryWith(s.Read, head) || invokes.Match(head))
+	return head != nil && !isReport(path, head) && (convert.BeginsLikeHistory(s.Read, head) || invokes.Match(head))
 }
 
 // visitFile takes a file, skips it, or keeps it for a second look.

@@ -18,7 +18,7 @@ import (
 )
 
 // IsHistory reports whether a text begins like a history.
-func IsHistory(head []byte) bool { return IsHistoryWith(convert.Options{}, head) }
+func IsHistory(head []byte) bool { return convert.BeginsLikeHistory(convert.Options{}, head) }
 
 // Result is the first plausible reading of a history, and what was detected while reading it. An
 // answer about it counts only after Confirm.
@@ -43,6 +43,3 @@ func Events(o convert.Options, s split.Source, judge Judge, take func(*histories
 	}
 	return convert.Events(o, s, confirm, take)
 }
-
-// IsHistoryWith is like IsHistory, for a text that is going to be read with some options.
-func IsHistoryWith(o convert.Options, head []byte) bool { return convert.BeginsLikeHistory(o, head) }

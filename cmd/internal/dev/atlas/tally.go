@@ -109,5 +109,3 @@ func readTallies(name string) (tallies, error) {
 	all := tallies{}
 	return all, jsonl.Read(name, func(t tally) { all[t.Trial] = t })
 }
-
-func (all tallies) write(name string) error { return jsonl.Write(name, all) }

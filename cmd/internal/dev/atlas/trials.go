@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -63,7 +64,7 @@ func (r runner) runMissingTrials(ctx context.Context, all tallies, trials []tria
 	defer stop()
 	err := measure.All(ctx, jobs, r.atOnce, func(_ string, one tally) error {
 		all[one.Trial] = one.plus(all[one.Trial])
-		return all.write(results)
+		return jsonl.Write(results, all)
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil
