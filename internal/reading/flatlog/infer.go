@@ -90,13 +90,11 @@ func (g *flatLog) assign(role string, names ...string) {
 	}
 }
 
-// takeStandardField returns the first field that has one of some folded names. No mapping names such a field.
-func (g *flatLog) takeStandardField(role string, usual ...string) string {
-	name := g.findField("", usual...)
-	if name != "" {
+// takeStandardField gives a role to the first field that has one of some folded names. No mapping names such a field.
+func (g *flatLog) takeStandardField(role string, usual ...string) {
+	if name := g.findField("", usual...); name != "" {
 		g.Roles[name] = role
 	}
-	return name
 }
 
 // fieldWithRole returns the field that takeStandardField has taken for a role, or "".

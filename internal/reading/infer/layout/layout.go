@@ -309,7 +309,7 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	l.filled = vocab.FilterNames(s.Names, func(name string) bool { return s.anyValue(name, cell.IsFilled) })
 	l.findSteps(s)
 	l.findUnused(s)
-	l.describeFields(s)
+	l.describeFields()
 	return l, s, nil
 }
 
@@ -376,7 +376,7 @@ func (l *Layout) kindField(s *Sample) string {
 }
 
 // describeFields notes the fields that are not called after their role.
-func (l *Layout) describeFields(s *Sample) {
+func (l *Layout) describeFields() {
 	var all []string
 	for _, role := range slices.Sorted(maps.Keys(l.Of)) {
 		if name := strings.Join(l.Of[role], " or "); name != "" && name != role {
