@@ -46,6 +46,7 @@ var (
 type plantedStore string
 
 const (
+	raftStore plantedStore = ""
 	// isrStore has Kafka's design. Some of its bugs only stop it, so no recovery counts.
 	isrStore   plantedStore = "isr"
 	paxosStore plantedStore = "paxos"
@@ -107,30 +108,19 @@ func clockDriftFaults(factor float64) string {
 
 func allSubjects() []subject {
 	var all []subject
-	for _, b := range planted.Given {
-		all = append(all, subject{group: given, name: string(b), bug: b})
+	addBugs := func(group subjectGroup, store plantedStore, bugs []planted.Bug) {
+		for _, b := range bugs {
+			all = append(all, subject{group: group, name: string(b), bug: b, store: store})
+		}
 	}
-	for _, b := range planted.Known {
-		all = append(all, subject{group: known, name: string(b), bug: b})
-	}
-	for _, b := range planted.HeldOut {
-		all = append(all, subject{group: heldOut, name: string(b), bug: b})
-	}
-	for _, b := range planted.ISR {
-		all = append(all, subject{group: inSync, name: string(b), bug: b, store: isrStore})
-	}
-	for _, b := range planted.OfRaft() {
-		all = append(all, subject{group: virtualRaft, name: string(b), bug: b})
-	}
-	for _, b := range planted.ISR {
-		all = append(all, subject{group: virtualInSync, name: string(b), bug: b, store: isrStore})
-	}
-	for _, b := range paxos.Tuning {
-		all = append(all, subject{group: virtualPaxos, name: string(b), bug: b, store: paxosStore})
-	}
-	for _, b := range paxos.HeldOut {
-		all = append(all, subject{group: virtualHeldOut, name: string(b), bug: b, store: paxosStore})
-	}
+	addBugs(given, raftStore, planted.Given)
+	addBugs(known, raftStore, planted.Known)
+	addBugs(heldOut, raftStore, planted.HeldOut)
+	addBugs(inSync, isrStore, planted.ISR)
+	addBugs(virtualRaft, raftStore, planted.OfRaft())
+	addBugs(virtualInSync, isrStore, planted.ISR)
+	addBugs(virtualPaxos, paxosStore, paxos.Tuning)
+	addBugs(virtualHeldOut, paxosStore, paxos.HeldOut)
 	for _, g := range toys.VisibleGuards() {
 		all = append(all, unguardedToy(g))
 	}
