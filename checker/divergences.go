@@ -147,11 +147,11 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 	case isSplitBrain():
 		isMerged = splits.addOrMerge(e, builder)
 	case builder != nil:
-		context := slices.Clone(e.known.Steps)
-		if e.Kind == EpisodeContradiction { // the story replaces the step which only says that reads fit no order
-			context = slices.DeleteFunc(context, func(step words.Step) bool { return step.Rank == words.Behaviour })
+		// The story says what the node did better than a count of its reads, except that it still acted as leader.
+		isReplaced := func(step words.Step) bool {
+			return step.Rank == words.Detail || (step.Rank == words.Behaviour && !e.DeposedLeader)
 		}
-		e.setStory(builder, context)
+		e.setStory(builder, slices.DeleteFunc(slices.Clone(e.known.Steps), isReplaced))
 	default:
 		// No story fits, so the placeholder stays. The table still needs a builder.
 		builder = s.BuildWithoutStory(proofWithRead, firstWrongRead)
@@ -180,7 +180,10 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 		return anomalies[0]
 	}
 	for _, a := range anomalies {
-		fitsKind := a != nil && a.Text != "" && (story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit)
+		if a == nil || a.Kind == KindNotLinearizable { // that kind says less than any story
+			continue
+		}
+		fitsKind := story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit
 		if fitsKind && builder.IsShownBy(s.proofForNarrator("", a)) {
 			return new(*a)
 		}

@@ -31,14 +31,14 @@ func lostAfterKill(t *testing.T, done string) *histories.History {
 
 func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
 	for done, want := range map[string]string{
-		"3100000000": "a was killed at 3.0 s.",
-		"5000000000": "a was killed between 3.0 s and 5.0 s.",
+		"3100000000": "At 3.0 s a was killed.",
+		"5000000000": "Between 3.0 s and 5.0 s a was killed.",
 	} {
 		v, err := checker.Check(lostAfterKill(t, done), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(v.Episodes) != 1 || !strings.HasPrefix(v.Episodes[0].Text, want) {
+		if len(v.Episodes) != 1 || !strings.Contains(v.Episodes[0].Text, want) {
 			t.Errorf("want %q, got %+v", want, v.Episodes)
 		}
 	}

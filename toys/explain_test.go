@@ -6,8 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/push"
@@ -150,18 +149,34 @@ func TestExplainFollowsWhatTheStoryIsAbout(t *testing.T) {
 	})
 
 	t.Run("the broker had caught up unseen", func(t *testing.T) {
-		story := &divergence.Story{
-			Kind: divergence.NeverCaughtUp, Blamed: "b3", Sentences: []string{"b3 never caught up."},
-			Facts: []divergence.Fact{{Role: divergence.WrongRead, Key: histories.String("t-0")}},
+		h := script.History(t, `1ms write t-0 b1/1 version=1; 40ms write t-0 b3/3 version=3; 48ms final-reads
+			50ms b3 read t-0 b1/1 version=1 path=broker; 60ms b2 read t-0 b3/3 version=3 path=broker`)
+		v, err := checker.Check(h, checker.Options{Model: checker.Leadership})
+		if err != nil {
+			t.Fatal(err)
 		}
-		proof := &checker.Anomaly{Kind: checker.KindStuck, Witness: witness}
-		v := &checker.Verdict{Episodes: []checker.Episode{{Divergence: story, Text: story.Sentences[0], Proof: proof}}}
 		Explain("push", v, []sim.Entry{
 			note(42, "b3", node.Trace{What: "push-applied", Key: "t-0", Leader: 3, Epoch: 3, Peer: "c1", Why: um}),
 			note(45, "b3", node.Trace{What: "push-applied", Key: "t-0", Leader: 1, Epoch: 1, Peer: "c1", Why: um}),
 		}, truth)
-		if e := v.Episodes[0]; !strings.HasPrefix(e.Text, "b3 went back") || !strings.HasPrefix(e.Divergence.Summary, "b3 went back") {
+		if e := v.Episodes[0]; !strings.Contains(e.Text, "At 45 ms b3 applied a late push of epoch 1") || !strings.Contains(e.Divergence.Summary, "b3 went back") {
 			t.Errorf("the story is %q, want that b3 went back", e.Text)
+		}
+	})
+
+	t.Run("the broker went back in two stages", func(t *testing.T) {
+		h := script.History(t, `1ms write t-0 b1/1 version=1; 10ms write t-0 b2/2 version=2; 40ms write t-0 b3/3 version=3
+			43ms b3 read t-0 b3/3 version=3 path=broker; 50ms b3 read t-0 b1/1 version=1 path=broker`)
+		v, err := checker.Check(h, checker.Options{Model: checker.Leadership})
+		if err != nil {
+			t.Fatal(err)
+		}
+		applied := func(ms int, epoch int32) sim.Entry {
+			return note(ms, "b3", node.Trace{What: "push-applied", Key: "t-0", Epoch: epoch, Peer: "c1", Why: um})
+		}
+		Explain("push", v, []sim.Entry{applied(42, 3), applied(45, 2), applied(46, 1)}, truth)
+		if e := v.Incident; !strings.Contains(e.Proof.Cause, "epoch 1 from c1 after epoch 3") || !strings.Contains(e.Text, "although it had had epoch 3") {
+			t.Errorf("the story is %q, and the cause %q; want both to go back from epoch 3", e.Text, e.Proof.Cause)
 		}
 	})
 }

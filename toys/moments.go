@@ -30,12 +30,25 @@ func matchTroubleToStory(v *checker.Verdict, o *Outcome) {
 		return
 	}
 	trouble, ok := troubles.Named(v.Tested.Trouble.Name)
-	read := witnessOf(&v.Incident.Episode, divergence.WrongRead)
+	read := wrongReadOf(&v.Incident.Episode)
 	if !ok || read == nil {
 		return
 	}
 	wrong := troubles.WrongRead{Broker: read.Node, Partition: read.Key, Epoch: *read.Version, At: durationFromMS(*read.ReturnMS)}
 	v.Tested.Trouble.Text = cmp.Or(trouble.MomentBefore(wrong, o.Events, faultsOf(o)), v.Tested.Trouble.Text)
+}
+
+// wrongReadOf returns the wrong read of an episode's story, or else the last read of its proof, or nil.
+func wrongReadOf(e *checker.Episode) *checker.Witness {
+	if e.Divergence.IsTold() || e.Proof == nil {
+		return witnessOf(e, divergence.WrongRead)
+	}
+	for _, w := range slices.Backward(e.Proof.Witness) {
+		if w.F == "read" && w.Version != nil && w.ReturnMS != nil {
+			return &w
+		}
+	}
+	return nil
 }
 
 // faultsOf returns the effects of all faults of a trial.

@@ -75,6 +75,15 @@ func (t Trouble) MomentBefore(read WrongRead, events []histories.Event, faults [
 			return text
 		}
 	}
+	// If the broker went back, that may show the moment, as in describeMoment.
+	source := brokerPartition{read.Broker, read.Partition}
+	for _, newer := range slices.Backward(tl.reads[source]) {
+		if t.findEffect != nil && newer.fromCache && newer.epoch > read.Epoch && newer.answered < read.At {
+			wrong := brokerRead{requestTimes: requestTimes{read.At, read.At}, epoch: read.Epoch, fromCache: true}
+			tl.reads = map[brokerPartition][]brokerRead{source: {newer, wrong}}
+			return t.findEffect(tl)
+		}
+	}
 	return ""
 }
 

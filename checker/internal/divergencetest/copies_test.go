@@ -174,6 +174,9 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 	case "went back":
 		return isOfKind(divergence.WentBack)
 	}
+	if expected, ok := strings.CutPrefix(note, "expected "); ok {
+		return a.expected == expected
+	}
 	words := strings.Fields(note) // as epoch 3
 	return len(words) == 3 && words[0] == "as" && number(words[2]) == a.version
 }

@@ -74,13 +74,17 @@ func TestEachStatementOfAStoryIsTrue(t *testing.T) {
 // falsehoodsOf returns what the story and the table of an episode say, and the history does not show.
 func (h *history) falsehoodsOf(e checker.Episode) []string {
 	s := &story{history: h}
+	s.confirmSteps(e.Story())
 	if e.Divergence != nil {
 		s.Story = *e.Divergence
 		s.lookUpFacts()
 		if s.falsehoods != nil {
 			return s.falsehoods
 		}
-		s.confirmWords()
+		s.confirmWords(e.Story())
+	}
+	if e.Divergence.IsTold() && e.Proof != nil {
+		s.confirmProof(e.Proof)
 	}
 	if e.Copies != nil {
 		s.confirmCopies(e.Copies, e.Proof)

@@ -15,7 +15,7 @@ const (
 	timePattern  = `(?:[\d.]+ m?s|event \d+)`
 	keyPattern   = `(?:list |log )?[xyz]`
 	valuePattern = `(?:#\{[^}]*\}|\[[^]]*\]|nil|-?\d+|n\d)(?: \((?:version|epoch) \d+\)| without \d+(?:, \d+)*)?`
-	whoPattern   = `(?:n\d|[Cc]lient \d+(?:'s view)?|[Tt]he system|[Ii]t)(?: on path \w)?`
+	whoPattern   = `(?:n\d|[Cc]lient \d+(?:'s view)?|[Tt]he system)(?: on path \w)?`
 )
 
 // phrase is a part of a sentence that says something of an access.
@@ -33,8 +33,11 @@ var phrases = map[string]phrase{
 	"deleted": {keyPattern, func(_ *story, text string, a *access) bool {
 		return isKey(text, a) && a.isWrite && a.value == "nil"
 	}},
-	"value":  {valuePattern, (*story).isValue},
-	"who":    {whoPattern, (*story).isOwner},
+	"value": {valuePattern, (*story).isValue},
+	"who":   {whoPattern, (*story).isOwner},
+	"outcome": {`which failed|and \w+ acknowledged it`, func(_ *story, text string, a *access) bool {
+		return text == map[string]string{"ok": "and later acknowledged it", "info": "and never acknowledged it", "fail": "which failed"}[a.outcome]
+	}},
 	"client": {`\d+`, func(_ *story, text string, a *access) bool { return number(text) == a.client }},
 	"number": {`\d+`, func(_ *story, text string, a *access) bool { return number(text) == a.version }},
 }
@@ -46,8 +49,6 @@ var compounds = map[string]string{
 	"message": `message {$.value} at offset {$.number} of {$.key}`,
 	"change": `(?:the (?:change|move) of {$.key} to {$.value}|the (?:addition|append) of {$.value} to {$.key}` +
 		`|the deletion of {$.deleted}|epoch {$.number} of {$.key} \(led by {$.value}\)|{$.message})`,
-	"when":     `(?:(?:written|added|appended|deleted) at {$.at}|sent at {$.sent})`,
-	"happened": `(?:(?:the change to )?{$.value}|{$.deleted}|its deletion) was {$.when}`,
 }
 
 // isTime reports whether a text is the time of an event, as far as its digits go.
@@ -72,8 +73,6 @@ func (s *story) isOwner(text string, a *access) bool {
 	switch {
 	case hasPath && path != a.path:
 		return false
-	case name == "it":
-		return a.owner() == s.wrong.owner() || s.isOfOtherKey(a)
 	case name == "the system":
 		return a.node == ""
 	}
@@ -124,6 +123,21 @@ func expand(form string) string {
 
 func says(form string, claims func(b binding) bool) sentence {
 	return sentence{regexp.MustCompile(`^(?:` + expand(form) + `)\.?$`), claims}
+}
+
+// reads is the form of a step about the read with the given letter. finding may be empty.
+func reads(letter, finding string, claims func(b binding) bool) sentence {
+	if finding != "" {
+		finding += ": it "
+	}
+	return says(strings.ReplaceAll(`At {$.at} {$.who} `+finding+`{$.had}`, "$", letter), claims)
+}
+
+// writes is the form of a step about the write a, which ends with a remark.
+func writes(remark string, claims func(b binding) bool) sentence {
+	const acknowledged = `At {a.at} {a.who} (?:acknowledged|committed) {a.change}`
+	const sent = `At {a.sent} {a.who} was sent {a.change}, (?:{a.outcome})`
+	return says(`(?:`+acknowledged+`|`+sent+`)`+remark, func(b binding) bool { return b.a.isWrite && (claims == nil || claims(b)) })
 }
 
 // confirms reports whether a text has this form, and is true of some of the story's facts.

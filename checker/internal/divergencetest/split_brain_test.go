@@ -27,26 +27,26 @@ func TestStoriesOfSplitBrains(t *testing.T) {
 		story:  moved + `b2 write t-1 b2/2 version=2; b2 read t-1 b2/2 version=2; b2 read t-0 b1/1 version=1; b3 read t-0 b1/1 version=1`,
 		model:  checker.Leadership,
 		blamed: "b1",
-		want:   "b1 acknowledged the move of t-0 to b3 while it was cut off",
+		want:   "b1 acknowledged the move of partition t-0 to broker b3 while it was cut off",
 	}, {
 		name:   "all nodes agree in the end",
 		story:  moved + ended + `b1 read t-0 b1/1 version=1; b2 read t-0 b1/1 version=1; b3 read t-0 b1/1 version=1`,
 		model:  checker.Leadership,
 		blamed: "b1",
-		want:   "No node had the change after the system had settled",
+		want:   "which no final read had",
 	}, {
 		name: "both sides use one epoch",
 		story: moved + `b1 read t-0 b3/2 version=2; b2 write t-0 b2/2 version=2; b2 read t-0 b2/2 version=2; b3 read t-0 b2/2 version=2;` +
 			ended + `b1 read t-0 b2/2 version=2; b2 read t-0 b2/2 version=2; b3 read t-0 b2/2 version=2`,
 		model:  checker.Leadership,
 		blamed: "b1",
-		want:   "The split brain explains 5 contradictory reads at b1, b2 and b3",
+		want:   "epoch 2 of partition t-0 had two leaders",
 	}, {
 		name: "a pause of the node that read the other value is not the cause",
 		story: `n1 write x 1 version=1; start-partition n1; n3 read x 1 version=1; start-pause n3; n1 write x 2 version=2
 			n1 read x 2 version=2; stop-pause n3; n2 write x 3 version=2; n3 read x 3 version=2; stop-partition n1; n1 read x 3 version=2`,
 		blamed: "n1",
-		want:   "n1 was cut off at",
+		want:   "n1 was cut off from the other nodes",
 	}, {
 		name:   "the write timed out, but the node showed it",
 		story:  `n1 write x 1; start-partition n1; 7: n1 invoke write x 2; 7: n1 info write x 2; n1 read x 2; n2 write y 3; n2 read y 3; n2 read x 1`,
@@ -58,7 +58,7 @@ func TestStoriesOfSplitBrains(t *testing.T) {
 			b2 write t-1 b2/1 version=1; b2 read t-1 b2/1 version=1; b2 read t-0 b1/1 version=1`,
 		model:  checker.Leadership,
 		blamed: "b1",
-		want:   "after b2 had taken over",
+		want:   "after broker b2 had taken over",
 	}, {
 		name:   "a set",
 		story:  `n1 add x 1; start-partition n1; n1 add x 2; n2 add x 3; n2 read x #{1 3}`,
@@ -75,14 +75,14 @@ func TestStoriesOfSplitBrains(t *testing.T) {
 			b3 read t-1 b2/2 version=2; b3 read t-0 b1/1 version=1`,
 		model:  checker.Leadership,
 		blamed: "b3",
-		want:   "b3 skipped the move of t-0 to b3",
+		want:   "broker b3 skipped the move of partition t-0 to b3",
 	}, {
 		name: "a node that also lacks the successor's change is stuck",
 		story: moved + `b2 write t-0 b2/3 version=3;` + ended +
 			`b1 read t-0 b2/3 version=3; b2 read t-0 b2/3 version=3; b3 read t-0 b1/1 version=1`,
 		model:  checker.Leadership,
 		blamed: "b3",
-		want:   "b3 never caught up with the move of t-0 to b2",
+		want:   "b3 never caught up with the move of partition t-0 to broker b2",
 	}} {
 		t.Run(c.name, func(t *testing.T) {
 			v, err := checker.Check(script.History(t, c.story), checker.Options{Model: c.model, Promise: checker.OrderedLag})

@@ -3,9 +3,11 @@ package divergencetest
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
 )
 
@@ -87,34 +89,88 @@ func (s *story) candidates(letter string) []*access {
 	return s.facts
 }
 
-func (s *story) confirmWords() {
+// confirmSteps confirms what holds for the steps of every episode.
+func (s *story) confirmSteps(steps []checker.Step) {
+	s.require(1 <= len(steps) && len(steps) <= 5, "there are %d steps", len(steps))
+	for i, step := range steps {
+		when, _, _ := strings.Cut(step.When, " to ")
+		s.require(s.isTime(when, step.Event), "the step at event %d is labelled %s", step.Event, step.When)
+		s.require(step.AtMS == nil || int(*step.AtMS) == step.Event*s.tickMS, "the step at %s has another time", step.When)
+		s.require(i == 0 || steps[i-1].Event <= step.Event, "the step at %s is out of order", step.When)
+	}
+}
+
+// confirmProof confirms that a proof has the lost write of its story, or else an operation that the story calls wrong.
+func (s *story) confirmProof(proof *checker.Anomaly) {
+	isInProof := func(a *access) bool {
+		return slices.ContainsFunc(proof.Witness, func(w checker.Witness) bool { return w.Index == a.invoked })
+	}
+	switch {
+	case s.Kind == divergence.Lost && s.missed != nil:
+		s.require(isInProof(s.missed), "the proof of %s is about another write", proof.Kind)
+	case s.Kind == divergence.WentBack:
+		s.require(isInProof(s.earlier) && isInProof(s.wrong), "the proof of %s is about other reads", proof.Kind)
+	default:
+		s.require(some(s.candidates("r"), isInProof), "the proof of %s is about other operations", proof.Kind)
+	}
+}
+
+var brokerName = regexp.MustCompile(`[Bb]roker (n\d)`)
+
+// withoutNouns confirms and removes the word with which a text introduces brokers.
+func (s *story) withoutNouns(text string) string {
+	for _, m := range brokerName.FindAllStringSubmatch(text, -1) {
+		isOfBroker := func(r *access) bool { return r.node == m[1] && (r.path == "broker" || r.path == "role") }
+		leadsPartition := func(w *access) bool { return strings.HasPrefix(w.value, m[1]+"/") }
+		s.require(some(s.reads, isOfBroker) || some(s.writes, leadsPartition), "%s is not known to be a broker", m[1])
+	}
+	return brokerName.ReplaceAllString(text, "$1")
+}
+
+func (s *story) confirmWords(steps []checker.Step) {
 	s.require(s.showsKind(), "the facts do not show the kind")
 	s.require(s.isBlameProven(), "the facts do not show that %q is to blame", s.Blamed)
-	hasEnding := false
-	for _, text := range append([]string{s.Summary, s.WhyNotLag, s.LostChange}, s.Sentences...) {
-		if before, after, ok := strings.Cut(text, ", after its restart,"); ok {
-			isRestart := func(e event) bool { return e.fault == "stop-kill "+s.wrong.node }
-			s.require(slices.ContainsFunc(s.events[s.earlier.invoked:s.wrong.completed], isRestart), "there was no restart")
-			text = before + after
-		}
-		isAmong := func(forms []sentence) bool {
-			return slices.ContainsFunc(forms, func(f sentence) bool { return f.confirms(s, text) })
-		}
-		if isAmong(ownKeyHealed) {
-			hasEnding = hasEnding || s.Outcome == divergence.Healed
-		} else if text != "" && !isAmong(sentences[s.Kind]) && !isAmong(commonSentences) {
-			s.require(isAmong(endings[s.Outcome]), "false or unknown: %s", text)
-			hasEnding = true
+	isAmong := func(text string, forms []sentence) bool {
+		return slices.ContainsFunc(forms, func(f sentence) bool { return f.confirms(s, s.withoutNouns(text)) })
+	}
+	for _, text := range []string{s.Summary, s.LostChange} {
+		s.require(text == "" || isAmong(text, sentences[s.Kind]), "false or unknown: %s", text)
+	}
+	if !s.IsTold() {
+		return
+	}
+	for _, step := range steps {
+		clause, saysSettled := strings.CutSuffix(step.Text, ", after the system had settled.")
+		event := s.events[step.Event]
+		s.require(!saysSettled || s.isSettledBy(event.op.invoked), "the system had not settled at %s", step.When)
+		text := "At " + step.When + " " + clause
+		node, isKill := strings.CutSuffix(s.withoutNouns(clause), " was killed.")
+		switch {
+		case isKill:
+			s.require(event.fault == "start-kill "+node, "false: %s", text)
+		case isAmong(text, healings):
+			s.require(s.Outcome == divergence.Healed, "the outcome is %s after: %s", s.Outcome, text)
+		case isAmong(text, lastWrongReads):
+			s.require(saysSettled == (s.Outcome == divergence.Lasted), "the outcome is %s after: %s", s.Outcome, text)
+		default:
+			s.require(isAmong(text, sentences[s.Kind]) || isAmong(text, commonSentences), "false or unknown: %s", text)
 		}
 	}
-	if s.Outcome == divergence.Healed {
-		s.require(!some(s.reads, s.showsOtherKeyWrongInTheEnd), "it has not healed on all keys")
+	s.require(s.showsOutcome(), "nothing shows the outcome %s", s.Outcome)
+}
+
+// showsOutcome judges by the facts, since the ending may have given way to more important steps.
+func (s *story) showsOutcome() bool {
+	switch s.Outcome {
+	case divergence.Healed:
+		isRightAgain := func(h *access) bool { return s.rivals != nil || (follows(s.wrong, h) && s.isRight(h)) }
+		return some(s.candidates("h"), isRightAgain) && !some(s.reads, s.showsOtherKeyWrongInTheEnd)
+	case divergence.Lasted:
+		cannotBeUndone := s.Kind == divergence.Lost || s.Kind == divergence.ConflictingWrites || s.data == logs
+		return cannotBeUndone || some(s.candidates("r"), s.isFinal) || some(s.candidates("l"), s.isFinal)
+	default:
+		return true
 	}
-	implied := divergence.Unknown
-	if s.Kind == divergence.Lost || (s.IsTold() && s.isFinal(s.wrong)) {
-		implied = divergence.Lasted
-	}
-	s.require(hasEnding || s.Outcome == implied, "nothing shows the outcome %s", s.Outcome)
 }
 
 // showsOtherKeyWrongInTheEnd reports whether the last read of another key in a healed copy lacks an acknowledged write. It
@@ -145,6 +201,8 @@ func (s *story) showsKind() bool {
 		return s.isLost()
 	case divergence.NeverWritten:
 		return s.isInvented(s.wrong)
+	case divergence.ConflictingWrites:
+		return some(s.changes, s.replacesExpected)
 	}
 	return len(s.Sentences) == 0
 }

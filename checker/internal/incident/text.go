@@ -59,7 +59,7 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 	d.Steps = append(d.Steps, words.NewStep(words.Behaviour, first, words.Node(p.Node), behaviour).Spanning(words.During, last))
 	if p.Open != nil { // the history cannot decide whether the node was a deposed leader
 		at := words.Instant{Time: p.lastUndecidedRead.Return, Position: p.lastUndecidedRead.Completed}
-		d.Steps = append(d.Steps, words.NewStep(words.Detail, at, words.Node(p.Node), "may have been a deposed leader: "+p.Open.Why))
+		d.Steps = append(d.Steps, words.NewStep(words.Detail, at, words.Node(cmp.Or(p.Node, "the node that answered")), "may have been a deposed leader: "+p.Open.Why))
 	}
 	return d
 }
@@ -70,8 +70,11 @@ func StepsOfCauses(h *histories.History, candidates []*recorded.Fault) (steps []
 	if len(candidates) > 2 {
 		return nil
 	}
-	for _, f := range candidates {
-		steps = append(steps, f.Step(h.Nodes))
+	for i, f := range candidates {
+		isRepetition := i > 0 && f.Title() == candidates[0].Title() && f.From-candidates[0].From <= recorded.MaxSpanOfMoment
+		if !isRepetition {
+			steps = append(steps, f.Step(h.Nodes))
+		}
 	}
 	return steps
 }
@@ -129,7 +132,7 @@ func (p *Period) readsText(totals Totals) string {
 		return english.Count(p.ContradictoryReads, "contradictory read") + onPath
 	}
 	if !totals.AreIncluded {
-		return "some reads" + onPath + " were stale"
+		return "clients got stale reads" + onPath
 	}
 	text := english.Count(p.StaleReads, "stale read") + onPath
 	if p.StaleReads < totals.StaleReads {
@@ -137,7 +140,7 @@ func (p *Period) readsText(totals Totals) string {
 	}
 	switch {
 	case p.Kind == RolledBack:
-		return text + " at " + words.Nodes(p.lackingNodes)
+		return "that left " + text + ", at " + words.Nodes(p.lackingNodes)
 	case p.AnsweredAfterMS != nil:
 		return text + p.Age() + "; reads had to wait, so an answer came " + words.Moment(p.answeredAfter, 0) + " after the write that it missed"
 	}

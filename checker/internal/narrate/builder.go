@@ -215,17 +215,18 @@ func (sb *StoryBuilder) Evidence() (ops []int32) {
 	return ops
 }
 
-// IsShownBy reports whether a proof has the operations that the story is about: a lost write, or else
-// the operation that showed the contradiction, and the read from which a copy went back.
+// IsShownBy reports whether a proof has the operations that the story is about. For a loss, that is the
+// lost write. Otherwise it is the operation that showed the contradiction, and what that lacked: the
+// earlier read from which a copy went back, or the missed write.
 func (sb *StoryBuilder) IsShownBy(p Proof) bool {
-	isMissing := func(c citation) bool {
-		isNeeded := c.Operation == sb.ViolatingOp() || (sb.Story.Kind == divergence.WentBack && c.role == divergence.EarlierRead)
-		if sb.Story.LostChange != "" {
-			isNeeded = c.role == divergence.MissedWrite
-		}
-		return isNeeded && !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == int(c.Invoked) })
+	lacked := divergence.MissedWrite
+	if sb.Story.Kind == divergence.WentBack {
+		lacked = divergence.EarlierRead
 	}
-	return !slices.ContainsFunc(sb.cited, isMissing)
+	return !slices.ContainsFunc(sb.cited, func(c citation) bool {
+		isNeeded := c.role == lacked || (sb.Story.LostChange == "" && c.Operation == sb.ViolatingOp())
+		return isNeeded && !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == int(c.Invoked) })
+	})
 }
 
 // ViolatingOp returns the operation at which the contradiction became visible. That is the first read

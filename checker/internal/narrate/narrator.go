@@ -122,8 +122,11 @@ func (n *Narrator) Nouns() words.Nouns {
 		}
 	}
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.F == histories.Read && n.AsksBroker(op) {
+		op := &h.Operations[i]
+		if op.F == histories.Read && n.AsksBroker(op) {
 			nouns[h.Nodes[op.Node]] = "broker"
+		} else if leader, _, ok := words.Leadership(h.Data.Unpack(op.Argument)); ok && op.F == histories.Write {
+			nouns[leader] = "broker" // only brokers lead partitions
 		}
 	}
 	for _, key := range h.Keys {

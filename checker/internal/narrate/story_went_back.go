@@ -122,10 +122,15 @@ func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 
 // setWentBackSummary summarizes that a copy went back from the value of one read to the value of another.
 func (sb *StoryBuilder) setWentBackSummary(from, to *access) {
-	sb.Story.Summary = fmt.Sprintf("%s went back from %s to %s", sb.copyName(to), sb.stateText(from), sb.valueText(to))
-	if _, _, namesLeader := from.leaderAndEpoch(); namesLeader {
-		sb.Story.Summary = fmt.Sprintf("%s went back on who leads %s, from %s to %s", sb.copyName(to), to.key.name(), sb.valueText(from), sb.valueText(to))
+	change := sb.stateText(from) + " to " + sb.valueText(to)
+	_, newer, namesLeader := from.leaderAndEpoch()
+	_, older, _ := to.leaderAndEpoch()
+	if newer != "" && older != "" && newer != older {
+		change = fmt.Sprintf("epoch %s to epoch %s of %s", newer, older, to.key.name())
+	} else if namesLeader {
+		change = fmt.Sprintf("%s = %s to %s", to.key.name(), sb.valueText(from), sb.valueText(to))
 	}
+	sb.Story.Summary = sb.copyName(to) + " went back from " + change
 }
 
 // crashBetween returns a fault that killed the node of two reads after the first, and ended before the

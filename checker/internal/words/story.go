@@ -14,8 +14,11 @@ import (
 // Several packages know a part of what happened in an episode: the fault, the takeover, the reads.
 // Each offers its part as steps, in any order. Story.Lines alone decides which of them are told.
 
-// MaxSteps is how many steps a story tells.
-const MaxSteps = 5
+// A story has this many steps, unless fewer are known.
+const (
+	minSteps = 3
+	maxSteps = 5
+)
 
 // Instant is the time, in nanoseconds, and the position of an event in the history.
 type Instant struct {
@@ -100,21 +103,30 @@ type Line struct {
 	When, Text, Sentence string
 }
 
-// Lines returns up to MaxSteps steps of the highest ranks, in the order of time.
-func (s Story) Lines() (lines []Line) {
-	var steps []Step
+// chosenSteps returns up to maxSteps steps of the highest ranks, in the order of time.
+func (s Story) chosenSteps() (steps []Step) {
 	for _, step := range s.Steps {
 		if !slices.Contains(steps, step) { // two packages may offer the same fault
 			steps = append(steps, step)
 		}
 	}
-	for len(steps) > MaxSteps {
+	slices.SortStableFunc(steps, earlierFirst)
+	// A story should begin with its cause, and not with a detail from before that.
+	hasFault := slices.ContainsFunc(steps, func(step Step) bool { return step.Rank == Fault })
+	for len(steps) > minSteps && steps[0].Rank == Detail && hasFault {
+		steps = steps[1:]
+	}
+	for len(steps) > maxSteps {
 		lowest := slices.MinFunc(steps, func(a, b Step) int { return cmp.Compare(a.Rank, b.Rank) })
 		steps = slices.DeleteFunc(steps, func(step Step) bool { return step == lowest })
 	}
-	slices.SortStableFunc(steps, earlierFirst)
+	return steps
+}
+
+// Lines returns the steps that are told.
+func (s Story) Lines() (lines []Line) {
 	introduced := map[string]bool{}
-	for _, step := range steps {
+	for _, step := range s.chosenSteps() {
 		clause := s.Nouns.introduce(step.Clause, introduced)
 		firstWord, _, _ := strings.Cut(step.Clause, " ")
 		startsWithNoun := !strings.HasPrefix(clause, firstWord+" ")

@@ -21,7 +21,7 @@ func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 	v.Tested.Trouble = new(checker.TestedTrouble(*t))
 	text := "the trouble " + t.Name + " was not tested: " + t.Text
 	switch {
-	case t.MomentCame && v.Incident != nil && v.Incident.Divergence.IsTold():
+	case t.MomentCame && v.Incident != nil:
 		// The run has described only the first moment, which need not be the one behind the story.
 		v.Tested.Trouble.Text = "for example, " + t.Text
 	case t.MomentCame: // the run has tested its trouble
