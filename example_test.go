@@ -18,7 +18,7 @@ func Example() {
 	fmt.Println(result.Incidents[0].Text)
 	// Output:
 	// violated
-	// n1 was cut off at 2.0 s. n2 took over at 4.0 s. From 5.0 s to 6.0 s n1 still answered as leader: 2 stale reads on path leader, up to 1.5 s old.
+	// At 2.0 s n1 was cut off from the other nodes. At 4.0 s n2 took over as leader. From 5.0 s to 6.0 s n1 still answered as leader: 2 stale reads on path leader, up to 1490 ms old.
 }
 
 // A client writes 1 and then 2, and another then reads 1.

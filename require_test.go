@@ -37,7 +37,7 @@ func TestRequireTellsTheIncidentAndKeepsTheReport(t *testing.T) {
 	text, dir := required(t, r, err)
 	page := filepath.Join(dir, "report.html")
 	html, err := os.ReadFile(page)
-	if !strings.HasPrefix(text, "FAIL:") || !strings.Contains(text, r.Incidents[0].Text) || !strings.HasSuffix(text, page) || !strings.Contains(string(html), "n1") {
+	if !strings.HasPrefix(text, "FAIL:") || !strings.Contains(text, r.Incidents[0].Story()[0].Text) || !strings.HasSuffix(text, page) || !strings.Contains(string(html), "n1") {
 		t.Errorf("%v: %s", err, text)
 	}
 }
@@ -79,7 +79,7 @@ func TestARunIsJudgedByThePolicyAndKeptWithItsReport(t *testing.T) {
 	}
 	r, err := stalemate.Run(t.Context(), x, stalemate.Options{Policy: policy})
 	text, dir := required(t, r, err)
-	if r.Answer != stalemate.Violated || r.ExitCode != 1 || !strings.Contains(text, "applied out of order") {
+	if r.Answer != stalemate.Violated || r.ExitCode != 1 || !strings.Contains(text, "applied a late push") {
 		t.Errorf("%s with the exit code %d: %s", r.Answer, r.ExitCode, text)
 	}
 	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{}); err != nil || again.Answer != stalemate.Violated {

@@ -15,82 +15,34 @@ import (
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
-// anomalies lists what went wrong, each with the operations that prove it: the finding f, then how log
-// and clients contradict each other, and then the others, the worst first.
-func (p *printer) anomalies(j *Judged, f *finding.Finding) {
-	all, left := j.chosenAnomalies(p.Verbose)
-	for _, t := range withProofFirst(all, f) {
-		p.anomaly(t.path, t.anomaly)
+// anomalies lists what went wrong, each with the operations that prove it.
+func (p *printer) anomalies(j *Judged, found *finding.Result) {
+	shown := found.Proofs
+	if !p.Verbose {
+		shown = j.examples(shown)
 	}
-	if left > 0 {
+	for i := range shown {
+		p.anomaly(&shown[i])
+	}
+	if left := len(found.Proofs) - len(shown); left > 0 {
 		fmt.Fprintf(p, "\nto see %s, add --verbose to stalemate check\n", counted(left, "more example"))
 	}
 }
 
-// chosenAnomalies returns the anomalies of the log and of all paths to show, and how many are left out.
-func (j *Judged) chosenAnomalies(verbose bool) (all []told, left int) {
-	for _, path := range j.Paths() {
-		shown := chosen(path.Verdict, path.Answer, verbose)
-		left += len(path.Verdict.Anomalies) - len(shown)
-		for i := range shown {
-			all = append(all, told{path.PathVerdict, path.Answer, &shown[i]})
+// examples returns the first of some proofs on each path, and then one of each further kind that diverges or breaks a
+// requirement. It leaves out the kinds that every worse kind implies, and a proof that another path had too.
+func (j *Judged) examples(proofs []finding.Finding) (shown []finding.Finding) {
+	for _, f := range proofs {
+		kind := f.Proof.Kind
+		addsKind := (f.Kind >= finding.Divergence || j.Ruling.Breaks(f.Path, kind)) && kind != checker.KindStale && kind != checker.KindNotLinearizable
+		isCovered := slices.ContainsFunc(shown, func(other finding.Finding) bool {
+			return finding.ProofID(other.Proof) == finding.ProofID(f.Proof) || (other.Path == f.Path && (other.Proof.Kind == kind || !addsKind))
+		})
+		if !isCovered {
+			shown = append(shown, f)
 		}
 	}
-	worstFirst(all)
-	all = slices.Concat(logAnomalies(j.Verdict, verbose), all)
-	if !verbose {
-		all = withoutRepeats(all, j.hasTogether())
-	}
-	return all, left
-}
-
-// withProofFirst puts the proof of a finding before some others. If it is not among them, it takes the place of the only
-// one of its kind and path.
-func withProofFirst(all []told, f *finding.Finding) []told {
-	if f.Proof == nil {
-		return all
-	}
-	first := proofOfFinding(f)
-	isSame := func(t told) bool { return t.anomaly.Kind == f.Proof.Kind && SameOperations(t.anomaly, f.Proof) }
-	isAlike := func(t told) bool { return t.path.Name == f.Path && t.anomaly.Kind == f.Proof.Kind }
-	if i := slices.IndexFunc(all, isSame); i >= 0 {
-		return slices.Concat(all[i:i+1], all[:i], all[i+1:])
-	}
-	if i := slices.IndexFunc(all, isAlike); i >= 0 && !slices.ContainsFunc(all[i+1:], isAlike) {
-		return slices.Concat([]told{first}, all[:i], all[i+1:])
-	}
-	return slices.Concat([]told{first}, all)
-}
-
-// proofOfFinding prepares the proof of a finding, which must have one, for printing.
-func proofOfFinding(f *finding.Finding) told {
-	counts := &checker.Verdict{AnomalyCounts: map[checker.Kind]int{f.Proof.Kind: f.Count}}
-	t := told{PathVerdict{f.Path, counts}, checker.Holds, f.Proof}
-	if f.Requirement != nil {
-		t.answer = f.Requirement.Counts()
-	}
-	return t
-}
-
-// withoutRepeats keeps the first of all anomalies with the same proof, number and answer. It names the
-// paths of the others too. If one of the paths is all of them together, it stands for the others, whatever
-// their numbers.
-func withoutRepeats(all []told, together bool) []told {
-	var out []told
-	first := map[string]int{}
-	for _, t := range all {
-		id := proofID(t.anomaly)
-		if !together {
-			id += fmt.Sprint(" of ", t.path.Verdict.AnomalyCounts[t.anomaly.Kind], t.answer)
-		}
-		if n, seen := first[id]; !seen {
-			first[id] = len(out)
-			out = append(out, t)
-		} else if !together {
-			out[n].path.Name += ", " + t.path.Name
-		}
-	}
-	return out
+	return shown
 }
 
 // SameOperations reports whether two anomalies are proven by the same operations.
@@ -98,86 +50,15 @@ func SameOperations(a, b *checker.Anomaly) bool {
 	return slices.EqualFunc(a.Witness, b.Witness, func(x, y checker.Witness) bool { return x.Index == y.Index })
 }
 
-// proofID returns the same text for anomalies with the same proof.
-func proofID(a *checker.Anomaly) string {
-	id := string(a.Kind)
-	for i := range a.Witness {
-		id += fmt.Sprint(" ", a.Witness[i].Index)
-	}
-	return id
-}
-
-// told is an anomaly of a path, together with the answer to the request about that
-// path.
-type told struct {
-	path    PathVerdict
-	answer  checker.Answer
-	anomaly *checker.Anomaly
-}
-
-// worstFirst sorts anomalies of several paths: first where nodes diverged, whatever
-// was promised, then what broke a promise, each with the worst kind first.
-func worstFirst(all []told) {
-	key := func(t told) []int {
-		mild := 1
-		if t.anomaly.Kind.Divergent() {
-			mild = 0
-		}
-		return []int{mild, gravity(t.answer)}
-	}
-	slices.SortStableFunc(all, func(a, b told) int {
-		return cmp.Or(slices.Compare(key(a), key(b)), a.anomaly.Kind.Graver(b.anomaly.Kind))
-	})
-}
-
-func gravity(a checker.Answer) int {
-	switch a {
-	case checker.Violated:
-		return 0
-	case checker.Undecided:
-		return 1
-	}
-	return 2
-}
-
-// chosen returns the anomalies to show. v.Anomalies has the worst kind first, and the
-// worst of each kind first. If the promise held, one is enough to illustrate the
-// verdict or the numbers: the worst of a divergence, otherwise a stale read if there
-// was one. If not, the worst of each kind is shown, but kinds that every worse kind
-// implies only if there is no worse one.
-func chosen(v *checker.Verdict, answer checker.Answer, all bool) []checker.Anomaly {
-	if all || len(v.Anomalies) == 0 {
-		return v.Anomalies
-	}
-	if answer == checker.Holds {
-		n := 0
-		if v.Verdict != checker.ClassDivergent {
-			isStale := func(a checker.Anomaly) bool { return a.Kind == checker.KindStale }
-			n = max(0, slices.IndexFunc(v.Anomalies, isStale))
-		}
-		return v.Anomalies[n : n+1]
-	}
-	var out []checker.Anomaly
-	seen := map[checker.Kind]bool{}
-	for _, a := range v.Anomalies {
-		if seen[a.Kind] || len(out) > 0 && (a.Kind == checker.KindStale || a.Kind == checker.KindNotLinearizable) {
-			continue
-		}
-		seen[a.Kind] = true
-		out = append(out, a)
-	}
-	return out
-}
-
-func (p *printer) anomaly(path PathVerdict, a *checker.Anomaly) {
-	a = naming.Anomaly(p.named, a)
-	p.anomalyTitle(path, a)
+func (p *printer) anomaly(f *finding.Finding) {
+	a := naming.Anomaly(p.named, f.Proof)
+	p.anomalyTitle(f)
 	p.wrap("  ", 2, whatHappened(a))
 	p.causeAndProof(a)
 }
 
-func (p *printer) anomalyTitle(path PathVerdict, a *checker.Anomaly) {
-	p.title(bold, strings.TrimSuffix(Wrap(heading(path, a), p.TextOptions), "\n"))
+func (p *printer) anomalyTitle(f *finding.Finding) {
+	p.title(bold, strings.TrimSuffix(Wrap(heading(f), p.TextOptions), "\n"))
 }
 
 func (p *printer) causeAndProof(a *checker.Anomaly) {
@@ -195,17 +76,18 @@ func titleInSentence(kind checker.Kind) string {
 
 // heading names the path and the kind of an anomaly, in words and, if that differs, as in
 // verdict.json.
-func heading(path PathVerdict, a *checker.Anomaly) string {
+func heading(f *finding.Finding) string {
+	a := f.Proof
 	head := a.Kind.Title()
-	if path.Name != "" {
-		head = path.Name + ": " + titleInSentence(a.Kind)
+	if f.Path != "" && f.Kind != finding.Loss && !isAboutWrites(a) { // every path has the same writes
+		head = f.Path + ": " + titleInSentence(a.Kind)
 	}
 	var more []string
 	if !strings.Contains(strings.ToLower(head), strings.ReplaceAll(string(a.Kind), "-", " ")) {
 		more = append(more, string(a.Kind))
 	}
-	if n := path.Verdict.AnomalyCounts[a.Kind]; n > 1 {
-		more = append(more, fmt.Sprintf("one of %d", n))
+	if f.Count > 1 {
+		more = append(more, fmt.Sprintf("one of %d", f.Count))
 	}
 	if len(more) > 0 {
 		head += " (" + strings.Join(more, ", ") + ")"

@@ -64,23 +64,21 @@ func (p *printer) briefProof(f *finding.Finding) {
 	if f.Proof == nil {
 		return
 	}
-	path := proofOfFinding(f).path
-	if isAboutWrites(f.Proof) { // every path has the same writes
-		path.Name = ""
-	}
 	a := *f.Proof
+	f = new(*f)
+	f.Proof = &a
 	hasStory := f.Incident != nil && !f.IsAboutProof
 	if hasStory && len(f.Incident.Story()) > 0 { // it begins with the cause
 		a.Cause = ""
 	}
 	if !hasStory || !speaksForItself(&a, f.Story() != nil) {
-		p.anomaly(path, &a)
+		p.anomaly(f)
 		return
 	}
 	if a.Kind == checker.KindNotLinearizable { // the story says more, and linearizability may not be required
 		p.title(bold, "The operations that prove it")
 	} else {
-		p.anomalyTitle(path, &a)
+		p.anomalyTitle(f)
 	}
 	p.causeAndProof(naming.Anomaly(p.named, &a))
 }

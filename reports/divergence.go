@@ -5,18 +5,9 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
-
-// divergenceProofs returns a proof for each path that is divergent without breaking a promise.
-func (j *Judged) divergenceProofs() (all []told) {
-	for _, path := range j.Paths() {
-		if p := path.Verdict; p.Verdict == checker.ClassDivergent && path.Answer != checker.Violated && len(p.Anomalies) > 0 {
-			all = append(all, told{path: path.PathVerdict, anomaly: &p.Anomalies[0]})
-		}
-	}
-	return all
-}
 
 // Confirmed says on which paths porcupine confirmed that the reads are not linearizable. It is
 // empty if it did so on none.
@@ -59,8 +50,10 @@ func (j *Judged) introLines() []string {
 		parts[i] = inert.Line(parts[i])
 	}
 	p := newPrinter(TextOptions{Width: 100, named: j.Verdict})
-	for _, t := range withProofFirst(j.divergenceProofs(), &found.Finding) {
-		p.anomaly(t.path, t.anomaly)
+	for _, f := range j.examples(found.Proofs) {
+		if finding.ProofID(f.Proof) == finding.ProofID(found.Proof) || (f.Kind >= finding.Divergence && !j.Ruling.Breaks(f.Path, f.Proof.Kind)) {
+			p.anomaly(&f)
+		}
 	}
 	parts = append(parts, metadataText(v), p.String(), clean(Confirmed(v)))
 	if v.Election != nil {

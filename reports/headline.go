@@ -70,10 +70,11 @@ func (j *Judged) Opening() Opening { return j.withFormerFields(j.openingOf(j.fin
 
 // findings returns what the result is about. If a run tested nothing, that matters more than the lag which it showed.
 func (j *Judged) findings() finding.Result {
+	found := finding.Choose(j.Verdict, j.Ruling)
 	if j.PassesBut() == butNotTested {
-		return finding.Result{}
+		return finding.Result{Proofs: found.Proofs}
 	}
-	return finding.Choose(j.Verdict, j.Ruling)
+	return found
 }
 
 func (j *Judged) openingOf(found finding.Result) Opening {

@@ -57,48 +57,6 @@ func (j *Judged) result() string {
 	return Result(j.Ruling.Answer)
 }
 
-// anomaliesOf returns the anomalies that prove a finding: a few of each kind that it
-// is based on. Kinds that every worse kind implies are only included if there is no
-// worse one.
-func anomaliesOf(f *policy.Finding) []checker.Anomaly {
-	v := f.Verdict
-	all := v.Anomalies
-	if v.WithLog != nil && f.Level == "" {
-		all = slices.Concat(v.WithLog.Anomalies, all)
-	}
-	var proof []checker.Anomaly
-	for _, a := range all {
-		if slices.Contains(f.Kinds, a.Kind) {
-			proof = append(proof, a)
-		}
-	}
-	return chosen(&checker.Verdict{Anomalies: proof}, checker.Violated, false)
-}
-
-// proofOf is like anomaliesOf, but if only a budget for staleness was exceeded, for
-// which the checks keep no anomaly, it returns the stalest read.
-func proofOf(f *policy.Finding) []checker.Anomaly {
-	proof := anomaliesOf(f)
-	if len(proof) > 0 || !slices.Contains(f.Kinds, checker.KindTooStale) {
-		return proof
-	}
-	for _, a := range f.Verdict.Anomalies {
-		if a.Kind == checker.KindStale {
-			return []checker.Anomaly{a} // the worst come first
-		}
-	}
-	return nil
-}
-
-// proofsOf is like proofOf, with the path and the answer of the finding.
-func proofsOf(f *policy.Finding) (all []told) {
-	proof := proofOf(f)
-	for n := range proof {
-		all = append(all, told{PathVerdict{f.Path, withLogCounts(f.Verdict)}, f.Counts(), &proof[n]})
-	}
-	return all
-}
-
 // findingText returns everything about a request that was not met, for readers who
 // see nothing else: what was required, why it was not met, the proof, and what to do
 // next.
@@ -110,10 +68,12 @@ func findingText(j *Judged, f *policy.Finding) string {
 		p.WriteByte('\n')
 	}
 	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, f.Name(), from(f.From), answerWord(f.Answer), f.Why))
-	if f.Outage == nil && f.About != checker.AboutUntested && f.About != checker.AboutEntry {
-		for _, t := range withProofFirst(proofsOf(f), &found) {
-			p.anomaly(t.path, t.anomaly)
-		}
+	proofs := slices.DeleteFunc(j.findings().Proofs, func(proof finding.Finding) bool { return !proof.Shows(f, j.Ruling) })
+	if found.Proof != nil {
+		proofs = slices.Insert(proofs, 0, found)
+	}
+	for _, proof := range j.examples(proofs) {
+		p.anomaly(&proof)
 	}
 	if f.IsBrokenByMetadata() {
 		p.metadataDifferences(f.Verdict)
@@ -126,20 +86,6 @@ func findingText(j *Judged, f *policy.Finding) string {
 	}
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
-}
-
-// withLogCounts returns a verdict whose counts include those of the log.
-func withLogCounts(v *checker.Verdict) *checker.Verdict {
-	if v.WithLog == nil {
-		return v
-	}
-	counts := map[checker.Kind]int{}
-	for _, of := range []map[checker.Kind]int{v.AnomalyCounts, v.WithLog.AnomalyCounts} {
-		for kind, n := range of {
-			counts[kind] += n
-		}
-	}
-	return &checker.Verdict{AnomalyCounts: counts}
 }
 
 // again writes how to reproduce the result.

@@ -154,7 +154,7 @@ func (m *markdown) judged(j *Judged) {
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
-	m.anomalies(j, &found.Finding)
+	m.anomalies(j, &found)
 	m.input(briefInput(j.Verdict, TextOptions{}))
 	for _, warning := range histories.Texts(j.WarningsAfterOpening()) {
 		m.part("> warning: " + inline(warning) + "\n\n")
@@ -282,41 +282,22 @@ func (m *markdown) requirements(r *policy.Ruling) {
 	}
 }
 
-// anomalies writes the proof of the finding f, then the anomalies because of which requests were not met, and those that prove a
-// divergence, the worst first.
-func (m *markdown) anomalies(j *Judged, f *finding.Finding) {
-	var all []told
-	for i := range j.Ruling.Findings {
-		all = append(all, proofsOf(&j.Ruling.Findings[i])...)
-	}
-	for _, d := range j.divergenceProofs() {
-		if !slices.ContainsFunc(all, func(t told) bool { return proofID(t.anomaly) == proofID(d.anomaly) }) {
-			all = append(all, d)
+// anomalies writes the proof of the main finding, and those that break a requirement or show a divergence. Each is
+// collapsed, with the operations inside.
+func (m *markdown) anomalies(j *Judged, found *finding.Result) {
+	for _, f := range j.examples(found.Proofs) {
+		breaks := slices.ContainsFunc(j.Ruling.Findings, func(r policy.Finding) bool { return r.Counts() == checker.Violated && f.Shows(&r, j.Ruling) })
+		isExcused := j.Ruling.Excuses(f.Path, f.Proof.Kind) != ""
+		if !breaks && !isExcused && f.Kind < finding.Divergence && finding.ProofID(f.Proof) != finding.ProofID(found.Proof) {
+			continue
 		}
-	}
-	worstFirst(all)
-	for _, t := range withProofFirst(withoutRepeats(all, false), f) {
-		if t.anomaly.Kind.Divergent() && j.answer() == checker.Violated && j.decidedBy(checker.AboutDivergence) {
-			t.answer = checker.Violated // although the promise of its path allows it
+		head := heading(&f)
+		if !breaks && j.answer() != checker.Undecided {
+			head += ", allowed"
 		}
-		t.anomaly = naming.Anomaly(j.Verdict, t.anomaly)
-		m.anomaly(t)
+		a := naming.Anomaly(j.Verdict, f.Proof)
+		m.fold(head, whatHappened(a)+sentenceEnd(prefixed(" Cause: ", a.Cause)), proof(a, TextOptions{Width: 100, named: j.Verdict}, ""))
 	}
-}
-
-// anomaly writes a collapsed anomaly: its description, and inside the operations that
-// prove it. If the answer is Holds although the anomaly is proven, it is allowed.
-func (m *markdown) anomaly(t told) {
-	a := t.anomaly
-	head := heading(t.path, a)
-	if t.answer == checker.Holds {
-		head += ", allowed"
-	}
-	text := whatHappened(a)
-	if a.Cause != "" {
-		text += " Cause: " + a.Cause + "."
-	}
-	m.fold(head, text, proof(a, TextOptions{Width: 100, named: t.path.Verdict}, ""))
 }
 
 // strong prints the words of answers in bold, so that they are easy to find in a

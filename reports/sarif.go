@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
@@ -206,7 +207,7 @@ func (s *sarifMaker) add(j *Judged) {
 		}
 		for i := range f.Verdict.Anomalies {
 			a := &f.Verdict.Anomalies[i]
-			if id := f.Path + " " + proofID(a); !added[id] {
+			if id := f.Path + " " + finding.ProofID(a); !added[id] {
 				added[id] = true
 				s.anomaly(j, f.Path, a)
 			}
@@ -315,13 +316,21 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 	case f.Answer == checker.Undecided:
 		r.Kind, r.Level = "open", "none"
 		s.result(ruleUndecided, r, j.System, f.Path, f.Asked)
-	case f.Answer == checker.Violated && len(anomaliesOf(f)) == 0 && !f.IsBrokenByMetadata():
+	case f.Answer == checker.Violated && !hasAnomalyOfItsKinds(f) && !f.IsBrokenByMetadata():
 		r.Level = "error"
 		if f.Excused != "" {
 			r.Level, r.Suppressions = "note", []sarifSuppression{{"external", inert.SARIF(f.Excused)}}
 		}
 		s.result(ruleRequest, r, j.System, f.Path, f.Asked)
 	}
+}
+
+func hasAnomalyOfItsKinds(f *policy.Finding) bool {
+	all := f.Verdict.Anomalies
+	if f.Verdict.WithLog != nil && f.Level == "" {
+		all = slices.Concat(f.Verdict.WithLog.Anomalies, all)
+	}
+	return slices.ContainsFunc(all, func(a checker.Anomaly) bool { return slices.Contains(f.Kinds, a.Kind) })
 }
 
 // result adds a result for a rule. Its fingerprint consists of what stays the same

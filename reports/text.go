@@ -31,7 +31,7 @@ func (j *Judged) Text(w io.Writer, o TextOptions) error {
 		p.writeBrief(j, &found.Finding)
 		return p.flush(w) // further advice is about other findings
 	default:
-		p.details(j, &found.Finding)
+		p.details(j, &found)
 	}
 	for _, text := range opening.MoreAdvice() {
 		p.WriteByte('\n')
@@ -41,13 +41,13 @@ func (j *Judged) Text(w io.Writer, o TextOptions) error {
 }
 
 // details writes all that follows the opening, unless the text is brief.
-func (p *printer) details(j *Judged, f *finding.Finding) {
+func (p *printer) details(j *Judged, found *finding.Result) {
 	v := j.Verdict
 	p.summary(j)
 	p.withLog(v)
 	p.numbers(j)
 	p.writeEpisodes(j)
-	p.writeQuotes(j.quotesOn(f))
+	p.writeQuotes(j.quotesOn(&found.Finding))
 	p.writeFailovers(v)
 	p.writeFaults(v)
 	p.writeOutages(v)
@@ -55,7 +55,7 @@ func (p *printer) details(j *Judged, f *finding.Finding) {
 	p.printParagraphs(withoutEmpty(prefixed("behind ", RecordsBehind(v))))
 	p.convergence(v)
 	p.elements(v)
-	p.anomalies(j, f)
+	p.anomalies(j, found)
 	p.input(v.Input)
 	p.warn(warnings(v))
 }

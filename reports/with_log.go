@@ -33,23 +33,6 @@ func differs(v *checker.Verdict) bool {
 	return j != nil && (j.Verdict != v.Verdict || j.Kept != v.Kept)
 }
 
-// logAnomalies returns how log and clients contradict each other: one example of each kind, or all.
-func logAnomalies(v *checker.Verdict, all bool) (found []told) {
-	if v.WithLog == nil {
-		return nil
-	}
-	counts := &checker.Verdict{AnomalyCounts: v.WithLog.AnomalyCounts}
-	seen := map[checker.Kind]bool{}
-	for i := range v.WithLog.Anomalies {
-		a := &v.WithLog.Anomalies[i]
-		if all || !seen[a.Kind] {
-			found = append(found, told{PathVerdict{"", counts}, checker.Violated, a})
-		}
-		seen[a.Kind] = true
-	}
-	return found
-}
-
 // Settled returns what happened to the writes of unknown outcome.
 func Settled(w *checker.WithLog) string {
 	unknown := w.Happened + w.Never + w.Open

@@ -1,7 +1,6 @@
 package html
 
 import (
-	"cmp"
 	"html/template"
 	"slices"
 	"sort"
@@ -35,10 +34,6 @@ type anomaly struct {
 	// witness.
 	Pictured, HasDrawing bool
 
-	// ofFinding is set for the proof of the finding, and broken if the path breaks its promise.
-	ofFinding, broken bool
-	proof             *checker.Anomaly
-
 	key        int32 // index into History.Keys, -1 if there is none
 	operations []int32
 	from, to   float64
@@ -49,43 +44,17 @@ type anomaly struct {
 // severe reports whether a kind contradicts one order of states.
 func severe(k checker.Kind) bool { return k.Divergent() || k == checker.KindLost }
 
-// newAnomalies returns the anomalies of every path, the worst first, with a picture
-// of each.
-func newAnomalies(in Input, line *checker.Timeline, c *clock) []*anomaly {
-	var out []*anomaly
-	for _, p := range pathsOf(in) {
-		for n := range p.Verdict.Anomalies {
-			a := newAnomaly(in, line, c, p.Name, &p.Verdict.Anomalies[n])
-			a.Count = p.Verdict.AnomalyCounts[a.Kind]
-			a.broken = p.Answer == checker.Violated
-			out = append(out, a)
-		}
-	}
-	if w := in.Verdict.WithLog; w != nil {
-		for i := range w.Anomalies {
-			a := newAnomaly(in, line, c, "", &w.Anomalies[i])
-			a.Count, a.Severe, a.FromLog = w.AnomalyCounts[a.Kind], true, true
-			out = append(out, a)
-		}
-	}
-	if f := finding.Choose(in.Verdict, in.judged().Ruling); f.Proof != nil {
-		n := slices.IndexFunc(out, func(a *anomaly) bool {
-			return a.Kind == f.Proof.Kind && (a.Path == f.Path || a.FromLog) && reports.SameOperations(a.proof, f.Proof)
-		})
-		if n < 0 {
-			n = len(out)
-			out = append(out, newAnomaly(in, line, c, f.Path, f.Proof))
-			out[n].Count = f.Count
-		}
-		out[n].ofFinding = true
-	}
-	slices.SortStableFunc(out, func(a, b *anomaly) int {
-		return cmp.Compare(gravity(a), gravity(b))
-	})
-	for n, a := range out {
+// newAnomalies returns the anomalies of every path with a picture of each, beginning with the proof of the finding.
+func newAnomalies(in Input, line *checker.Timeline, c *clock) (all []*anomaly) {
+	for n, f := range finding.Choose(in.Verdict, in.judged().Ruling).Proofs {
+		a := newAnomaly(in, line, c, f.Path, f.Proof)
 		a.ID = "anomaly-" + strconv.Itoa(n+1)
+		a.Count = f.Count
+		a.FromLog = f.Proof.Kind.OfLog()
+		a.Severe = a.Severe || a.FromLog
+		all = append(all, a)
 	}
-	return out
+	return all
 }
 
 // byCause groups anomalies of the same kind and cause, in the order of the first of each.
@@ -100,32 +69,13 @@ func byCause(all []*anomaly) (causes [][]*anomaly) {
 	return causes
 }
 
-// gravity returns the sort order of an anomaly: first the proof of the finding, then where nodes diverged,
-// whatever was promised, and then what broke a promise.
-func gravity(a *anomaly) int {
-	if a.ofFinding {
-		return -2
-	}
-	if a.FromLog {
-		return -1
-	}
-	g := 0
-	if !a.Severe {
-		g += 2
-	}
-	if !a.broken {
-		g++
-	}
-	return g
-}
-
 func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *checker.Anomaly) *anomaly {
 	proof := from
 	from = naming.Anomaly(in.Verdict, from)
 	a := &anomaly{
 		Kind: from.Kind, Title: from.Kind.Title(), Path: path,
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
-		Severe: severe(from.Kind), key: -1, drawing: -1, proof: proof,
+		Severe: severe(from.Kind), key: -1, drawing: -1,
 	}
 	a.Rows = reports.WitnessTable(in.Verdict, from, maxText).Rows()
 	for _, w := range from.Witness {

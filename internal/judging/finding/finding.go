@@ -7,6 +7,7 @@ package finding
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
@@ -68,10 +69,24 @@ func (f *Finding) Story() *divergence.Story {
 // HasDeposedLeader reports whether the node of the finding was a deposed leader.
 func (f *Finding) HasDeposedLeader() bool { return f.Incident != nil && f.Incident.DeposedLeader }
 
+// ProofID returns the same text for anomalies of one kind with the same operations, and "" for nil.
+func ProofID(a *checker.Anomaly) string {
+	if a == nil {
+		return ""
+	}
+	id := string(a.Kind)
+	for i := range a.Witness {
+		id += " " + strconv.Itoa(a.Witness[i].Index)
+	}
+	return id
+}
+
 // Result has the finding that a result is about, and the others that deserve a line, the worst first.
 type Result struct {
 	Finding
 	Others []Finding
+	// Proofs has a finding for each proof of the verdict, beginning with the main finding's, and then the worst first.
+	Proofs []Finding
 }
 
 // Choose returns the worst finding that breaks a requirement. For a pass, that is the worst of all.
@@ -88,7 +103,7 @@ func Choose(v *checker.Verdict, r *policy.Ruling) Result {
 	default:
 		main = ofFailure(all, r, deciding)
 	}
-	return Result{main, othersThan(main, all, r)}
+	return Result{main, othersThan(main, all, r), withProofs(slices.Insert(all, 0, main))}
 }
 
 // For returns the worst finding that shows why one requirement was not met.
@@ -99,8 +114,20 @@ func For(v *checker.Verdict, r *policy.Ruling, requirement *policy.Finding) Find
 	return worstFor(collect(v, r), r, requirement)
 }
 
+// withProofs returns the findings that have a proof, and of those with the same proof and path only the first.
+func withProofs(all []Finding) (proven []Finding) {
+	seen := map[[2]string]bool{}
+	for _, f := range all {
+		if id := [2]string{f.Path, ProofID(f.Proof)}; f.Proof != nil && !seen[id] {
+			seen[id] = true
+			proven = append(proven, f)
+		}
+	}
+	return proven
+}
+
 func worstFor(all []Finding, r *policy.Ruling, requirement *policy.Finding) (worst Finding) {
-	if i := slices.IndexFunc(all, func(f Finding) bool { return f.shows(requirement, r) }); i >= 0 {
+	if i := slices.IndexFunc(all, func(f Finding) bool { return f.Shows(requirement, r) }); i >= 0 {
 		worst = all[i]
 	}
 	worst.Requirement = requirement
@@ -115,7 +142,7 @@ func ofFailure(all []Finding, r *policy.Ruling, deciding *policy.Finding) Findin
 		}
 	}
 	for _, f := range all {
-		if i := slices.IndexFunc(broken, func(requirement *policy.Finding) bool { return f.shows(requirement, r) }); i >= 0 {
+		if i := slices.IndexFunc(broken, func(requirement *policy.Finding) bool { return f.Shows(requirement, r) }); i >= 0 {
 			f.Requirement = broken[i]
 			return f
 		}

@@ -7,8 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// shows reports whether a finding is a reason why a requirement is broken or undecided.
-func (f *Finding) shows(requirement *policy.Finding, r *policy.Ruling) bool {
+// Shows reports whether a finding is a reason why a requirement is broken or undecided.
+func (f *Finding) Shows(requirement *policy.Finding, r *policy.Ruling) bool {
 	switch about := requirement.About; {
 	case requirement.Answer != checker.Violated: // only a node of unknown role has a story of why
 		isAboutLeaders := about == checker.AboutStaleLeader || about == checker.AboutOverlap
