@@ -180,7 +180,7 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 		return anomalies[0]
 	}
 	for _, a := range anomalies {
-		if a == nil || a.Kind == KindNotLinearizable { // that kind says less than any story
+		if a == nil || a.Kind == KindNotLinearizable || a.Kind == KindStale { // these kinds say less than any story
 			continue
 		}
 		fitsKind := story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit

@@ -74,7 +74,7 @@ func TestElections(t *testing.T) {
 		byDefault, within2s checker.Answer
 		says                string
 	}{
-		{cutOff + "5.4s a resigns", checker.Violated, checker.Holds, "a was cut off at 3.0 s. b took over at 4.3 s. a went on as leader until 5.4 s: two leaders for 1.1 s."},
+		{cutOff + "5.4s a resigns", checker.Violated, checker.Holds, "At 3.0 s a was cut off from the other nodes. At 4.3 s b took over as leader. From 4.3 s to 5.4 s a went on as leader: two leaders for 1.1 s."},
 		{cutOff + "4.3s a resigns", checker.Holds, checker.Holds, "no two instances"},
 		{cutOff + "5s stop-isolate a; 5.01s a resigns", checker.Violated, checker.Undecided, "for at least 710 ms"},
 		{cutOff + "9s a resigns earliest=3s", checker.Undecided, checker.Undecided, "for up to 4.7 s"},
@@ -85,18 +85,18 @@ func TestElections(t *testing.T) {
 		{"0s a leads; 1s start-kill a; 2s b leads; 3s stop-kill a; 4s a leads; 9s b resigns", checker.Violated, checker.Violated, "for 5.0 s"},
 
 		{paused + "9.005s a resigns earliest=0.99s; 12s b claims", checker.Holds, checker.Holds, "none can have lasted over 5 ms"},
-		{paused + "9.5s a resigns earliest=9.5s; 12s b claims", checker.Violated, checker.Holds, "a woke at 9.0 s, and went on as leader until 9.5 s: two leaders for 500 ms"},
+		{paused + "9.5s a resigns earliest=9.5s; 12s b claims", checker.Violated, checker.Holds, "From 9.0 s to 9.5 s a was awake again, and went on as leader: two leaders for 500 ms"},
 		{paused + "9.005s a works earliest=8.999s; 9.005s a resigns earliest=0.99s; 12s b claims", checker.Violated, checker.Holds, "for a moment"},
 		{paused + "9.005s a claims earliest=2s; 9.01s a resigns earliest=2s; 12s b claims", checker.Violated, checker.Holds, "for a moment"},
 
 		{fenced + "4.4s b works token=8; 5s a works token=7; 9s a resigns", checker.Holds, checker.Violated, "so a resource could refuse"},
-		{fenced + "4.4s b works token=8; 5.4s a resigns", checker.Holds, checker.Holds, "a last worked with token 7"},
+		{fenced + "4.4s b works token=8; 5.4s a resigns", checker.Holds, checker.Holds, "a had last worked with token 7"},
 		{fenced + "4.4s b works token=7; 5.4s a resigns", checker.Violated, checker.Holds, "no resource could refuse"},
 		{fenced + "4.4s b works token=8; 5s a works token=9; 5.1s b works token=10; 5.4s a resigns", checker.Violated, checker.Holds, "with token 9, and b had 8"},
-		{fenced + "4.4s b works token=8; 5s a works; 5.4s a resigns", checker.Violated, checker.Holds, "had no token"},
+		{fenced + "4.4s b works token=8; 5s a works; 5.4s a resigns", checker.Violated, checker.Holds, "had worked without a token"},
 		{fenced + "5s a works token=7; 5.4s a resigns", checker.Undecided, checker.Holds, "their tokens do not show"},
 		{fenced + "4.4s b works token=1; 5s a works token=7; 5.4s a resigns; 9s b resigns", checker.Violated, checker.Holds, "no resource could refuse"},
-		{fenced + "4.4s b works token=6; 4.5s b resigns; 9s a resigns", checker.Holds, checker.Holds, "So b was the old leader"},
+		{fenced + "4.4s b works token=6; 4.5s b resigns; 9s a resigns", checker.Holds, checker.Holds, "so b was the old leader"},
 
 		{"0s a leads; 1s a resigns; 2s b leads; 5s a works; 9s b resigns", checker.Violated, checker.Violated, "a had given up at 1.0 s, but still worked as leader at 5.0 s"},
 		{"0s a leads; 1s a resigns; 2s b leads; 4s b resigns; 5s a works; 5.5s a leads", checker.Holds, checker.Holds, "no two instances"},

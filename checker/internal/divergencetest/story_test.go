@@ -144,7 +144,7 @@ func (s *story) confirmWords(steps []checker.Step) {
 		event := s.events[step.Event]
 		s.require(!saysSettled || s.isSettledBy(event.op.invoked), "the system had not settled at %s", step.When)
 		text := "At " + step.When + " " + clause
-		node, isKill := strings.CutSuffix(s.withoutNouns(clause), " was killed.")
+		node, _, isKill := strings.Cut(s.withoutNouns(clause), " was killed")
 		switch {
 		case isKill:
 			s.require(event.fault == "start-kill "+node, "false: %s", text)

@@ -67,14 +67,17 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 // StepsOfCauses returns a step for the only fault that may be the cause, or for each of two. More
 // candidates explain nothing, so they get no steps.
 func StepsOfCauses(h *histories.History, candidates []*recorded.Fault) (steps []words.Step) {
-	if len(candidates) > 2 {
+	if len(candidates) == 0 || len(candidates) > 2 {
 		return nil
 	}
-	for i, f := range candidates {
-		isRepetition := i > 0 && f.Title() == candidates[0].Title() && f.From-candidates[0].From <= recorded.MaxSpanOfMoment
-		if !isRepetition {
-			steps = append(steps, f.Step(h.Nodes))
-		}
+	first, last := candidates[0], candidates[len(candidates)-1]
+	if first.Title() == last.Title() && last.From-first.From <= recorded.MaxSpanOfMoment { // a reader could not tell them apart
+		return []words.Step{first.Step(h.Nodes)}
+	}
+	for _, f := range candidates {
+		step := f.Step(h.Nodes)
+		step.Clause += ", which is one of two possible causes"
+		steps = append(steps, step)
 	}
 	return steps
 }

@@ -134,12 +134,13 @@ func TestTheStoryOfAnElectionBlamesTheRightInstance(t *testing.T) {
 	for _, c := range []struct{ script, node, want string }{
 		{
 			"2s start-isolate b; 10s b leads; 11s a works; 12s b works; 15s stop-isolate b; 15.1s b resigns; 19s a claims", "b",
-			"b was cut off at 2.0 s. It took the lead at 10.0 s, while it was cut off and a still led. " +
-				"b went on until 15.1 s, after the fault had ended at 15.0 s: two leaders for at least 5.1 s. In that time b worked once.",
+			"At 2.0 s b was cut off from the other nodes. At 10.0 s b took the lead, while it was cut off and a still led. " +
+				"From 10.0 s to 15.1 s b went on as leader, and stopped only after the fault had ended at 15.0 s: two leaders for at least 5.1 s. " +
+				"By 15.1 s b had worked once during the overlap.",
 		},
 		{
 			"2s start-isolate b c; 9s stop-isolate b c; 12s start-kill a; 13s b leads; 13.2s c leads; 19s b resigns", "b",
-			"Both leases may have expired in that time. a was killed at 12.0 s. b took over at 13.0 s. c took over at 13.2 s.",
+			"so its lease may have expired. At 13.0 s b took over as leader. At 13.2 s c took over as leader.",
 		},
 	} {
 		if e := check(t, historyOf(t, instances+c.script)).Episodes[0]; e.Node != c.node || !strings.Contains(e.Text, c.want) {

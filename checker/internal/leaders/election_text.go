@@ -83,17 +83,19 @@ func (pair *leaderPair) describeCauses() (steps []words.Step) {
 	}
 	// No fault hit the old leader while it led. But an instance may have been cut off or paused
 	// earlier, while it was waiting to be elected.
+	// If that happened to both, the trouble began one change of leader earlier. So also tell when
+	// the old leader came to lead.
+	remark := " while it waited to lead"
+	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
+		remark += ", so its lease may have expired"
+		steps = append(steps, pair.old.electionStep(words.Takeover, "took over as leader"))
+	}
 	for _, t := range []*instanceTenure{pair.old, pair.next} {
 		if f := t.faultWhileWaiting(); f != nil {
 			at := words.Instant{Time: f.From, Position: f.Start}
-			step := words.NewStep(words.Fault, at, words.Node(t.name), f.Effect()+" while it waited to lead, so its lease may have expired")
+			step := words.NewStep(words.Fault, at, words.Node(t.name), f.Effect()+remark)
 			steps = append(steps, step.Spanning(words.During, words.Instant{Time: f.To}))
 		}
-	}
-	// If that happened to both, the trouble began one change of leader earlier. So also tell how
-	// the old leader came to lead.
-	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
-		steps = append(steps, pair.old.electionStep(words.Takeover, "took over as leader"))
 	}
 	return steps
 }
@@ -110,7 +112,7 @@ func (pair *leaderPair) healClause(end int64) string {
 	if pair.truncation.by != CutByHeal || pair.truncation.at > end+recorded.Reaction {
 		return ""
 	}
-	return " until the fault ended at " + timeText(min(pair.truncation.at, end))
+	return ", and stopped only after the fault had ended at " + timeText(min(pair.truncation.at, end))
 }
 
 // workedClause says how often an instance worked during an overlap. It is "" if it never did.
@@ -119,9 +121,9 @@ func workedClause(pieces int) string {
 	case 0:
 		return ""
 	case 1:
-		return "had worked once in that time"
+		return "had worked once during the overlap"
 	}
-	return "had worked " + words.Plural(pieces, "time") + " in that time"
+	return "had worked " + words.Plural(pieces, "time") + " during the overlap"
 }
 
 // keepsEarlierToken reports whether an instance became leader again with the fencing token from its
@@ -136,8 +138,8 @@ func (t *instanceTenure) keepsEarlierToken() bool {
 func (pair *leaderPair) oldLeaderClause(end int64) string {
 	old := pair.old
 	woke := ""
-	if pause, found := pair.pauseAtTakeover(); found {
-		woke = "woke at " + timeText(min(pause.to, end)) + ", and "
+	if _, found := pair.pauseAtTakeover(); found {
+		woke = "was awake again, and "
 	}
 	switch {
 	case old.isUnelected:
@@ -182,7 +184,7 @@ func (t *Takeover) describeWork() (instance, clause string) {
 	case t.Fencing == Unfenced:
 		return t.Old, "or " + next + " had worked without a token"
 	case t.IsKeptRole() && t.Work == 0:
-		return t.Old, "had done no work in that time"
+		return t.Old, "had done no work during the overlap"
 	}
 	return t.Old, workedClause(t.Work)
 }

@@ -100,6 +100,11 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 		sb.addReadStep(words.Detail, readWith, "")
 	}
 	if readWithout == nil {
+		// No read certainly lacks the write. Unless the log shows the loss, show at least what survived.
+		if finals := write.key.finalReads(); !sb.RestsOnLog && len(finals) > 0 && !sb.isCited(finals[0]) {
+			sb.cite(divergence.PeerRead, finals[0], "")
+			sb.addReadStep(words.Ending, finals[0], "")
+		}
 		return sb
 	}
 	role := divergence.PeerRead // before the final reads, the node may only be lagging

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -26,6 +27,8 @@ type proof struct {
 	checker.Anomaly
 	all   []*operation
 	shown []*operation // the witness
+	// story is set if the proof was made from a story. Package divergencetest confirms what that says.
+	story *divergence.Story
 	// said has the groups that the pattern of the current confirmer found in the text, from 1.
 	said []string
 }
@@ -77,6 +80,9 @@ func (p *proof) confirm() (patterns []string, err error) {
 	if p.Key != "" && len(p.shown) > 0 && !some(p.shown, p.touchesKey) {
 		return nil, errors.New("its key is not in the witness")
 	}
+	if p.story != nil {
+		return []string{"a story"}, p.confirmFacts()
+	}
 	for _, c := range confirmersOf(p.options.Model) {
 		if !c.isFor(p.Kind) {
 			continue
@@ -94,6 +100,17 @@ func (p *proof) confirm() (patterns []string, err error) {
 		return nil, errors.New("no confirmer knows its sentence")
 	}
 	return patterns, nil
+}
+
+// confirmFacts checks that a witness has every fact of its story, except those that say how the story ended.
+func (p *proof) confirmFacts() error {
+	for _, fact := range p.story.Facts {
+		isEnding := fact.Role == divergence.HealedRead || fact.Role == divergence.LastRead
+		if !isEnding && !some(p.Witness, func(row checker.Witness) bool { return row.Index == fact.Index }) {
+			return fmt.Errorf("the witness lacks the %s of its story", fact.Role)
+		}
+	}
+	return nil
 }
 
 func (p *proof) isTrueRow(row checker.Witness, op *operation) bool {

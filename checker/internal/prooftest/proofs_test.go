@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -119,6 +120,11 @@ func proofsOf(t *testing.T, in input) (proofs []*proof) {
 		in.failLostWrites(seen)
 	}
 	add(anomaliesOf(t, v), seen)
+	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
+		if isMadeFromStory(e) { // stories take lost writes as acknowledged
+			proofs = append(proofs, &proof{input: in, Anomaly: *e.Proof, all: operationsOf(in.history), story: e.Divergence})
+		}
+	}
 	if v.WithLog != nil {
 		add(v.WithLog.Anomalies, operationsOf(in.history))
 	}
@@ -126,6 +132,12 @@ func proofsOf(t *testing.T, in input) (proofs []*proof) {
 		add(anomaliesOf(t, v.WithLog.Judgement), in.settledByLog())
 	}
 	return proofs
+}
+
+// isMadeFromStory reports whether the proof of an episode only repeats its story, which may also introduce names.
+func isMadeFromStory(e checker.Episode) bool {
+	withoutNouns := strings.NewReplacer("broker ", "", "controller ", "", "partition ", "").Replace
+	return e.Proof != nil && e.Divergence.IsTold() && withoutNouns(e.Proof.Text) == withoutNouns(e.Divergence.Summary)
 }
 
 func hasNote(v *checker.Verdict, code checker.Code) bool {
@@ -141,7 +153,7 @@ func anomaliesOf(t *testing.T, v *checker.Verdict) []checker.Anomaly {
 		all = append(all, anomaliesOf(t, v.Paths[path])...)
 	}
 	for _, episode := range v.Episodes {
-		if episode.Proof != nil && !some(all, func(a checker.Anomaly) bool { return a.Text == episode.Proof.Text }) {
+		if episode.Proof != nil && !isMadeFromStory(episode) && !some(all, func(a checker.Anomaly) bool { return a.Text == episode.Proof.Text }) {
 			all = append(all, *episode.Proof)
 		}
 	}

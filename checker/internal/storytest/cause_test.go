@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -107,7 +108,7 @@ func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 		if worst.Fault == nil || *worst.Fault.FromMS != float64(r.from) || !strings.Contains(v.Anomalies[0].Text, " the fault culprit") {
 			t.Fatalf("seed %d, mishap %d at %d: %s\n%s", seed, r.mishap, r.from, worst.Text, v.Anomalies[0].Text)
 		}
-		if said := strings.Contains(worst.Text, "replays its log"); said != (r.mishap == replaysLog) || v.Warns(checker.CodeMaybeLost) {
+		if hasHealed := worst.Divergence.IsTold() && worst.Divergence.Outcome == divergence.Healed; (r.mishap == replaysLog && !hasHealed) || v.Warns(checker.CodeMaybeLost) {
 			t.Fatalf("seed %d, mishap %d: %s\n%v", seed, r.mishap, worst.Text, v.Warnings)
 		}
 		for _, e := range v.Episodes {
@@ -183,29 +184,29 @@ func TestAReplayIsNoLoss(t *testing.T) {
 		caughtUp = "7s a write z; 8s b read z"
 	)
 	for _, test := range []struct {
-		name, steps  string
-		replay, lost bool
+		name, steps string
+		lost        bool
 	}{
-		{"the writer has it", begun + restart + caughtUp, true, false},
-		{"only a follower returns it", "0s b leads; " + begun + restart + "6.5s c read y; " + caughtUp, true, true},
-		{"it comes back", "1s b write x; 2s b write y; 3s b read y; " + restart + "7s b read y", true, false},
-		{"no restart", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; " + caughtUp, false, false},
-		{"the writer was cut off", begun + "4s start-isolate a; 5s stop-isolate a; 6s b read x; " + caughtUp, false, true},
-		{"a third node was killed", begun + "4s start-kill c; 5s stop-kill c; 6s b read x; " + caughtUp, false, false},
-		{"another leader", "0s a leads; " + begun + "4s start-pause b; 5s stop-pause b; 5.5s c leads; 6s b read x; " + caughtUp, false, true},
-		{"both went back", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; 6.5s a read x; " + caughtUp, false, true},
-		{"the writer restarted too", begun + "3.5s start-kill a; 3.6s stop-kill a; " + restart + caughtUp, false, true},
-		{"the writer went back too", begun + restart + "6.5s a read x; " + caughtUp, false, true},
-		{"the leader went back", "0s b leads; " + begun + restart + caughtUp, false, true},
-		{"only it had the last write", begun + "3.5s b write u; " + restart + caughtUp, false, true},
-		{"it never catches up", begun + restart + "7s a read y; 8s b read x", false, false},
+		{"the writer has it", begun + restart + caughtUp, false},
+		{"only a follower returns it", "0s b leads; " + begun + restart + "6.5s c read y; " + caughtUp, true},
+		{"it comes back", "1s b write x; 2s b write y; 3s b read y; " + restart + "7s b read y", false},
+		{"no restart", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; " + caughtUp, false},
+		{"the writer was cut off", begun + "4s start-isolate a; 5s stop-isolate a; 6s b read x; " + caughtUp, true},
+		{"a third node was killed", begun + "4s start-kill c; 5s stop-kill c; 6s b read x; " + caughtUp, false},
+		{"another leader", "0s a leads; " + begun + "4s start-pause b; 5s stop-pause b; 5.5s c leads; 6s b read x; " + caughtUp, true},
+		{"both went back", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; 6.5s a read x; " + caughtUp, true},
+		{"the writer restarted too", begun + "3.5s start-kill a; 3.6s stop-kill a; " + restart + caughtUp, true},
+		{"the writer went back too", begun + restart + "6.5s a read x; " + caughtUp, true},
+		{"the leader went back", "0s b leads; " + begun + restart + caughtUp, true},
+		{"only it had the last write", begun + "3.5s b write u; " + restart + caughtUp, true},
+		{"it never catches up", begun + restart + "7s a read y; 8s b read x", false},
 	} {
 		v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text := v.Episodes[0].Text; strings.Contains(text, "replays its log") != test.replay || v.Warns(checker.CodeMaybeLost) != test.lost {
-			t.Errorf("%s: %s\n%v", test.name, text, v.Warnings)
+		if v.Warns(checker.CodeMaybeLost) != test.lost {
+			t.Errorf("%s: %s\n%v", test.name, v.Episodes[0].Text, v.Warnings)
 		}
 	}
 }

@@ -16,61 +16,61 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		{
 			"a deposed leader, who then lags as a follower",
 			begun + "4s start-isolate a; 6s b leads; 7s b write y; 8s a read x; 10s a read x; 11s stop-isolate a; 12s a resigns; 12s a read x",
-			"deposed-leader lag", "a was cut off at 4.0 s. b took over at 6.0 s. From 8.0 s to 10.0 s a still answered as leader: 2 stale reads, up to 3.0 s old.",
+			"deposed-leader lag", "At 4.0 s a was cut off from the other nodes. At 6.0 s b took over as leader. From 8.0 s to 10.0 s a still answered as leader: 2 of the 3 stale reads, up to 3000 ms old.",
 		},
 		{
 			"a leader that is not seen to resign",
 			begun + "4s start-pause a; 6s b leads; 7s b write y; 8s stop-pause a; 9s a read x; 10s a read y; 20s b write z; 25s a read y",
-			"lag lag", "a was paused at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old. It may have been a deposed leader: b had taken over, and nothing shows when a gave up the lead.",
+			"lag lag", "At 4.0 s a was paused. At 9.0 s a was behind: 1 of the 2 stale reads, 2000 ms old. At 9.0 s a may have been a deposed leader: b had taken over, and nothing shows when a gave up the lead.",
 		},
 		{
 			"a new leader that answers before it has applied its log",
 			begun + "3s a write y; 4s start-isolate a; 6s b leads; 6.01s b read x; 6.02s b read y; 8s stop-isolate a",
-			"lag", "a was cut off at 4.0 s. At 6.0 s b was behind: 1 stale read, 3.0 s old. It had just been elected.",
+			"lag", "At 4.0 s a was cut off from the other nodes. At 6.0 s b had just been elected, and was behind: 1 stale read, 3010 ms old.",
 		},
 		{
 			"a follower that was behind long before it led",
 			begun + "3s a write y; 4s start-isolate a; 5s b read x; 6s b leads; 8s stop-isolate a",
-			"lag", "a was cut off at 4.0 s. At 5.0 s b was behind: 1 stale read, 2.0 s old.",
+			"lag", "At 4.0 s a was cut off from the other nodes. At 5.0 s b was behind: 1 stale read, 2000 ms old.",
 		},
 		{
 			"a removed leader does not answer as one",
 			begun + "4s start-remove a; 6s b leads; 7s b write y; 9s a read x; 10s stop-remove a",
-			"lag", "The fault remove hit a at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
+			"lag", "At 4.0 s the fault remove hit a. At 9.0 s a was behind: 1 stale read, 2000 ms old.",
 		},
 		{
 			"a killed leader returns as a follower",
 			begun + "4s start-kill a; 6s b leads; 7s b write y; 8s stop-kill a; 9s a read x",
-			"lag", "a was killed at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
+			"lag", "At 4.0 s a was killed. At 9.0 s a was behind: 1 stale read, 2000 ms old.",
 		},
 		{
 			"so does one that lost power", begun + "4s start-power-loss a; 6s b leads; 7s b write y; 8s stop-power-loss a; 9s a read x",
-			"lag", "a lost power at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
+			"lag", "At 4.0 s a lost power. At 9.0 s a was behind: 1 stale read, 2000 ms old.",
 		},
 		{
 			"a fault that had healed may have begun the lag",
 			"2s a write x; 2.9s start-pause b; 3s a write y; 3.1s stop-pause b; 3.2s start-slow b; 3.5s start-pause c; 4s b read x",
-			"lag", "At 4.0 s b was behind: 1 stale read, 1.0 s old. Either of two faults may be the cause: pause b (2.900 s - 3.100 s), slow b (from 3.200 s on).",
+			"lag", "At 2.9 s b was paused, which is one of two possible causes. At 3.2 s the fault slow hit b, which is one of two possible causes. At 4.0 s b was behind: 1 stale read, 1000 ms old.",
 		},
 		{
 			"one that came after the first stale read is no cause",
 			"2s a write x; 2.5s start-slow b; 3s a write y; 3.5s b read x; 3.6s start-pause b; 3.7s stop-pause b; 4s b read x",
-			"lag", "The fault slow hit b at 2.5 s. From 3.5 s to 4.0 s b was behind: 2 stale reads, up to 1.0 s old.",
+			"lag", "At 2.5 s the fault slow hit b. From 3.5 s to 4.0 s b was behind: 2 stale reads, up to 1000 ms old.",
 		},
 		{
 			"a message that is delayed later is no cause",
 			"2s a write x; 3s a write y; 3s start-delay b; 3s stop-delay b; 4s b read x; 4.2s start-drop b; 4.2s stop-drop b; 4.5s b read x",
-			"lag", "The fault delay hit b at 3.0 s. From 4.0 s to 4.5 s b was behind: 2 stale reads, up to 1.5 s old.",
+			"lag", "At 3.0 s the fault delay hit b. From 4.0 s to 4.5 s b was behind: 2 stale reads, up to 1500 ms old.",
 		},
-		{"a leader that still leads", begun + "3s b write y; 4s a read x; 5s a leads; 6s a leads; 7s a leads", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
+		{"a leader that still leads", begun + "3s b write y; 4s a read x; 5s a leads; 6s a leads; 7s a leads", "lag", "At 4.0 s a was behind: 1 stale read, 1000 ms old."},
 		{
 			"two periods without leaders", "2s a write x; 3s a write y; 4s b read x; 8s b read x; 20s a write z; 21s b read y",
-			"lag lag", "From 4.0 s to 8.0 s b was behind: 2 stale reads, up to 5.0 s old.",
+			"lag lag", "From 4.0 s to 8.0 s b was behind: 2 of the 3 stale reads, up to 5000 ms old.",
 		},
 		{
 			"a node that goes back", "2s a write x; 3s a write y; 4s b read y; 5s b read x; 9s c read x", "contradiction lag",
-			"b went back. At 4.0 s it had y. At 5.0 s it had x, which is older. It is not known whether this healed. " +
-				"A copy that only lags never goes back. At 5.0 s b served 1 contradictory read and 1 stale read, at least 2000 ms old.",
+			"At 2.0 s a acknowledged the change of the register to x. At 3.0 s a acknowledged the change of the register to y. " +
+				"At 4.0 s b had y. At 5.0 s b had gone back: it had x.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

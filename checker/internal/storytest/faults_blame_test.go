@@ -78,7 +78,7 @@ func TestAnAnomalyNamesTheFaultAtItsNode(t *testing.T) {
 
 func TestEpisodesFollowTraitsAndNotNames(t *testing.T) {
 	const open checker.EpisodeKind = "open"
-	const cutOff, hit = "Node 1 was cut off at 2.0 s.", "The fault kill-switch hit 1 at 2.0 s."
+	const cutOff, hit = "At 2.0 s node 1 was cut off", "At 2.0 s the fault kill-switch hit node 1."
 	for _, test := range []struct {
 		fields, begins string
 		kind           checker.EpisodeKind
@@ -88,9 +88,9 @@ func TestEpisodesFollowTraitsAndNotNames(t *testing.T) {
 		{`"f":"start-kill-switch","value":[1],"traits":["cuts"]`, cutOff, checker.EpisodeDeposedLeader},
 		{`"f":"start-kill-switch","value":[1],"traits":[]`, hit, open},
 		{`"f":"start-kill-switch","node":1,"traits":["restarts"]`, hit, checker.EpisodeLag},
-		{`"f":"start-kill-switch","value":[1]`, "Node 1 was killed", checker.EpisodeLag},
-		{`"f":"start-boom","value":[1],"traits":["kills"]`, "Node 1 was killed", checker.EpisodeLag},
-		{`"f":"start-skill-test","value":[1]`, "The fault skill-test hit 1", open},
+		{`"f":"start-kill-switch","value":[1]`, "At 2.0 s node 1 was killed", checker.EpisodeLag},
+		{`"f":"start-boom","value":[1],"traits":["kills"]`, "At 2.0 s node 1 was killed", checker.EpisodeLag},
+		{`"f":"start-skill-test","value":[1]`, "At 2.0 s the fault skill-test hit node 1", open},
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(`{"time":0,"process":"cluster","type":"info","f":"leads","node":1}
 {"time":500000000,"process":0,"type":"invoke","f":"write","value":1,"node":1}

@@ -124,27 +124,27 @@ func TestStoriesOfTheSamples(t *testing.T) {
 	for _, test := range []struct{ name, steps, want string }{
 		{
 			"a heal without a name", "1s a leads; 2s start-isolate b; 2.2s heal b; 2.5s a write w; 20s a write x; 21s b read w",
-			"At 21.0 s b was behind: 1 stale read, 1.0 s old.",
+			"At 21.0 s b was behind: 1 stale read, 1000 ms old.",
 		},
 		{
 			"a partition that must have healed", "1s a leads; 2s start-isolate b; 9s a write w; 20s a write x; 21s b read w",
-			"At 21.0 s b was behind: 1 stale read, 1.0 s old.",
+			"At 21.0 s b was behind: 1 stale read, 1000 ms old.",
 		},
 		{
 			"a host beside its address", "1s n1 leads; 2s n1:80 write x; 4s start-isolate n1; 6s n2 leads; 7s http://n2:80 write y; 8s n1:80 read x",
-			"n1:80 was cut off at 4.0 s. http://n2:80 took over at 6.0 s. At 8.0 s n1:80 still answered: 1 stale read, 1.0 s old.",
+			"At 4.0 s n1:80 was cut off from the other nodes. At 6.0 s http://n2:80 took over as leader. At 8.0 s n1:80 still answered: 1 stale read, 1000 ms old.",
 		},
 		{
 			"an old leader that has heard of its successor", begun + "4s start-isolate a; 6s b leads; 7s b write y; 8s b write z; 9s stop-isolate a; 9.1s a read y",
-			"a was cut off at 4.0 s. At 9.1 s a was behind: 1 stale read, 1.1 s old.",
+			"At 4.0 s a was cut off from the other nodes. At 9.1 s a was behind: 1 stale read, 1100 ms old.",
 		},
 		{
 			"the successor of a killed leader that lacks its last write", begun + "3s a write y; 4s start-kill a; 6s b leads; 7s b read x; 8s b write z",
-			"a was killed at 4.0 s. b took over at 6.0 s. At 3.0 s a showed writes that appear to have been rolled back: the other nodes never returned them. That left 1 stale read at b.",
+			"At 3.0 s a showed writes that appear to have been rolled back, since the other nodes never returned them: that left 1 stale read, at b. At 4.0 s a was killed. At 6.0 s b took over as leader.",
 		},
 		{
 			"a successor that only applies its log", begun + "3s a write y; 4s start-kill a; 6s b leads; 6.01s b read x; 6.02s b write z",
-			"a was killed at 4.0 s. At 6.0 s b was behind: 1 stale read, 3.0 s old. It had just been elected.",
+			"At 4.0 s a was killed. At 6.0 s b had just been elected, and was behind: 1 stale read, 3010 ms old.",
 		},
 	} {
 		v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
@@ -205,7 +205,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "2 ms old. Reads had to wait, so an answer came 2.9 s after the write that it missed."; !strings.HasSuffix(v.Incident.Text, want) {
+	if want := "2 ms old; reads had to wait, so an answer came 2.9 s after the write that it missed."; !strings.HasSuffix(v.Incident.Text, want) {
 		t.Error(v.Incident.Text)
 	}
 }

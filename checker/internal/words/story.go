@@ -106,7 +106,9 @@ type Line struct {
 // chosenSteps returns up to maxSteps steps of the highest ranks, in the order of time.
 func (s Story) chosenSteps() (steps []Step) {
 	for _, step := range s.Steps {
-		if !slices.Contains(steps, step) { // two packages may offer the same fault
+		// Two packages may offer the same fault, one of them with a remark.
+		isRepeated := func(other Step) bool { return other.At == step.At && strings.HasPrefix(step.Clause, other.Clause) }
+		if step.Rank != Fault || !slices.ContainsFunc(steps, isRepeated) {
 			steps = append(steps, step)
 		}
 	}
@@ -117,8 +119,8 @@ func (s Story) chosenSteps() (steps []Step) {
 		steps = steps[1:]
 	}
 	for len(steps) > maxSteps {
-		lowest := slices.MinFunc(steps, func(a, b Step) int { return cmp.Compare(a.Rank, b.Rank) })
-		steps = slices.DeleteFunc(steps, func(step Step) bool { return step == lowest })
+		lowest := slices.Index(steps, slices.MinFunc(steps, func(a, b Step) int { return cmp.Compare(a.Rank, b.Rank) }))
+		steps = slices.Delete(steps, lowest, lowest+1)
 	}
 	return steps
 }
