@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -54,7 +55,7 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 	headings := func(kinds ...string) []string { // each after its path
 		for i, x := range kinds {
 			path, kind, _ := strings.Cut(x, " ")
-			kinds[i] = heading(PathVerdict{path, v.Paths[path]}, &checker.Anomaly{Kind: checker.Kind(kind)})
+			kinds[i] = heading(&finding.Finding{Path: path, Proof: &checker.Anomaly{Kind: checker.Kind(kind)}})
 		}
 		return kinds
 	}

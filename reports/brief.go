@@ -68,7 +68,7 @@ func (p *printer) briefProof(f *finding.Finding) {
 	f = new(*f)
 	f.Proof = &a
 	hasStory := f.Incident != nil && !f.IsAboutProof
-	if hasStory && len(f.Incident.Story()) > 0 { // it begins with the cause
+	if causeBesideStory(p.named, f) != "" {
 		a.Cause = ""
 	}
 	if !hasStory || !speaksForItself(&a, f.Story() != nil) {
@@ -84,7 +84,7 @@ func (p *printer) briefProof(f *finding.Finding) {
 }
 
 func isAboutWrites(a *checker.Anomaly) bool {
-	return !slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.F != "write" && op.F != "cas" })
+	return len(a.Witness) > 0 && !slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.F != "write" && op.F != "cas" })
 }
 
 // speaksForItself reports whether the table of an anomaly's operations needs no words beside the story. A story of

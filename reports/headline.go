@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // Opening is what every report for people begins with, in this order. All of it is about one finding: the worst that
@@ -101,9 +102,17 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 		moreAdvice:   oneOnEachLine(advice.more),
 	}
 	if f.Incident != nil {
-		o.Why = f.Incident.Why
+		o.Why = cmp.Or(f.Incident.Why, causeBesideStory(j.Verdict, f))
 	}
 	return o
+}
+
+// causeBesideStory returns the cause that a simulation has found, unless the story of a divergence has it as a step.
+func causeBesideStory(v *checker.Verdict, f *finding.Finding) string {
+	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Story().Blamed != "" && len(f.Incident.Story()) > 0) {
+		return ""
+	}
+	return sentenceEnd(prefixed("Cause: ", naming.Anomaly(v, f.Proof).Cause))
 }
 
 // story returns the steps of the finding's story. A verdict of an earlier release has only a text, which is then the

@@ -136,7 +136,7 @@ func (j *Judged) whereAndWhen(f *finding.Finding) string {
 	}
 	proof := naming.Anomaly(j.Verdict, f.Proof)
 	op := &proof.Witness[len(proof.Witness)-1]
-	what := prefixed("key ", proof.Key)
+	what := prefixed("key ", cmp.Or(proof.Key, keysOfCycle(proof)))
 	if subjectOf(j.Verdict) == checker.OfMessages {
 		op = &proof.Witness[0]
 		what = briefDeed(op)
@@ -146,6 +146,20 @@ func (j *Judged) whereAndWhen(f *finding.Finding) string {
 		when = "at " + timetext.Time(timetext.FromMS(*at))
 	}
 	return inBrackets(strings.Join(withoutEmpty(what, prefixed("node ", proof.Node), when), ", "))
+}
+
+// keysOfCycle names the keys of a cycle of transactions, unless they are many.
+func keysOfCycle(a *checker.Anomaly) string {
+	var keys []string
+	for _, link := range a.Cycle {
+		if !link.Key.IsNil() {
+			keys = append(keys, link.Key.Display())
+		}
+	}
+	if keys = unique(keys); len(keys) > 2 {
+		return ""
+	}
+	return strings.Join(keys, " and key ")
 }
 
 // otherFindingLine describes a finding that the result is not about.

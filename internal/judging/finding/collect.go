@@ -29,6 +29,9 @@ func collect(v *checker.Verdict, r *policy.Ruling) (all []Finding) {
 		for i := range of.Anomalies {
 			a := &of.Anomalies[i]
 			f := Finding{Kind: kindOfAnomaly(a.Kind, of), Path: path, Proof: a, Count: of.AnomalyCounts[a.Kind]}
+			if a.Kind == checker.KindLost && v.JudgeLoss().Status != checker.LossProven { // other nodes may have the element
+				f.Kind = Divergence
+			}
 			all = append(all, f.withIncidentAmong(episodes))
 		}
 	}
@@ -105,7 +108,7 @@ func kindOfAnomaly(kind checker.Kind, of *checker.Verdict) Kind {
 		return Divergence
 	case kind == checker.KindNotLinearizable:
 		return Unexplained
-	case isOfTransactionsOrMessages(kind), kind.Breaks(checker.OrderedLag):
+	case isOfTransactionsOrMessages(kind), kind.Breaks(checker.OrderedLag), isCheckedOnRequest(kind):
 		return Anomaly
 	}
 	return Lag
@@ -116,6 +119,11 @@ func isOfTransactionsOrMessages(kind checker.Kind) bool {
 	ofMessages := []checker.Kind{checker.KindOvertaken, checker.Kind(logs.Unseen), checker.Kind(logs.Unsent), checker.Kind(logs.InconsistentOffsets)}
 	hasOwnLevel := kind.Breaks(checker.Serializable) || (kind.Breaks(checker.ExactlyOnce) && !kind.Breaks(checker.OrderedLag))
 	return hasOwnLevel || slices.Contains(ofMessages, kind)
+}
+
+// isCheckedOnRequest reports whether a kind is the proof for a level that is checked only if it is required.
+func isCheckedOnRequest(kind checker.Kind) bool {
+	return slices.Contains([]checker.Level{checker.Sequential, checker.CausalConvergent, checker.Causal, checker.StrongSessionReadAtomic}, checker.Level(kind))
 }
 
 // withIncidentAmong gives the finding of an anomaly the episode of lag in which its last operation returned.
@@ -177,7 +185,7 @@ func worseFirst(a, b Finding) int {
 
 // vagueness puts a kind such as "a failed transaction was read" before the fork that follows from it.
 func vagueness(f Finding) int {
-	if isOfTransactionsOrMessages(proofKind(f)) {
+	if isOfTransactionsOrMessages(proofKind(f)) || isCheckedOnRequest(proofKind(f)) {
 		return 0
 	}
 	return 1

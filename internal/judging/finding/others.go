@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -36,14 +37,24 @@ func (f *Finding) mayFollowFrom(worse Kind) bool {
 	return (worse == Loss && f.Kind > Divergence) || (worse >= Divergence && f.topic() == topic{kind: Divergence})
 }
 
-// repeats reports whether a finding has only the same kind of proof as another, or a story about one of its operations.
+// repeats reports whether a finding has only the same kind of proof as another, or is about one of its operations.
 func (f *Finding) repeats(other *Finding) bool {
-	if f.Story() == nil {
-		return other.Proof != nil && proofKind(*f) == other.Proof.Kind
+	if story := f.Story(); story != nil {
+		return slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return other.isAbout(fact.Index, fact.Value) })
 	}
-	return other.Story() != nil && slices.ContainsFunc(f.Story().Facts, func(a divergence.Fact) bool {
-		return slices.ContainsFunc(other.Story().Facts, func(b divergence.Fact) bool { return a.Index == b.Index })
-	})
+	if f.Proof == nil || other.Proof == nil {
+		return false
+	}
+	return f.Proof.Kind == other.Proof.Kind || (len(f.Proof.Witness) > 0 && other.isAbout(f.Proof.Witness[0].Index, f.Proof.Witness[0].Value))
+}
+
+// isAbout reports whether the story of a finding, or else its proof, has an operation. One operation may send several
+// messages, so the value counts too.
+func (f *Finding) isAbout(index int, value histories.Value) bool {
+	if story := f.Story(); story != nil {
+		return slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return fact.Index == index && fact.Value == value })
+	}
+	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, func(op checker.Witness) bool { return op.Index == index && op.Value == value })
 }
 
 // A topic is what two findings have in common if one line can stand for both.

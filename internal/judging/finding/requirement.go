@@ -39,6 +39,8 @@ func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) boo
 		return true
 	case r.Excuses(requirement.Path, kind) != "":
 		return false
+	case f.Kind == Loss && isOfTransactionsOrMessages(kind): // at-most-once, for example, allows it
+		return kind.Breaks(level)
 	case f.Kind == Loss: // it concerns every path
 		return level.Implies(checker.OrderedLag) || level.Implies(checker.Eventual) || level.Implies(checker.AtLeastOnce)
 	case !f.isOn(requirement):
