@@ -8,15 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
-// A NodeState is whether a node took itself for the leader when it answered.
-type NodeState = histories.Role
-
-const (
-	UnknownState = histories.UnknownRole
-	Leading      = histories.LeaderRole
-	Following    = histories.FollowerRole
-)
-
 var (
 	leaderWords   = []string{"leader", "primary", "master", "active", "leading"}
 	followerWords = []string{
@@ -26,27 +17,27 @@ var (
 )
 
 // StateOfWord returns what a word such as "primary" or Raft's "StateLeader" means.
-func StateOfWord(v histories.Value) NodeState {
+func StateOfWord(v histories.Value) histories.Role {
 	name, _ := v.Name()
 	switch folded := strings.TrimPrefix(vocab.Fold(name), "state"); {
 	case slices.Contains(leaderWords, folded):
-		return Leading
+		return histories.LeaderRole
 	case slices.Contains(followerWords, folded):
-		return Following
+		return histories.FollowerRole
 	}
-	return UnknownState
+	return histories.UnknownRole
 }
 
 // IsRoleWord reports whether a value shows that its field holds roles. On its own, "active" may be the state of anything.
 func IsRoleWord(v histories.Value) bool {
-	return StateOfWord(v) != UnknownState && vocab.Fold(Word(v)) != "active"
+	return StateOfWord(v) != histories.UnknownRole && vocab.Fold(Word(v)) != "active"
 }
 
 // AreRoles reports whether most of some values are roles. The others may be states such as "down".
 func AreRoles(values []histories.Value) bool {
 	count := 0
 	for _, v := range values {
-		if StateOfWord(v) != UnknownState {
+		if StateOfWord(v) != histories.UnknownRole {
 			count++
 		}
 	}
@@ -54,14 +45,14 @@ func AreRoles(values []histories.Value) bool {
 }
 
 // StateOfFlag returns ifSet if a flag is set, and the other state if it is not.
-func StateOfFlag(v histories.Value, ifSet NodeState) NodeState {
+func StateOfFlag(v histories.Value, ifSet histories.Role) histories.Role {
 	switch set, ok := parseFlag(v); {
 	case !ok:
-		return UnknownState
+		return histories.UnknownRole
 	case set:
 		return ifSet
-	case ifSet == Leading:
-		return Following
+	case ifSet == histories.LeaderRole:
+		return histories.FollowerRole
 	}
-	return Leading
+	return histories.LeaderRole
 }

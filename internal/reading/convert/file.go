@@ -61,7 +61,7 @@ type file struct {
 	lastIndex                 int
 	converted                 int // records
 	functions                 cell.Memo[histories.Value, *namedFunction]
-	states                    cell.Memo[histories.Value, cell.NodeState]
+	states                    cell.Memo[histories.Value, histories.Role]
 	answersByState            cell.Memo[histories.Value, int32]
 	meanings, kinds           cell.Memo[histories.Value, vocab.Meaning]
 

@@ -49,14 +49,14 @@ func (f *file) numberRoleAnswer() int32 {
 
 func (f *file) parseRoleAnswer(role histories.Value) int32 {
 	c := f.cols
-	state := f.states.Get(role, func(v histories.Value) cell.NodeState {
-		state := cmp.Or(cell.StateOfWord(v), cell.StateOfFlag(v, cell.Leading))
-		if state == cell.UnknownState && cell.IsFilled(v) && len(f.notes) < maxWords {
+	state := f.states.Get(role, func(v histories.Value) histories.Role {
+		state := cmp.Or(cell.StateOfWord(v), cell.StateOfFlag(v, histories.LeaderRole))
+		if state == histories.UnknownRole && cell.IsFilled(v) && len(f.notes) < maxWords {
 			f.addNote("the role is not known where %s", cell.DescribeValue(f.layout.FirstField("role"), v))
 		}
 		return state
 	})
-	a := histories.RoleAnswer{Role: cmp.Or(state, cell.StateOfFlag(c.Get(layout.FollowerRole), cell.Following)), Leader: cell.Word(c.Get(layout.LeaderRole))}
+	a := histories.RoleAnswer{Role: cmp.Or(state, cell.StateOfFlag(c.Get(layout.FollowerRole), histories.FollowerRole)), Leader: cell.Word(c.Get(layout.LeaderRole))}
 	if a == (histories.RoleAnswer{}) {
 		return 0
 	}
@@ -90,7 +90,7 @@ func (r *reading) hasOnlyRoleAnswers(h *histories.History) bool {
 
 func countAnswersWithoutRole(h *histories.History) (count int) {
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.Outcome == histories.Happened && h.RoleAnswerOf(op).Role == cell.UnknownState {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && h.RoleAnswerOf(op).Role == histories.UnknownRole {
 			count++
 		}
 	}

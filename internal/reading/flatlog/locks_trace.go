@@ -26,9 +26,9 @@ func lockEventOf(word string, hasRoles bool) vocab.LockEvent {
 		return vocab.LockEvents[word]
 	case slices.Contains(downWords, word):
 		return vocab.IsDown
-	case cell.StateOfWord(histories.String(word)) == cell.Leading:
+	case cell.StateOfWord(histories.String(word)) == histories.LeaderRole:
 		return vocab.TakesLead
-	case cell.StateOfWord(histories.String(word)) == cell.Following:
+	case cell.StateOfWord(histories.String(word)) == histories.FollowerRole:
 		return vocab.EndsOrFollows
 	}
 	return 0

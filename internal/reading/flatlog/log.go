@@ -330,16 +330,16 @@ func (g *flatLog) wordIn(line Line, field string) histories.Value {
 	if len(g.times) > 1 || !cell.IsFlag(v) {
 		return v
 	}
-	var role cell.NodeState
+	var role histories.Role
 	switch {
 	case vocab.IsCalled(field, "isleader", "isprimary", "ismaster", "iswritableprimary"):
-		role = cell.StateOfFlag(v, cell.Leading)
+		role = cell.StateOfFlag(v, histories.LeaderRole)
 	case vocab.IsCalled(field, vocab.Roles["follower"]...) && !vocab.IsCalled(field, "replica", "follower", "standby"): // which may number the node
-		role = cell.StateOfFlag(v, cell.Following)
+		role = cell.StateOfFlag(v, histories.FollowerRole)
 	default:
 		return v
 	}
-	return histories.String(map[cell.NodeState]string{cell.Leading: "leader", cell.Following: "follower"}[role])
+	return histories.String(map[histories.Role]string{histories.LeaderRole: "leader", histories.FollowerRole: "follower"}[role])
 }
 
 // renamedWord returns the word for what happened, after the user's mapping has renamed it.

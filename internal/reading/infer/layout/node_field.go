@@ -71,14 +71,14 @@ func (l *Layout) findHostOfServer(operations []split.Record, candidates []string
 // Servers differ in their roles, or take over from each other. Machines of clients that all talk to the primary
 // would have one role, and alternate all the time.
 func goesWithRoles(operations []split.Record, hostField string) bool {
-	stateOfHost := map[histories.Value]cell.NodeState{}
-	seenStates := map[cell.NodeState]bool{}
+	stateOfHost := map[histories.Value]histories.Role{}
+	seenStates := map[histories.Role]bool{}
 	var previous histories.Value
 	var answers, roleChanges, hostChanges int
 	for _, rec := range operations {
 		host := rec.Get(hostField)
 		state := stateInRecord(rec)
-		if state == cell.UnknownState || !cell.IsFilled(host) {
+		if state == histories.UnknownRole || !cell.IsFilled(host) {
 			continue
 		}
 		if earlier, ok := stateOfHost[host]; ok && earlier != state {
@@ -96,13 +96,13 @@ func goesWithRoles(operations []split.Record, hostField string) bool {
 }
 
 // stateInRecord returns the state that a word in a field such as role gives.
-func stateInRecord(rec split.Record) cell.NodeState {
+func stateInRecord(rec split.Record) histories.Role {
 	for _, field := range rec.Fields {
 		if cell.IsRoleWord(field.Value) && vocab.IsCalled(field.Name, vocab.StateNames...) {
 			return cell.StateOfWord(field.Value)
 		}
 	}
-	return cell.UnknownState
+	return histories.UnknownRole
 }
 
 // areListeningAddresses reports whether there are several values, and each is like 10.0.0.1:6379. The port of a
@@ -152,7 +152,7 @@ func areNodeNames(values []histories.Value) bool {
 		return !cell.IsNumber(v) && (!isText || strings.Contains(text, "/"))
 	}
 	isName := func(v histories.Value) bool {
-		return cell.IsNumber(v) || (cell.IsFilled(v) && !cell.IsFlag(v) && cell.StateOfWord(v) == cell.UnknownState)
+		return cell.IsNumber(v) || (cell.IsFilled(v) && !cell.IsFlag(v) && cell.StateOfWord(v) == histories.UnknownRole)
 	}
 	return slices.ContainsFunc(values, isName) && !slices.ContainsFunc(values, isOther)
 }

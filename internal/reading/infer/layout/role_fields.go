@@ -65,7 +65,7 @@ func (l *Layout) TellsRoles() bool {
 func (l *Layout) checkRoleWords(s *Sample) error {
 	name := l.BestNameForRole("role", s.Names)
 	values := s.ValuesOf(name)
-	if !l.IsRoleGiven("role") || len(values) == 0 || slices.ContainsFunc(values, func(v histories.Value) bool { return cell.IsFlag(v) || cell.StateOfWord(v) != cell.UnknownState }) {
+	if !l.IsRoleGiven("role") || len(values) == 0 || slices.ContainsFunc(values, func(v histories.Value) bool { return cell.IsFlag(v) || cell.StateOfWord(v) != histories.UnknownRole }) {
 		return nil
 	}
 	return fmt.Errorf("expected true, false or a word such as leader or follower in the field %s, found %.40q; if the field names the leader, set %s",

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
@@ -33,7 +32,7 @@ func DetectLeaderScope(h *histories.History) (scope mapping.LeaderScope, other *
 	writesOn := map[int16]bool{}
 	beganAsPartitions := false
 	for _, op := range answersWithRoles(h) {
-		if h.RoleAnswerOf(op).Role == cell.Following {
+		if h.RoleAnswerOf(op).Role == histories.FollowerRole {
 			lastFollowing[op.Node] = op
 			continue
 		}
@@ -77,8 +76,8 @@ func hasRivalRoles(h *histories.History) bool {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		role := h.RoleAnswerOf(op).Role
-		leads[op.Node] = leads[op.Node] || role == cell.Leading
-		follows[op.Node] = follows[op.Node] || role == cell.Following
+		leads[op.Node] = leads[op.Node] || role == histories.LeaderRole
+		follows[op.Node] = follows[op.Node] || role == histories.FollowerRole
 	}
 	leader := slices.Index(leads, true)
 	return leader >= 0 && (follows[leader] || slices.Contains(leads[leader+1:], true))
@@ -87,7 +86,7 @@ func hasRivalRoles(h *histories.History) bool {
 // answersWithRoles returns the operations whose answers tell a role, in the order of their completions.
 func answersWithRoles(h *histories.History) (answers []*histories.Operation) {
 	for i := range h.Operations {
-		if op := &h.Operations[i]; h.RoleAnswerOf(op).Role != cell.UnknownState {
+		if op := &h.Operations[i]; h.RoleAnswerOf(op).Role != histories.UnknownRole {
 			answers = append(answers, op)
 		}
 	}
