@@ -15,19 +15,11 @@ var (
 	ValueWords = strings.Fields("value val balance amount data payload body content contents result counter")
 
 	// verbs has the functions of registers for the folded words of databases and HTTP.
-	verbs = func() map[string]string {
-		all := map[string]string{}
-		for function, words := range map[string]string{
-			"read":   "select hget getdata getitem getobject find findone fetch load lookup query",
-			"write":  "insert update upsert replace hset setdata setex putitem putobject post patch insertone updateone replaceone save store",
-			"delete": "remove hdel unlink deleteitem deleteobject deleteone",
-		} {
-			for word := range strings.FieldsSeq(words) {
-				all[word] = function
-			}
-		}
-		return all
-	}()
+	verbs = indexByWord(map[string]string{
+		"read":   "select hget getdata getitem getobject find findone fetch load lookup query",
+		"write":  "insert update upsert replace hset setdata setex putitem putobject post patch insertone updateone replaceone save store",
+		"delete": "remove hdel unlink deleteitem deleteobject deleteone",
+	})
 )
 
 // Synonyms maps folded names of functions to the names that the models use.

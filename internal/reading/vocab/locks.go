@@ -21,25 +21,17 @@ const (
 )
 
 // LockEvents has the meanings of folded words.
-var LockEvents = func() map[string]LockEvent {
-	all := map[string]LockEvent{}
-	for event, words := range map[LockEvent]string{
-		TakesLead: `leads acquire acquired lock locked lockacquired acquiredlock gotlock granted lockgranted obtained leaseacquired acquiredlease
+var LockEvents = indexByWord(map[LockEvent]string{
+	TakesLead: `leads acquire acquired lock locked lockacquired acquiredlock gotlock granted lockgranted obtained leaseacquired acquiredlease
 			elected electedleader leaderelected becameleader becomeleader isleader leader leading startedleading onstartedleading promoted won
 			wonelection takeleadership tookleadership gainedleadership leadershipgained leadershipacquired acquiredleadership becameprimary becamemaster`,
-		GivesUpLead: `resigns release released unlock unlocked lockreleased releasedlock leasereleased releasedlease resign resigned
+	GivesUpLead: `resigns release released unlock unlocked lockreleased releasedlock leasereleased releasedlease resign resigned
 			lostleadership leadershiplost lostlock locklost lostlease leaselost stoppedleading onstoppedleading stepdown steppeddown steppingdown demoted
 			revoked leadershiprevoked relinquished leadershipreleased releasedleadership`,
-		EndsOrFollows: `lost expired leaseexpired lockexpired sessionexpired sessionlost follower becamefollower notleader standby
+	EndsOrFollows: `lost expired leaseexpired lockexpired sessionexpired sessionlost follower becamefollower notleader standby
 			crash crashed killed died exit exited shutdown stopped`,
-		WorksAsLeader: "works work worked working didwork",
-	} {
-		for word := range strings.FieldsSeq(words) {
-			all[word] = event
-		}
-	}
-	return all
-}()
+	WorksAsLeader: "works work worked working didwork",
+})
 
 // FoldLockWord is like Fold, but shortens a text such as "successfully acquired the lease" or "no quorum, stepping down"
 // to its word in LockEvents.

@@ -33,22 +33,25 @@ var EventTypes = [...]histories.Type{
 }
 
 // UsualWords has the meanings of folded words. An error may have taken effect.
-var UsualWords = func() map[string]Meaning {
-	all := map[string]Meaning{}
-	for m, words := range map[Meaning]string{
-		Called:    "invoke call invocation invoked start begin request",
-		Returned:  "return returned response end finish complete completion",
-		Happened:  "ok success succeeded successful value found some ack acked applied committed written done swapped stored acquired granted released",
-		Absent:    "empty none nil null missing absent " + strings.Join(absenceWords, " "),
-		Refused:   "fail failed " + strings.Join(MismatchWords, " "),
-		Uncertain: "info unknown timeout timedout error err errmaybe maybe indeterminate ambiguous",
-	} {
-		for w := range strings.FieldsSeq(words) {
-			all[w] = m
+var UsualWords = indexByWord(map[Meaning]string{
+	Called:    "invoke call invocation invoked start begin request",
+	Returned:  "return returned response end finish complete completion",
+	Happened:  "ok success succeeded successful value found some ack acked applied committed written done swapped stored acquired granted released",
+	Absent:    "empty none nil null missing absent " + strings.Join(absenceWords, " "),
+	Refused:   "fail failed " + strings.Join(MismatchWords, " "),
+	Uncertain: "info unknown timeout timedout error err errmaybe maybe indeterminate ambiguous",
+})
+
+// indexByWord inverts a table that lists the words for each meaning, with spaces between them.
+func indexByWord[T comparable](wordsOf map[T]string) map[string]T {
+	all := map[string]T{}
+	for meaning, words := range wordsOf {
+		for word := range strings.FieldsSeq(words) {
+			all[word] = meaning
 		}
 	}
 	return all
-}()
+}
 
 // MismatchWords are the folded words with which stores say that a compare-and-set found another value.
 var MismatchWords = strings.Fields("errversion mismatch casmismatch casfailed preconditionfailed")
