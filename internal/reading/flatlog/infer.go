@@ -20,7 +20,7 @@ import (
 // findField returns the field to which the mapping gives a role, or else the first free one that has one of some
 // folded names. It returns "" if there is none.
 func (g *flatLog) findField(role string, usual ...string) string {
-	if _, isSet := g.Fields[role]; isSet {
+	if g.IsRoleGiven(role) {
 		return g.fieldOf(role)
 	}
 	return cmp.Or(g.findFields(usual...)...)
@@ -51,7 +51,7 @@ func (g *flatLog) findWordField(isKnown func(folded string) bool) string {
 // findFieldOfWords returns the field that says what happened: the one in which most lines have a word that isKnown accepts.
 func (g *flatLog) findFieldOfWords(isKnown func(word string) bool) (best string) {
 	candidates := g.findFields(slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames, []string{"state", "status", "role", "transition", "direction", "name"})...)
-	if _, isSet := g.Fields["f"]; isSet {
+	if g.IsRoleGiven("f") {
 		candidates = g.fieldsOf("f")
 	}
 	bestCount := 0
@@ -82,7 +82,7 @@ func (g *flatLog) infer(m mapping.Mapping) {
 // assign gives a role to some fields, unless the user has done that. Empty names do not count.
 func (g *flatLog) assign(role string, names ...string) {
 	names = vocab.FilterNames(names, func(name string) bool { return name != "" })
-	if _, isSet := g.Fields[role]; !isSet && len(names) > 0 {
+	if !g.IsRoleGiven(role) && len(names) > 0 {
 		g.infer(withFields(role, names...))
 	}
 	for _, name := range g.fieldsOf(role) {

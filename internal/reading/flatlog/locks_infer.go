@@ -33,7 +33,7 @@ func (g *flatLog) findLockField() string {
 	field := g.findWordField(func(word string) bool {
 		return vocab.LockEvents[word] != 0 && vocab.LockEvents[word] != vocab.WorksAsLeader
 	})
-	if _, isSet := g.Fields["f"]; field == "" && !isSet {
+	if field == "" && !g.IsRoleGiven("f") {
 		return cmp.Or(vocab.FilterNames(g.names, g.holdsRoles)...)
 	}
 	return field
@@ -196,7 +196,7 @@ func (g *flatLog) askAboutLockWords(trace lockTrace) {
 // askAboutLockFields doubts each field of the lock's name in which no two instances share a value. It may hold the id
 // of a lease, or the path of a contender's znode. Each holder would then have its own lock, and nothing could fail.
 func (g *flatLog) askAboutLockFields(changes []lockChange) {
-	if _, isGiven := g.given.Fields["key"]; isGiven || !hasSeveralLocks(changes) {
+	if g.given.IsRoleGiven("key") || !hasSeveralLocks(changes) {
 		return
 	}
 	locks := g.fieldsOf("key")

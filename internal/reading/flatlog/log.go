@@ -217,7 +217,7 @@ func LinesOf(file string, records []split.Record) []Line {
 
 // fieldsOf returns the fields to which the mapping gives a role.
 func (g *flatLog) fieldsOf(role string) []string {
-	if _, isSet := g.Fields[role]; !isSet {
+	if !g.IsRoleGiven(role) {
 		return nil
 	}
 	return g.FindAll(role, g.names)

@@ -247,7 +247,7 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 			offer(mapping.Choice{Text: "it is the consumer group", Mapping: asGroup}, true)
 		}
 		// If most messages arrive with the payload that was sent, the others were damaged.
-		if _, isGiven := g.given.Fields["value"]; !isGiven && isOnAllLines && vocab.IsCalled(c.name, payloadNames...) {
+		if !g.given.IsRoleGiven("value") && isOnAllLines && vocab.IsCalled(c.name, payloadNames...) {
 			asValue := mapping.Choice{Text: "it is the message", Mapping: withFields("value", c.name), MayNotFit: true}
 			if other := misfitsWith(asValue.Mapping); other > misfits && 2*other <= len(consumed) {
 				offer(asValue, true)

@@ -99,7 +99,7 @@ func (g *flatLog) askAboutPollColumns(polls []poll) {
 			asNode := withFields("node", append(g.fieldsOf("node"), c.name)...)
 			offer(mapping.Choice{Text: "it is a part of the node's name", Mapping: asNode}, lexicon.NamesMachine(c.name) && misfits > 0)
 		}
-		if _, isGiven := g.given.Fields["epoch"]; !isGiven && vocab.IsCalled(c.name, vocab.Roles["epoch"]...) {
+		if !g.given.IsRoleGiven("epoch") && vocab.IsCalled(c.name, vocab.Roles["epoch"]...) {
 			offer(mapping.Choice{Text: "it is the epoch of the leader", Mapping: withFields("epoch", c.name), MayNotFit: true}, vocab.Fold(c.name) != "epoch" && misfits > 0)
 		}
 		g.askAboutColumn(c, lines[0], choices)

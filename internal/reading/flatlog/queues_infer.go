@@ -25,7 +25,7 @@ func (g *flatLog) findStageField() string {
 func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 	field := g.findStageField()
 	otherField := g.findWordField(isOtherOperation)
-	_, isCallGiven := g.Fields["call"]
+	isCallGiven := g.IsRoleGiven("call")
 	hasOwnNames := slices.Contains(g.names, "process") && slices.Contains(g.names, "type")
 	hasOffsets := g.findField("version", "offset") != ""
 	var sends, receives, others int
@@ -93,7 +93,7 @@ func (g *flatLog) findIDFields() []string {
 
 // findIDField returns the likeliest field in which sends differ, and which receives have too. It returns "" if there is none.
 func (g *flatLog) findIDField() (best string) {
-	if _, isGiven := g.Fields["value"]; isGiven {
+	if g.IsRoleGiven("value") {
 		return g.fieldOf("value")
 	}
 	field := g.fieldOf("f")

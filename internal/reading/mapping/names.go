@@ -56,6 +56,12 @@ func (m Mapping) PatternsForRole(role string) (patterns []string, given bool) {
 	return patterns, true
 }
 
+// IsRoleGiven reports whether the mapping says which field has a role.
+func (m *Mapping) IsRoleGiven(role string) bool {
+	_, given := m.Fields[role]
+	return given
+}
+
 // AssignsRoleTo reports whether the mapping gives a field its role.
 func (m Mapping) AssignsRoleTo(name string) bool {
 	for role := range m.Fields {

@@ -172,7 +172,7 @@ func (s Splitter) unwrapDocument(head []byte, o *histories.ScanOptions, summary 
 			return
 		}
 	}
-	if _, given := s.Mapping.Fields["list"]; given {
+	if s.Mapping.IsRoleGiven("list") {
 		o.IsList = isList
 	}
 	o.Member = func(f histories.Field) {

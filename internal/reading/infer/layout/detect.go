@@ -44,7 +44,7 @@ func (l *Layout) eventFields(s *Sample, kind string) error {
 		}
 		l.assignRole(role, name)
 	}
-	if _, given := l.Fields["input"]; ours && l.Explicit && !given && !s.anyValue(l.FirstField("f"), cell.IsMap) {
+	if ours && l.Explicit && !l.IsRoleGiven("input") && !s.anyValue(l.FirstField("f"), cell.IsMap) {
 		return nil
 	}
 	l.Changed = true
@@ -205,7 +205,7 @@ func (l *Layout) detectRequestAndResponseRoles(s *Sample, asked, answered []stri
 	for _, role := range []string{"value", "expected", "new"} {
 		l.assignRoleToNamesakes(role, asked)
 	}
-	if _, given := l.Fields["value"]; whole && !given {
+	if whole && !l.IsRoleGiven("value") {
 		l.Of["value"] = []string{l.Input}
 		l.Wholes = append(l.Wholes, l.Input)
 	}
@@ -248,7 +248,7 @@ func (l *Layout) detectZnodeKey(s *Sample) {
 func (l *Layout) functionField(s *Sample, asked []string) {
 	name := cmp.Or(vocab.FilterNames(l.FindAll("f", asked), func(name string) bool { return !s.anyValue(name, cell.IsMap) && name != l.FirstField("id") })...)
 	for _, other := range []string{l.Input + ".type", l.Input + ".kind", l.Input + ".t", l.Input + ".tag", "type", "kind"} {
-		if _, given := l.Fields["f"]; name == "" && !given {
+		if name == "" && !l.IsRoleGiven("f") {
 			name = cmp.Or(vocab.FilterNames(asked, func(name string) bool { return mapping.RelationOf(other, name) == mapping.Same })...)
 		}
 	}

@@ -152,8 +152,7 @@ func (l *Layout) opensField(name string) bool {
 
 // matchesField reports whether a field is one that a role lists. Detected names are meant literally.
 func (l *Layout) matchesField(role, pattern, name string) bool {
-	_, given := l.Fields[role]
-	return pattern == name || ((given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && mapping.RelationOf(pattern, name) == mapping.Same)
+	return pattern == name || ((l.IsRoleGiven(role) || role == "outcome" || strings.HasSuffix(pattern, ".*")) && mapping.RelationOf(pattern, name) == mapping.Same)
 }
 
 // hasRole reports whether a field has a role. An event has no place for the id and for what an answer says about
@@ -200,12 +199,6 @@ func (l *Layout) hasDurations() bool { return l.Intervals && !l.Untimed && len(l
 
 // ClockRole returns the role of the time that every whole operation has.
 func (l *Layout) ClockRole() Role { return cmp.Or(l.StampRole, CallRole) }
-
-// IsRoleGiven reports whether the mapping says which field has a role.
-func (l *Layout) IsRoleGiven(role string) bool {
-	_, given := l.Fields[role]
-	return given
-}
 
 // FirstField returns the best field that has a role, or "".
 func (l *Layout) FirstField(role string) string { return cmp.Or(l.Of[role]...) }
@@ -354,7 +347,7 @@ func (l *Layout) hasMeaning(m vocab.Meaning) func(histories.Value) bool {
 // true there, and other programs 0 and 1.
 func (l *Layout) kindField(s *Sample) string {
 	candidates := l.FindAll("type", s.Names)
-	if _, given := l.Fields["type"]; !given {
+	if !l.IsRoleGiven("type") {
 		candidates = append(candidates, vocab.FilterNames(s.Names, func(name string) bool { return vocab.IsCalled(name, "phase", "stage", "ev", "eventkind") })...)
 	}
 	for _, name := range candidates {

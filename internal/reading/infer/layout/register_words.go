@@ -67,7 +67,7 @@ func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.
 		}
 		notes = append(notes, fmt.Sprintf("the values are in %s, since reads return there what was written; if not, set --field value=NAME", strings.Join(slices.Compact([]string{written, returned}), " and ")))
 	}
-	if _, given := m.Fields["key"]; key == "" && !given {
+	if key == "" && !m.IsRoleGiven("key") {
 		key = s.findKeyField(written, returned)
 		if slices.Contains(names, key) {
 			inferred.Fields["key"] = key
@@ -104,7 +104,7 @@ func findMethods(m mapping.Mapping, operations []split.Record) map[string]string
 func findFunctionField(m mapping.Mapping, operations []split.Record) string {
 	names := split.FieldNames(operations)
 	candidates := m.FindAll("f", names)
-	if _, given := m.Fields["f"]; !given && len(candidates) == 0 {
+	if !m.IsRoleGiven("f") && len(candidates) == 0 {
 		candidates = vocab.FilterNames(names, func(name string) bool {
 			return !m.AssignsRoleTo(name) && !mapping.HasRelation(m.Ignore, name, mapping.Same)
 		})
@@ -167,7 +167,7 @@ func isNamedLikeValue(name string) bool {
 // exactly one pair fits. If a field has the role value, it is returned even if no field of reads fits.
 func (s *registerSample) findValueFields(key string) (written, returned string) {
 	free := vocab.FilterNames(s.names, func(name string) bool { return name != key && s.mayHoldValues(name) })
-	if _, given := s.Fields["value"]; given || s.BestNameForRole("value", s.names) != "" {
+	if s.IsRoleGiven("value") || s.BestNameForRole("value", s.names) != "" {
 		written = s.BestNameForRole("value", s.names)
 		outputs := slices.Concat([]string{written}, s.FindAll("output", s.names), free)
 		return written, cmp.Or(vocab.FilterNames(outputs, func(name string) bool { return s.returnsWritten(written, name) })...)

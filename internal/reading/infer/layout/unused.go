@@ -20,7 +20,7 @@ type unusedZeros struct {
 // that a conditional write expects. It is taken for that if the answers have their own, and is never
 // taken for the operation's version unless the mapping says so.
 func (l *Layout) versionFields(s *Sample, asked, answered []string) error {
-	if _, given := l.Fields["version"]; given {
+	if l.IsRoleGiven("version") {
 		return nil
 	}
 	l.assignRole("version", l.FindAll("version", answered)...)
@@ -67,7 +67,7 @@ func (l *Layout) findUnused(s *Sample) {
 	for w := range seen {
 		contradicted = contradicted || zeros[w]
 	}
-	if _, given := l.Fields["version"]; !given {
+	if !l.IsRoleGiven("version") {
 		l.Unused.WriteVersions = reads.filled && !changes.filled && (twice || contradicted)
 		l.Unused.ReadVersions = reads.zero && !reads.filled && changes.filled && !changes.zero
 	}

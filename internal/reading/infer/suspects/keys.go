@@ -59,7 +59,7 @@ func (ev *Evidence) suspectKey(idle *IdleField, h *histories.History) (s suspici
 		return s
 	}
 	isFunction := func(c *survey.ValueCount) bool { return vocab.RegisterFunction(cell.Word(c.Value)) != "" }
-	if _, hasScope := ev.Given.Fields["scope"]; hasKeys && hasScope {
+	if hasKeys && ev.Given.IsRoleGiven("scope") {
 		return s // a key has at most two parts
 	}
 	if hasKeys && !slices.ContainsFunc(ev.listedValues(idle.Name), func(c *survey.ValueCount) bool { return !isFunction(c) }) {

@@ -14,7 +14,7 @@ import (
 
 // suspectResult returns the suspicion that a field is what an operation returned.
 func (ev *Evidence) suspectResult(idle *IdleField, h *histories.History) (s suspicion) {
-	if _, given := ev.Given.Fields["output"]; given || ev.isInRequests(idle.Name) {
+	if ev.Given.IsRoleGiven("output") || ev.isInRequests(idle.Name) {
 		return s
 	}
 	c := mapping.Choice{Text: "it is the result", Mapping: ev.WithOutput(idle.Name)}

@@ -19,10 +19,9 @@ import (
 func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s suspicion) {
 	values := ev.listedValues(idle.Name)
 	for _, role := range []string{"duration", "call", "return", "time", "value", "process", "node"} {
-		_, isGiven := ev.Given.Fields[role]
 		// If the collector's time was taken, the line's own has an unusual name.
 		hasFittingName := ev.Given.BestNameForRole(role, []string{idle.Name}) != "" || (ev.FieldOfRole[role] == vocab.CollectorTime && vocab.NamesTimeOfLine(idle.Name))
-		if isGiven || ev.FieldOfRole[role] == "" || len(values) < 2 || !hasFittingName {
+		if ev.Given.IsRoleGiven(role) || ev.FieldOfRole[role] == "" || len(values) < 2 || !hasFittingName {
 			continue
 		}
 		c := mapping.WithRole("it has the role "+role+" in place of "+ev.FieldOfRole[role], role, idle.Name)
