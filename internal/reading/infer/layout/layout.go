@@ -417,28 +417,24 @@ func (l *Layout) StatedSum(function string) string {
 	return cmp.Or(l.ReturnsByFunction[vocab.Fold(function)], l.ReturnsByFunction["add"])
 }
 
-// Equals reports whether two layouts read all records alike.
-func (l *Layout) Equals(other *Layout) bool {
-	return l.differsOnlyIn(other)
-}
-
 // Extends reports whether a layout reads alike all records that have only the fields that an older one
 // knew. A field such as error says nothing if it is missing. A flag such as ok may.
 func (l *Layout) Extends(old *Layout) bool {
 	silent := []string{"error", "unknown", "missing"}
 	for _, role := range silent {
-		if slices.ContainsFunc(old.Of[role], func(name string) bool { return !slices.Contains(l.Of[role], name) }) {
+		isDropped := func(name string) bool { return !slices.Contains(l.Of[role], name) }
+		wasOverlooked := func(name string) bool {
+			return !slices.Contains(old.Of[role], name) && slices.Contains(old.filled, name)
+		}
+		if slices.ContainsFunc(old.Of[role], isDropped) || slices.ContainsFunc(l.Of[role], wasOverlooked) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(silent, func(role string) bool {
-		return slices.ContainsFunc(l.Of[role], func(name string) bool {
-			return !slices.Contains(old.Of[role], name) && slices.Contains(old.filled, name)
-		})
-	}) && len(l.Of["outcome"]) == 0 && l.differsOnlyIn(old, silent...)
+	return len(l.Of["outcome"]) == 0 && l.Equals(old, silent...)
 }
 
-func (l *Layout) differsOnlyIn(other *Layout, exceptions ...string) bool {
+// Equals reports whether two layouts read all records alike, apart from the roles in exceptions.
+func (l *Layout) Equals(other *Layout, exceptions ...string) bool {
 	for _, role := range RoleNames {
 		if !slices.Contains(exceptions, role) && !slices.Equal(l.Of[role], other.Of[role]) {
 			return false
