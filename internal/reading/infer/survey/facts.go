@@ -14,8 +14,6 @@ const (
 	SetsField FactTest = iota
 	// WritesSetField is the same for the functions that store a value.
 	WritesSetField
-	// anySetsField is the same for any function.
-	anySetsField
 	// HasField: the function sometimes has the field.
 	HasField
 	// HasFlag: the function sometimes has true or false in the field.
@@ -71,7 +69,6 @@ const Frequent = 4
 var FactTests = [...]func(*Survey, Fact) bool{
 	SetsField:      func(s *Survey, f Fact) bool { return s.FieldUsage(f.Function, f.Field).HasValue(cell.IsSet) },
 	WritesSetField: func(s *Survey, f Fact) bool { return s.AnyReturnHas(vocab.WritesItsValue, f.Field, cell.IsSet) },
-	anySetsField:   func(s *Survey, f Fact) bool { return s.AnyReturnHas(AnyFunction, f.Field, cell.IsSet) },
 	HasField:       func(s *Survey, f Fact) bool { return s.FieldUsage(f.Function, f.Field).All > 0 },
 	HasFlag:        func(s *Survey, f Fact) bool { return s.FieldUsage(f.Function, f.Field).HasValue(cell.IsFlag) },
 	SpellsFalse:    func(s *Survey, f Fact) bool { return s.AnyReturnHas(AnyFunction, f.Field, cell.IsFalse) },
