@@ -66,7 +66,7 @@ func (r *reading) noteFinalReads(h *histories.History) {
 // MarkLastReads marks the last n operations of a history as final, if they are reads of n
 // clients and no others are marked. It reports whether it did.
 func MarkLastReads(h *histories.History, n int) bool {
-	if n <= 0 || n > len(h.Operations) || hasFinal(h) {
+	if n <= 0 || n > len(h.Operations) || hasEvent(h, vocab.FinalReads) {
 		return false
 	}
 	last := h.Operations[len(h.Operations)-n:]
@@ -79,10 +79,6 @@ func MarkLastReads(h *histories.History, n int) bool {
 	}
 	markBefore(h, &last[0])
 	return true
-}
-
-func hasFinal(h *histories.History) bool {
-	return slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == vocab.FinalReads })
 }
 
 // markBefore adds the event final-reads before an operation.

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -78,9 +79,6 @@ func (o Options) allowsDirect() bool {
 
 // givenTimeUnit returns the unit of times that the options give, or 0.
 func (o Options) givenTimeUnit() time.Duration {
-	if o.Unit != 0 {
-		return o.Unit
-	}
 	unit, _ := vocab.ParseUnit(o.TimeUnit)
-	return unit
+	return cmp.Or(o.Unit, unit)
 }

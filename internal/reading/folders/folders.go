@@ -133,10 +133,7 @@ func isWithin(path, folder string) bool {
 }
 
 func containsAny(folder string, names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool {
-		_, err := os.Stat(filepath.Join(folder, name))
-		return err == nil
-	})
+	return slices.ContainsFunc(names, func(name string) bool { return !isMissing(filepath.Join(folder, name)) })
 }
 
 // IsRun reports whether a folder is a run of stalemate.

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -72,13 +73,10 @@ var causeTexts = map[Cause]string{
 
 // Content returns the text, or else the size.
 func (m *Message) Content() string {
-	switch {
-	case m.Text != "":
+	if m.Text != "" {
 		return m.Text
-	case m.Size == 1:
-		return "1 byte"
 	}
-	return fmt.Sprint(m.Size, " bytes")
+	return english.Count(m.Size, "byte")
 }
 
 // Service returns the protocol with the port, such as tcp/7000.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
@@ -21,11 +22,7 @@ func TypicalLength(operations []histories.Operation) (length int64, ok bool) {
 			took = append(took, op.Return-op.Call)
 		}
 	}
-	if len(took) == 0 {
-		return 0, false
-	}
-	slices.Sort(took)
-	return took[len(took)/2], true
+	return median.Of(took), len(took) > 0
 }
 
 // AskAboutUnit doubts times that count as nanoseconds only by default, or as seconds because they have fractions. It
