@@ -115,9 +115,10 @@ func (tc *Chooser) Choose(l *layout.Layout, operations []TimedOperation) *mappin
 			return t.DurationUnit == time.Nanosecond && t.typicalLength >= 100*time.Microsecond
 		})
 	}
-	slices.SortStableFunc(rated, func(a, b ratedTiming) int {
-		return cmp.Or(compareTrueFirst(isSupported(a), isSupported(b)), cmp.Compare(a.distance, b.distance))
-	})
+	slices.SortStableFunc(rated, func(a, b ratedTiming) int { return cmp.Compare(a.distance, b.distance) })
+	unsupported := slices.DeleteFunc(slices.Clone(rated), isSupported)
+	supported := slices.DeleteFunc(rated, func(t ratedTiming) bool { return !isSupported(t) })
+	rated = slices.Concat(supported, unsupported)
 	tc.Chosen = rated[0].Timing
 	tc.GuessedUnit = tc.guessedUnitFor(open)
 	if open == (openTiming{}) {
@@ -287,16 +288,6 @@ func narrowSupport(rated []ratedTiming, isSupported, isPreferred func(ratedTimin
 		return both
 	}
 	return isSupported
-}
-
-func compareTrueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }
 
 func (tc *Chooser) describeOpenTiming(open openTiming) string {
