@@ -28,18 +28,8 @@ func readHead(path string) (head []byte, why skipReason) {
 		}
 		return nil, special
 	}
-	file, err := os.Open(path)
+	head, err := readFirstBytes(path, headBytes)
 	if err != nil {
-		return nil, unreadable
-	}
-	defer file.Close()
-	text, err := histories.Decompress(file)
-	if err != nil {
-		return nil, unreadable
-	}
-	defer text.Close()
-	head, err = io.ReadAll(io.LimitReader(text, headBytes))
-	if err != nil || (text.Cut() && len(head) == 0) {
 		return nil, unreadable
 	}
 	if len(head) < headBytes && len(bytes.TrimSpace(head)) == 0 {
@@ -51,14 +41,26 @@ func readHead(path string) (head []byte, why skipReason) {
 	return head, ""
 }
 
-// withText calls read with the text in a file. Reading fails once the search is to end.
-func (s *search) withText(path string, read func(*histories.Plaintext) error) error {
+// readFirstBytes returns at most maxBytes of the text in a file. After an error, it returns what was read before.
+func readFirstBytes(path string, maxBytes int64) (head []byte, err error) {
+	err = withText(context.Background(), path, func(text *histories.Plaintext) error {
+		head, err = io.ReadAll(io.LimitReader(text, maxBytes))
+		if text.Cut() && len(head) == 0 {
+			return io.ErrUnexpectedEOF
+		}
+		return err
+	})
+	return head, err
+}
+
+// withText calls read with the text in a file. Reading fails once ctx is done.
+func withText(ctx context.Context, path string, read func(*histories.Plaintext) error) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	defer context.AfterFunc(s.ctx, func() { file.Close() })()
+	defer context.AfterFunc(ctx, func() { file.Close() })()
 	text, err := histories.Decompress(file)
 	if err != nil {
 		return err
@@ -69,7 +71,7 @@ func (s *search) withText(path string, read func(*histories.Plaintext) error) er
 
 // hasMatchingLine reports whether a line of a file matches. If none does, the whole file must have been read.
 func (s *search) hasMatchingLine(path string, matches func(line []byte) bool) (found bool, err error) {
-	err = s.withText(path, func(text *histories.Plaintext) error {
+	err = withText(s.ctx, path, func(text *histories.Plaintext) error {
 		found, err = findLine(text, matches)
 		if !found && text.Cut() {
 			return io.ErrUnexpectedEOF
@@ -211,7 +213,7 @@ func (s *search) scanTexts() {
 
 // scanForKafkaLog returns why a text is not one of Kafka's logs, or "".
 func (s *search) scanForKafkaLog(path string) (why skipReason) {
-	err := s.withText(path, func(text *histories.Plaintext) error {
+	err := withText(s.ctx, path, func(text *histories.Plaintext) error {
 		why = scanLog(text, path)
 		return nil
 	})

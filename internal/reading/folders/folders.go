@@ -76,8 +76,7 @@ func Search(ctx context.Context, folder string, o Options) (*Found, error) {
 			s.skipPath(h.Name, notLogs)
 		}
 		s.Histories = nil
-	}
-	if !o.PreferLogs {
+	} else {
 		s.findHistories()
 	}
 	if len(s.Histories) == 0 {

@@ -126,7 +126,7 @@ func (s *search) readForm(path string, test Test) form {
 
 // readEvents passes the events of clients in a file to take.
 func (s *search) readEvents(path string, take func(*histories.Event)) error {
-	return s.withText(path, func(text *histories.Plaintext) error {
+	return withText(s.ctx, path, func(text *histories.Plaintext) error {
 		_, _, err := formats.Events(s.Read, split.Source{Name: path, Text: text}, nil, func(e *histories.Event) error {
 			if e.Process.IsClient() {
 				take(e)

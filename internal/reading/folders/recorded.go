@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Test is what a run of Jepsen or Maelstrom records of its workload and options. The verdict
@@ -135,17 +132,8 @@ func readSome(dir, name string) []byte {
 	const maxBytes = 1 << 20
 	for _, name := range compressedToo(name) {
 		path := filepath.Join(dir, name)
-		if _, why := readHead(path); why != "" {
-			continue
-		}
-		file, err := os.Open(path)
-		if err != nil {
-			continue
-		}
-		defer file.Close()
-		if text, err := histories.Decompress(file); err == nil {
-			defer text.Close()
-			some, _ := io.ReadAll(io.LimitReader(text, maxBytes))
+		if _, why := readHead(path); why == "" {
+			some, _ := readFirstBytes(path, maxBytes)
 			return some
 		}
 	}
