@@ -72,8 +72,7 @@ func (r *reader) addControllerDetail(s speaker, message string, f *Fact) {
 // captured, has the fields of the new state. The function fills in f, and reports whether the line
 // had the node's id and the epoch.
 func parseFormerLeader(s speaker, v []string, f *Fact) bool {
-	epoch, _ := field(v[0], "epoch")
 	f.Kind = logfact.FormerLeader
-	f.PreviousEpoch = number(epoch)
+	f.PreviousEpoch = numberField(v[0], "epoch")
 	return s.id != Unknown && f.PreviousEpoch != Unknown
 }

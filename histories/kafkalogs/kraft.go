@@ -75,14 +75,11 @@ func parseStateInChange(change string, side changeSide) State {
 // result is false for older versions of Kafka, which do not log these epochs.
 func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 	index, _ := field(v[0], "partitionId")
-	leader, _ := field(v[0], "leader")
-	epoch, _ := field(v[2], "leaderEpoch")
-	partitionEpoch, _ := field(v[2], "partitionEpoch")
 	f.Kind, f.Controller, f.Partition = Replayed, s.id, partition(v[1]+"-"+index)
 	f.TopicID, _ = field(v[0], "topicId")
 	f.State = State{
-		Leader: number(leader), LeaderEpoch: number(epoch), ControllerEpoch: Unknown, PartitionEpoch: number(partitionEpoch),
-		ISR: parseStateInChange(v[2], afterChange).ISR,
+		Leader: numberField(v[0], "leader"), LeaderEpoch: numberField(v[2], "leaderEpoch"), ControllerEpoch: Unknown,
+		PartitionEpoch: numberField(v[2], "partitionEpoch"), ISR: parseStateInChange(v[2], afterChange).ISR,
 	}
 	if f.State.Leader < NoLeader { // -2 means that the leader stays
 		f.State.Leader = Unknown
@@ -95,16 +92,14 @@ func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 // which it led.
 func parseTransitionFromLeader(s speaker, v []string, f *Fact) bool {
 	f.Kind = Resigned
-	epoch, _ := field(v[1], "epoch")
-	f.PreviousEpoch = number(epoch)
+	f.PreviousEpoch = numberField(v[1], "epoch")
 	return s.id != Unknown && f.PreviousEpoch != Unknown
 }
 
 // parseEpochLed returns the epoch in which a node led until it logged this message, or Unknown.
 func parseEpochLed(message string) int32 {
 	if _, state, found := strings.Cut(message, " from Leader("); found {
-		epoch, _ := field(state, "epoch")
-		return number(epoch)
+		return numberField(state, "epoch")
 	}
 	// Otherwise look for one of three phrases. The first omits the "W" of "We", which may be in
 	// either case. The last occurs in the message about a failed controller event, before the epoch

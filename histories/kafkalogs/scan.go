@@ -104,6 +104,12 @@ func field(s string, keys ...string) (string, bool) {
 	return "", false
 }
 
+// numberField is like field for a number. It returns Unknown if the key is missing.
+func numberField(s string, keys ...string) int32 {
+	value, _ := field(s, keys...)
+	return number(value)
+}
+
 // valueEnd finds where a value ends: at a closing bracket that it did not open,
 // or at the comma before the next key.
 func valueEnd(s string) int {
@@ -136,15 +142,9 @@ func state(s string) (State, bool) {
 		return st, false
 	}
 	st.Leader = number(leader)
-	get := func(keys ...string) int32 {
-		if v, ok := field(s, keys...); ok {
-			return number(v)
-		}
-		return Unknown
-	}
-	st.LeaderEpoch = get("leaderEpoch", "LeaderEpoch")
-	st.ControllerEpoch = get("controllerEpoch", "ControllerEpoch")
-	st.PartitionEpoch = get("partitionEpoch", "zkVersion", "ZkVersion")
+	st.LeaderEpoch = numberField(s, "leaderEpoch", "LeaderEpoch")
+	st.ControllerEpoch = numberField(s, "controllerEpoch", "ControllerEpoch")
+	st.PartitionEpoch = numberField(s, "partitionEpoch", "zkVersion", "ZkVersion")
 	if v, ok := field(s, "isr", "ISR"); ok {
 		st.ISR = numbers(v)
 	} else if v, ok := field(s, "isrWithBrokerEpoch"); ok {
