@@ -65,9 +65,9 @@ func (d *described) line(text string, f *Fact) lineResult {
 }
 
 // hasPartsOfSeveralLines reports whether a line has a piece of another before its own beginning, or a second beginning.
-func hasPartsOfSeveralLines(text, beginning string) bool {
-	prefix, rest, _ := strings.Cut(text, beginning)
-	return strings.Contains(rest, beginning) || (prefix != "" && answerFragment().MatchString(strings.TrimSpace(prefix)))
+func hasPartsOfSeveralLines(text string) bool {
+	prefix, rest, _ := strings.Cut(text, "Topic:")
+	return strings.Contains(rest, "Topic:") || (prefix != "" && answerFragment().MatchString(strings.TrimSpace(prefix)))
 }
 
 // column returns the first word after the name of a column, or "".
@@ -130,7 +130,7 @@ func (d *described) topicLine(text string, f *Fact) lineResult {
 	if name == "" || count < 0 {
 		return lineResult{}
 	}
-	if hasPartsOfSeveralLines(text, "Topic:") {
+	if hasPartsOfSeveralLines(text) {
 		return damagedResult
 	}
 	f.Kind = logfact.Saved
@@ -161,7 +161,7 @@ func (d *described) partitionLine(text string, f *Fact) lineResult {
 	if name == "" || leader == "" {
 		return lineResult{}
 	}
-	if hasPartsOfSeveralLines(text, "Topic:") {
+	if hasPartsOfSeveralLines(text) {
 		return damagedResult
 	}
 	p := kafkameta.NewPartition(number(column(text, "Partition")))

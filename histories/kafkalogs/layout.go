@@ -231,8 +231,7 @@ func countRelevantMessages(s string) (n int) {
 
 // parseTopicID returns the id after " with topic id " in a message, or "".
 func parseTopicID(message string) string {
-	_, id, _ := strings.Cut(message, " with topic id ")
-	id, _, _ = strings.Cut(id, " ")
+	id := wordAfter(message, " with topic id ")
 	if i := strings.IndexAny(id, "(["); i >= 0 { // Some(id), Optional[id]
 		return strings.TrimRight(id[i+1:], ")]")
 	}

@@ -57,10 +57,7 @@ func parseRoleGivenUp(s speaker, v []string, f *Fact) bool {
 // parsePreviousEpoch returns the previous leader epoch that a message about a new role names, or
 // Unknown.
 func parsePreviousEpoch(message string) int32 {
-	_, after, found := strings.Cut(message, "poch was") // "epoch was" or "Epoch was"
-	if !found {
-		return Unknown
-	}
+	_, after, _ := strings.Cut(message, "poch was") // "epoch was" or "Epoch was"
 	epoch, _, _ := strings.Cut(strings.TrimLeft(after, ": "), " ")
 	return number(epoch)
 }

@@ -109,12 +109,9 @@ var rules = []rule{
 		return ok
 	}},
 	{"follower * starts at leader epoch * from offset *", func(s speaker, v []string, f *Fact) bool {
-		leader := Unknown
-		if _, after, ok := strings.Cut(v[2], "Current leader is "); ok {
-			id, _, _ := strings.Cut(after, ".")
-			leader = number(id)
-		}
-		return fillRole(leader, v[0], v[1], v[2], f)
+		_, after, _ := strings.Cut(v[2], "Current leader is ")
+		leader, _, _ := strings.Cut(after, ".")
+		return fillRole(number(leader), v[0], v[1], v[2], f)
 	}},
 	{"* starts at Leader Epoch * from offset *", parseLegacyLeaderRole},
 	{"* starts at leader epoch * from offset *", parseLegacyLeaderRole},

@@ -166,9 +166,6 @@ func named(s string) string {
 	if !ok {
 		return ""
 	}
-	index, ok := field(s, "partitionIndex")
-	if !ok {
-		return ""
-	}
+	index, _ := field(s, "partitionIndex")
 	return partition(strings.Trim(topic, "'") + "-" + index)
 }

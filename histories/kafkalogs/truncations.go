@@ -121,10 +121,7 @@ func parseTruncationRefused(s speaker, rest []string, f *Fact) bool {
 
 // parseHighWatermark returns the high watermark that a message names, or -1.
 func parseHighWatermark(message string) int64 {
-	_, after, named := strings.Cut(message, "high watermark ")
-	if !named {
-		return -1
-	}
+	_, after, _ := strings.Cut(message, "high watermark ")
 	return parseOffset(after)
 }
 
