@@ -112,17 +112,12 @@ func (i Item) namePrefix() string {
 		return name + " "
 	case FieldBroker:
 		return "registration of " + name + " "
-	case FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota:
-		return fmt.Sprintf("%s %s %s ", name, i.Key, i.preposition())
+	case FieldACL:
+		return fmt.Sprintf("%s %s on ", name, i.Key)
+	case FieldTopicConfig, FieldBrokerConfig, FieldQuota:
+		return fmt.Sprintf("%s %s of ", name, i.Key)
 	}
 	return name + " of "
-}
-
-func (i Item) preposition() string {
-	if i.Field == FieldACL {
-		return "on"
-	}
-	return "of"
 }
 
 func (i Item) nameSubject() string {

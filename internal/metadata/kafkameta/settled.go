@@ -1,6 +1,7 @@
 package kafkameta
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -154,11 +155,7 @@ func (s *Settled) Remedies() []string { return Remedies(s.Differences, s.Hazards
 
 // Lasted returns for how long all differences were seen. There must be one.
 func (s *Settled) Lasted() time.Duration {
-	shortest := s.Differences[0].For
-	for _, d := range s.Differences {
-		shortest = min(shortest, d.For)
-	}
-	return shortest
+	return slices.MinFunc(s.Differences, func(a, b Difference) int { return cmp.Compare(a.For, b.For) }).For
 }
 
 // CopyNames lists the copies, as in "ZooKeeper and 3 brokers".

@@ -3,6 +3,7 @@ package kafkameta
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -58,14 +59,10 @@ func (d *Difference) Values() string {
 		}
 		holders[cell.Value] = append(holders[cell.Value], cell.Source)
 	}
-	text := ""
-	for _, value := range values {
-		if text != "" {
-			text += "; "
-		}
-		text += value + " in " + nameSources(holders[value])
+	for i, value := range values {
+		values[i] = value + " in " + nameSources(holders[value])
 	}
-	return text
+	return strings.Join(values, "; ")
 }
 
 func (d *Difference) itemInSentence() string {
