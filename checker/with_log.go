@@ -66,6 +66,7 @@ func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, l
 			if v, err = besidesLost(ctx, seen, h, lost, o, state); err != nil {
 				return nil, nil, err
 			}
+			v.Operations = seen.Operations // the lost writes were checked too
 			r.Lose(lost)
 		}
 		v.concludeLoss(Lost{len(lost), acknowledged})

@@ -134,15 +134,19 @@ func (j *Judged) WarningsAfterOpening() []checker.Note {
 	return notes
 }
 
-// describeOperationCounts says how many writes and reads there were.
-func describeOperationCounts(t *checker.Tested) string {
+// describeOperationCounts says how many writes and reads a run had.
+func describeOperationCounts(v *checker.Verdict) string {
+	t := v.Tested
+	if subjectOf(v) == checker.OfTransactions { // the table of paths counts each transaction that reads
+		return outcomesText(t.Writes, "writing transaction") + " and " + outcomesText(t.Reads, "read-only transaction")
+	}
 	return outcomesText(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomesText(t.Reads, "read")
 }
 
 // printTested writes a line each on operations, faults, leaders and overlaps.
 func (p *printer) printTested(j *Judged, f *finding.Finding) {
 	t := j.Verdict.Tested
-	p.writeLabelled("tested", describeOperationCounts(t)+prefixed(", in the topic ", t.Topic))
+	p.writeLabelled("tested", describeOperationCounts(j.Verdict)+prefixed(", in the topic ", t.Topic))
 	p.writeLabelled("", harmlessFailuresText(t.Writes))
 	p.printFaults(t)
 	if t.Trouble != nil {

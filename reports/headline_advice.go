@@ -93,7 +93,7 @@ func isAboutLoss(f *finding.Finding) bool {
 func (j *Judged) fixFor(f *finding.Finding) string {
 	v := j.Verdict
 	switch story := f.Story(); {
-	case f.Kind == finding.None:
+	case f.Kind == finding.None && !isAbout(f, checker.AboutStaleLeader, checker.AboutOverlap):
 		return ""
 	case j.systemsAdvice(f) != "":
 		return asSentence(j.systemsAdvice(f))

@@ -56,6 +56,8 @@ func (j *Judged) requirementClause(r *policy.Finding) string {
 		return "stale-leader reads were not tested: " + r.Why
 	case r != j.Ruling.Deciding(v):
 		return r.Why
+	case r.Answer == checker.Undecided && r.Level != "" && v.LostText() != "": // the final reason repeats the line on the loss
+		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + cmp.Or(WithoutLost(r.Verdict), r.Why)
 	}
 	return j.Final().Reason
 }

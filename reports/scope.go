@@ -97,7 +97,7 @@ func (j *Judged) scope() string {
 	tested := Checked(v)
 	faults := ""
 	if v.Tested != nil {
-		tested = describeOperationCounts(v.Tested)
+		tested = describeOperationCounts(v)
 		faults = effectiveFaults(v.Tested)
 	}
 	if v.Election != nil {

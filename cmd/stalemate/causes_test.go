@@ -48,7 +48,7 @@ func TestARestartIsNotALoss(t *testing.T) {
 	t.Parallel()
 	out, code := stalemate(t, "", "check", filepath.Join(copyOfSample(t, "own-clusters/first-try"), "restart-is-not-loss.jsonl"))
 	out = strings.Join(strings.Fields(out), " ")
-	if code != exitViolated || strings.Contains(out, "to be lost") || !strings.Contains(out, "replays its log. n1 still had the newer writes.") {
+	if code != exitViolated || strings.Contains(out, "to be lost") || !strings.Contains(out, "n2 was killed. 1.4 s n2 had gone back: it had k = 1. 2.0 s n2 was right about k again") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }

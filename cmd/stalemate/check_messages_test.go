@@ -20,10 +20,10 @@ func TestCheckSaysWhichPromiseOfAQueueBroke(t *testing.T) {
 {:process 1 :type :ok :f :drain :value [2]}
 `
 	for require, want := range map[string]string{
-		"at-least-once": "FAIL: an acknowledged message was lost. Store a message before acknowledging it, and delete it only after a consumer has confirmed it. " +
-			"standard input has one order of messages and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
-		"at-most-once": "FAIL: a message came twice. Find out in the system's logs or code how it handled the proof's operations. " +
-			"standard input has one order of messages and breaks its promise (at-most-once). A message came twice (duplicate)",
+		"at-least-once": "FAIL: an acknowledged message was lost (enqueue 1, event 0). Store a message before acknowledging it, and delete it only after a consumer has confirmed it. " +
+			"also a message came twice (dequeue -> 2, event 4) An acknowledged message was lost (lost-write)",
+		"at-most-once": "FAIL: a message came twice (dequeue -> 2, event 4). Find out in the system's logs or code how it handled the proof's operations. " +
+			"also an acknowledged message was lost (enqueue 1, event 0) A message came twice (duplicate)",
 	} {
 		out, code := stalemate(t, history, "check", "-", "--require", require)
 		if text := strings.Join(strings.Fields(out), " "); code != exitViolated || !strings.Contains(text, want) {
@@ -63,8 +63,8 @@ func TestCheckJudgesLogs(t *testing.T) {
 			{"exactly-once", exitViolated, "FAIL: message "},
 			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged and then lost."},
 			{"exactly-once", exitViolated, "An acknowledged message was lost (lost-write)"},
-			{"at-least-once", exitViolated, "to log 3 through b1, acknowledged at 0.001 s at offset 0, and it was never polled, though client 1 read past it"},
-			{"at-most-once", exitHolds, "lost at least 1 acknowledged write"},
+			{"at-least-once", exitViolated, "b at offset 1 of log 3, and no consumer ever got message"},
+			{"at-most-once", exitHolds, "PASS, but lost writes: message "},
 			{"serializable", exitUsage, "serializable is about transactions, and the model log is about messages"},
 		} {
 			out, code := stalemate(t, converted, "check", "-", "--require", c.require)

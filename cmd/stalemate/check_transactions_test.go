@@ -62,16 +62,16 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		code    int
 		want    []string
 	}{
-		{writeSkew, nil, exitViolated, []string{"FAIL: write skew.", "ordered lag and breaks its promise (linearizable).", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
-		{writeSkew, []string{"--require", "snapshot-isolation"}, exitHolds, []string{"keeps its promise"}},
-		{writeSkew, []string{"--require", "serializable", "--model", "list-append"}, exitViolated, []string{"breaks its promise (serializable)"}},
-		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"Add --fail-on divergence to fail on this.", "is divergent, which its promise (read-committed) allows.", "PASS, but divergent: clients 2 and 3 saw the append of 1 to x and the append of 1 to y in opposite orders.", "weakest broken: repeatable-read, prefix-consistent"}},
+		{writeSkew, nil, exitViolated, []string{"FAIL: write skew (key x and key y, event 1).", "verdict ordered lag; required and broken: linearizable", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
+		{writeSkew, []string{"--require", "snapshot-isolation"}, exitHolds, []string{"required and held: snapshot-isolation"}},
+		{writeSkew, []string{"--require", "serializable", "--model", "list-append"}, exitViolated, []string{"required and broken: serializable"}},
+		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"Add --fail-on divergence to fail on this.", "verdict divergent; required and held: read-committed", "PASS, but divergent: clients 2 and 3 saw the append of 1 to x and the append of 1 to y in opposite orders.", "weakest broken: repeatable-read, prefix-consistent"}},
 		{longFork, []string{"--require", "snapshot-isolation"}, exitViolated, []string{"long-fork", "T1 appended 1 to key x, which T3 read"}},
 		{longFork, []string{"--require", "monotonic-reads"}, exitUsage, []string{"monotonic-reads is about single objects"}},
 		{longFork, []string{"--initial", "0"}, exitUsage, []string{"every key begins empty"}},
 		{longFork, []string{"--engine", "porcupine"}, exitUsage, []string{"does not know transactions"}},
 		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(longFork), nil, exitViolated, []string{"model rw-register", "FAIL: clients 2 and 3 saw the change of x to 1 and the change of y to 1 in opposite orders.", "weakest broken: repeatable-read, prefix-consistent", "T1 wrote 1 to key x, which T3 read"}},
-		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(writeSkew), []string{"--require", "serializable"}, exitViolated, []string{"FAIL: write skew.", "(serializable)."}},
+		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(writeSkew), []string{"--require", "serializable"}, exitViolated, []string{"FAIL: write skew (key x and key y, event 1).", "required and broken: serializable"}},
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), nil, exitHolds, []string{"model registers"}},
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), []string{"--model", "rw-register"}, exitUsage, []string{"found 1 written to x by the transactions"}},
 		{misordered, []string{"--require", "serializable"}, exitViolated, []string{"divergent", "weakest broken: read-uncommitted", "misordered-appends"}},

@@ -44,7 +44,7 @@ func TestATerminalBringsTheLinesThatABufferWouldKeep(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionRun(t, twoInstances+"python3 -E SCRIPTS/instance.py ${dir}/../terms\nterminal: true", "--faults pause-leader")
-	expectWithoutSecrets(t, c, exitViolated, "had two leaders at once")
+	expectWithoutSecrets(t, c, exitViolated, "verdict two leaders")
 }
 
 func TestALogFileIsReadAndKeptWithoutSecrets(t *testing.T) {

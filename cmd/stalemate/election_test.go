@@ -17,13 +17,13 @@ const curatorElection = "testdata/elections/curator.jsonl.gz"
 
 func TestEveryReportTellsTheOverlapOfAnElection(t *testing.T) {
 	t.Parallel()
-	const story = "a2 was cut off from ZooKeeper at 2.0 s. a1 took over at 60.7 s. a2 went on as leader until 76.7 s"
+	const story = "a2 went on as leader until the fault ended at 76.7 s: two leaders for at least 16.0 s."
 	for _, format := range []string{"html", "svg", "markdown", "junit", "sarif", "json"} {
 		if out, _ := stalemate(t, "", "report", curatorElection, "--format", format, "-o", "-"); !strings.Contains(out, story) {
 			t.Errorf("%s: %.2000s", format, out)
 		}
 	}
-	checkLeaders(t, "", curatorElection+" --strict-input", exitViolated, "had two leaders at once", story)
+	checkLeaders(t, "", curatorElection+" --strict-input", exitViolated, "verdict two leaders", story)
 	checkLeaders(t, "", curatorElection+" --max-overlap 1m", exitUndecided, "not seen to end before the fault ended")
 	checkLeaders(t, "", curatorElection+" --require linearizable", exitFailed, "it is an election")
 }
@@ -83,7 +83,7 @@ func TestAnInstanceThatWakesAsLeaderFails(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: became leader\nworks: worked", "--faults pause-leader --report markdown=r.md")
-	expectWithoutSecrets(t, c, exitViolated, "had two leaders at once", "exited and had to be started again")
+	expectWithoutSecrets(t, c, exitViolated, "verdict two leaders", "exited and had to be started again")
 }
 
 func TestAFencedInstancePasses(t *testing.T) {

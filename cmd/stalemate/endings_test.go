@@ -13,7 +13,7 @@ func TestWhatTheEndOfAHistoryLeavesOpen(t *testing.T) {
 		says, omits string
 	}{
 		{"stuck-replica.jsonl.gz --require ordered-lag", exitUndecided, "whether r2 on path any caught up", "be lost"},
-		{"couchdb.jsonl.gz --require none", exitHolds, "is divergent", "be lost"},
+		{"couchdb.jsonl.gz --require none", exitHolds, "PASS, but divergent", "be lost"},
 		{"counter-one-short.jsonl --require ordered-lag --fail-on lost-writes", exitUndecided, "may be lost", "nil"},
 		{"counter-one-short.jsonl --require ordered-lag", exitHolds, "may be lost", "nil"},
 		{"lost-without-key.jsonl --require none --fail-on lost-writes", exitUndecided, "the value went back from 2 to 1", "nil"},

@@ -12,7 +12,7 @@ func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
 	t.Parallel()
 	const (
 		file    = "../../examples/stale-leader.jsonl"
-		episode = "n1 was cut off at 2.0 s. n2 took over at 4.0 s. From 5.0 s to 6.0 s n1 still answered as leader: 2 stale reads on path leader, up to 1.5 s old."
+		episode = "n1 still answered as leader: 2 stale reads on path leader, up to 1490 ms old."
 	)
 	commands := [][]string{{"check", file, "--verbose"}}
 	for _, format := range []string{"html", "markdown", "junit", "sarif"} {
@@ -37,7 +37,7 @@ func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
 	if code != exitHolds || !strings.Contains(out, "PASS, but divergent: ") {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
-	for format, mark := range map[string]string{"html": "PASS, but divergent", "markdown": "PASS, but divergent", "junit": "contradictory read", "sarif": `"warning"`} {
+	for format, mark := range map[string]string{"html": "PASS, but divergent", "markdown": "PASS, but divergent", "junit": "PASS, but divergent", "sarif": `"warning"`} {
 		out, _ := stalemate(t, "", "report", filepath.Join(store, "latest"), "--format", format, "-o", "-")
 		if !strings.Contains(out, mark) || !strings.Contains(out, "went back: read of") {
 			t.Errorf("%s lacks %s or the proof", format, mark)

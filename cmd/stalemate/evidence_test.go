@@ -13,7 +13,7 @@ func TestAPassNeedsEvidence(t *testing.T) {
 		staleLeader = " --require none --fail-on stale-leader"
 		policy      = " --policy testdata/evidence/"
 		appearsLost = "1 acknowledged write appears to be lost"
-		deposed     = "the deposed leader a served stale reads on path p"
+		deposed     = "the deposed leader a served stale reads"
 	)
 	for _, test := range []struct {
 		args string
@@ -47,7 +47,7 @@ func TestAPassNeedsEvidence(t *testing.T) {
 		{"stuck-replica-nothing-lost.jsonl --require none --fail-on lost-writes", exitHolds, "no lost writes --fail-on held"},
 		// Without budgets for the searches that nobody required, these run until the test times out.
 		{"queue-with-a-phantom.jsonl.gz --timeout 1h", exitViolated, "never enqueued"},
-		{"slow-with-clock-error.csv --require ordered-lag --clock-error 30ms --timeout 1h", exitHolds, "has ordered lag"},
+		{"slow-with-clock-error.csv --require ordered-lag --clock-error 30ms --timeout 1h", exitHolds, "verdict ordered lag"},
 	} {
 		out, code := stalemate(t, "", strings.Fields("check testdata/evidence/"+test.args)...)
 		if code != test.code || !strings.Contains(strings.Join(strings.Fields(out), " "), test.says) {

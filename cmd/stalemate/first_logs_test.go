@@ -55,7 +55,7 @@ func TestAUsersFirstLogGetsTheRightAnswer(t *testing.T) {
 		{"@version-3.9.log", exitHolds, "deposed leader", "Before Kafka 3.7"},
 		{"@vanished-key.csv --initial 0 --fail-on lost-writes,divergence", exitViolated, "", ""},
 		{"@lost-write-age.jsonl --log @lost-write-age.log.jsonl", exitViolated, "is lost", "61.3 s old"},
-		{"@queue-duplicate.jsonl", exitViolated, "1 message not delivered by the end, first ord-5 (line 10)", ""},
+		{"@queue-duplicate.jsonl", exitViolated, "also an acknowledged message that nobody got (published orders ord-5, line 10)", ""},
 		{"@queue-duplicate.jsonl --require at-least-once", exitUndecided, "--word undelivered=fail", ""},
 		{"@queue-duplicate.jsonl --require at-least-once --word undelivered=fail", exitViolated, "lost", ""},
 		{"@messages-without-offsets.jsonl", exitHolds, `in line 2, c1 gets "m1" from t`, ""},

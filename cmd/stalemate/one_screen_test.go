@@ -22,7 +22,7 @@ func TestAnAnswerFitsOneScreen(t *testing.T) {
 		says  string
 	}{
 		{"../../examples/stale-leader.jsonl", 24, "the deposed leader n1 served stale reads."},
-		{run, 40, "a deposed leader gave wrong answers in 3 failovers"},
+		{run, 40, "74 of the 189 stale reads on path sync"},
 	} {
 		out, _ := stalemate(t, "", "check", test.name)
 		text := strings.Join(strings.Fields(out), " ")

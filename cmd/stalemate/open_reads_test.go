@@ -29,7 +29,7 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 	}{
 		{"key-leader-lists.jsonl", gate, exitViolated, "the deposed leader n1 served stale reads of x"},
 		{"polled-roles.jsonl", gate + " -v", exitViolated, "leaders n1, n2 from 4.0 s"},
-		{"noticed-late.jsonl", gate, exitViolated, "n2 took over at 4.2 s"},
+		{"noticed-late.jsonl", gate, exitViolated, "4.2 s n2 took over"},
 		{"paused-leader-answers.jsonl", limit, exitViolated, "n1 still answered 2491 ms after"},
 		{"resumed-primary.jsonl.gz", limit, exitViolated, "p1 still answered on path primary 1321 ms after"},
 		{"resumed-primary.jsonl.gz", "", exitHolds, "p1 acknowledged the change of k3 to 62 after p3 had taken over"},
@@ -42,7 +42,7 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 		{"only-leads.jsonl", gate, exitUndecided, "record when nodes resign"},
 		{"only-leads-overlap.jsonl", limit, exitUndecided, "with an overlap of up to 2900 ms"},
 		{"only-leads-overlap.jsonl", "--max-overlap 3s -v", exitHolds, "0.00 to 2.90"},
-		{"follower-catches-up.jsonl", gate, exitUndecided, "It may have been a deposed leader"},
+		{"follower-catches-up.jsonl", gate, exitUndecided, "n1 may have been a deposed leader"},
 		{"planned-handover.jsonl", gate, exitUndecided, "nothing shows when n1 gave up the lead"},
 	} {
 		checkLeaders(t, "", filepath.Join("testdata", "leaders", test.file)+" "+test.flags, test.code, test.says)

@@ -50,9 +50,9 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 	const (
 		outage      = "no write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
 		reservation = "No write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
-		passes      = "PASS: every read saw the newest acknowledged write. timed.jsonl is linearizable and keeps its promise. - " + reservation
-		fails       = "FAIL: " + outage + " timed.jsonl breaks the limit of 5s on outages. Apart from that, it is linearizable and keeps its promise"
-		open        = "untimed.jsonl is not shown to keep the limit of 1m0s on outages"
+		passes      = "PASS: every read saw the newest acknowledged write. - " + reservation
+		fails       = "FAIL: " + outage + " verdict linearizable; required and broken: outage at most 5s"
+		open        = "required and undecided: outage at most 1m0s"
 	)
 	for _, test := range []struct {
 		args string
@@ -63,7 +63,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		{"check timed.jsonl --policy lax.yaml", exitHolds, passes},
 		{"check timed.jsonl --policy others.yaml", exitHolds, passes},
 		{"check timed.jsonl --policy strict.yaml", exitViolated, fails},
-		{"check timed.jsonl --policy strict.yaml --require none", exitViolated, "timed.jsonl breaks the limit"},
+		{"check timed.jsonl --policy strict.yaml --require none", exitViolated, fails},
 		{"check timed.jsonl --max-outage 5s", exitViolated, fails},
 		{"check timed.jsonl --max-outage 5s --policy lax.yaml", exitViolated, fails},
 		{"check timed.jsonl --max-outage 5s --json", exitViolated, `"limit_ns": 5000000000, "holds": "violated"`},
@@ -75,7 +75,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		{"check timed.jsonl --policy zero.yaml", exitUsage, "zero.yaml:2:13: expected a duration above zero"},
 		{"check timed.jsonl --policy writes.yaml", exitUsage, "one limit applies to both"},
 		{"policy check others.yaml", exitHolds, "An outage may last 1s (system etcd)."},
-		{"report timed.jsonl -o - --format markdown", exitHolds, "## PASS, with an outage: every read saw the newest acknowledged write. timed.jsonl is linearizable and keeps its promise. - " + reservation},
+		{"report timed.jsonl -o - --format markdown", exitHolds, "## PASS, with an outage: every read saw the newest acknowledged write. - " + reservation},
 		{"report timed.jsonl -o - --format markdown --policy strict.yaml", exitHolds, "| outage at most 5s | strict.yaml:2 | **BROKEN** |"},
 		{"report timed.jsonl -o - --format junit --policy strict.yaml", exitHolds, `<failure type="outage" message="no write succeeded for 10.0 s`},
 		{"report untimed.jsonl -o - --format junit --policy lax.yaml", exitHolds, `<error type="undecided" message="outages were not measured`},

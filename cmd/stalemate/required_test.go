@@ -85,7 +85,7 @@ func TestTheFinalAnswerOfAnEarlierReleaseStands(t *testing.T) {
 	t.Parallel()
 	const old = "testdata/stored/f523b8e/fail-on"
 	run := copyOfRun(t, old)
-	expectOutcome(t, "check "+run, exitViolated, `breaks the requirement "no stale-leader reads"`)
+	expectOutcome(t, "check "+run, exitViolated, "required and broken: no stale-leader reads")
 	expectOutcome(t, "check "+run+" --policy none", exitHolds, "its own answer remains FAIL")
 	expectOutcome(t, "report "+run+" --format json,junit,sarif,html,markdown,svg", exitHolds, "an earlier release")
 	if fileIn(t, run, runs.VerdictFile) != fileIn(t, old, runs.VerdictFile) || !strings.Contains(fileIn(t, run, "junit.xml"), "<failure") {

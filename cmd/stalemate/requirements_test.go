@@ -221,7 +221,7 @@ func TestEveryReportListsEveryRequirement(t *testing.T) {
 	}
 	_, first, _ := strings.Cut(texts["junit"], "<testcase ")
 	first, _, _ = strings.Cut(first, "</testcase>")
-	if !strings.Contains(first, `<failure type="stale-leader" message="n1 was cut off at 2.0 s.`) || !strings.Contains(first, "--fail-on untested,stale-leader") {
+	if !strings.Contains(first, `<failure type="stale-leader" message="At 2.0 s n1 was cut off`) || !strings.Contains(first, "--fail-on untested,stale-leader") {
 		t.Errorf("the first case does not lead with the incident, or cannot be repeated: %s", first)
 	}
 	if strings.Contains(texts["junit"], "<skipped") {

@@ -17,7 +17,7 @@ func TestWhoLedIsInferredFromAnswersAndPolls(t *testing.T) {
 		{"split-brain-then-rejoin.jsonl --require none --max-overlap 6s", exitViolated, "db1 still answered 7100 ms after the first write under db2", "2 failovers"},
 		{"split-brain.jsonl --require none --fail-on stale-leader", exitViolated, "(answer-order). To be sure, give each answer the field term", "2 failovers"},
 		{"split-brain-on-new-keys.jsonl --max-overlap 1s", exitUsage, "--leader-per cluster", "never changed"},
-		{"split-brain-on-new-keys.jsonl", exitHolds, "is linearizable", "deposed"},
+		{"split-brain-on-new-keys.jsonl", exitHolds, "verdict linearizable", "deposed"},
 		{"blames-the-successor.jsonl --require none --fail-on stale-leader", exitUndecided, "nothing shows which was elected last", "the deposed leader db2"},
 		{"polls-stuck-broker.csv --fail-on divergence", exitUndecided, "b1 looks stuck", "be lost"},
 		{"polls-stuck-broker.csv --fail-on stale-leader", exitViolated, "the deposed leader b1 served stale reads of t-0", "assumes"},

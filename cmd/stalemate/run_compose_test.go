@@ -84,7 +84,7 @@ func projectFilter(dir string) string {
 func TestAComposeProjectInContainersIsLeftAsItWas(t *testing.T) {
 	dir, compose := shop(t)
 	out, said, code := outcome(t, in(t, dir, "run", "shop.yaml"))
-	if code != exitHolds || !strings.Contains(out, "has ordered lag") || !strings.Contains(out, "isolate-node db") || !strings.Contains(out, "pause-node db") {
+	if code != exitHolds || !strings.Contains(out, "verdict ordered lag") || !strings.Contains(out, "isolate-node db") || !strings.Contains(out, "pause-node db") {
 		t.Errorf("exit code %d\n%s%s", code, out, said)
 	}
 	if left := compose("ps", "--all", "--quiet"); left != "" {

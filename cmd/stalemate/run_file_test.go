@@ -40,7 +40,7 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 		says         string
 	}{
 		{"followers lag", "", "", []string{"--rate=200"}, exitHolds, "To fail on stale reads"},
-		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=1m", "--stop-on-violation", "--settle=3s"}, exitViolated, "is divergent"},
+		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=1m", "--stop-on-violation", "--settle=3s"}, exitViolated, "verdict divergent"},
 		{"a client that ends is started again", "client well", "client crashing", []string{"--faults=none", "--rate=300", "--time=3s", "--verbose"}, exitHolds, "of unknown outcome"},
 		{"no client program is needed for HTTP", "client: " + owntest.Program + " client well ${address}",
 			"client: {read: 'GET /${key}', write: 'PUT /${key}', version: header Version}", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "ordered-lag held"},

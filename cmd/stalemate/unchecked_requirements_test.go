@@ -14,7 +14,7 @@ func TestARequirementThatWasNotCheckedIsNotMet(t *testing.T) {
 		code            int
 		says            string
 	}{
-		{"queue-lost.jsonl --model message-queue --require at-most-once", "fail-on: divergence", exitViolated, "is lost"},
+		{"queue-lost.jsonl --model message-queue --require at-most-once", "fail-on: divergence", exitViolated, "message was lost"},
 		{"deposed.jsonl --max-staleness 0s", lag + "}", exitViolated, "staleness at most 1ns"},
 		{"deposed.jsonl --max-outage 0s", lag + "}", exitHolds, "0s means no limit"},
 		{"deposed.jsonl", lag + "}\nfail-on: {mystore: stale-leader}", exitUndecided, ownSystem},

@@ -117,7 +117,7 @@ func TestAnElectionNeedsNoOperations(t *testing.T) {
 		answer   checker.Answer
 		text     string
 	}{
-		"careful":  {leaseTime, false, checker.Holds, "had one leader at a time"},
+		"careful":  {leaseTime, false, checker.Holds, "verdict one leader"},
 		"careless": {3 * leaseTime, false, checker.Violated, "was cut off from store at"},
 		"fenced":   {3 * leaseTime, true, checker.Holds, "had a lower token"},
 	} {

@@ -33,7 +33,7 @@ const (
 	cellGap         = 5  // around a box
 	narrowestColumn = 88 // for a leader in one line, and its epoch in the next
 	widestText      = 170
-	widestName      = 165
+	widestName      = 190
 )
 
 var (
@@ -57,8 +57,8 @@ func newCopiesFigure(p *svg, part, whole *divergence.Copies) *copiesFigure {
 		svg:        p,
 		Copies:     part,
 		tints:      chooseTints(whole),
-		nameLabels: nameStyle.labelsFor(names, widestName),
-		partLabels: smallStyle.labelsFor(parts, widestName),
+		nameLabels: nameStyle.labelsFor(names, min(widestName, 0.45*p.width)),
+		partLabels: smallStyle.labelsFor(parts, min(widestName, 0.45*p.width)),
 		keyLabels:  plainStyle.labelsFor(keys, min(widestName, p.width/4)),
 	}
 }

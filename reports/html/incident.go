@@ -232,7 +232,8 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 
 func (f *incidentFigure) drawFaults(node string, top, height float64) {
 	for _, fault := range f.line.Faults {
-		if from, to := f.window(&fault); slices.Contains(fault.Targets, node) {
+		if slices.Contains(fault.Targets, node) {
+			from, to := f.window(&fault)
 			f.drawBand(from, to, top, height, faultColor)
 		}
 	}

@@ -88,6 +88,9 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	return p, p.addTimeline(in, newPicture(in, line, c, p.Anomalies, limit))
 }
 
+// FindingSentence returns the first line without its label.
+func (p *pageView) FindingSentence() string { return strings.TrimPrefix(p.FirstLine(), p.Label+": ") }
+
 // IncidentDiverges reports whether the incident comes before the differences in the metadata. Mere lag comes after them.
 func (p *pageView) IncidentDiverges() bool { return p.Incident != nil && p.Incident.Diverges() }
 

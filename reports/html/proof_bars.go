@@ -120,7 +120,8 @@ func newBars(v *checker.Verdict, a *checker.Anomaly, c *clock) (bars []*bar, ope
 			return nil, nil
 		}
 		b := &bar{op: &c.h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar}
-		if call, _, _ := c.span(b.op); w.CallMS != nil || !c.timed {
+		if w.CallMS != nil || !c.timed {
+			call, _, _ := c.span(b.op)
 			b.time = c.text(call)
 		}
 		b.label = reports.Deed(w, " → ", show, reports.CycleKeys(a, n))

@@ -126,39 +126,43 @@ func isCheckedOnRequest(kind checker.Kind) bool {
 	return slices.Contains([]checker.Level{checker.Sequential, checker.CausalConvergent, checker.Causal, checker.StrongSessionReadAtomic}, checker.Level(kind))
 }
 
-// withIncidentAmong gives the finding of an anomaly the episode of lag in which its last operation returned.
+// withIncidentAmong gives the finding of an anomaly the episode of lag in which it happened.
 func (f Finding) withIncidentAmong(episodes []Finding) Finding {
-	if f.Kind != Lag || len(f.Proof.Witness) == 0 {
-		return f
-	}
-	last := f.Proof.Witness[len(f.Proof.Witness)-1]
-	for _, other := range episodes {
-		e := other.Incident
-		if other.Path != f.Path || other.Kind > StaleLeader || e.Node != last.Node || e.FromMS == nil || e.ToMS == nil || last.ReturnMS == nil {
-			continue
-		}
-		if *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS {
-			f.Incident = e
-			f.Episode = other.Episode
-			f.IsAboutProof = true
-			break
-		}
+	i := slices.IndexFunc(episodes, func(e Finding) bool { return e.Kind <= StaleLeader && e.includes(&f) })
+	if f.Kind == Lag && i >= 0 {
+		f.Incident = episodes[i].Incident
+		f.Episode = episodes[i].Episode
+		f.IsAboutProof = true
 	}
 	return f
 }
 
+// includes reports whether the last operation of an anomaly is one of the reads of an episode.
+func (f *Finding) includes(anomaly *Finding) bool {
+	e := f.Incident
+	ops := anomaly.Proof.Witness
+	if f.Path != anomaly.Path || len(ops) == 0 || e.FromMS == nil || e.ToMS == nil {
+		return false
+	}
+	last := ops[len(ops)-1]
+	return last.Node == e.Node && last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS
+}
+
 // takeProofAmong gives the story of a lost write the anomaly that says that this write is lost, if there is one. Only
-// the worst episode of a path has a proof of its own, so it gives the others one of their stale reads.
+// the worst episode of a path has a proof of its own, so it gives the others an anomaly of their reads.
 func (f *Finding) takeProofAmong(anomalies []Finding) {
 	isLostWrite := func(op checker.Witness) bool {
 		return slices.ContainsFunc(f.Story().Facts, func(fact divergence.Fact) bool { return fact.Role == divergence.MissedWrite && fact.Index == op.Index })
 	}
+	lacksProof := f.Proof == nil && f.Story() == nil
 	for _, a := range anomalies {
 		provesLoss := f.Kind == Loss && a.Kind == Loss && slices.ContainsFunc(a.Proof.Witness, isLostWrite)
-		isOwnRead := f.Proof == nil && a.IsAboutProof && a.Episode == f.Episode && a.Proof.Kind == checker.KindStale
-		if provesLoss || isOwnRead {
-			f.Proof = a.Proof
-			f.Count = a.Count
+		if !provesLoss && (!lacksProof || !f.includes(&a)) {
+			continue
+		}
+		f.Proof = a.Proof
+		f.Count = a.Count
+		if provesLoss || a.Proof.Kind == checker.KindStale { // no other kind fits the story better
 			return
 		}
 	}

@@ -62,12 +62,18 @@ func (f *Finding) isStalestRead(requirement *policy.Finding) bool {
 	if requirement.Verdict.AnomalyCounts[checker.KindTooStale] > 0 {
 		return proofKind(*f) == checker.KindTooStale
 	}
-	return proofKind(*f) == checker.KindStale && (f.IsAboutProof || f.Incident == nil) // anomalies have the stalest first
+	if e := f.Incident; e != nil && !f.IsAboutProof {
+		return f.Kind <= StaleLeader && e.StalenessMS != nil && *e.StalenessMS >= requirement.Verdict.StalenessMS.Max
+	}
+	return proofKind(*f) == checker.KindStale // the anomalies begin with the stalest
 }
 
-// isDuring reports whether an incident is about the old leader of a failover, which may be nil.
+// isDuring reports whether an incident is about the two leaders of a failover, which may be nil.
 func isDuring(e *checker.Incident, failover *checker.Failover) bool {
-	if failover == nil || failover.Old != e.Node || e.ToMS == nil || failover.FirstWriteMS == nil || failover.LastAnswerMS == nil {
+	if failover == nil || failover.Old != e.Node || (e.Successor != nil && e.Successor.Node != failover.New) {
+		return false
+	}
+	if e.ToMS == nil || failover.FirstWriteMS == nil || failover.LastAnswerMS == nil {
 		return false
 	}
 	return *e.ToMS >= *failover.FirstWriteMS && *e.FromMS <= *failover.LastAnswerMS
