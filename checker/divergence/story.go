@@ -48,7 +48,7 @@ const (
 	Unknown Outcome = "unknown"
 )
 
-// Story explains one divergence in plain sentences. A divergence is a set of responses that no
+// Story explains one divergence, together with the steps of its episode. A divergence is a set of responses that no
 // single order of the writes explains, however much the nodes lagged.
 type Story struct {
 	Kind Kind `json:"kind"`

@@ -56,32 +56,30 @@ type WrongRead struct {
 	At                time.Duration
 }
 
-// MomentBefore describes the last moment that may have led to a wrong read: it came before that read,
-// at its broker, and concerned a change of its partition that it lacked. It returns "" if there was none.
-// A run usually has many moments, and the first one, which Confirm describes, may have done no harm.
+// MomentBefore describes the moment that concerned the broker of a wrong read, and the first change that
+// this read lacked. It returns "" if there was none. A run usually has many moments, and the first one,
+// which Confirm describes, may have done no harm.
 func (t Trouble) MomentBefore(read WrongRead, events []histories.Event, faults []Fault) string {
 	tl := newTimeline(events)
 	tl.displayName = func(partition string) string { return partition }
-	tl.changes = slices.DeleteFunc(tl.changes, func(c change) bool {
-		return c.partition != read.Partition || c.epoch < read.Epoch || c.knownAt > read.At
-	})
+	tl.changes = slices.DeleteFunc(tl.changes, func(c change) bool { return c.partition != read.Partition || c.epoch != read.Epoch+1 })
 	tl.moves = slices.DeleteFunc(tl.moves, func(m moveRequest) bool { return m.partition != read.Partition })
 	tl.faults = slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool {
 		hitsOtherBroker := (f.Effect == UpdatesLost || f.Effect == UpdatesHeld) && f.Node != read.Broker
-		return hitsOtherBroker || f.From > read.At || (f.Effect == UpdatesHeld && f.To > read.At)
+		return hitsOtherBroker || f.From > read.At
 	})
-	for _, f := range slices.Backward(tl.faults) {
-		if text := t.findMoment(tl, f); text != "" {
-			return text
-		}
-	}
-	// If the broker went back, that may show the moment, as in describeMoment.
+	// If the broker went back, only that last step counts, and not earlier ones.
 	source := brokerPartition{read.Broker, read.Partition}
 	for _, newer := range slices.Backward(tl.reads[source]) {
 		if t.findEffect != nil && newer.fromCache && newer.epoch > read.Epoch && newer.answered < read.At {
 			wrong := brokerRead{requestTimes: requestTimes{read.At, read.At}, epoch: read.Epoch, fromCache: true}
 			tl.reads = map[brokerPartition][]brokerRead{source: {newer, wrong}}
 			return t.findEffect(tl)
+		}
+	}
+	for _, f := range tl.faults {
+		if text := t.findMoment(tl, f); text != "" {
+			return text
 		}
 	}
 	return ""
@@ -161,7 +159,7 @@ func (tl *timeline) findOvertakenUpdate(f Fault) string {
 		return ""
 	}
 	changes := tl.changesBetween(f.From, f.To)
-	for i, c := range slices.Backward(changes) {
+	for i, c := range changes {
 		isOutdated := func(earlier change) bool { return earlier.partition == c.partition && earlier.epoch < c.epoch }
 		if slices.ContainsFunc(changes[:i], isOutdated) && tl.hadChange(f.Node, c, f.To) {
 			return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, timetext.Time(f.To), tl.describeChange(c))

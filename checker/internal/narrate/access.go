@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A story explains an anomaly in a few sentences. This file defines the unit that stories are made
+// A story explains an anomaly in a few steps. This file defines the unit that stories are made
 // of, the access: one read or write of one key. A simple operation is one access, and a transaction
 // has one for each step. Positions, such as Invoked and Completed, are indexes of events in the
 // history. The outcome Happened means that an operation succeeded.
