@@ -56,6 +56,9 @@ type WrongRead struct {
 	At                time.Duration
 }
 
+// maxUpdateDelay is how long after a change a healthy controller is taken to send its updates.
+const maxUpdateDelay = 20 * time.Millisecond
+
 // MomentBefore describes the moment that concerned the broker of a wrong read, and the first change that
 // this read lacked. It returns "" if there was none. A run usually has many moments, and the first one,
 // which Confirm describes, may have done no harm.
@@ -78,6 +81,10 @@ func (t Trouble) MomentBefore(read WrongRead, events []histories.Event, faults [
 		}
 	}
 	for _, f := range tl.faults {
+		// A client may learn of a change just before the update for it is sent, and lost.
+		if justBefore := tl.changesBetween(f.From-maxUpdateDelay, f.From); f.Effect == UpdatesLost && len(justBefore) > 0 {
+			f.From = justBefore[0].knownAt
+		}
 		if text := t.findMoment(tl, f); text != "" {
 			return text
 		}
