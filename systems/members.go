@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 // Member is one node of a cluster as its deployment runs it: a process, a container.
@@ -103,10 +105,8 @@ func Await(ctx context.Context, c interface{ Died() error }, what string, cond f
 		if cause == nil || ctx.Err() == nil {
 			cause = err
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, awaitEvery) {
 			return fmt.Errorf("timed out waiting for %s: %w (%w)", what, context.Cause(ctx), cause)
-		case <-time.After(awaitEvery):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -79,10 +80,7 @@ func (r *registers) subscribe(node string, l listener) *subscription {
 			case left && l.away != nil:
 				l.away(ctx, s.member, next)
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(pause):
-			}
+			sleep.For(ctx, pause)
 		}
 	}()
 	return s

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -75,9 +75,7 @@ func behind(_ context.Context, cluster systems.Cluster, rng *rand.Rand) (nemesis
 			if err := c.onLinks(systems.Links.Cut, late); err != nil {
 				return err
 			}
-			select {
-			case <-time.After(2 * c.options.SessionTimeout):
-			case <-ctx.Done():
+			if !sleep.For(ctx, 2*c.options.SessionTimeout) {
 				return nil
 			}
 			// First the brokers that have what it missed: it must not catch up.

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -230,9 +231,7 @@ func (w *Watcher) Run(ctx context.Context, each func(*watch.State) (done bool)) 
 		if ctx.Err() != nil || each(s) {
 			return // canceled answers show nothing
 		}
-		select {
-		case <-time.After(max(w.options.Interval, duration(size)) - time.Since(began)):
-		case <-ctx.Done():
+		if !sleep.For(ctx, max(w.options.Interval, duration(size))-time.Since(began)) {
 			return
 		}
 	}

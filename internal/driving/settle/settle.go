@@ -96,9 +96,7 @@ func FirstAgreement(ctx context.Context, limit time.Duration, agree func(context
 		if err == nil || (ctx.Err() == nil && time.Now().Before(deadline)) { // otherwise it was only interrupted
 			err = now
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pollInterval) {
 			if errors.Is(ctx.Err(), context.Canceled) {
 				return fmt.Errorf("interrupted before all nodes agreed: %w", err)
 			}
