@@ -98,14 +98,7 @@ func (c *cluster) tryReady(ctx context.Context, node string) error {
 // awaitReady repeats that command for a node until it succeeds.
 func (c *cluster) awaitReady(ctx context.Context, node string) error {
 	what := fmt.Sprintf("%s to be ready (%s:%d)", node, c.path, c.line["ready"])
-	var last error
-	return systems.Await(ctx, c, what, func() error {
-		err := c.tryReady(ctx, node)
-		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
-			last = err
-		}
-		return last
-	})
+	return systems.Await(ctx, c, what, func() error { return c.tryReady(ctx, node) })
 }
 
 // runFileCommand runs a command of the file.

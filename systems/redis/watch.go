@@ -14,7 +14,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/internal/roster"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // instance is a server or a Sentinel, as a Sentinel knows it.
@@ -125,7 +125,7 @@ func (a *adoptedServers) awaitFailover(ctx context.Context, site systems.Site, f
 	if len(asked) == 0 {
 		return errors.New("no Sentinel could be asked whether it is ready; they have to accept the login of the servers, or need none")
 	}
-	return roster.AwaitFor(ctx, replicaDiscoveryTimeout, a, "the Sentinels to know the cluster", func(ctx context.Context) error {
+	return launch.AwaitFor(ctx, replicaDiscoveryTimeout, a, "the Sentinels to know the cluster", func(ctx context.Context) error {
 		for _, s := range asked {
 			w, err := a.askWatch(ctx, site, s.at, found.servers)
 			if err == nil {

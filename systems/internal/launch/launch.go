@@ -41,7 +41,12 @@ func ImageSetting(p *places.Program, name, nodes string) systems.Setting {
 
 // Await is systems.Await for at most Timeout.
 func Await(ctx context.Context, hosts systems.Hosts, what string, cond func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	return AwaitFor(ctx, Timeout, hosts, what, cond)
+}
+
+// AwaitFor is like Await with another limit.
+func AwaitFor(ctx context.Context, limit time.Duration, hosts systems.Hosts, what string, cond func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return systems.Await(ctx, hosts, what, func() error { return cond(ctx) })
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // Nodes are servers that can be reached, such as the nodes of a systems.Site or of systems.Hosts.
@@ -24,23 +25,9 @@ type Nodes interface {
 // FormationTimeout is how long nodes that all serve may take to become a cluster, before it is refused.
 const FormationTimeout = 9 * time.Second
 
-// Await is systems.Await for at most Patience.
+// Await is systems.Await for at most FormationTimeout.
 func Await(ctx context.Context, hosts systems.Hosts, what string, cond func(context.Context) error) error {
-	return AwaitFor(ctx, FormationTimeout, hosts, what, cond)
-}
-
-// AwaitFor is like Await with another limit.
-func AwaitFor(ctx context.Context, limit time.Duration, hosts systems.Hosts, what string, cond func(context.Context) error) error {
-	patient, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	var cause error
-	return systems.Await(patient, hosts, what, func() error {
-		// An attempt that was cut short would hide the cause.
-		if err := cond(patient); err == nil || cause == nil || patient.Err() == nil {
-			cause = err
-		}
-		return cause
-	})
+	return launch.AwaitFor(ctx, FormationTimeout, hosts, what, cond)
 }
 
 // Ask asks the nodes at once, and returns their answers in their order. It fails if one does not
