@@ -118,7 +118,8 @@ func trySession(ctx context.Context, access *systems.Credentials, address string
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	w := rawConn{conn}
-	if err := w.beginSession(); err != nil {
+	const timeoutMillis = 10_000
+	if _, err := w.beginSession(timeoutMillis); err != nil {
 		return fmt.Errorf("no session with %s: %w", address, access.Explain(err))
 	}
 	if err := logIn(w); err != nil {
@@ -161,18 +162,20 @@ func (w rawConn) readPacket() ([]byte, error) {
 // request begins with just as many bytes: the protocol version, the timeout and the session id.
 const responseHeaderSize = 16
 
-// beginSession sends a connect request for a new session, and waits for the response.
-func (w rawConn) beginSession() error {
-	const timeout = 10 * time.Second
+// beginSession requests a new session with a timeout, and returns the timeout that the server has granted.
+func (w rawConn) beginSession(milliseconds int32) (time.Duration, error) {
 	request := make([]byte, 4+8) // the version, and the last zxid
-	request = binary.BigEndian.AppendUint32(request, uint32(timeout.Milliseconds()))
+	request = binary.BigEndian.AppendUint32(request, uint32(milliseconds))
 	request = binary.BigEndian.AppendUint64(request, 0)        // the session's id
 	request = append(request, withLength(make([]byte, 16))...) // its password
 	if _, err := w.Write(withLength(request)); err != nil {
-		return err
+		return 0, err
 	}
-	_, err := w.readPacket()
-	return err
+	response, err := w.readPacket()
+	if err != nil {
+		return 0, err
+	}
+	return time.Duration(binary.BigEndian.Uint32(response[4:])) * time.Millisecond, nil
 }
 
 // call sends a request, and returns the body of the response. It returns errLoginRequired if the

@@ -3,7 +3,6 @@ package zookeeper
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"io"
 	"math"
 	"strconv"
@@ -76,25 +75,8 @@ func parseTimeouts(conf string) (t timeouts) {
 	return t
 }
 
-// The packets that open and close a session. They are sent directly, because the client library
-// does not expose the timeout that the server granted.
-type (
-	connectRequest struct {
-		Length, Version int32
-		LastZxid        int64
-		Milliseconds    int32
-		Session         int64
-		PasswordLength  int32
-		Password        [16]byte
-	}
-	connectResponse struct{ Length, Version, Milliseconds int32 }
-	closeRequest    struct{ Length, Xid, Operation int32 }
-)
-
-const closeOperation = -11
-
 // negotiateSessionTimeout opens a session with the requested timeout, and closes it again. It
-// returns the timeout that the server granted, or 0 after any error.
+// returns the timeout that the server granted, which the client library does not expose, or 0 after any error.
 func negotiateSessionTimeout(ctx context.Context, access *systems.Credentials, address string, milliseconds int32) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 4*askTimeout)
 	defer cancel()
@@ -104,13 +86,12 @@ func negotiateSessionTimeout(ctx context.Context, access *systems.Credentials, a
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })() // it fails only if conn is closed
-	request := connectRequest{Length: int32(binary.Size(connectRequest{})) - 4, Milliseconds: milliseconds, PasswordLength: 16}
-	var response connectResponse
-	if binary.Write(conn, binary.BigEndian, request) != nil || binary.Read(conn, binary.BigEndian, &response) != nil {
+	w := rawConn{conn}
+	granted, err := w.beginSession(milliseconds)
+	if err != nil {
 		return 0
 	}
-	if binary.Write(conn, binary.BigEndian, closeRequest{Length: 8, Xid: 1, Operation: closeOperation}) == nil {
-		_, _ = io.Copy(io.Discard, conn) // the server hangs up when the session has ended
-	}
-	return time.Duration(response.Milliseconds) * time.Millisecond
+	_, _ = w.call(opClose, nil)      // if this fails, the session expires by itself
+	_, _ = io.Copy(io.Discard, conn) // the server hangs up when the session has ended
+	return granted
 }
