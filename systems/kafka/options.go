@@ -81,22 +81,16 @@ func Paths() []protocol.ReadPath { return []protocol.ReadPath{protocol.ReadBroke
 const Topic = "t"
 
 func (o Options) withDefaults() (Options, error) {
-	for _, d := range []struct {
-		field *int
-		value int
-	}{{&o.Brokers, 3}, {&o.Controllers, 3}, {&o.Partitions, 6}, {&o.Replicas, 3}, {&o.MinInSync, 1}, {&o.HeapMB, 256}} {
-		if *d.field == 0 {
-			*d.field = d.value
-		}
-	}
-	for _, d := range []struct {
-		field *time.Duration
-		value time.Duration
-	}{{&o.SessionTimeout, 4 * time.Second}, {&o.PushTimeout, 30 * time.Second}, {&o.ElectionTimeout, time.Second}, {&o.FetchTimeout, 2 * time.Second}} {
-		if *d.field == 0 {
-			*d.field = d.value
-		}
-	}
+	o.Brokers = cmp.Or(o.Brokers, 3)
+	o.Controllers = cmp.Or(o.Controllers, 3)
+	o.Partitions = cmp.Or(o.Partitions, 6)
+	o.Replicas = cmp.Or(o.Replicas, 3)
+	o.MinInSync = cmp.Or(o.MinInSync, 1)
+	o.HeapMB = cmp.Or(o.HeapMB, 256)
+	o.SessionTimeout = cmp.Or(o.SessionTimeout, 4*time.Second)
+	o.PushTimeout = cmp.Or(o.PushTimeout, 30*time.Second)
+	o.ElectionTimeout = cmp.Or(o.ElectionTimeout, time.Second)
+	o.FetchTimeout = cmp.Or(o.FetchTimeout, 2*time.Second)
 	o.Replicas, o.UncleanElection = min(o.Replicas, o.Brokers), cmp.Or(o.UncleanElection, "false")
 	o.DynamicQuorum = o.DynamicQuorum || o.BootstrapControllers != 0
 	if err := o.Messages.complete(); err != nil {

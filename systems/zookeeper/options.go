@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -49,11 +50,11 @@ const (
 
 // withDefaults fills in the defaults and checks the rest.
 func (o Options) withDefaults() (Options, error) {
-	setDefault(&o.Servers, DefaultServers)
-	setDefault(&o.TickTime, DefaultTickTime)
-	setDefault(&o.SyncLimit, DefaultSyncLimit)
-	setDefault(&o.InitLimit, DefaultInitLimit)
-	setDefault(&o.HeapMB, DefaultHeapMB)
+	o.Servers = cmp.Or(o.Servers, DefaultServers)
+	o.TickTime = cmp.Or(o.TickTime, DefaultTickTime)
+	o.SyncLimit = cmp.Or(o.SyncLimit, DefaultSyncLimit)
+	o.InitLimit = cmp.Or(o.InitLimit, DefaultInitLimit)
+	o.HeapMB = cmp.Or(o.HeapMB, DefaultHeapMB)
 	switch {
 	case o.Dir == "":
 		return o, errors.New("no folder for the ensemble's data: set Dir")
@@ -72,11 +73,4 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	return o, o.Set.Check(map[string]string{"ticktime": "tick-time", "synclimit": "sync-limit"},
 		"datadir", "datalogdir", "clientport*", "server.*", "dynamicconfigfile")
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
