@@ -223,16 +223,11 @@ func (s *Session) loopEnds(within time.Duration) bool {
 // Abandon closes the connection without telling the server, and prevents new ones. The
 // session still has to be closed.
 func (s *Session) Abandon() {
-	s.drop()
-	s.hosts.release()
-}
-
-// drop closes the socket and prevents new ones.
-func (s *Session) drop() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
 	s.disconnect()
+	s.hosts.release()
 }
 
 // disconnect closes the socket.

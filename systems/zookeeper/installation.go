@@ -47,16 +47,14 @@ var (
 // empty. The error joins a packages.MissingError for each of the two that is missing;
 // the Installation then holds the other.
 func Find(ctx context.Context, home, java string) (Installation, error) {
-	var in Installation
-	javaErr := in.findJava(ctx, java)
+	in, javaErr := FindJava(ctx, java)
 	return in, errors.Join(javaErr, in.findJars(home))
 }
 
 // FindJava finds only Java, for other software that runs on it.
 func FindJava(ctx context.Context, java string) (Installation, error) {
-	var in Installation
-	err := in.findJava(ctx, java)
-	return in, err
+	found, err := release.FindJava(ctx, java, release.MinJava)
+	return Installation{Java: found.Path, JavaVersion: found.Version}, err
 }
 
 // FindJars finds only ZooKeeper's jars.
@@ -64,13 +62,6 @@ func FindJars(home string) (Installation, error) {
 	var in Installation
 	err := in.findJars(home)
 	return in, err
-}
-
-func (in *Installation) findJava(ctx context.Context, given string) error {
-	java, err := release.FindJava(ctx, given, release.MinJava)
-	in.Java = java.Path
-	in.JavaVersion = java.Version
-	return err
 }
 
 // These are where Debian and its derivatives install ZooKeeper's jar and a logging

@@ -19,10 +19,6 @@ import (
 // upgrading a server. The type running wraps an ensemble for a run. These faults work only if the
 // run has started the ensemble itself, in which case running.ours is set.
 
-// formerPrefix starts the name of the folder to which the old data of a replaced server is moved.
-// That folder is next to the server's data folder.
-const formerPrefix = places.FormerPrefix
-
 // reconfigTimeout limits one attempt to change the members.
 const reconfigTimeout = 5 * time.Second
 
@@ -88,7 +84,7 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 // later power loss would otherwise drop.
 func (e *Ensemble) startEmpty(ctx context.Context, n *places.Node) error {
 	systems.FlushDisks(e, []string{n.Name})
-	former, err := os.MkdirTemp(n.Dir, formerPrefix)
+	former, err := os.MkdirTemp(n.Dir, places.FormerPrefix)
 	if err == nil {
 		err = errors.Join(os.Chmod(former, 0o755), os.Rename(filepath.Join(n.Dir, dataDir, "version-2"), filepath.Join(former, "version-2")))
 	}

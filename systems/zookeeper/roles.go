@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -71,14 +73,11 @@ func (r Roles) AllServe() bool {
 
 // String lists the servers, sorted by name.
 func (r Roles) String() string {
-	var b strings.Builder
-	for i, name := range sortedKeys(r) {
-		if i > 0 {
-			b.WriteString("; ")
-		}
-		fmt.Fprintf(&b, "%s: %v", name, r[name])
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(r)) {
+		all = append(all, name+": "+r[name].String())
 	}
-	return b.String()
+	return strings.Join(all, "; ")
 }
 
 // errNoLeader is returned if no server says that it leads.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -289,9 +290,7 @@ func (r *running) Versions() map[string]string {
 	if v := r.Version(); v != "" {
 		versions["zookeeper"] = v
 	}
-	for name, version := range r.from {
-		versions[name] = version
-	}
+	maps.Copy(versions, r.from)
 	return versions
 }
 

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/places"
 )
 
 // txnLogFiles lists the log files of a server's data folder in the order in which
@@ -33,12 +36,7 @@ func txnLogFiles(dataDir string) ([]string, error) {
 		first[path] = zxid
 		files = append(files, path)
 	}
-	slices.SortFunc(files, func(a, b string) int {
-		if first[a] < first[b] {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(files, func(a, b string) int { return cmp.Compare(first[a], first[b]) })
 	return files, nil
 }
 
@@ -52,7 +50,7 @@ func readServerLog(dataDir string, take func(txn) error) error {
 	}
 	beside, _ := os.ReadDir(filepath.Dir(dataDir))
 	for _, e := range beside {
-		if strings.HasPrefix(e.Name(), formerPrefix) {
+		if strings.HasPrefix(e.Name(), places.FormerPrefix) {
 			former, err := txnLogFiles(filepath.Join(filepath.Dir(dataDir), e.Name()))
 			if err != nil {
 				return err
