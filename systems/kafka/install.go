@@ -42,10 +42,7 @@ func (c *Cluster) launchStore(ctx context.Context) (err error) {
 func (c *Cluster) install(ctx context.Context) (err error) {
 	layout := places.Layout{
 		Dir: c.options.Dir, Ports: []int{9092, 9093}, Log: runfolder.ServerLog, Others: c.Dependencies(), OneAddress: true,
-		MeasureClocks: true,
-	}
-	for _, id := range c.ids {
-		layout.Names = append(layout.Names, string(id))
+		Names: protocol.Names(c.ids), MeasureClocks: true,
 	}
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err

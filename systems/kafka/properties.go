@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -155,9 +154,7 @@ func javaArguments(o Options, in Installation, p place) []string {
 func assignments(o Options) [][]int32 {
 	out := make([][]int32, o.Partitions)
 	for p := range out {
-		for r := range o.Replicas {
-			out[p] = append(out[p], int32((p+r)%o.Brokers)+1)
-		}
+		out[p] = o.replicasFrom(int32(p) + 1)
 	}
-	return slices.Clip(out)
+	return out
 }

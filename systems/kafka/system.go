@@ -119,9 +119,7 @@ func (k *System) hunted(w systems.Workload) systems.Workload {
 	if o.Replicas >= 3 {
 		w.Choices = []systems.Choice{systems.OneOf("min-insync-replicas", "2")}
 	}
-	for _, id := range o.BrokerIDs() {
-		w.Unsynced = append(w.Unsynced, string(id))
-	}
+	w.Unsynced = protocol.Names(o.BrokerIDs())
 	return w
 }
 

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -130,10 +129,7 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	var names []string
-	for i := range 1 + c.options.Standbys {
-		names = append(names, "p"+strconv.Itoa(i+1))
-	}
+	names := launch.Names("p", 1+c.options.Standbys)
 	if c.Group, err = c.place.Group(ctx, places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog}); err != nil {
 		return err
 	}

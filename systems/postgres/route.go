@@ -204,9 +204,5 @@ const timeline = `select case when pg_is_in_recovery() then 0
 // Leader asks every server. If two believe that they are the primary, the one that was
 // promoted later is right.
 func (d *directory) Leader(ctx context.Context) (string, error) {
-	var names []string
-	for _, s := range d.servers {
-		names = append(names, s.name)
-	}
-	return new(roles.Claimants).AskAll(ctx, names, d.Claim)
+	return new(roles.Claimants).AskAll(ctx, d.names(), d.Claim)
 }

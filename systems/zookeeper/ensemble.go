@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -101,10 +100,7 @@ func LaunchIn(ctx context.Context, place *places.Place, o Options, image string)
 }
 
 func (e *Ensemble) launch(ctx context.Context) (err error) {
-	var names []string
-	for id := 1; id <= e.options.Servers; id++ {
-		names = append(names, "zk"+strconv.Itoa(id))
-	}
+	names := launch.Names("zk", e.options.Servers)
 	e.Group, err = e.place.Group(ctx, places.Layout{Dir: e.options.Dir, Names: names, Ports: []int{2181, 2888, 3888}, Log: runfolder.ServerLog})
 	if err != nil {
 		return err
