@@ -41,8 +41,7 @@ func brokerAt(access *Access, address string) *broker {
 
 // clusterMetadata requests the list of brokers and the controller, without any topics.
 func (b *broker) clusterMetadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
-	q := kmsg.NewPtrMetadataRequest()
-	q.Version = metadataVersion
+	q := metadataRequest(metadataVersion)
 	q.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
 	return q.RequestWith(ctx, b)
 }

@@ -217,11 +217,7 @@ func (o *Options) topicSettings() (all []kmsg.CreateTopicsRequestTopicConfig) {
 }
 
 func (c *Cluster) learnTopicID(ctx context.Context) error {
-	q := kmsg.NewPtrMetadataRequest()
-	t := kmsg.NewMetadataRequestTopic()
-	t.Topic = kmsg.StringPtr(Topic)
-	q.Topics = append(q.Topics, t)
-	r, err := c.request(ctx, q)
+	r, err := c.request(ctx, metadataRequest(metadataVersion, Topic))
 	if err != nil {
 		return err
 	}

@@ -76,9 +76,7 @@ func (a *adopted) checkNodeInSync(ctx context.Context, number int32) error {
 // partition of which it has a replica. It uses the broker's own metadata, which cannot date from
 // before the restart.
 func (b *broker) checkOwnReplicas(ctx context.Context) error {
-	allTopics := kmsg.NewPtrMetadataRequest()
-	allTopics.Version = metadataVersion
-	metadata, err := allTopics.RequestWith(ctx, b)
+	metadata, err := b.metadataOf(ctx)
 	if err != nil {
 		return err
 	}

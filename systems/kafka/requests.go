@@ -122,16 +122,21 @@ func answerTo(q kmsg.Request, answer []byte) (kmsg.Response, error) {
 // and later, also support all other requests here, except for that of role.
 const metadataVersion = 10
 
-// metadataOf asks for everything that a broker knows about some topics.
+// metadataOf asks for everything that a broker knows about some topics, or about all if none is given.
 func (b *broker) metadataOf(ctx context.Context, topics ...string) (*kmsg.MetadataResponse, error) {
+	return metadataRequest(metadataVersion, topics...).RequestWith(ctx, b)
+}
+
+// metadataRequest returns a request for the given topics, or for all topics if none is given.
+func metadataRequest(version int16, topics ...string) *kmsg.MetadataRequest {
 	q := kmsg.NewPtrMetadataRequest()
-	q.Version = metadataVersion
+	q.Version = version
 	for _, topic := range topics {
 		t := kmsg.NewMetadataRequestTopic()
 		t.Topic = &topic
 		q.Topics = append(q.Topics, t)
 	}
-	return q.RequestWith(ctx, b)
+	return q
 }
 
 func (b *broker) metadata(ctx context.Context, m *protocol.MetadataRequest) (protocol.Message, error) {

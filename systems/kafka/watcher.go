@@ -342,13 +342,7 @@ func (b *broker) everything(ctx context.Context, part watch.Part) (*told, error)
 	if _, t.kraft = t.versions[int16(kmsg.DescribeQuorum)]; t.kraft {
 		t.offset = v.FinalizedFeaturesEpoch
 	}
-	q := kmsg.NewPtrMetadataRequest() // of all topics, unless some are named
-	q.Version = min(t.versions[q.Key()], 12)
-	for name := range part {
-		topic := kmsg.NewMetadataRequestTopic()
-		topic.Topic = &name
-		q.Topics = append(q.Topics, topic)
-	}
+	q := metadataRequest(min(t.versions[int16(kmsg.Metadata)], 12), slices.Collect(maps.Keys(part))...)
 	if t.metadata, err = q.RequestWith(ctx, b); err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"strconv"
 	"time"
@@ -49,17 +48,15 @@ func (b *broker) addUnlistedTopics(ctx context.Context, t *told, names []string)
 	if len(names) == 0 {
 		return nil
 	}
-	listed := map[string]bool{}
-	for _, topic := range t.metadata.Topics {
-		if topic.Topic != nil {
-			listed[*topic.Topic] = true
-		}
-	}
 	unlisted := watch.Part{}
 	for _, name := range names {
 		unlisted[name] = true
 	}
-	maps.DeleteFunc(unlisted, func(name string, _ bool) bool { return listed[name] })
+	for _, topic := range t.metadata.Topics {
+		if topic.Topic != nil {
+			delete(unlisted, *topic.Topic)
+		}
+	}
 	if len(unlisted) == 0 {
 		return nil
 	}
