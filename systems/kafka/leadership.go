@@ -3,8 +3,6 @@ package kafka
 import (
 	"context"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems"
@@ -60,25 +58,6 @@ func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitio
 		roles[i] = systems.OwnRole{Known: isAnswered && answer.Err == nil, Leads: answer.Serves}
 	}
 	return roles, nil
-}
-
-// endOffsetsRequest returns a ListOffsets request for the high watermarks of some partitions. A
-// leaderEpoch of -1 turns off the broker's check of the epoch.
-func endOffsetsRequest(topic string, leaderEpoch int32, partitions ...protocol.Partition) *kmsg.ListOffsetsRequest {
-	t := kmsg.NewListOffsetsRequestTopic()
-	t.Topic = topic
-	for _, partition := range partitions {
-		p := kmsg.NewListOffsetsRequestTopicPartition()
-		p.Partition = partition.Index
-		p.CurrentLeaderEpoch = leaderEpoch
-		p.Timestamp = -1 // the end of the log
-		t.Partitions = append(t.Partitions, p)
-	}
-	q := kmsg.NewPtrListOffsetsRequest()
-	q.Version = 6
-	q.ReplicaID = -1 // a consumer
-	q.Topics = append(q.Topics, t)
-	return q
 }
 
 // roleConnections keeps a client for each node whose role is polled, so that polls reuse their

@@ -332,7 +332,15 @@ func requestVersions(ctx context.Context, b kmsg.Requestor) (*kmsg.ApiVersionsRe
 }
 
 func (b *broker) latest(ctx context.Context, m *latestRequest) (protocol.Message, error) {
-	r, err := endOffsetsRequest(m.partition.Topic, m.leaderEpoch, m.partition).RequestWith(ctx, b)
+	p := kmsg.NewListOffsetsRequestTopicPartition()
+	p.Partition = m.partition.Index
+	p.CurrentLeaderEpoch = m.leaderEpoch
+	p.Timestamp = -1 // the end of the log
+	q := kmsg.NewPtrListOffsetsRequest()
+	q.Version = 6
+	q.ReplicaID = -1 // a consumer
+	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: m.partition.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
+	r, err := q.RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}
