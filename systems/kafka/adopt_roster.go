@@ -79,7 +79,12 @@ func (b *broker) describeConfig(ctx context.Context, id int32, only ...string) (
 	if err != nil {
 		return nil, err
 	}
-	config := map[string]string{}
+	return settingsIn(r)
+}
+
+// settingsIn returns the settings in a response about one broker or topic.
+func settingsIn(r *kmsg.DescribeConfigsResponse) (config map[string]string, err error) {
+	config = map[string]string{}
 	for _, resource := range r.Resources {
 		err = kerr.ErrorForCode(resource.ErrorCode)
 		for _, c := range resource.Configs {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/systems"
@@ -72,15 +71,9 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 		if err != nil {
 			return err
 		}
-		for _, resource := range r.(*kmsg.DescribeConfigsResponse).Resources {
-			err = denied(kerr.ErrorForCode(resource.ErrorCode))
-			for _, c := range resource.Configs {
-				if c.Name == minInSyncSetting && c.Value != nil {
-					value = *c.Value
-				}
-			}
-		}
-		return err
+		config, err := settingsIn(r.(*kmsg.DescribeConfigsResponse))
+		value = config[minInSyncSetting]
+		return denied(err)
 	})
 	return value
 }
