@@ -163,7 +163,7 @@ func (c *cluster) Registers(run, _ string) systems.Registers {
 }
 
 func (c *cluster) registers(run string) *registers {
-	r := &registers{names: c.Nodes(), address: c.ClientAddr, access: c.access, prefix: "stalemate-" + run + "/", caches: map[string]*cache{}}
+	r := &registers{names: c.Nodes(), address: c.ClientAddr, access: c.access, prefix: "stalemate-" + run + "/"}
 	if c.access != nil {
 		r.space = &quotaGuard{left: blindWrites}
 	}

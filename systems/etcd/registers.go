@@ -48,9 +48,10 @@ type registers struct {
 	space   *quotaGuard                 // nil for members that we started
 	remarks sync.Map                    // the first error of each kind
 
-	mu     sync.Mutex
-	first  int64 // no key of the run is older than this revision
-	caches map[string]*cache
+	mu    sync.Mutex
+	first int64 // no key of the run is older than this revision
+
+	caches systems.PerNode[*cache]
 }
 
 func (r *registers) Nodes() []string { return r.names }
@@ -104,13 +105,8 @@ func (r *registers) Create(ctx context.Context, node, key string, value historie
 func (r *registers) client(node, path string) *client {
 	c := &client{registers: r}
 	nodes := []string{node}
-	if path == pathAny {
-		// Each client starts with its own member.
-		for i, name := range r.names {
-			if name == node {
-				nodes = append(append(nodes[:0], r.names[i:]...), r.names[:i]...)
-			}
-		}
+	if i := slices.Index(r.names, node); path == pathAny && i >= 0 { // each client starts with its own member
+		nodes = slices.Concat(r.names[i:], r.names[:i])
 	}
 	for _, name := range nodes {
 		c.members = append(c.members, r.member(name))
@@ -127,12 +123,8 @@ func (r *registers) Open(ctx context.Context, node, path string) (systems.Client
 		return nil, err
 	}
 	if path == pathWatch {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if r.caches[node] == nil {
-			r.caches[node] = r.openCache(node)
-		}
-		return &watcher{registers: r, cache: r.caches[node]}, nil
+		c, err := r.caches.Get(node, func() (*cache, error) { return r.openCache(node), nil })
+		return &watcher{registers: r, cache: c}, err
 	}
 	c := r.client(node, path)
 	if _, err := c.members[0].revision(ctx); err != nil {
@@ -161,10 +153,9 @@ func (r *registers) remove(ctx context.Context) (found bool, err error) {
 func (r *registers) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, c := range r.caches {
+	for _, c := range r.caches.Take() {
 		c.close()
 	}
-	clear(r.caches)
 	if r.keep != nil {
 		r.keep(r.written())
 	}
@@ -298,16 +289,12 @@ func (c *client) Close() error {
 
 // watcher reads from the cache of a member, which all watchers of the member share.
 type watcher struct {
-	reader
 	registers *registers
 	cache     *cache
 }
 
-// reader is the common part of clients that write nothing.
-type reader struct{}
-
-func (reader) Prepare(context.Context, *systems.Op) error { return nil }
-func (reader) Identity() string                           { return "" }
+func (*watcher) Prepare(context.Context, *systems.Op) error { return nil }
+func (*watcher) Identity() string                           { return "" }
 
 // Invoke returns what the cache holds.
 func (w *watcher) Invoke(ctx context.Context, op systems.Op) systems.Outcome {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 const (
@@ -37,8 +38,8 @@ func (s databaseSize) writesThatFit() int64 {
 }
 
 // size asks a member for its size. Its metrics need no role. Its status needs root in some
-// versions, and has no quota before 3.6.
-func (m *member) size(ctx context.Context) (s databaseSize, known bool) {
+// versions, and has no quota before 3.6. The size of the file is 0 if neither tells it.
+func (m *member) size(ctx context.Context) (s databaseSize) {
 	metrics, _ := m.get(ctx, "metrics")
 	fields := map[string]*int64{
 		"etcd_mvcc_db_total_size_in_bytes": &s.file, "etcd_mvcc_db_total_size_in_use_in_bytes": &s.used, "etcd_server_quota_backend_bytes": &s.quota,
@@ -56,7 +57,7 @@ func (m *member) size(ctx context.Context) (s databaseSize, known bool) {
 	if s.quota < 0 { // it is turned off
 		s.quota = 1 << 62
 	}
-	return databaseSize{s.file, cmp.Or(s.used, s.file), cmp.Or(s.quota, defaultQuota)}, s.file > 0
+	return databaseSize{s.file, cmp.Or(s.used, s.file), cmp.Or(s.quota, defaultQuota)}
 }
 
 // quotaGuard keeps our writes from filling a cluster that somebody else runs. etcd keeps every
@@ -93,21 +94,15 @@ func (r *registers) reserveSpace() error {
 func (r *registers) measureSpace() {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
-	sizes := make([]databaseSize, len(r.names))
-	known := make([]bool, len(r.names))
-	var wait sync.WaitGroup
-	for i, name := range r.names {
-		wait.Go(func() {
-			m := r.member(name)
-			defer m.close()
-			sizes[i], known[i] = m.size(ctx)
-		})
-	}
-	wait.Wait()
+	sizes, _ := roster.Ask(ctx, r.names, func(ctx context.Context, name string) (databaseSize, error) {
+		m := r.member(name)
+		defer m.close()
+		return m.size(ctx), nil
+	})
 	s := r.space
 	fullest := -1
 	for i := range sizes {
-		if known[i] && (fullest < 0 || sizes[i].writesThatFit() < sizes[fullest].writesThatFit()) {
+		if sizes[i].file > 0 && (fullest < 0 || sizes[i].writesThatFit() < sizes[fullest].writesThatFit()) {
 			fullest = i
 			s.left = sizes[i].writesThatFit()
 		}
