@@ -248,15 +248,6 @@ func (r *registers) fetch(ctx context.Context, conn *nats.Conn, which map[string
 	return strings.TrimPrefix(answer.Message.Subject, r.subject("")), reading(answer.Message.Data, answer.Message.Sequence)
 }
 
-// number parses the value of a register.
-func number(text []byte) (histories.Value, error) {
-	n, err := strconv.ParseInt(string(text), 10, 64)
-	if err != nil {
-		return histories.Nil, fmt.Errorf("a key holds %.100q, expected a number: does another program write to it?", text)
-	}
-	return histories.Int(n), nil
-}
-
 // client is connected to one server, or reads from a cache.
 type client struct {
 	*registers
@@ -309,11 +300,11 @@ func (c *client) send(ctx context.Context, op systems.Op) systems.Outcome {
 
 // reading returns the outcome of a read.
 func reading(text []byte, revision uint64) systems.Outcome {
-	value, err := number(text)
+	n, err := strconv.ParseInt(string(text), 10, 64)
 	if err != nil {
-		return systems.Outcome{Type: histories.Fail, Err: err}
+		return systems.Outcome{Type: histories.Fail, Err: fmt.Errorf("a key holds %.100q, expected a number: does another program write to it?", text)}
 	}
-	return systems.Outcome{Type: histories.OK, Value: value, Version: histories.At(int64(revision))}
+	return systems.Outcome{Type: histories.OK, Value: histories.Int(n), Version: histories.At(int64(revision))}
 }
 
 // ask reads from the leader.

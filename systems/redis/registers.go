@@ -113,7 +113,7 @@ func (r *registers) Open(ctx context.Context, node, path string) (systems.Client
 
 // Remove reads what was written, and deletes it.
 func (r *registers) Remove(ctx context.Context) error {
-	r.read(ctx)
+	r.log, r.logErr = r.read(ctx)
 	master, err := r.Leader(ctx)
 	if err == nil {
 		_, err = r.ask(ctx, r.address(master), "DEL", append(r.keys, r.prefix+"log")...)
@@ -160,41 +160,36 @@ func (r *registers) Close() error {
 	if r.log == nil && r.logErr == nil { // after Remove the list is empty, as if all writes were lost
 		ctx, cancel := context.WithTimeout(context.Background(), launch.Timeout)
 		defer cancel()
-		r.read(ctx)
+		r.log, r.logErr = r.read(ctx)
 	}
 	return nil
 }
 
 // read reads the list of all writes from the master.
-func (r *registers) read(ctx context.Context) {
-	r.log, r.logErr = nil, nil
+func (r *registers) read(ctx context.Context) (*histories.Log, error) {
 	log := &histories.Log{Complete: true}
 	master, err := r.Leader(ctx)
 	if err != nil {
-		r.logErr = err
-		return
+		return nil, err
 	}
 	const atOnce = 10_000
 	for {
 		lines, err := redis.Strings(r.ask(ctx, r.address(master), "LRANGE", r.prefix+"log", len(log.Writes), len(log.Writes)+atOnce-1))
 		if err != nil {
-			r.logErr = err
-			return
+			return nil, err
 		}
 		for _, line := range lines {
 			var version, value int64
 			var key string
 			if _, err := fmt.Sscan(line, &version, &value, &key); err != nil {
-				r.logErr = fmt.Errorf("the list of writes has %.100q: %w", line, err)
-				return
+				return nil, fmt.Errorf("the list of writes has %.100q: %w", line, err)
 			}
 			log.Writes = append(log.Writes, histories.LogWrite{
 				Order: int64(len(log.Writes)), Key: histories.String(key), Value: histories.Int(value), Version: histories.At(version),
 			})
 		}
 		if len(lines) < atOnce {
-			r.log = log
-			return
+			return log, nil
 		}
 	}
 }
