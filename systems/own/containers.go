@@ -22,10 +22,8 @@ type composeProject struct {
 
 // checkProject returns an error if the file describes a project without naming its files.
 func (f *file) checkProject() error {
-	for _, key := range []string{"project-name", "profile", "env-file"} {
-		if f.line[key] > 0 && f.compose.files == nil {
-			return f.fail(f.line[key], "%s has no effect without compose, the Compose file", key)
-		}
+	if key := f.firstKey("project-name", "profile", "env-file"); key != "" && f.compose.files == nil {
+		return f.fail(f.line[key], "%s has no effect without compose, the Compose file", key)
 	}
 	return nil
 }
@@ -107,10 +105,9 @@ func (s *System) Delegate(to systems.Description) (workload string, reads []syst
 	if !s.usesContainersOrPods() {
 		return "", nil, s.fail(s.line["client"], "the client %s needs compose, containers or pods. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
 	}
-	for _, key := range append([]string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader", "role", "leader-only"}, applicationKeys...) {
-		if s.line[key] > 0 {
-			return "", nil, s.fail(s.line[key], "%s has no effect with the client %s, which finds the nodes and their leader by itself", key, to.Name)
-		}
+	unusedKeys := []string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader", "role", "leader-only"}
+	if key := s.firstKey(append(unusedKeys, applicationKeys...)...); key != "" {
+		return "", nil, s.fail(s.line[key], "%s has no effect with the client %s, which finds the nodes and their leader by itself", key, to.Name)
 	}
 	if s.containers && s.line["compose"]+s.line["services"] > 0 {
 		return "", nil, s.fail(s.line["containers"], "expected compose or containers, found both")

@@ -28,15 +28,11 @@ func (s *System) UsePods(found *kubernetes.Pods) {
 
 // checkPods returns an error if the keys about pods do not fit the others.
 func (f *file) checkPods() error {
-	for _, key := range []string{"processes", "addresses", "compose", "services", "containers", "setup"} {
-		if f.line[key] > 0 && f.pods != nil {
-			return f.fail(f.line[key], "%s cannot be used with pods, which are nodes that run already", key)
-		}
+	if key := f.firstKey("processes", "addresses", "compose", "services", "containers", "setup"); key != "" && f.pods != nil {
+		return f.fail(f.line[key], "%s cannot be used with pods, which are nodes that run already", key)
 	}
-	for _, key := range []string{"namespace", "context", "helper-image"} {
-		if f.line[key] > 0 && f.pods == nil {
-			return f.fail(f.line[key], "%s has no effect without pods", key)
-		}
+	if key := f.firstKey("namespace", "context", "helper-image"); key != "" && f.pods == nil {
+		return f.fail(f.line[key], "%s has no effect without pods", key)
 	}
 	return nil
 }
