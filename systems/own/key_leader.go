@@ -30,13 +30,6 @@ type keyLeader struct {
 	homes map[string]bool // of the clients that write the key
 }
 
-// keyValues returns the placeholders of the command key-leader.
-func (f *file) keyValues(key string, address func(node string) string, proxy string) map[string]string {
-	values := f.clientValues("", "", address, proxy)
-	values["key"] = key
-	return values
-}
-
 // entryFor returns the entry of a key, and creates it if there is none. The caller must hold the lock.
 func (l *keyLeaders) entryFor(key string) *keyLeader {
 	if l.byKey == nil {
@@ -100,7 +93,7 @@ func (r *registers) askForKey(ctx context.Context, key string) (leader systems.L
 }
 
 func (c *cluster) keyLeaderByCommand(ctx context.Context, key string, known *leadership) (systems.Leader, error) {
-	leader, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues(key, c.address, c.proxy), known, &c.keyLeaders.listsAll)
+	leader, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues("", key, c.address, c.proxy), known, &c.keyLeaders.listsAll)
 	if err != nil {
 		return leader, fmt.Errorf("%s:%d: key-leader: %w", c.path, c.line["key-leader"], err)
 	}

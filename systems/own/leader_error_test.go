@@ -60,7 +60,7 @@ func TestACommandThatNamesNoLeaderIsShown(t *testing.T) {
 		l := startLed(t, "", line+"\n")
 		key, command, _ := strings.Cut(line, ": ")
 		_, _ = l.runFileCommand(t.Context(), "echo of another command >&2", nil, commandTime)
-		_, err := l.askForClaims(t.Context(), command, l.keyValues("sx-k", l.address, ""))
+		_, err := l.askForClaims(t.Context(), command, l.keyValues("", "sx-k", l.address, ""))
 		unnamed, _ := errors.AsType[*leaderError](err)
 		expectParts(t, l.noLeaderNamed(key, unnamed), append(want, "!another")...)
 	}

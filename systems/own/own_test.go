@@ -115,7 +115,7 @@ func TestPlaceholdersForAllNodes(t *testing.T) {
 		text, want string
 	}{
 		{s.clientValues("a", "", address, ""), "${nodes}; ${addresses}", "b=b.test:80 a=a.test:80; b.test:80 a.test:80"},
-		{s.keyValues("k", address, ""), "${nodes.ip}", "b=b.test a=a.test"},
+		{s.keyValues("", "k", address, ""), "${nodes.ip}", "b=b.test a=a.test"},
 		{s.setupValues(address, ofNode), "${nodes.port}; ${nodes}", "b=2 a=1; b=b.test:80 a=a.test:80"},
 		{ofNode, "${nodes.port}", "b=2 a=1"},
 	} {

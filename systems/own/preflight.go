@@ -122,7 +122,7 @@ func (r *registers) findLeaders(ctx context.Context, checks *preflight.Checks[ex
 	if r.keyLeader == "" {
 		return nil
 	}
-	return find("key-leader", r.keyLeader, r.keyValues(r.prefix+checks.WrittenKey(), r.address, r.proxy))
+	return find("key-leader", r.keyLeader, r.keyValues("", r.prefix+checks.WrittenKey(), r.address, r.proxy))
 }
 
 // hasRequests returns an error if an HTTP client lacks an operation of the workload.

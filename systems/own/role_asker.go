@@ -55,7 +55,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 }
 
 func (r *registers) askRoleByCommand(ctx context.Context, node, key string) (string, said, error) {
-	t, err := r.runFileCommand(ctx, r.role.command, r.roleValues(node, key, r.address, r.proxy), commandTime)
+	t, err := r.runFileCommand(ctx, r.role.command, r.keyValues(node, key, r.address, r.proxy), commandTime)
 	return t.out, said{t.command, r.masks().hide(t.out)}, err
 }
 

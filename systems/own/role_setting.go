@@ -112,14 +112,14 @@ func (f *file) checkRole() error {
 	if f.role.byClient() && f.http != nil {
 		return f.fail(f.line["role"], "an HTTP client needs a request, such as\n  role: {request: GET /status, value: .state}")
 	}
-	if _, err := fill(f.role.command, f.roleValues("", "", func(string) string { return "" }, "")); err != nil {
+	if _, err := fill(f.role.command, f.keyValues("", "", func(string) string { return "" }, "")); err != nil {
 		return f.fail(f.line["role"], "%v", err)
 	}
 	return nil
 }
 
-// roleValues returns the placeholders of the command role.
-func (f *file) roleValues(node, key string, address func(node string) string, proxy string) map[string]string {
+// keyValues returns the placeholders of the commands role and key-leader. The latter is about no node.
+func (f *file) keyValues(node, key string, address func(node string) string, proxy string) map[string]string {
 	values := f.clientValues(node, "", address, proxy)
 	values["key"] = key
 	return values

@@ -164,7 +164,7 @@ func (s *System) Check(systems.Place) error {
 			return s.fail(s.line[c[0]], "%v", err)
 		}
 	}
-	if _, err := fill(s.keyLeader, s.keyValues("", nowhere, "")); err != nil {
+	if _, err := fill(s.keyLeader, s.keyValues("", "", nowhere, "")); err != nil {
 		return s.fail(s.line["key-leader"], "%v", err)
 	}
 	if _, err := fill(s.setup, s.setupValues(nowhere, nil)); err != nil {
