@@ -202,10 +202,12 @@ func (c *cluster) Start(ctx context.Context, node string) error {
 	if c.asksStore() && c.hasRole(node, systems.Store) {
 		return c.awaitStoreServer(ctx, node)
 	}
-	if c.adopted != nil { // a published port accepts connections before its server does
-		return c.awaitReady(ctx, node)
+	if c.adopted == nil { // a published port accepts connections before its server does
+		if err := c.awaitListening(ctx, node); err != nil {
+			return err
+		}
 	}
-	return c.awaitNode(ctx, node)
+	return c.awaitReady(ctx, node)
 }
 
 // Warnings implements systems.Warner.
@@ -224,9 +226,6 @@ func (c *cluster) Warnings() (all []string) {
 
 // refusal returns the first caller that a proxy refused, with the remedy, if there was one.
 func (c *cluster) refusal() []string {
-	if c.Group == nil {
-		return nil
-	}
 	all := c.Refusals()
 	return all[:min(1, len(all))]
 }

@@ -172,14 +172,6 @@ func (f *file) hasToListen(name string) bool {
 	return isAtStorePort || uses(command, f.ports[0]) || (slices.Contains(f.store.nodes, name) && slices.Contains(numbers, f.ports[0]))
 }
 
-// awaitNode waits until a node that was restarted listens and is ready.
-func (c *cluster) awaitNode(ctx context.Context, node string) error {
-	if err := c.awaitListening(ctx, node); err != nil {
-		return err
-	}
-	return c.awaitReady(ctx, node)
-}
-
 // awaitListening waits until a node listens at its first port, if it has to.
 func (c *cluster) awaitListening(ctx context.Context, node string) error {
 	if !c.hasToListen(node) {

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -139,15 +138,15 @@ func (p *program) identity() string {
 	if p.process != nil {
 		select {
 		case <-p.process.Done():
-			_ = p.end()
+			_ = p.Close()
 		default:
 		}
 	}
 	return strconv.Itoa(p.starts)
 }
 
-// end ends the program, after giving it time to end by itself.
-func (p *program) end() error {
+// Close ends the program, after giving it time to end by itself.
+func (p *program) Close() error {
 	if p.process == nil {
 		return nil
 	}
@@ -214,7 +213,7 @@ func (p *program) ready(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return errors.New("the client still waits for the answer to its last operation")
 	}
-	return errors.Join(fmt.Errorf("the client did not answer within %v and is restarted", lateTime), p.end())
+	return errors.Join(fmt.Errorf("the client did not answer within %v and is restarted", lateTime), p.Close())
 }
 
 // answer waits for the answer to the last operation.
@@ -249,11 +248,6 @@ const tracedLines = 100
 // ended ends what is left of a program that ended, and returns how it ended.
 func (p *program) ended() error {
 	process := p.process
-	err := p.end()
+	err := p.Close()
 	return errors.Join(&endedError{process.Err(), p.secrets.hide(process.Tail(tracedLines))}, err)
 }
-
-var _ io.Closer = (*program)(nil)
-
-// Close ends the program.
-func (p *program) Close() error { return p.end() }
