@@ -45,45 +45,28 @@ const ExperimentFile = "experiment.yaml"
 // application, and that application.
 func Init(dir, language string) ([]string, error) {
 	if language == systems.ElectionWorkload {
-		return initElection(dir)
+		const name = "scheduler.py"
+		return writeNew(dir, readTemplate("election.yaml"), name, readTemplate(name))
 	}
 	for _, c := range clients {
 		if c.language != language {
 			continue
 		}
-		experiment, err := fs.ReadFile(templates, "templates/"+ExperimentFile)
-		if err != nil {
-			return nil, err
-		}
-		client, err := fs.ReadFile(templates, "templates/"+c.template)
-		if err != nil {
-			return nil, err
-		}
-		form := "templates/addresses.yaml"
+		form := "addresses.yaml"
 		if places.FindNetwork() != nil {
-			form = "templates/proxies.yaml"
+			form = "proxies.yaml"
 		}
-		nodes, err := fs.ReadFile(templates, form)
-		if err != nil {
-			return nil, err
-		}
-		experiment = []byte(strings.NewReplacer("processes: NODES\n", string(nodes), "client: CLIENT", "client: "+c.command).Replace(string(experiment)))
-		return writeNew(dir, experiment, c.file, client)
+		blanks := strings.NewReplacer("processes: NODES\n", string(readTemplate(form)), "client: CLIENT", "client: "+c.command)
+		experiment := blanks.Replace(string(readTemplate(ExperimentFile)))
+		return writeNew(dir, []byte(experiment), c.file, readTemplate(c.template))
 	}
 	return nil, fmt.Errorf("no language %q; %s", language, suggest.Among(language, append(Languages(), systems.ElectionWorkload)))
 }
 
-func initElection(dir string) ([]string, error) {
-	const name = "scheduler.py"
-	experiment, err := fs.ReadFile(templates, "templates/election.yaml")
-	if err != nil {
-		return nil, err
-	}
-	program, err := fs.ReadFile(templates, "templates/"+name)
-	if err != nil {
-		return nil, err
-	}
-	return writeNew(dir, experiment, name, program)
+// readTemplate returns a file of templates.
+func readTemplate(name string) []byte {
+	text, _ := templates.ReadFile("templates/" + name) // it is embedded, so it cannot be missing
+	return text
 }
 
 // writeNew writes an experiment and its program, unless either exists.
