@@ -117,10 +117,7 @@ func (u *undoFile) endProject(ctx context.Context, e *Engine) error {
 	if made == nil {
 		made = u.newAmong(all)
 	}
-	err = forAll(made, func(id string) error {
-		_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-		return err
-	})
+	err = e.removeContainers(ctx, made)
 	for _, group := range slices.Backward(r.Stopped) {
 		err = errors.Join(err, forAll(group, func(id string) error {
 			_, err := e.api.ContainerStop(ctx, id, client.ContainerStopOptions{})

@@ -3,10 +3,8 @@ package docker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
@@ -85,16 +83,7 @@ func (e *Engine) remove(ctx context.Context, run string) error {
 		}
 	}
 	for _, ids := range [][]string{nodes, hosts} {
-		errs := make([]error, len(ids))
-		var wg sync.WaitGroup
-		for i, id := range ids {
-			wg.Go(func() {
-				_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-				errs[i] = ignoreGone(err)
-			})
-		}
-		wg.Wait()
-		if err := errors.Join(errs...); err != nil {
+		if err := e.removeContainers(ctx, ids); err != nil {
 			return err
 		}
 	}
@@ -108,6 +97,14 @@ func (e *Engine) remove(ctx context.Context, run string) error {
 		}
 	}
 	return nil
+}
+
+// removeContainers removes containers and their volumes, all at the same time.
+func (e *Engine) removeContainers(ctx context.Context, ids []string) error {
+	return forAll(ids, func(id string) error {
+		_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		return err
+	})
 }
 
 // RemoveImages removes the images that contain this program, of all builds, and returns how many

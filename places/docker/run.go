@@ -64,6 +64,5 @@ func (s *Space) Run(ctx context.Context, c Command) (out []byte, err error) {
 func (e *Engine) discard(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), actTimeout)
 	defer cancel()
-	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-	return ignoreGone(err)
+	return e.removeContainers(ctx, []string{id})
 }
