@@ -318,11 +318,11 @@ func (m *Member) died() error {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
 	var tail strings.Builder
-	if err := m.logs(ctx, &tail, strconv.Itoa(crash.TailLines)); err != nil {
+	engine := m.host.space.engine
+	if err := engine.copyLogs(ctx, m.id, false, client.ContainerLogsOptions{Tail: strconv.Itoa(crash.TailLines)}, &tail, &tail); err != nil {
 		fmt.Fprintf(&tail, "(its log cannot be read: %v)", err)
 	}
 	died := &local.DiedError{Node: m.host.node, Exit: how, Log: m.command.Log, Tail: strings.TrimRight(tail.String(), "\n")}
-	engine := m.host.space.engine
 	if now, err := engine.inspectContainer(ctx, m.id); err == nil {
 		died.Line = crash.Line(engine.printed(ctx, m.id, false, now.State.StartedAt, ""), int(m.exit.status))
 	}
@@ -332,27 +332,25 @@ func (m *Member) died() error {
 // printed returns the end of what a container printed between two times of the engine, or "" if
 // that cannot be read. until may be empty.
 func (e *Engine) printed(ctx context.Context, id string, tty bool, since, until string) string {
-	r, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Since: since, Until: until})
-	if err != nil {
-		return ""
-	}
-	defer r.Close()
 	var all strings.Builder
-	if tty {
-		_, _ = io.Copy(&all, r)
-	} else {
-		_, _ = stdcopy.StdCopy(&all, &all, r)
-	}
+	_ = e.copyLogs(ctx, id, tty, client.ContainerLogsOptions{Since: since, Until: until}, &all, &all)
 	return all.String()[max(0, all.Len()-crash.Bytes):]
 }
 
-func (m *Member) logs(ctx context.Context, w io.Writer, tail string) error {
-	r, err := m.host.space.engine.api.ContainerLogs(ctx, m.id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: tail})
+// copyLogs copies the part of a container's output that the options choose. A terminal has only stdout.
+func (e *Engine) copyLogs(ctx context.Context, id string, tty bool, o client.ContainerLogsOptions, stdout, stderr io.Writer) error {
+	o.ShowStdout = true
+	o.ShowStderr = true
+	r, err := e.api.ContainerLogs(ctx, id, o)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	_, err = stdcopy.StdCopy(w, w, r)
+	if tty {
+		_, err = io.Copy(stdout, r)
+	} else {
+		_, err = stdcopy.StdCopy(stdout, stderr, r)
+	}
 	return err
 }
 

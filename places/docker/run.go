@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 )
@@ -45,13 +44,8 @@ func (s *Space) Run(ctx context.Context, c Command) (out []byte, err error) {
 	case err := <-ended.Error:
 		return nil, fmt.Errorf("a container of %s: %w", c.Image, err)
 	}
-	logs, err := api.ContainerLogs(ctx, made.ID, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true})
-	if err != nil {
-		return nil, err
-	}
-	defer logs.Close()
 	var stdout, stderr bytes.Buffer
-	if _, err := stdcopy.StdCopy(&stdout, &stderr, logs); err != nil {
+	if err := s.engine.copyLogs(ctx, made.ID, false, client.ContainerLogsOptions{}, &stdout, &stderr); err != nil {
 		return nil, err
 	}
 	if status != 0 {
