@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/places/internal/compose"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -329,7 +330,7 @@ func (a *Adopted) endOfEarlierProcess(c *adoptedContainer) time.Time {
 // call twice.
 func (a *Adopted) Close() (err error) {
 	a.closed.Do(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), composeTime)
+		ctx, cancel := context.WithTimeout(context.Background(), compose.Timeout)
 		defer cancel()
 		a.unwatch()
 		a.watching.Wait()

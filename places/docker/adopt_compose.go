@@ -12,9 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// composeTime is how long it may take to start or to end a project.
-const composeTime = compose.Timeout
-
 // findServices finds the containers of the Compose project that run, after it has started the services that
 // the cluster needs.
 func (a *Adopted) findServices(ctx context.Context) error {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
+	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
 func TestAnEngineThatIsNotThereIsNamed(t *testing.T) {
@@ -234,7 +235,7 @@ func TestAPausedNodeKeepsItsConnections(t *testing.T) {
 func TestACommandRunsToItsEnd(t *testing.T) {
 	e := need(t)
 	s, _, _ := open(t, e)
-	out, err := s.Run(t.Context(), Command{Image: s.OwnImage(), Entrypoint: []string{programPath, "version"}})
+	out, err := s.Run(t.Context(), Command{Image: s.OwnImage(), Entrypoint: []string{program.Path, "version"}})
 	if err != nil || !strings.Contains(string(out), "stalemate") {
 		t.Errorf("version prints %q, %v", out, err)
 	}

@@ -24,7 +24,7 @@ type Host struct {
 	node  string
 	id    string
 
-	address address
+	address netip.Addr
 	port    int
 	client  string // host:port on the loopback of the engine's machine
 
@@ -65,7 +65,7 @@ func (h *Host) start(ctx context.Context) error {
 	if err := h.look(ctx, exposed); err != nil {
 		return errors.Join(err, h.helper.Close())
 	}
-	return h.space.fleet.Set(fleet.Host{Name: h.node, Addresses: []address{h.address}}, h.helper)
+	return h.space.fleet.Set(fleet.Host{Name: h.node, Addresses: []netip.Addr{h.address}}, h.helper)
 }
 
 func (h *Host) options(exposed network.Port) client.ContainerCreateOptions {

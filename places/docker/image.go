@@ -19,9 +19,6 @@ import (
 // processor, and cannot build itself for theirs because Go or its source is missing.
 const ProgramVariable = program.Variable
 
-// programPath is the path of this program in an image.
-const programPath = program.Path
-
 // Image makes sure that the engine has an image, and pulls it if necessary.
 func (e *Engine) Image(ctx context.Context, ref string) error {
 	if has, err := e.HasImage(ctx, ref); has || err != nil {
@@ -66,7 +63,7 @@ func (e *Engine) OwnImage(ctx context.Context) (string, error) {
 
 // ownImage is like OwnImage. It calls imported if the engine did not have the image before.
 func (e *Engine) ownImage(ctx context.Context, imported func(ref string)) (string, error) {
-	files, err := e.ownFiles(ctx)
+	files, err := e.program.Files(ctx, e.arch)
 	if err != nil {
 		return "", err
 	}
@@ -80,9 +77,9 @@ func (e *Engine) ownImage(ctx context.Context, imported func(ref string)) (strin
 	}
 	result, err := e.api.ImageImport(ctx, client.ImageImportSource{Source: bytes.NewReader(archive), SourceName: "-"}, ref,
 		client.ImageImportOptions{Changes: []string{
-			fmt.Sprintf("ENTRYPOINT [%q]", programPath), fmt.Sprintf("LABEL %s=own", imageLabel),
+			fmt.Sprintf("ENTRYPOINT [%q]", program.Path), fmt.Sprintf("LABEL %s=own", imageLabel),
 			// The C library would resolve names with plugins, which the image lacks.
-			"ENV LD_LIBRARY_PATH=" + libraryDir, "ENV GODEBUG=netdns=go",
+			"ENV LD_LIBRARY_PATH=" + program.LibraryDir, "ENV GODEBUG=netdns=go",
 		}})
 	if err != nil {
 		return "", fmt.Errorf("importing this program as an image: %w", err)

@@ -43,14 +43,14 @@ func dynamicShell(t *testing.T) {
 
 func TestADynamicProgramBringsItsLibraries(t *testing.T) {
 	dynamicShell(t)
-	files, err := (&Engine{arch: runtime.GOARCH}).ownFiles(t.Context())
+	files, err := program.Origin{}.Files(t.Context(), runtime.GOARCH)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var loader, libc bool
 	for name, file := range files {
 		loader = loader || name == file && strings.HasPrefix(filepath.Base(name), "ld")
-		libc = libc || strings.HasPrefix(name, libraryDir+"/libc.")
+		libc = libc || strings.HasPrefix(name, program.LibraryDir+"/libc.")
 		if _, err := os.Stat(file); err != nil {
 			t.Error(err)
 		}

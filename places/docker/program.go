@@ -9,24 +9,13 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/stalemate-io/stalemate/places/internal/program"
 )
-
-// libraryDir is where an image has the shared libraries of this program.
-const libraryDir = program.LibraryDir
 
 // CheckProgram returns why the engine's containers cannot run this program, or nil if
 // they can. Every run in containers needs it, to cut links. If the program is for another
 // platform, it is enough that it can be built for theirs, which OwnImage does.
 func (e *Engine) CheckProgram(ctx context.Context) error {
 	return e.program.Check(ctx, e.arch)
-}
-
-// ownFiles returns the files that this program needs in an empty container, by their
-// paths there.
-func (e *Engine) ownFiles(ctx context.Context) (map[string]string, error) {
-	return e.program.Files(ctx, e.arch)
 }
 
 // buildArchive returns an archive of files that every user may run. The same files always give

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net/netip"
 	"strings"
 	"sync"
 
@@ -132,6 +131,3 @@ func (s *Space) Close() error {
 	}
 	return err
 }
-
-// address is a host's address on the network of the run.
-type address = netip.Addr

@@ -20,7 +20,7 @@ const ownRoot = "/stalemate-program"
 // Through returns a command that runs this program in the container of c, with args followed by
 // what c runs. The program's files are mounted, so the image needs nothing.
 func (e *Engine) Through(ctx context.Context, args []string, c Command) (Command, error) {
-	files, err := e.ownFiles(ctx)
+	files, err := e.program.Files(ctx, e.arch)
 	if err != nil {
 		return c, err
 	}
@@ -41,9 +41,9 @@ func (e *Engine) Through(ctx context.Context, args []string, c Command) (Command
 		folders[ownRoot+name] = file
 	}
 	if name := program.Loader(files); name != "" {
-		loader = []string{ownRoot + name, "--library-path", ownRoot + libraryDir}
+		loader = []string{ownRoot + name, "--library-path", ownRoot + program.LibraryDir}
 	}
-	c.Folders, c.Entrypoint = folders, slices.Concat(loader, []string{ownRoot + programPath}, args, c.Entrypoint)
+	c.Folders, c.Entrypoint = folders, slices.Concat(loader, []string{ownRoot + program.Path}, args, c.Entrypoint)
 	return c, nil
 }
 

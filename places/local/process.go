@@ -223,12 +223,9 @@ func (p *Process) Terminate(ctx context.Context) error {
 // Close kills the group and waits until it has ended. It is safe to call twice.
 func (p *Process) Close() error {
 	p.isShuttingDown.Store(false)
-	if err := p.signal(signalKill); err != nil && !errors.Is(err, ErrExited) {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	return p.wait(ctx)
+	return p.Kill(ctx)
 }
 
 func (p *Process) wait(ctx context.Context) error {
