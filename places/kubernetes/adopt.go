@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/systems"
@@ -210,11 +211,7 @@ func (a *Adopted) atClose(do func()) {
 
 // untilClose calls do in the background, with a context that Close ends.
 func (a *Adopted) untilClose(do func(context.Context)) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() { do(ctx) })
-	a.atClose(running.Wait)
-	a.atClose(cancel)
+	a.atClose(background.Start(context.Background(), do))
 }
 
 // Close heals all faults, and ends the helpers. It is safe to call twice.

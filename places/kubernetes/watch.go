@@ -7,9 +7,9 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
@@ -79,20 +79,14 @@ func (p *Pods) watchPods(ctx context.Context) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
-	running.Go(func() {
+	return background.Start(context.WithoutCancel(ctx), func(ctx context.Context) {
 		for ctx.Err() == nil {
 			if version == "" || p.watchFrom(ctx, version) != nil {
 				sleep.For(ctx, retryInterval)
 			}
 			version, _ = p.refreshPods(ctx) // whoever waits for a change has a time limit
 		}
-	})
-	return func() {
-		cancel()
-		running.Wait()
-	}, nil
+	}), nil
 }
 
 func (p *Pods) watchFrom(ctx context.Context, version string) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/places"
@@ -128,14 +129,8 @@ func (c *Cluster) Upgrade(ctx context.Context, node string) error {
 // startFinalizing repeats an attempt until it succeeds. Kafka refuses it until every node has
 // registered in the new version, which other faults may delay. The caller must hold u.mu.
 func (u *upgrade) startFinalizing(ctx context.Context, attempt func(context.Context) (featureChange, error)) {
-	ctx, cancel := context.WithCancel(ctx)
-	var attempts sync.WaitGroup
 	u.notFinalized = errors.New("the last node has only just been upgraded")
-	u.stopFinalizing = func() {
-		cancel()
-		attempts.Wait()
-	}
-	attempts.Go(func() {
+	u.stopFinalizing = background.Start(ctx, func(ctx context.Context) {
 		var firstLevel int16 // an attempt may take effect although its response is lost
 		for sleep.For(ctx, finalizeInterval) {
 			change, err := attempt(ctx)

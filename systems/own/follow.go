@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
@@ -188,20 +189,16 @@ func (r *registers) surveyNodes(ctx context.Context, nodes []string, path string
 		}
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var wait sync.WaitGroup
-	s := &leaderProber{nodes: nodes, serving: []string{leader}, homes: map[string]bool{}, stop: func() { cancel(); wait.Wait() }}
+	s := &leaderProber{nodes: nodes, serving: []string{leader}, homes: map[string]bool{}}
 	if path == "" {
 		s.terms = &electionDetector{leader: leader, refused: map[string]bool{}}
 	}
-	for _, c := range clients {
-		wait.Go(func() {
-			defer c.Close()
-			if !r.isSharded() { // otherwise it would only find the leader of its own key
-				s.probeUntilDone(ctx, c)
-			}
-		})
-	}
+	s.stop = background.StartEach(context.WithoutCancel(ctx), clients, func(ctx context.Context, c *client) {
+		defer c.Close()
+		if !r.isSharded() { // otherwise it would only find the leader of its own key
+			s.probeUntilDone(ctx, c)
+		}
+	})
 	return s, nil
 }
 

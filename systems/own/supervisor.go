@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -67,21 +68,13 @@ func (in *contender) noteExit() {
 
 // superviseInstances restarts the instances that exit, until stop is called.
 func (c *cluster) superviseInstances() (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wait sync.WaitGroup
-	for _, in := range c.contenders {
-		wait.Go(func() {
-			for sleep.For(ctx, exitPollInterval) {
-				if c.isExited(in) && sleep.For(ctx, restartDelay) {
-					_ = c.whileRunning(ctx, in, func() error { return nil }) // it is tried again
-				}
+	return background.StartEach(context.Background(), slices.Collect(maps.Values(c.contenders)), func(ctx context.Context, in *contender) {
+		for sleep.For(ctx, exitPollInterval) {
+			if c.isExited(in) && sleep.For(ctx, restartDelay) {
+				_ = c.whileRunning(ctx, in, func() error { return nil }) // it is tried again
 			}
-		})
-	}
-	return func() {
-		cancel()
-		wait.Wait()
-	}
+		}
+	})
 }
 
 // isDown reports whether a node is a process that does not run.

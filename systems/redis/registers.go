@@ -13,6 +13,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/launch"
@@ -23,10 +24,9 @@ import (
 type registers struct {
 	*directory
 	prefix string
-	forget bool               // keep no list of writes
-	keys   []any              // those that were created
-	stop   context.CancelFunc // ends the checks of which server leads
-	done   chan struct{}
+	forget bool   // keep no list of writes
+	keys   []any  // those that were created
+	stop   func() // ends the checks of which server leads
 
 	mu      sync.Mutex
 	masters masters
@@ -34,18 +34,16 @@ type registers struct {
 
 // Registers returns the registers of one run.
 func (d *directory) Registers(run, _ string) systems.Registers {
-	ctx, stop := context.WithCancel(context.Background())
-	r := &registers{directory: d, prefix: prefixOf(run), stop: stop, done: make(chan struct{})}
+	r := &registers{directory: d, prefix: prefixOf(run)}
 	d.log, d.logErr = nil, nil
-	r.masters = d.look(ctx)
-	go r.keepLooking(ctx)
+	r.masters = d.look(context.Background())
+	r.stop = background.Start(context.Background(), r.keepLooking)
 	return r
 }
 
 // keepLooking keeps track of which server leads. If none is named, the last one
 // stays.
 func (r *registers) keepLooking(ctx context.Context) {
-	defer close(r.done)
 	pause := lookEvery
 	if r.access != nil {
 		pause = lookForeign
@@ -156,7 +154,6 @@ func (d *directory) RemoveData(ctx context.Context, run string) (found bool, err
 // Close reads what was written, unless that was already done.
 func (r *registers) Close() error {
 	r.stop()
-	<-r.done
 	if r.log == nil && r.logErr == nil { // after Remove the list is empty, as if all writes were lost
 		ctx, cancel := context.WithTimeout(context.Background(), launch.Timeout)
 		defer cancel()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -66,14 +67,9 @@ func (e *Election) Follow() (end func()) {
 	for _, name := range e.Instances {
 		e.contenders[name] = new(contender)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	var wait sync.WaitGroup
-	for _, name := range e.Instances {
-		wait.Go(func() { e.pollInstance(ctx, name) })
-	}
+	stop := background.StartEach(context.Background(), e.Instances, e.pollInstance)
 	return func() {
-		cancel()
-		wait.Wait()
+		stop()
 		for _, name := range e.leaders {
 			e.recordClaim(name)
 		}

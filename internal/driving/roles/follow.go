@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -69,17 +70,12 @@ func FollowKeys(rec *histories.Recorder, keys []histories.Value, l systems.Leade
 
 // Follow records roles until end is called.
 func (f *Follower) Follow() (end func()) {
-	ctx, cancel := context.WithCancel(context.Background())
 	if f.AskFirst && f.Leaders != nil {
-		askOnce(ctx, f.askLeaders)
+		askOnce(context.Background(), f.askLeaders)
 	}
-	var wait sync.WaitGroup
-	for _, q := range f.questions {
-		wait.Go(func() { f.pollUntilDone(ctx, q) })
-	}
+	stop := background.StartEach(context.Background(), f.questions, f.pollUntilDone)
 	return func() {
-		cancel()
-		wait.Wait()
+		stop()
 		f.recordLastClaims()
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/places/internal/sockets"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -54,16 +55,13 @@ func (m *Monitor) WatchBypass(cut []systems.Link) (stop func() string) {
 	open, err := w.recordBaseline()
 	w.recordFailure(err)
 
-	ctx, cancel := context.WithCancel(m.ctx)
-	var following sync.WaitGroup
-	following.Go(func() {
+	stopPolling := background.Start(m.ctx, func(ctx context.Context) {
 		defer w.closings.Close()
 		w.recordFailure(w.lookAt(m.ctx, open))
 		w.pollSockets(ctx)
 	})
 	return sync.OnceValue(func() string {
-		cancel()
-		following.Wait()
+		stopPolling()
 		m.mu.Lock()
 		delete(m.watches, w)
 		m.mu.Unlock()
