@@ -19,7 +19,6 @@ var errNewSession = errors.New("the session expired during the read")
 // client works on the registers of one run through one session with one server.
 type client struct {
 	registers *Registers
-	node      string
 	session   *Session
 	// noop is the znode that the write path writes to before it reads. It belongs to this
 	// client alone, so that the ensemble only has to order the writes.
@@ -134,10 +133,7 @@ func (c roamingClient) Invoke(ctx context.Context, op systems.Op) systems.Outcom
 
 // watcher reads from the watch-fed cache of a server. All watchers of a server share
 // one cache, so the cache counts as the client.
-type watcher struct {
-	node  string
-	cache *cache
-}
+type watcher struct{ cache *cache }
 
 var _ systems.Client = (*watcher)(nil)
 

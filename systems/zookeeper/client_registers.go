@@ -186,7 +186,7 @@ func (r *Registers) OpenRoaming(ctx context.Context, node, path string) (systems
 
 // clientOf returns the client that uses a new session, once it is ready.
 func (r *Registers) clientOf(ctx context.Context, s *Session, node, path string) (systems.Client, error) {
-	c := &client{registers: r, node: node, session: s}
+	c := &client{registers: r, session: s}
 	if err := s.ready(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -216,7 +216,7 @@ func (r *Registers) watch(ctx context.Context, server Server) (systems.Client, e
 	if err != nil {
 		return nil, err
 	}
-	return &watcher{node: server.Name, cache: c}, nil
+	return &watcher{cache: c}, nil
 }
 
 // Remove deletes everything of the run from the ensemble. Call it after the last
