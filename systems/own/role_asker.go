@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // roleFunction is the operation that asks a client for the role of its node:
@@ -113,12 +113,9 @@ func (r *registers) askAllRoles(ctx context.Context, key string) []roleAnswer {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	answers := make([]roleAnswer, len(r.roleCandidates()))
-	var wait sync.WaitGroup
-	for i, node := range r.roleCandidates() {
-		wait.Go(func() { answers[i] = r.askRole(ctx, node, key) })
-	}
-	wait.Wait()
+	answers, _ := roster.Ask(ctx, r.roleCandidates(), func(ctx context.Context, node string) (roleAnswer, error) {
+		return r.askRole(ctx, node, key), nil
+	})
 	return answers
 }
 

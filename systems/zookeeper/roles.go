@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Role is what a server reported about itself, or why it did not answer.
@@ -93,18 +93,14 @@ func leader(ctx context.Context, ask func(context.Context) Roles) (string, error
 
 // askAll asks every server at the same time.
 func askAll(ctx context.Context, names []string, ask func(context.Context, string) (Status, error)) Roles {
+	answers, _ := roster.Ask(ctx, names, func(ctx context.Context, name string) (Role, error) {
+		status, err := ask(ctx, name)
+		return Role{status, err}, nil
+	})
 	roles := make(Roles, len(names))
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, name := range names {
-		wg.Go(func() {
-			status, err := ask(ctx, name)
-			mu.Lock()
-			defer mu.Unlock()
-			roles[name] = Role{status, err}
-		})
+	for i, answer := range answers {
+		roles[names[i]] = answer
 	}
-	wg.Wait()
 	return roles
 }
 
