@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // A failing history may have thousands of wrong reads, too many to list. A read is wrong if it is
@@ -155,25 +156,40 @@ func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
 		}
 	}
 	story := *e.known
-	story.Steps = append(slices.Clip(story.Steps), words.NewStep(words.Behaviour, instant, subject, predicate))
+	story.Steps = slices.Clone(story.Steps)
+	if e.Candidates != nil { // the step says more than a guess among several faults
+		story.Steps = slices.DeleteFunc(story.Steps, func(step words.Step) bool { return step.Rank == words.Fault })
+	}
+	story.Steps = append(story.Steps, words.NewStep(words.Behaviour, instant, subject, predicate))
 	e.tell(story)
 }
 
 // tell sets the steps and the text of an episode.
 func (e *Episode) tell(story words.Story) {
 	var steps []Step
-	var sentences []string
 	for _, line := range story.Lines() {
 		steps = append(steps, Step{When: line.When, AtMS: words.KnownMS(line.At.Time), Event: int(line.At.Position), Text: line.Text})
-		sentences = append(sentences, line.Sentence)
 	}
 	e.known = &story
 	e.Steps = &steps
-	e.Text = strings.Join(sentences, " ")
+	e.Text = strings.Join(story.Sentences(), " ")
 	if e.Divergence.IsTold() {
 		told := *e.Divergence
-		told.Sentences = sentences
+		e.fillSentences(&told, story)
 		e.Divergence = &told
+	}
+}
+
+// fillSentences sets the sentences of a story, for programs that read those and not the steps of its episode.
+func (e *Episode) fillSentences(told *divergence.Story, story words.Story) {
+	isContext := func(step words.Step) bool { return step.Rank == words.Fault || step.Rank == words.Takeover }
+	context := story
+	context.Steps = slices.DeleteFunc(slices.Clone(story.Steps), func(step words.Step) bool { return !isContext(step) })
+	story.Steps = slices.DeleteFunc(slices.Clone(story.Steps), isContext)
+	told.Before = strings.Join(context.Sentences(), " ")
+	told.Sentences = story.Sentences()
+	if e.ContradictoryReads > 0 {
+		told.After = "The episode has " + english.Count(e.ContradictoryReads, "contradictory read") + "."
 	}
 }
 

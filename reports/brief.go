@@ -121,9 +121,11 @@ func (p *printer) writeLabelled(label, text string) {
 func (j *Judged) WarningsAfterOpening() []checker.Note {
 	v := j.Verdict
 	reason := j.firstDoubt()
+	found := j.findings()
+	tellsLoss := found.Kind == finding.Loss && found.Story() != nil
 	inOpening := func(n checker.Note) bool {
 		isReason := reason != nil && n == *reason && !j.isUndecidedAfterCrash()
-		return isReason || isCondition(n) || n.Code == checker.CodeMomentMissed || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+		return isReason || (tellsLoss && n.Code == checker.CodeRolledBack) || isCondition(n) || n.Code == checker.CodeMomentMissed || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
 	notes := slices.DeleteFunc(warningNotes(v), inOpening)
 	for i := range notes {

@@ -109,23 +109,18 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 
 // causeBesideStory returns the cause that a simulation has found, unless the story of a divergence has it as a step.
 func causeBesideStory(v *checker.Verdict, f *finding.Finding) string {
-	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Story().Blamed != "" && len(f.Incident.Story()) > 0) {
+	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Story().Blamed != "" && f.Incident.Steps != nil) {
 		return ""
 	}
 	return sentenceEnd(prefixed("Cause: ", naming.Anomaly(v, f.Proof).Cause))
 }
 
-// story returns the steps of the finding's story. A verdict of an earlier release has only a text, which is then the
-// one step, without a time.
+// story returns the steps of the finding's story.
 func (o Opening) story() []checker.Step {
-	e := o.Incident
-	switch {
-	case e == nil, e.IsOnlyStory() && !e.Divergence.IsTold(): // it has only a picture to add
+	if e := o.Incident; e == nil || (e.IsOnlyStory() && !e.Divergence.IsTold()) { // it has only a picture to add
 		return nil
-	case len(e.Story()) == 0:
-		return []checker.Step{{Text: e.Text}}
 	}
-	return e.Story()
+	return o.Incident.Story()
 }
 
 // reservations returns sentences on what the reader must know beside the finding f.

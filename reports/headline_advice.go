@@ -126,13 +126,14 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 
 // adviceByStory has the usual causes of each kind of divergence, and what prevents it.
 var adviceByStory = map[divergence.Kind]struct{ usualCauses, fix string }{
-	divergence.WentBack:       {"a restart, a restored snapshot or an update that arrived late", "Let a node ignore an update that is older than its state."},
-	divergence.Skipped:        {"an update that was dropped and not sent again", "Let each node apply updates from one ordered log, so that it notices a gap."},
-	divergence.NeverCaughtUp:  {"the point at which updates stopped arriving", "Let each node fetch what it lacks, since a pushed update may never arrive."},
-	divergence.OppositeOrders: {"updates that were applied in another order than they were made", "Let all nodes apply updates in the order of one log."},
-	divergence.TwoValues:      {"two nodes that accepted writes at the same time", "Let only one leader accept writes, and fence the former one."},
-	divergence.NeverWritten:   {"a failed write that was applied, or a writer that the history lacks", "Let a node show only committed writes."},
-	divergence.SplitBrain:     {"", "Let a node accept a write only after a majority has agreed to it."},
+	divergence.WentBack:          {"a restart, a restored snapshot or an update that arrived late", "Let a node ignore an update that is older than its state."},
+	divergence.Skipped:           {"an update that was dropped and not sent again", "Let each node apply updates from one ordered log, so that it notices a gap."},
+	divergence.NeverCaughtUp:     {"the point at which updates stopped arriving", "Let each node fetch what it lacks, since a pushed update may never arrive."},
+	divergence.OppositeOrders:    {"updates that were applied in another order than they were made", "Let all nodes apply updates in the order of one log."},
+	divergence.TwoValues:         {"two nodes that accepted writes at the same time", "Let only one leader accept writes, and fence the former one."},
+	divergence.NeverWritten:      {"a failed write that was applied, or a writer that the history lacks", "Let a node show only committed writes."},
+	divergence.ConflictingWrites: {"", "Compare and write in one step, on the one node that orders the writes."},
+	divergence.SplitBrain:        {"", "Let a node accept a write only after a majority has agreed to it."},
 }
 
 // fixForStory gives the fix for a divergence whose cause is known. Otherwise it says what to look for, and where.

@@ -97,7 +97,7 @@ func correctStory(e *checker.Episode, wrong *checker.Witness) {
 	for _, lane := range e.Copies.Lanes {
 		for i, cell := range lane.Cells {
 			if cell.Index != nil && *cell.Index == wrong.Index {
-				lane.Cells[i].Note = "stayed behind"
+				lane.Cells[i].Note = "went back"
 			}
 		}
 	}

@@ -54,18 +54,14 @@ type Story struct {
 	Kind Kind `json:"kind"`
 	// Summary is the story in one clause, such as "n2 skipped the change of colour to blue".
 	Summary string `json:"summary"`
-	// Sentences are the steps of the episode, each with its time. A story of the kind Other has none.
+	// Sentences say what happened, and then whether it healed. A story of the kind Other has none.
 	Sentences []string `json:"sentences,omitempty"`
 	// WhyNotLag says why a copy that is merely behind cannot do this. It depends only on the kind.
 	WhyNotLag string `json:"why_not_lag,omitempty"`
-	// Before is set only in verdicts of earlier releases.
-	//
-	// Deprecated: Use the steps of the episode.
+	// Before names the faults and the change of leader, and After counts the reads. The steps of the episode have
+	// Before and Sentences in the order of time.
 	Before string `json:"before,omitempty"`
-	// After is set only in verdicts of earlier releases.
-	//
-	// Deprecated: Use the steps of the episode.
-	After string `json:"after,omitempty"`
+	After  string `json:"after,omitempty"`
 	// ShowedUndurableWrite is set if a node returned a write that was never acknowledged, then crashed, and
 	// no node returned that write again. So the node let clients read a write before it was durable.
 	ShowedUndurableWrite bool `json:"showed_undurable_write,omitempty"`

@@ -17,7 +17,7 @@ const curatorElection = "testdata/elections/curator.jsonl.gz"
 
 func TestEveryReportTellsTheOverlapOfAnElection(t *testing.T) {
 	t.Parallel()
-	const story = "a2 went on as leader until the fault ended at 76.7 s: two leaders for at least 16.0 s."
+	const story = "a2 went on as leader, and stopped only after the fault had ended at 76.7 s: two leaders for at least 16.0 s."
 	for _, format := range []string{"html", "svg", "markdown", "junit", "sarif", "json"} {
 		if out, _ := stalemate(t, "", "report", curatorElection, "--format", format, "-o", "-"); !strings.Contains(out, story) {
 			t.Errorf("%s: %.2000s", format, out)

@@ -155,7 +155,7 @@ func TestSamplesTellTheirTrueStories(t *testing.T) {
 	for _, test := range []struct{ args, want, unwanted string }{
 		{"story-old-claim.jsonl", "n1 may have been a deposed leader: n2 had taken over", "n1 (epoch 1) from"},
 		{"story-key-type.jsonl", "n1 still answered for 7", "behind"},
-		{"story-host-and-port.jsonl", "n2:2379 was cut off from the other nodes. 3.0 s The fault compaction began.", "warning: faults"},
+		{"story-host-and-port.jsonl", "n2:2379 was cut off from the other nodes, which is one of two possible causes.", "warning: faults"},
 		{"story-heal.jsonl", "21.0 s to 22.5 s n2 was behind", "cut off"},
 		{"story-majority-not-asked.jsonl", "while all writes went to n1", "although a majority"},
 		{"set-lost-count.edn --require eventual", "3 of 3 acknowledged writes are lost", "2 of 2"},

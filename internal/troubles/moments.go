@@ -192,7 +192,7 @@ func (tl *timeline) findCacheRegression() string {
 			case read.epoch > newest.epoch:
 				newest = read
 			case wentBack && tl.hadOnlyUpdatesHeld(source.broker, read.answered):
-				return fmt.Sprintf("an update for %s was held, and it went back from epoch %d to epoch %d of %s at %s",
+				return fmt.Sprintf("an update for %s was held, and it had gone back from epoch %d to epoch %d of %s by %s",
 					source.broker, newest.epoch, read.epoch, tl.displayName(source.partition), timetext.Time(read.answered))
 			}
 		}

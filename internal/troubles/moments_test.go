@@ -104,7 +104,7 @@ func TestAMomentNeedsEachOfItsFacts(t *testing.T) {
 			nil,
 		},
 		{
-			ReorderedPush, "an update for b2 was held, and it went back from epoch 3 to epoch 2 of t-0 at 8.0 s",
+			ReorderedPush, "an update for b2 was held, and it had gone back from epoch 3 to epoch 2 of t-0 by 8.0 s",
 			[]fact{fault(UpdatesHeld, "b2", 2, 6), says("b2", cache, 3, 7), says("b2", cache, 2, 8)},
 			map[string]fact{"b2 was restarted": fault(Killed, "b2", 6, 7)},
 		},

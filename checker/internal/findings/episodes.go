@@ -89,7 +89,9 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 		for _, p := range periods[:listed] {
 			// If staleness was not measured exactly, the true numbers may be higher.
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
-			description := cluster.Describe(p, totals[p.Path])
+			total := totals[p.Path]
+			total.SharesPeriod = slices.ContainsFunc(periods[:listed], p.SharesPeriodWith)
+			description := cluster.Describe(p, total)
 			e := Episode{Period: p, Description: description, KeyName: cluster.KeyNames[p.Key]}
 			if len(p.Contradictory) > 0 {
 				// Contradictory reads are a divergence, so the episode needs a story. Start with a

@@ -40,6 +40,13 @@ type Totals struct {
 	AreIncluded bool
 	// StaleReads is the verdict's count, or 0 if it has none for this path alone.
 	StaleReads int
+	// SharesPeriod is set if the node served further stale reads on the path meanwhile, which have another cause.
+	SharesPeriod bool
+}
+
+// SharesPeriodWith reports whether another episode has stale reads of the same node and path during this one.
+func (p *Period) SharesPeriodWith(other *Period) bool {
+	return other != p && other.Node == p.Node && other.Path == p.Path && other.StaleReads > 0 && other.FirstEvent <= p.LastEvent && p.FirstEvent <= other.LastEvent
 }
 
 // Describe finds the possible causes of an episode, and writes its steps.
@@ -141,9 +148,12 @@ func (p *Period) readsText(totals Totals) string {
 	if p.StaleReads < totals.StaleReads {
 		text = fmt.Sprintf("%d of the %d stale reads%s", p.StaleReads, totals.StaleReads, onPath)
 	}
+	if totals.SharesPeriod {
+		text = "at least " + text
+	}
 	switch {
 	case p.Kind == RolledBack:
-		return "that left " + text + ", at " + words.Nodes(p.lackingNodes)
+		return "later, that caused " + text + ", at " + words.Nodes(p.lackingNodes)
 	case p.AnsweredAfterMS != nil:
 		return text + p.Age() + "; reads had to wait, so an answer came " + words.Moment(p.answeredAfter, 0) + " after the write that it missed"
 	}

@@ -142,6 +142,14 @@ func (s Story) Lines() (lines []Line) {
 	return lines
 }
 
+// Sentences returns the steps that are told, each as a sentence that begins with its time.
+func (s Story) Sentences() (sentences []string) {
+	for _, line := range s.Lines() {
+		sentences = append(sentences, line.Sentence)
+	}
+	return sentences
+}
+
 func earlierFirst(a, b Step) int {
 	byPosition := cmp.Compare(a.At.Position, b.At.Position)
 	if a.At.Time == histories.UnknownTime || b.At.Time == histories.UnknownTime {

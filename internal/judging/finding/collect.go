@@ -46,9 +46,19 @@ func collect(v *checker.Verdict, r *policy.Ruling) (all []Finding) {
 	}
 	slices.SortStableFunc(all, worseFirst)
 	if v.LostText() != "" && (len(all) == 0 || all[0].Kind != Loss) && !onlyCachesLack(v, all) {
-		all = slices.Insert(all, 0, Finding{Kind: Loss})
+		all = slices.Insert(all, 0, lossWithoutStory(all))
 	}
 	return all
+}
+
+// lossWithoutStory is for a loss that only a count shows, such as that of a counter whose final reads are too low.
+func lossWithoutStory(all []Finding) Finding {
+	for _, f := range all {
+		if proofKind(f) == checker.KindUnconverged || proofKind(f) == checker.KindStuck {
+			return Finding{Kind: Loss, Path: f.Path, Proof: f.Proof, Count: f.Count}
+		}
+	}
+	return Finding{Kind: Loss}
 }
 
 // verdictsByPath prefers the verdict that a broken requirement rests on. That may come from a further check, for
