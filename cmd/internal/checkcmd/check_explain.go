@@ -35,10 +35,7 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, parse convert.Op
 			failed = errors.Join(failed, errors.New(cli.PrefixWithName(s.Name, err)))
 		}
 	}
-	if failed != nil {
-		return cli.ExitWith(cli.ExitUsage, failed)
-	}
-	return nil
+	return cli.ExitOnError(cli.ExitUsage, failed)
 }
 
 // explainSource prints how one history would be read, and saves its mapping if --save-mapping is

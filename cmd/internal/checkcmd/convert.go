@@ -94,10 +94,7 @@ func convertTo(c *cobra.Command, in *cli.Input, o convert.Options, out io.Writer
 	}
 	source := in.AsSource(func(name string) (*cli.Input, error) { return cli.OpenInput(c, name) })
 	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
-		if err := w.Write(e); err != nil {
-			return cli.ExitWith(cli.ExitFailed, err)
-		}
-		return nil
+		return cli.ExitOnError(cli.ExitFailed, w.Write(e))
 	})
 	if err != nil {
 		return err

@@ -57,10 +57,7 @@ the messages from and to a node.`,
   stalemate logs store/latest --messages --grep 'held|dropped'`,
 		Args: cli.ExpectArguments(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := f.printLogs(c, args[0]); err != nil {
-				return cli.ExitWith(cli.ExitUsage, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitUsage, f.printLogs(c, args[0]))
 		},
 	}
 	c.Flags().StringVar(&f.from, "from", "", "first `time` to print, such as 9.8 or 9.8s (default: the start of the nodes)")

@@ -91,10 +91,7 @@ func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 	if err = server.Serve(l); errors.Is(err, http.ErrServerClosed) {
 		err = <-stopped
 	}
-	if err = errors.Join(err, s.Close()); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
-	}
-	return nil
+	return cli.ExitOnError(cli.ExitFailed, errors.Join(err, s.Close()))
 }
 
 // allowed refuses addresses that other machines can reach, unless the user allowed

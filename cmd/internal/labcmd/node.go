@@ -42,10 +42,7 @@ SIGTERM shuts the node down cleanly. After SIGKILL, it resumes from its disk whe
 			if role, err := config.Role(); err != nil || role != args[0] {
 				return cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s in %s is a %s: expected a %s", config.Self, file, role, args[0]))
 			}
-			if err := processes.Run(c.Context(), config); err != nil {
-				return cli.ExitWith(cli.ExitFailed, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitFailed, processes.Run(c.Context(), config))
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "the node's configuration")

@@ -52,10 +52,7 @@ This takes about a minute. With --on docker, the nodes are containers.
 			} else {
 				err = playReal(cmd, s, o, on == "docker")
 			}
-			if err != nil {
-				return cli.ExitWith(cli.ExitFailed, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitFailed, err)
 		},
 	}
 	cli.AddChoiceFlag(c.Flags(), &on, "on", "where to run: sim (the simulator), local (processes on this machine) or docker (containers)", "sim", "local", "docker")

@@ -18,10 +18,7 @@ func newStore() *cobra.Command {
 sets it. It sends every write to its followers, in order. "stalemate init" creates an experiment that uses this store.`,
 		Args: cli.ExpectArguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := keyvalue.Serve(c.Context(), o); err != nil {
-				return cli.ExitWith(cli.ExitFailed, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitFailed, keyvalue.Serve(c.Context(), o))
 		},
 	}
 	c.Flags().StringVar(&o.Host, "host", "127.0.0.1", "address to listen on")

@@ -17,10 +17,7 @@ func newRoutes() *cobra.Command {
 		Args:   cli.ExpectArguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			//lint:ignore SA1019 The command was released, so it stays.
-			if err := docker.ServeRoutes(c.InOrStdin(), inert.Raw(c.OutOrStdout())); err != nil {
-				return cli.ExitWith(cli.ExitFailed, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitFailed, docker.ServeRoutes(c.InOrStdin(), inert.Raw(c.OutOrStdout())))
 		},
 	}
 }

@@ -41,10 +41,7 @@ only containers, networks and images that have stalemate's label.`,
 			}
 			// A cluster that is gone must not hold up the containers, and its data is reached through an image.
 			ctx, w := c.Context(), c.OutOrStdout()
-			if err := errors.Join(Clean(ctx, w, all, images), experiment.Clean(ctx, store, w), RemoveImages(ctx, w, images)); err != nil {
-				return cli.ExitWith(cli.ExitFailed, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitFailed, errors.Join(Clean(ctx, w, all, images), experiment.Clean(ctx, store, w), RemoveImages(ctx, w, images)))
 		},
 	}
 	c.Flags().StringVar(&store, "store", "store", "folder in which runs are kept")

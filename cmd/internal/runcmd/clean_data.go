@@ -38,10 +38,8 @@ the cluster, which begins with "stalemate". The data is removed even if its run
 or watch is still in progress.`,
 			Args: cli.ExpectArguments(1, 1),
 			RunE: func(c *cobra.Command, args []string) error {
-				if err := experiment.RemoveData(c.Context(), s, args[0], c.OutOrStdout()); err != nil {
-					return cli.ExitWith(cli.FailureCode(err), err)
-				}
-				return nil
+				err := experiment.RemoveData(c.Context(), s, args[0], c.OutOrStdout())
+				return cli.ExitOnError(cli.FailureCode(err), err)
 			},
 		}
 		cli.BindSettings(c.Flags(), nil, settings)

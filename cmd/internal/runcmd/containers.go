@@ -55,10 +55,8 @@ func confirmKills(c *cobra.Command, x experiment.Experiment) error {
 	if harm == "" {
 		return nil
 	}
-	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), harm, "pauses and partitions need no permission"); err != nil {
-		return cli.ExitWith(cli.ExitUsage, err)
-	}
-	return nil
+	err = askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), harm, "pauses and partitions need no permission")
+	return cli.ExitOnError(cli.ExitUsage, err)
 }
 
 // describeHarmOfKills returns the harm that needs confirmation, as a phrase such as "kills and

@@ -49,10 +49,7 @@ func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, er
 	if err != nil || !isDryRun(c) {
 		return err == nil, err
 	}
-	if err := x.Rehearse(c.Context(), pods.Names(), c.OutOrStdout()); err != nil {
-		return false, cli.ExitWith(cli.ExitUsage, err)
-	}
-	return false, nil
+	return false, cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), pods.Names(), c.OutOrStdout()))
 }
 
 // prepareHuntInPods finds and confirms the pods of a hunt, and makes all its trials share these

@@ -105,15 +105,9 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 		case x.Pods != "" && (!try || isDryRun(c)):
 			return run(c, args)
 		case try:
-			if err := of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()); err != nil {
-				return cli.ExitWith(cli.ExitFailed, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitFailed, of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()))
 		case isDryRun(c):
-			if err := x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()); err != nil {
-				return cli.ExitWith(cli.ExitUsage, err)
-			}
-			return nil
+			return cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()))
 		}
 		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none"}, x.Faults)) && !hasYesFlag(c) {
 			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
