@@ -175,10 +175,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	if err := cli.WriteReports(c, all); err != nil {
 		return cli.ExitWith(cli.WorseExitCode(code, cli.ExitFailed), err)
 	}
-	if code != cli.ExitHolds {
-		return cli.ExitWith(code, nil)
-	}
-	return nil
+	return cli.ExitWith(code, nil)
 }
 
 // options converts the flags and the policy to options for judging and for reading. The error has

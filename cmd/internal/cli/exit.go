@@ -76,7 +76,13 @@ func FailureCode(err error) int {
 }
 
 // ExitWith returns an error that ends the program with an exit code. err is printed, unless it is nil.
-func ExitWith(code int, err error) error { return &ExitError{Code: code, Err: err} }
+// For ExitHolds without an error, it returns nil.
+func ExitWith(code int, err error) error {
+	if code == ExitHolds && err == nil {
+		return nil
+	}
+	return &ExitError{Code: code, Err: err}
+}
 
 // ExitOnError is like ExitWith, but returns nil if err is nil.
 func ExitOnError(code int, err error) error {

@@ -140,8 +140,5 @@ func (w ReportWriters[T]) Finish(c *cobra.Command, judged T, code int) error {
 			return ExitWith(WorseExitCode(code, ExitFailed), err)
 		}
 	}
-	if code != ExitHolds {
-		return ExitWith(code, nil)
-	}
-	return nil
+	return ExitWith(code, nil)
 }

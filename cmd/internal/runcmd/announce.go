@@ -48,8 +48,5 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 	if err := cli.WriteReports(c, []*cli.Reported{r}); err != nil {
 		return cli.ExitWith(cli.WorseExitCode(r.ExitCode(), cli.ExitFailed), err)
 	}
-	if final.ExitCode != cli.ExitHolds {
-		return cli.ExitWith(final.ExitCode, nil)
-	}
-	return nil
+	return cli.ExitWith(final.ExitCode, nil)
 }

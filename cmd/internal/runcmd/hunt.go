@@ -349,9 +349,6 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	if err != nil {
 		code = cli.WorseExitCode(code, cli.ExitFailed)
 	}
-	if code == cli.ExitHolds {
-		return nil
-	}
 	return cli.ExitWith(code, errors.Join(failed, err))
 }
 
