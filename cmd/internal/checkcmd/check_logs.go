@@ -91,8 +91,8 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 
 // fitForLogs returns an error for flags that do not apply to logs.
 func (f *checkFlags) fitForLogs(c *cobra.Command) error {
-	if t, refused := logReports.Refuse(c); refused {
-		return fmt.Errorf("--report %s=%s: Kafka logs do not support this format; expected json, junit, markdown or sarif", t.Format, t.File)
+	if err := logReports.Validate(c, "Kafka logs do"); err != nil {
+		return err
 	}
 	var err error
 	f.eachAsked(func(flag *pflag.Flag) {

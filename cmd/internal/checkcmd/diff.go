@@ -2,7 +2,6 @@ package checkcmd
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -56,8 +55,8 @@ ones.
 			if tolerance < 0 || floor < 0 {
 				return cli.ExitWith(cli.ExitUsage, errors.New("--tolerance and --floor must not be negative"))
 			}
-			if t, refused := diffReports.Refuse(c); refused {
-				return cli.ExitWith(cli.ExitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.Format, t.File))
+			if err := diffReports.Validate(c, "diff does"); err != nil {
+				return cli.ExitWith(cli.ExitUsage, err)
 			}
 			d, err := compareNamed(c, args, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
 			if err != nil {

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 // ReportTarget is a report to write.
@@ -120,14 +123,15 @@ func FailedReports(c *cobra.Command, name string, why error) error {
 // verdict.
 type ReportWriters[T any] map[string]func(io.Writer, T) error
 
-// Refuse returns the first requested report whose format is not supported.
-func (w ReportWriters[T]) Refuse(c *cobra.Command) (t ReportTarget, refused bool) {
+// Validate returns an error if --report names another format. subject begins the sentence that says so, as in
+// "diff does".
+func (w ReportWriters[T]) Validate(c *cobra.Command, subject string) error {
 	for _, t := range ReportsOf(c) {
 		if w[t.Format] == nil {
-			return t, true
+			return fmt.Errorf("--report %s=%s: %s not support this format; expected %s", t.Format, t.File, subject, suggest.Either(slices.Sorted(maps.Keys(w))))
 		}
 	}
-	return t, false
+	return nil
 }
 
 // Finish writes the reports that --report names. The error has the exit code, which

@@ -31,12 +31,7 @@ func comparing(c *cobra.Command) *cobra.Command {
 	cli.AddConditionFlags(c, c.Flags())
 	c.Flags().BoolP("verbose", "v", false, "also print all requirements, the story of each divergence, and the tables of read paths")
 	cli.SetFlagGroup(c.Flags(), cli.GroupOutput, "report", "verbose")
-	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		if t, refused := ReportFormats.Refuse(c); refused {
-			return fmt.Errorf("--report %s=%s: compare does not support this format; expected html, json, junit or markdown", t.Format, t.File)
-		}
-		return nil
-	}
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return ReportFormats.Validate(c, "compare does") }
 	return c
 }
 

@@ -3,7 +3,6 @@ package comparecmd
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,8 +18,8 @@ import (
 // validateReportFlags returns an error if --report has an unsupported format, or if none of the
 // scenes produces the table of troubles that the report shows.
 func (d *demo) validateReportFlags(scenes []string) error {
-	if t, refused := pageFormats.Refuse(d.c); refused {
-		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.Format, t.File)
+	if err := pageFormats.Validate(d.c, "demo does"); err != nil {
+		return err
 	}
 	hasTroubles := func(scene string) bool {
 		return scene == leadersScene || scene == divergenceScene || scene == kafkaScene

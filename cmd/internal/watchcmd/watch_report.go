@@ -2,7 +2,6 @@ package watchcmd
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -40,10 +39,7 @@ func (f *watching) validateReportFlags(c *cobra.Command) error {
 	if (f.json || len(cli.ReportsOf(c)) > 0) && !f.ends() {
 		return errors.New("--json and --report need --once or --time, because a watch that never ends has no result")
 	}
-	if t, refused := watchReports.Refuse(c); refused {
-		return fmt.Errorf("--report %s=%s: a watch does not support this format; expected html, json, junit or markdown", t.Format, t.File)
-	}
-	return nil
+	return watchReports.Validate(c, "a watch does")
 }
 
 // watchVerdict collects what a watch has found, as sentences for the user.
