@@ -73,12 +73,7 @@ var ErrReport = errors.New("a report could not be written")
 // WriteReports writes the reports that --report names.
 func WriteReports(c *cobra.Command, all []*Reported) error {
 	for _, t := range ReportsOf(c) {
-		f, err := FormatNamed(t.Format)
-		if err != nil {
-			return err
-		}
-		text, err := f.Of(all)
-		if err := t.Save(text, err); err != nil {
+		if err := t.Save(ReportFormats[t.Format].Of(all)); err != nil {
 			return err
 		}
 	}

@@ -31,9 +31,9 @@ var ReportFormats = map[string]reportFormat{
 	"html":     {File: "report.html", about: "one self-contained page to look at", write: one((*Reported).HTML)},
 	"json":     {File: runs.VerdictFile, about: "the verdict, for programs", write: one((*Reported).json)},
 	"svg":      {File: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*Reported).svg)},
-	"junit":    {File: "junit.xml", about: "test results, as Jenkins and GitLab read them", Several: true, write: junitReport},
-	"markdown": {File: "report.md", about: "text for an issue, or a job summary for GitHub", Several: true, write: markdown},
-	"sarif":    {File: "report.sarif", about: "results for code scanning", Several: true, write: sarif},
+	"junit":    {File: "junit.xml", about: "test results, as Jenkins and GitLab read them", Several: true, write: several(reports.JUnit)},
+	"markdown": {File: "report.md", about: "text for an issue, or a job summary for GitHub", Several: true, write: several(reports.Markdown)},
+	"sarif":    {File: "report.sarif", about: "results for code scanning", Several: true, write: several(sarif)},
 }
 
 // FormatNamed returns the format with a name.
@@ -74,23 +74,21 @@ func one(write func(*Reported) ([]byte, error)) func([]*Reported) ([]byte, error
 	}
 }
 
-func junitReport(all []*Reported) ([]byte, error) { return text(all, reports.JUnit) }
-
-func markdown(all []*Reported) ([]byte, error) { return text(all, reports.Markdown) }
-
-func sarif(all []*Reported) ([]byte, error) {
-	return text(all, func(w io.Writer, j []reports.Judged) error { return reports.SARIF(w, j, experiment.Version()) })
+func sarif(w io.Writer, all []reports.Judged) error {
+	return reports.SARIF(w, all, experiment.Version())
 }
 
-// text returns what a report writes.
-func text(all []*Reported, write func(io.Writer, []reports.Judged) error) ([]byte, error) {
-	var out bytes.Buffer
-	var judged []reports.Judged
-	for _, r := range all {
-		judged = append(judged, r.judged())
+// several turns a function for any number of histories into a format's function.
+func several(write func(io.Writer, []reports.Judged) error) func([]*Reported) ([]byte, error) {
+	return func(all []*Reported) ([]byte, error) {
+		var out bytes.Buffer
+		var judged []reports.Judged
+		for _, r := range all {
+			judged = append(judged, r.judged())
+		}
+		err := write(&out, judged)
+		return out.Bytes(), err
 	}
-	err := write(&out, judged)
-	return out.Bytes(), err
 }
 
 func (r *Reported) json() ([]byte, error) {
