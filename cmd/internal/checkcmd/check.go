@@ -140,9 +140,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	// Histories are large, are needed until the end and have few pointers: collecting
 	// garbage at twice their size would only cost memory.
 	defer cli.SetGCPercent(50)()
-	style := cli.TextStyle(c.OutOrStdout())
-	style.Verbose = f.verbose
-	style.Brief = !f.verbose
+	style := cli.RunStyle(c)
 	code := cli.ExitHolds
 	all := make([]*cli.Reported, 0, len(sources))
 	together := f.newFileGroups(c, sources, o, read)

@@ -175,9 +175,7 @@ func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Re
 }
 
 func (f *checkFlags) printLogs(c *cobra.Command, j *reports.JudgedLogs) error {
-	style := cli.TextStyle(c.OutOrStdout())
-	style.Verbose = f.verbose
-	style.Brief = !f.verbose
+	style := cli.RunStyle(c)
 	hasRequirements := j.Ruling.Policy != "" || c.Flags().Changed(cli.FailOnFlag) || c.Flags().Changed(cli.MaxOverlapFlag)
 	if f.json {
 		if err := cli.PrintJSON(c.OutOrStdout(), j.Report); err != nil || !hasRequirements {

@@ -16,12 +16,7 @@ import (
 
 const VerboseUsage = "print every table and the proof of every anomaly"
 
-// AddVerboseFlag adds --verbose to a command that runs an experiment.
-func AddVerboseFlag(c *cobra.Command) {
-	c.Flags().BoolP("verbose", "v", false, VerboseUsage)
-}
-
-// RunStyle returns the options for printing the verdict on a run. It also works for commands that
+// RunStyle returns the options for printing a verdict. It also works for commands that
 // have no --verbose.
 func RunStyle(c *cobra.Command) reports.TextOptions {
 	style := TextStyle(c.OutOrStdout())

@@ -165,7 +165,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	addYesFlag(f, x.System)
 	addDryRunFlag(f)
 	cli.AddMaxOutageFlag(f)
-	cli.AddVerboseFlag(c)
+	f.BoolP("verbose", "v", false, cli.VerboseUsage)
 	cli.SetFlagGroup(f, cli.GroupOutput, "verbose")
 	if f.Lookup("schedule") != nil {
 		for _, random := range []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"} {
