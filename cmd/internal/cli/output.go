@@ -84,10 +84,15 @@ func (s standardStream) Write(text []byte) (int, error) {
 // WritesFiles reports whether a command writes runs or reports and then ends by itself. Only such
 // commands survive a closed pipe. A command such as watch would otherwise run forever.
 func WritesFiles(c *cobra.Command) bool {
+	return slices.Contains([]string{"run", "hunt", "check", "compare", "demo", "diff", "report"}, TopCommandName(c))
+}
+
+// TopCommandName returns the name of the top-level command that c belongs to: "run" for "run etcd".
+func TopCommandName(c *cobra.Command) string {
 	for c.HasParent() && c.Parent().HasParent() {
 		c = c.Parent()
 	}
-	return slices.Contains([]string{"run", "hunt", "check", "compare", "demo", "diff", "report"}, c.Name())
+	return c.Name()
 }
 
 // TextStyle returns the color setting and line width for an output. Only a terminal gets either.

@@ -234,14 +234,14 @@ func (l commandLine) correctFlag(f typedFlag) []correction {
 	if len(name) > 1 {
 		f.name = "--" + name
 	}
-	return l.matchGuesses(flagGuesses, f, topCommandName(l.command), problem)
+	return l.matchGuesses(flagGuesses, f, cli.TopCommandName(l.command), problem)
 }
 
 // correctValue corrects a value that a known flag would refuse. It first tries the table
 // valueGuesses. If the value is a list of names, it then replaces each name that is in the table
 // synonyms: "--faults crash,pause" becomes "--faults kill,pause".
 func (l commandLine) correctValue(f typedFlag) []correction {
-	if found := l.matchGuesses(valueGuesses, f, topCommandName(l.command), "cannot use "+f.name+" "+f.value); len(found) > 0 {
+	if found := l.matchGuesses(valueGuesses, f, cli.TopCommandName(l.command), "cannot use "+f.name+" "+f.value); len(found) > 0 {
 		return found
 	}
 	others, takesNames := Synonyms[f.definition.Name]
@@ -278,7 +278,7 @@ func (l commandLine) adviceOnMisleadingValue() []correction {
 	}
 	table := slices.DeleteFunc(slices.Clone(misleadingValues), isOnLine)
 	for _, f := range l.flags {
-		if found := l.matchGuesses(table, f, topCommandName(l.command), ""); len(found) > 0 {
+		if found := l.matchGuesses(table, f, cli.TopCommandName(l.command), ""); len(found) > 0 {
 			return found
 		}
 	}
@@ -337,12 +337,4 @@ func (f typedFlag) wordCount() int {
 // starting at index at.
 func (l commandLine) replaceWords(at, length int, others ...string) []string {
 	return slices.Concat(l.words[:at], others, l.words[at+length:])
-}
-
-// topCommandName returns the name of the top-level command that c belongs to: "run" for "run etcd".
-func topCommandName(c *cobra.Command) string {
-	for c.HasParent() && c.Parent().HasParent() {
-		c = c.Parent()
-	}
-	return c.Name()
 }

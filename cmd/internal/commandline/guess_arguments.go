@@ -91,7 +91,7 @@ func (l commandLine) correctArguments() []correction {
 	if l.asksForHelp() {
 		return nil
 	}
-	command := topCommandName(l.command)
+	command := cli.TopCommandName(l.command)
 	if len(l.arguments) == 0 && PathExists(latestRun) {
 		withLatest := append(slices.Clone(l.words), latestRun)
 		switch command {
