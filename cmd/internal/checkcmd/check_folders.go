@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -92,15 +93,15 @@ func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 		if found := f.found[name]; found != nil && len(found.Logs) > 0 {
 			return true
 		}
-		// A related log is from ZooKeeper or a Kafka client. It counts, so that the error about it
+		// A log of ZooKeeper or of a Kafka client counts too, so that the error about it
 		// can say which logs to bring instead.
-		return in.isLog(name) || in.isRelatedLog(name)
+		return in.beginsLike(name, kafkalogs.Detect, kafkalogs.OfZooKeeper, kafkalogs.OfClient)
 	}
 	hasHistory := func(name string) bool {
 		if found := f.found[name]; found != nil && len(found.Histories) > 0 {
 			return true
 		}
-		return in.isHistory(name)
+		return (folders.IsFolder(name) && folders.IsRun(name)) || in.beginsLike(name, formats.IsHistory)
 	}
 	return !slices.ContainsFunc(args, hasHistory) && slices.ContainsFunc(args, hasLogs)
 }

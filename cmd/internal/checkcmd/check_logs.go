@@ -21,7 +21,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -37,35 +36,6 @@ var logReports = cli.ReportWriters[*reports.JudgedLogs]{
 	"sarif": func(w io.Writer, j *reports.JudgedLogs) error {
 		return reports.ForensicsSARIF(w, j, experiment.Version())
 	},
-}
-
-// isRelatedLog reports whether an input begins like the log of a ZooKeeper server or of a client of Kafka.
-// It is read like a broker's, so that the error can say what to bring instead.
-func (all *inputs) isRelatedLog(name string) bool {
-	if folders.IsFolder(name) {
-		return false
-	}
-	in, err := all.look(name)
-	return err == nil && (kafkalogs.OfZooKeeper(in.Head()) || kafkalogs.OfClient(in.Head()))
-}
-
-// isHistory reports whether an input is a run or begins like a history.
-func (all *inputs) isHistory(name string) bool {
-	if folders.IsFolder(name) {
-		return folders.IsRun(name)
-	}
-	in, err := all.look(name)
-	return err == nil && formats.IsHistory(in.Head())
-}
-
-// isLog reports whether an input begins like a log of Kafka. It returns false for an
-// input that cannot be read.
-func (all *inputs) isLog(name string) bool {
-	if folders.IsFolder(name) {
-		return false
-	}
-	in, err := all.look(name)
-	return err == nil && kafkalogs.Detect(in.Head())
 }
 
 // checkLogs judges Kafka's logs, all files together.

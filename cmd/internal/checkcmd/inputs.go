@@ -2,12 +2,14 @@ package checkcmd
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
 )
 
 // inputs are the texts that a command reads, by name. A text that was looked at is
@@ -48,4 +50,14 @@ func (all *inputs) take(name string) (*cli.Input, error) {
 	in, err := all.look(name)
 	delete(all.seen, name)
 	return in, err
+}
+
+// beginsLike reports whether one of the tests accepts the beginning of an input. It returns false for a
+// folder, and for an input that cannot be read.
+func (all *inputs) beginsLike(name string, tests ...func(head []byte) bool) bool {
+	if folders.IsFolder(name) {
+		return false
+	}
+	in, err := all.look(name)
+	return err == nil && slices.ContainsFunc(tests, func(accepts func([]byte) bool) bool { return accepts(in.Head()) })
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -134,7 +135,7 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*cli.Reported, 
 
 // reportedHistory checks a history that does not belong to a run.
 func (f *checkFlags) reportedHistory(in *inputs, s source) (*cli.Reported, error) {
-	if f.format == "auto" && !s.foundInFolder && in.isLog(s.Name) {
+	if f.format == "auto" && !s.foundInFolder && in.beginsLike(s.Name, kafkalogs.Detect) {
 		return nil, cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name))
 	}
 	o, read, err := f.options(in.c, false)
