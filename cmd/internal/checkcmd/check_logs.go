@@ -2,7 +2,6 @@ package checkcmd
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -103,22 +102,11 @@ func judgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensi
 		}
 		files = append(files, *r)
 	}
-	return judgeFacts(in.Context(), facts, append(files, unread...))
-}
-
-// judgeFacts waits for the judgement no longer than ctx. That only computes, and ends with the program.
-func judgeFacts(ctx context.Context, facts []kafkalogs.Fact, files []kafkalogs.Reading) (*forensics.Report, error) {
 	var report *forensics.Report
 	var err error
-	judged := make(chan struct{})
-	go func() {
-		report, err = forensics.Judge(facts, files)
-		close(judged)
-	}()
-	select {
-	case <-judged:
-	case <-ctx.Done():
-		return nil, cli.InterruptionError(ctx)
+	judgeAll := func() { report, err = forensics.Judge(facts, append(files, unread...)) }
+	if interrupted := cli.UnlessInterrupted(in.Context(), judgeAll); interrupted != nil {
+		return nil, interrupted
 	}
 	if err != nil {
 		return nil, cli.ExitWith(cli.ExitFailed, err)

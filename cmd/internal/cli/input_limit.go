@@ -71,16 +71,25 @@ func openFile(ctx context.Context, name string) (*os.File, error) {
 	}
 	var file *os.File
 	var err error
-	opened := make(chan struct{})
+	if interrupted := UnlessInterrupted(ctx, func() { file, err = os.Open(name) }); interrupted != nil {
+		return nil, fmt.Errorf("%s: %w", name, interrupted)
+	}
+	return file, err
+}
+
+// UnlessInterrupted calls work, which cannot be cancelled. If ctx is done first, it returns InterruptionError, and
+// work goes on until the program ends.
+func UnlessInterrupted(ctx context.Context, work func()) error {
+	done := make(chan struct{})
 	go func() {
-		file, err = os.Open(name)
-		close(opened)
+		work()
+		close(done)
 	}()
 	select {
-	case <-opened:
-		return file, err
+	case <-done:
+		return nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%s: %w", name, InterruptionError(ctx))
+		return InterruptionError(ctx)
 	}
 }
 
