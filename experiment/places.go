@@ -31,12 +31,6 @@ func (x Experiment) chosenPlace() (place.Deployment, error) {
 	return started.Deployment{System: x.System, Kind: x.Place}, nil
 }
 
-// resolveNodes looks up what the settings of the place only name, so that a plan is made for the real nodes.
-func (x *Experiment) resolveNodes(ctx context.Context) error {
-	_, err := x.FindPods(ctx)
-	return err
-}
-
 // placeOf returns the place in which a run has left data.
 func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Deployment, error) {
 	g, isGuest := guest.BuiltIn(s, 0)

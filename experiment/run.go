@@ -86,7 +86,7 @@ func (x Experiment) Record(ctx context.Context) (*runs.Run, error) {
 }
 
 func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
-	if err := x.resolveNodes(ctx); err != nil {
+	if _, err := x.FindPods(ctx); err != nil {
 		return Result{}, err
 	}
 	p, in, err := x.plan()

@@ -33,7 +33,7 @@ func Shapes(s systems.System) (all []systems.Shape) {
 // Shape returns what can be broken in the system of an experiment. If the experiment Adopts
 // containers, it connects to them.
 func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
-	if err := x.resolveNodes(ctx); err != nil {
+	if _, err := x.FindPods(ctx); err != nil {
 		return systems.Shape{}, err
 	}
 	in, err := x.chosenPlace()

@@ -143,7 +143,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	style := cli.RunStyle(c)
 	code := cli.ExitHolds
 	all := make([]*cli.Reported, 0, len(sources))
-	together := f.newFileGroups(c, sources, o, read)
+	together := &fileGroups{flags: f, c: c, sources: sources, options: o, read: read}
 	for i, s := range sources {
 		if err := c.Context().Err(); err != nil {
 			return cli.ExitWith(cli.WorseExitCode(code, cli.ExitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name))

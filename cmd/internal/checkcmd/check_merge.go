@@ -69,10 +69,6 @@ type fileGroup struct {
 	mergedResult func() judge.Result
 }
 
-func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Options, read convert.Options) *fileGroups {
-	return &fileGroups{flags: f, c: c, sources: all, options: o, read: read}
-}
-
 // adjustResult corrects r, the result of checking sources[index] alone. For each group that
 // contains the file, it compares r with the result of checking the whole group as one history. The
 // returned result may suggest --merge, and may no longer pass. See judge.Result.AsPartOf.

@@ -40,18 +40,12 @@ says what each fault needs, and how to write a schedule.`
 	return c
 }
 
-// faultSettings returns the settings with which nemesis also knows the faults that only this system
-// has.
-func faultSettings(s systems.System) nemesis.Settings {
-	return nemesis.Settings{Own: nemesis.OwnFaultsOf(s)}
-}
-
 // systemFaultsPage returns the help page for one system. It lists every fault that the system
 // supports in some place with its default settings, followed by notes on the faults that some
 // places lack.
 func systemFaultsPage(s systems.System) string {
 	description := s.Describe()
-	settings := faultSettings(s)
+	settings := nemesis.Settings{Own: nemesis.OwnFaultsOf(s)}
 	// shapes has one entry for each of description.Places. If the system can also run in the user's
 	// own containers or pods (CanAdopt), one more entry at the end describes those nodes.
 	shapes := experiment.Shapes(s)

@@ -2,7 +2,6 @@ package run
 
 import (
 	"bufio"
-	"io"
 	"sync"
 )
 
@@ -10,10 +9,6 @@ import (
 type lockedBuffer struct {
 	mu     sync.Mutex
 	buffer *bufio.Writer
-}
-
-func newBatches(w io.Writer) *lockedBuffer {
-	return &lockedBuffer{buffer: bufio.NewWriterSize(w, 64<<10)}
 }
 
 func (b *lockedBuffer) Write(line []byte) (int, error) {

@@ -17,6 +17,7 @@
 package run
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -192,7 +193,7 @@ func (r *activeRun) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 	defer func() { err = errors.Join(err, file.Close()) }()
 	r.rec = histories.NewRecorderAt(file, r.historyTime)
 	if r.job.WritesInBatches {
-		r.batches = newBatches(file)
+		r.batches = &lockedBuffer{buffer: bufio.NewWriterSize(file, 64<<10)}
 		r.rec = histories.NewRecorderAt(r.batches, r.historyTime)
 	}
 	if aliases := r.cluster.Can.Aliases; aliases != nil {
