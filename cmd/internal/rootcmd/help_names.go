@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/checkcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
 	"github.com/stalemate-io/stalemate/experiment"
@@ -98,12 +99,8 @@ its files, and diff exits with 1 if something got worse.`
 }
 
 func listModels() string {
-	var lines []string
-	for _, m := range checker.Models() {
-		lines = append(lines, cli.ListItem(m.String(), ModelMeanings[m.String()], nameColumn))
-	}
 	return `--model takes a model. Without it, the model is detected from the operations.
-docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection("Models", lines)
+docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection("Models", linesWithMeanings(checkcmd.ModelNames(), ModelMeanings))
 }
 
 func listAnomalies() string {
@@ -141,18 +138,10 @@ func listGuards() string {
 		cli.HelpSection("Optional guards of kraft", linesWithMeanings(kraft.ExtraGuardNames(), GuardMeanings))
 }
 
-// linesWithMeanings returns a list entry for each name, with its description from meanings.
+// linesWithMeanings returns a list entry for each name, with its description if meanings has one.
 func linesWithMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
 	for _, name := range names {
 		lines = append(lines, cli.ListItem(string(name), meanings[name], nameColumn))
-	}
-	return lines
-}
-
-// onePerLine indents each name as an entry of a list.
-func onePerLine(names []string) (lines []string) {
-	for _, name := range names {
-		lines = append(lines, "  "+name)
 	}
 	return lines
 }
@@ -171,5 +160,5 @@ func listSettings() string {
 	slices.Sort(flags)
 	return `An experiment file describes a system, and may set the flags of "stalemate run".
 docs/reference/experiment-files.md explains the keys. "stalemate init" writes an example.` +
-		cli.HelpSection("Keys that describe the system", onePerLine(keys)) + cli.HelpSection("Keys that set a flag", onePerLine(flags))
+		cli.HelpSection("Keys that describe the system", linesWithMeanings(keys, nil)) + cli.HelpSection("Keys that set a flag", linesWithMeanings(flags, nil))
 }
