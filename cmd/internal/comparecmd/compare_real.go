@@ -97,7 +97,7 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 
 // planFaults returns the experiment on each system. They do not differ in anything
 // else.
-func (l *realComparison) planFaults(ctx context.Context) (all []plannedRun, err error) {
+func (l *realComparison) planFaults(ctx context.Context) (all []troubleRun, err error) {
 	faults, err := nemesis.Parse(l.faults, nemesis.Settings{})
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func (l *realComparison) planFaults(ctx context.Context) (all []plannedRun, err 
 		x.Load, x.Settle = time.Duration(len(faults))*x.FaultEvery, comparedSettle
 		switch refused := x.Check(); {
 		case refused == nil:
-			all = append(all, plannedRun{troubleRun: troubleRun{Experiment: x}})
+			all = append(all, troubleRun{Experiment: x})
 		case len(l.systems) == 0:
 			l.skip(s.Describe().Name, refused)
 		default:
@@ -188,7 +188,7 @@ func (l *realComparison) isUsual(ctx context.Context, s systems.System) bool {
 
 // survey runs every system with every seed. It goes on after a run that fails, and returns
 // what it has if it is interrupted.
-func (l *realComparison) survey(c *cobra.Command, all []plannedRun) *reports.Comparison {
+func (l *realComparison) survey(c *cobra.Command, all []troubleRun) *reports.Comparison {
 	ctx := c.Context()
 	result := &reports.Comparison{Seeds: l.seeds, First: uint64(l.first), Skipped: l.skipped}
 	rows := make([][]reports.CompareRow, len(all))
@@ -203,9 +203,9 @@ func (l *realComparison) survey(c *cobra.Command, all []plannedRun) *reports.Com
 			err = errors.New("interrupted; no further run was started")
 		}
 		if err == nil {
-			result.Notes = append(result.Notes, l.judge(c, x.troubleRun, r)...)
+			result.Notes = append(result.Notes, l.judge(c, x, r)...)
 			if !x.isGuardedTwin {
-				rows[i] = l.add(rows[i], x.troubleRun, r)
+				rows[i] = l.add(rows[i], x, r)
 			}
 			continue
 		}

@@ -44,7 +44,7 @@ func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error 
 // planTroubles returns the runs for each chosen trouble on each chosen system. If a system does not
 // support a trouble, the reason is recorded in l.table and l.skipped, and the other runs go ahead.
 // It is an error if no run is left.
-func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, err error) {
+func (l *realComparison) planTroubles(ctx context.Context) (all []troubleRun, err error) {
 	chosen, err := l.chosen(ctx)
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, er
 	for _, trouble := range l.troubles {
 		for _, s := range chosen {
 			// If the trouble switches a guard off, there is a second run with that guard on.
-			for n, t := range troubleRuns(trouble, s.Describe().Name, systems.Place(l.on), l.first, l.guardsOn) {
+			for _, t := range troubleRuns(trouble, s.Describe().Name, systems.Place(l.on), l.first, l.guardsOn) {
 				t.Name = "compare-" + t.title()
 				t.Store = l.store
 				cell := l.table.cellOf(t)
@@ -63,7 +63,7 @@ func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, er
 					l.skipped = append(l.skipped, reports.CompareMissing{System: t.system(), Trouble: trouble, WithoutGuard: len(t.guardsOff) > 0, Error: cell.Refused})
 					continue
 				}
-				all = append(all, plannedRun{troubleRun: t, isGuardedTwin: n > 0})
+				all = append(all, t)
 			}
 		}
 	}

@@ -117,12 +117,10 @@ func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []trou
 }
 
 // plannedRuns returns all simulations of one seed, in the order of the table.
-func (s *simulatedComparison) plannedRuns(seed uint64) (all []plannedRun) {
+func (s *simulatedComparison) plannedRuns(seed uint64) (all []troubleRun) {
 	for _, f := range s.families {
 		for _, system := range s.systems {
-			for n, t := range s.runsOf(f.Name, system, seed) {
-				all = append(all, plannedRun{troubleRun: t, isGuardedTwin: n > 0})
-			}
+			all = append(all, s.runsOf(f.Name, system, seed)...)
 		}
 	}
 	return all
@@ -135,12 +133,12 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		if err := t.Check(); err != nil {
 			return nil, err
 		}
-		s.table.cellOf(t.troubleRun) // fixes the order of the table
+		s.table.cellOf(t) // fixes the order of the table
 	}
 	result := &reports.Comparison{Seeds: s.seeds, First: s.first}
 	var simulated time.Duration
 	var mu sync.Mutex // guards these two, s and policyCheck
-	simulate := func(ctx context.Context, t plannedRun) error {
+	simulate := func(ctx context.Context, t troubleRun) error {
 		t.Required = policyCheck.options.Required()
 		r, err := experiment.Simulate(ctx, t.Experiment)
 		if err != nil {
@@ -152,8 +150,8 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		s.table.addRun(t.troubleRun, r.Result)
-		s.noteDoubts(t.troubleRun, r.Verdict)
+		s.table.addRun(t, r.Result)
+		s.noteDoubts(t, r.Verdict)
 		if t.isGuardedTwin {
 			return nil
 		}
@@ -163,7 +161,7 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		if r.Broken != nil {
 			result.Invariants = append(result.Invariants, fmt.Sprintf("%s under %s, seed %d: %v", t.system(), t.Trouble, t.Seed, r.Broken))
 		}
-		result.Rows = addToRows(result.Rows, t.Trouble, t.System.Describe().Workloads[0].Paths, t.troubleRun, r.Result)
+		result.Rows = addToRows(result.Rows, t.Trouble, t.System.Describe().Workloads[0].Paths, t, r.Result)
 		simulated += r.Simulated
 		return nil
 	}

@@ -24,11 +24,6 @@ type troubleRun struct {
 	// guardsOn are the guards that the user switched on. guardsOff are the guards that the trouble
 	// switches off, to show what they prevent.
 	guardsOn, guardsOff []string
-}
-
-// plannedRun is a run of a comparison.
-type plannedRun struct {
-	troubleRun
 	// isGuardedTwin is set if this run repeats the previous one with all guards on. It appears only
 	// in the table of troubles, not in the comparison's Rows.
 	isGuardedTwin bool
@@ -61,7 +56,9 @@ func troubleRuns(trouble, system string, place systems.Place, seed int64, guards
 	if len(t.guardsOff) == 0 {
 		return []troubleRun{t}
 	}
-	return []troubleRun{t, newTroubleRun(trouble, system, place, seed, slices.Concat(guardsOn, t.guardsOff))}
+	twin := newTroubleRun(trouble, system, place, seed, slices.Concat(guardsOn, t.guardsOff))
+	twin.isGuardedTwin = true
+	return []troubleRun{t, twin}
 }
 
 func (t troubleRun) system() string { return t.System.Describe().Name }
