@@ -246,45 +246,37 @@ func FindDocker(ctx context.Context, all []systems.System) finding {
 }
 
 func findGo(ctx context.Context) finding {
-	f := finding{Name: "Go", Get: "https://go.dev/dl"}
-	path, err := exec.LookPath("go")
-	if err != nil {
-		f.Note = "not in PATH; needed only to build stalemate"
-		return f
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
-	defer cancel()
-	out, err := exec.CommandContext(ctx, path, "env", "GOVERSION").Output()
-	if err != nil {
-		f.Note = fmt.Sprintf("%s env GOVERSION: %v", path, err)
-		return f
-	}
-	f.Found, f.Get = true, ""
-	f.Version, f.Where = strings.TrimPrefix(strings.TrimSpace(string(out)), "go"), path
+	absent := finding{Name: "Go", Note: "not in PATH; needed only to build stalemate", Get: "https://go.dev/dl"}
+	f, out := findTool(ctx, absent, (*exec.Cmd).Output, "go", "env", "GOVERSION")
+	f.Version = strings.TrimPrefix(strings.TrimSpace(out), "go")
 	return f
 }
 
 func findKcat(ctx context.Context) finding {
-	f := finding{Name: "kcat", Get: "apt-get install kcat, or brew install kcat"}
-	path, err := exec.LookPath("kcat")
-	if err != nil {
-		f.Note = "not in PATH; kcat -L -b shows which leaders a broker believes in"
-		return f
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
-	defer cancel()
-	out, err := exec.CommandContext(ctx, path, "-V").CombinedOutput()
-	if err != nil {
-		f.Note = fmt.Sprintf("%s -V: %v", path, err)
-		return f
-	}
-	f.Found, f.Get, f.Where = true, "", path
-	for _, line := range strings.Split(string(out), "\n") {
+	absent := finding{Name: "kcat", Note: "not in PATH; kcat -L -b shows which leaders a broker believes in", Get: "apt-get install kcat, or brew install kcat"}
+	f, out := findTool(ctx, absent, (*exec.Cmd).CombinedOutput, "kcat", "-V")
+	for _, line := range strings.Split(out, "\n") {
 		if version, ok := strings.CutPrefix(line, "Version "); ok {
 			f.Version, _, _ = strings.Cut(version, " ")
 		}
 	}
 	return f
+}
+
+// findTool runs a program in PATH, and returns its finding and its output. If that fails, it returns absent and "".
+func findTool(ctx context.Context, absent finding, run func(*exec.Cmd) ([]byte, error), program string, args ...string) (finding, string) {
+	path, err := exec.LookPath(program)
+	if err != nil {
+		return absent, ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	out, err := run(exec.CommandContext(ctx, path, args...))
+	if err != nil {
+		absent.Note = fmt.Sprintf("%s %s: %v", path, strings.Join(args, " "), err)
+		return absent, ""
+	}
+	return finding{Name: absent.Name, Found: true, Where: path}, string(out)
 }
 
 func printFindings(w io.Writer, findings []finding) error {
