@@ -29,34 +29,18 @@ func Warn(run *runs.Run, warnings []checker.Note) error {
 	if len(warnings) == 0 {
 		return nil
 	}
+	return UpdateInfo(run, func(info *runs.Info) { info.Warn(warnings...) })
+}
+
+// UpdateInfo changes the run.json of a run.
+func UpdateInfo(run *runs.Run, change func(*runs.Info)) error {
 	info := run.Info
-	info.Warn(warnings...)
+	change(&info)
 	return run.SetInfo(info)
 }
 
-// KeepHarmless adds to run.json how many writes failed without harm. A check knows that a write failed,
+// Harmless returns the counts of harmless failures as run.json has them. A check knows that a write failed,
 // but not why.
-func KeepHarmless(run *runs.Run, c workloads.Counts) error {
-	info := run.Info
-	info.Harmless = Harmless(c)
-	return run.SetInfo(info)
-}
-
-// Harmless returns the counts of harmless failures as run.json has them.
 func Harmless(c workloads.Counts) runs.Harmless {
 	return runs.Harmless{Accepted: int(c.Accepted), Declined: int(c.Declined), Conflicts: int(c.Conflicts)}
-}
-
-// KeepTopic adds to run.json the name of the topic that the run has created.
-func KeepTopic(run *runs.Run, name string) error {
-	info := run.Info
-	info.Topic = name
-	return run.SetInfo(info)
-}
-
-// KeepTrouble adds to run.json whether the moment of its trouble came. t may be nil.
-func KeepTrouble(run *runs.Run, t *runs.Trouble) error {
-	info := run.Info
-	info.Trouble = t
-	return run.SetInfo(info)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -86,7 +87,7 @@ func newBrokerWorkload(ctx context.Context, e *Env, moving bool) (*brokerWorkloa
 		err = errors.Join(err, e.remove(nil, false))
 	}
 	if err == nil && t.IsForRun {
-		err = folder.KeepTopic(e.Run, t.Partitions[0].Topic)
+		err = folder.UpdateInfo(e.Run, func(info *runs.Info) { info.Topic = t.Partitions[0].Topic })
 	}
 	if moving {
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return !e.Reads(string(path)) })

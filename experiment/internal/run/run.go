@@ -225,7 +225,7 @@ func (r *activeRun) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 		return outcome, err
 	}
 	r.result.Counts = w.Counts()
-	if err := folder.KeepHarmless(r.run, r.result.Counts); err != nil {
+	if err := folder.UpdateInfo(r.run, func(info *runs.Info) { info.Harmless = folder.Harmless(r.result.Counts) }); err != nil {
 		return outcome, err
 	}
 	r.result.OffsetsBehind, err = w.Committed(context.WithoutCancel(ctx))
@@ -274,9 +274,7 @@ func (r *activeRun) startClock() error {
 	if err := r.clients.StartClock(start); err != nil {
 		return err
 	}
-	info := r.run.Info
-	info.HistoryBegan = start.Wall.UTC()
-	return r.run.SetInfo(info)
+	return folder.UpdateInfo(r.run, func(info *runs.Info) { info.HistoryBegan = start.Wall.UTC() })
 }
 
 // historyTime returns the time of the history. It is 0 until the load begins, so that it agrees with the times of

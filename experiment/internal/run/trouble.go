@@ -3,6 +3,7 @@ package run
 import (
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // confirmTrouble records whether the moment of the run's trouble came, if it has one. The history must be complete.
@@ -19,7 +20,7 @@ func (r *activeRun) confirmTrouble() error {
 	if !result.MomentCame && r.writesTimedOut != "" {
 		result.Text += "; " + r.nameOfWrites() + " timed out, so try a longer --op-timeout"
 	}
-	return folder.KeepTrouble(r.run, &result)
+	return folder.UpdateInfo(r.run, func(info *runs.Info) { info.Trouble = &result })
 }
 
 // earlyEndCondition returns the function that tells the nemesis to leave out the rest of a schedule. A
