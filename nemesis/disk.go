@@ -137,11 +137,6 @@ func (b brokenDisks) affectedNodes() (nodes []string) {
 // fsyncEvent is the event that a node is about to sync a file.
 const fsyncEvent = "fsync"
 
-// diskTriggers lists the events that a cluster's disks report, and that a script can wait for.
-func diskTriggers() []trigger {
-	return []trigger{{name: fsyncEvent, available: hardwareNeeded(systems.Disks), await: awaitSync}}
-}
-
 // awaitSync waits until one of the nodes reaches its nth sync of a file that matches pattern. That
 // sync blocks until release is called.
 func awaitSync(ctx context.Context, c systems.Cluster, nodes []string, pattern string, nth int) (node string, release func(), err error) {

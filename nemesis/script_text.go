@@ -244,24 +244,18 @@ func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 // resolveEvent checks that the event can be observed in this cluster, and fills in how. There are
 // four kinds of event:
 //
-//   - A trigger, such as fsync, which the cluster reports itself.
+//   - "fsync", which a node's disk reports.
 //   - "election", which the run notices in its own history.
 //   - "log", whose key is a regular expression for a line in a node's log.
 //   - A name from s.Signs, such as "snapshot", for which the system provides that regular
 //     expression.
 func (s Settings) resolveEvent(on *eventCondition) (err error) {
-	known := append([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs))...)
-	for _, t := range diskTriggers() {
-		known = append(known, t.name)
-		if t.name == on.kind {
-			on.trigger = t
-			if s.Shape != nil {
-				err = t.available(*s.Shape)
-			}
-			return err
-		}
-	}
+	known := slices.Concat([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs)), []string{fsyncEvent})
 	switch {
+	case on.kind == fsyncEvent:
+		if s.Shape != nil {
+			err = hardwareNeeded(systems.Disks)(*s.Shape)
+		}
 	case !slices.Contains(known, on.kind):
 		return errors.New(suggest.Among(on.kind, known))
 	case on.kind == logLineEvent && on.key == wildcard:

@@ -13,22 +13,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // A line of a fault script can wait for an event, as in "kill-node on * election #2". This file
-// waits for the three kinds of events: elections, lines in a node's log, and triggers, which the
-// cluster reports itself.
-
-// trigger is a kind of event that the cluster reports itself, such as a node's fsync.
-type trigger struct {
-	name      string
-	available func(systems.Shape) error
-	// await waits for the nth such event at one of the nodes, and returns that node. It may block
-	// the node until release is called, so that the fault hits at exactly that point. release may
-	// be nil.
-	await func(ctx context.Context, c systems.Cluster, nodes []string, key string, nth int) (node string, release func(), err error)
-}
+// waits for the three kinds of events: elections, lines in a node's log, and syncs, which its
+// disk reports.
 
 // The events that the nemesis observes itself. A system can also give names to log patterns, in
 // systems.Signs.
@@ -46,10 +35,10 @@ type eventCondition struct {
 	nth             int
 	timeout         time.Duration  // the step is skipped after this long; 0 for never
 	logPattern      *regexp.Regexp // set if the event is a line in a log
-	trigger         trigger        // set if the cluster reports the event
 }
 
-// awaitEvent waits for an event of any kind. Its results mean the same as for trigger.await.
+// awaitEvent waits for an event of any kind. It returns the node at which that occurred. It may
+// block the node until release is called, so that the fault hits at exactly that point. release may be nil.
 func (p *injector) awaitEvent(ctx context.Context, on *eventCondition) (node string, release func(), err error) {
 	nodes, err := resolveWatchedNodes(ctx, p.Cluster, on.node, p.knownLeader)
 	if err != nil {
@@ -61,7 +50,7 @@ func (p *injector) awaitEvent(ctx context.Context, on *eventCondition) (node str
 	case on.kind == electionEvent:
 		node, err = p.Elections.awaitElection(ctx, nodes, on.nth)
 	default:
-		return on.trigger.await(ctx, p.Cluster, nodes, on.key, on.nth)
+		return awaitSync(ctx, p.Cluster, nodes, on.key, on.nth)
 	}
 	return node, nil, err
 }
