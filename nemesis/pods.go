@@ -40,15 +40,9 @@ func podsNeeded(s systems.Shape) error {
 // deletePod returns the disruption that deletes the pods of the chosen nodes. Its End waits until
 // the pods that replace them serve.
 func deletePod(c systems.Cluster, args actionArgs) Disruption {
-	d := Disruption{
-		Targets: args.nodes,
-		What:    args.describeAs("deleted, to be replaced by Kubernetes"),
-		Begin: func(ctx context.Context) error {
-			return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Delete, node) })
-		},
-		End:      func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
-		restarts: func() []string { return args.nodes },
-	}
+	d := stopAndRestart(c, args, "deleted, to be replaced by Kubernetes", func(ctx context.Context) error {
+		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Delete, node) })
+	})
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
 

@@ -24,15 +24,20 @@ func processActions() []action {
 
 // killNodes stops nodes without warning, and later restarts them with the data on their disks.
 func killNodes(c systems.Cluster, args actionArgs) Disruption {
-	d := Disruption{
+	d := stopAndRestart(c, args, "killed, to be started again", args.onEachNode(c, killDespiteCancel))
+	// A pod may take longer to come back, and may lose its data when it is killed.
+	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.KillWipes })
+}
+
+// stopAndRestart returns a disruption that begins by calling stop, and ends when the nodes serve again.
+func stopAndRestart(c systems.Cluster, args actionArgs, state string, stop func(context.Context) error) Disruption {
+	return Disruption{
 		Targets:  args.nodes,
-		What:     args.describeAs("killed, to be started again"),
-		Begin:    args.onEachNode(c, killDespiteCancel),
+		What:     args.describeAs(state),
+		Begin:    stop,
 		End:      func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
 		restarts: func() []string { return args.nodes },
 	}
-	// A pod may take longer to come back, and may lose its data when it is killed.
-	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.KillWipes })
 }
 
 // killGracePeriod is how long a kill may go on after its context is done. A kill searches all

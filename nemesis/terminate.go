@@ -57,19 +57,13 @@ func terminateNodes(c systems.Cluster, args actionArgs) Disruption {
 		}
 		return nil
 	}
-	d := Disruption{
-		Targets: args.nodes,
-		What:    args.describeAs("shut down with SIGTERM, to be started again"),
-		Begin: func(ctx context.Context) error {
-			if systems.AbilitiesOf(c).Terminate == nil {
-				return errors.ErrUnsupported
-			}
-			return forEachNode(args.nodes, func(node string) error { return terminateNode(ctx, node) })
-		},
-		End:              func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
-		restarts:         func() []string { return args.nodes },
-		shutdownTimeouts: func() []*systems.ShutdownTimeoutError { return timeouts },
-	}
+	d := stopAndRestart(c, args, "shut down with SIGTERM, to be started again", func(ctx context.Context) error {
+		if systems.AbilitiesOf(c).Terminate == nil {
+			return errors.ErrUnsupported
+		}
+		return forEachNode(args.nodes, func(node string) error { return terminateNode(ctx, node) })
+	})
+	d.shutdownTimeouts = func() []*systems.ShutdownTimeoutError { return timeouts }
 	// Kubernetes shuts a server down by deleting its pod. So the server loses its data if a
 	// deletion wipes it.
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
