@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -41,11 +42,7 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if p.Site.Guessed {
 		return outline(p, w)
 	}
-	noun := "faults"
-	if len(p.Windows) == 1 {
-		noun = "fault"
-	}
-	fmt.Fprintf(w, "seed %d, %d %s in %v\n", p.Seed, len(p.Windows), noun, p.Load)
+	fmt.Fprintf(w, "seed %d, %s in %v\n", p.Seed, english.Count(len(p.Windows), "fault"), p.Load)
 	if p.Pace != nil {
 		fmt.Fprintln(w, "These times are estimates: if the cluster replaces its leader quickly, faults are shorter and more frequent.")
 	}

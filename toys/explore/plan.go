@@ -132,14 +132,7 @@ func (p *Plan) play(ctx context.Context, k *toys.Cluster, clients []protocol.Cli
 
 // judge returns the verdict on a history, or nil if there is nothing to check.
 func (p *Plan) judge(ctx context.Context, events []histories.Event) (*checker.Verdict, error) {
-	var b histories.Builder
-	b.Expect(len(events) / 2)
-	for i := range events {
-		if err := b.Add(&events[i]); err != nil {
-			return nil, err
-		}
-	}
-	h, err := b.History()
+	h, err := histories.FromEvents(events)
 	if err != nil {
 		return nil, err
 	}

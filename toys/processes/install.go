@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
 
@@ -23,9 +24,7 @@ func (c *Cluster) install(ctx context.Context) (err error) {
 		Dir: c.options.Dir, Ports: []int{9092}, Log: "node.log", Others: c.Dependencies(), Proxied: c.options.Proxied,
 		MeasureClocks: true,
 	}
-	for _, id := range c.ids {
-		layout.Names = append(layout.Names, string(id))
-	}
+	layout.Names = protocol.Names(c.ids)
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err
 	}

@@ -39,12 +39,7 @@ type controller struct {
 func (l *logs) Count() int { return len(l.epochs) }
 
 // Nodes lists the brokers.
-func (l *logs) Nodes() (names []string) {
-	for _, id := range l.cluster.options.BrokerIDs() {
-		names = append(names, string(id))
-	}
-	return names
-}
+func (l *logs) Nodes() []string { return protocol.Names(l.cluster.options.BrokerIDs()) }
 
 // Close ends the connections.
 func (l *logs) Close() error { return systems.Each(l.controllers, controller.Close) }

@@ -103,13 +103,7 @@ func (r *Remote) Committed(context.Context, clock.Moment) ([]protocol.Change, er
 }
 
 // Nodes lists the known nodes.
-func (r *Remote) Nodes() []string {
-	names := make([]string, len(r.ids))
-	for i, id := range r.ids {
-		names[i] = string(id)
-	}
-	return names
-}
+func (r *Remote) Nodes() []string { return protocol.Names(r.ids) }
 
 // Leader, Kill, Start, Pause and Resume return ErrNotOurs.
 func (r *Remote) Leader(context.Context) (string, error) { return "", ErrNotOurs }

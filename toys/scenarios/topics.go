@@ -7,18 +7,10 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
-
-// partitions returns the value of a topic with n partitions in a history. Topics that do
-// not exist have 0.
-func partitions(n int) string {
-	if n == 1 {
-		return "1 partition"
-	}
-	return strconv.Itoa(n) + " partitions"
-}
 
 // topicTimeout is long, since creating a topic takes several writes to the store, one after
 // the other.
@@ -36,13 +28,13 @@ func (p *player) changeTopic(s Step) error {
 	}
 	to := p.named(roleActive)
 	text, err := p.call(to, request, topicTimeout,
-		histories.Event{F: "write", Key: histories.String(s.Topic), Value: histories.String(partitions(int(s.Value)))},
+		histories.Event{F: "write", Key: histories.String(s.Topic), Value: histories.String(english.Count(int(s.Value), "partition"))},
 		func(m node.Message) (protocol.Code, string, histories.Event) {
 			return m.(*protocol.AdminResponse).Error, "done", histories.Event{}
 		})
 	what := s.Verb + " topic " + s.Topic
 	if s.Value > 0 {
-		what += " with " + partitions(int(s.Value))
+		what += " with " + english.Count(int(s.Value), "partition")
 	}
 	fmt.Fprintf(p.out, "  > a client asks %s to %s: %s\n", to, what, text)
 	return errors.Join(err, p.lanes.flush(p.out))
@@ -55,7 +47,7 @@ func (p *player) describe(topic string, of ...int32) error {
 			histories.Event{F: "read", Key: histories.String(topic), Node: string(b), Path: string(protocol.ReadBroker)},
 			func(m node.Message) (protocol.Code, string, histories.Event) {
 				n := len(m.(*node.ClusterResponse).Partitions)
-				return m.(*node.ClusterResponse).Error, strconv.Itoa(n), histories.Event{Value: histories.String(partitions(n))}
+				return m.(*node.ClusterResponse).Error, strconv.Itoa(n), histories.Event{Value: histories.String(english.Count(n, "partition"))}
 			})
 	})
 	if err == nil {

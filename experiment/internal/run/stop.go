@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 // errStopped ends the load of a run that has shown a violation.
@@ -27,12 +28,7 @@ const (
 // stopEarly checks the history from time to time while it is recorded, and calls stop once a
 // promise is broken for certain.
 func (r *activeRun) stopEarly(ctx context.Context, stop func()) {
-	for pause := minCheckInterval; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
+	for pause := minCheckInterval; sleep.For(ctx, pause); {
 		start := time.Now()
 		if r.isPromiseBroken(ctx) {
 			stop()
