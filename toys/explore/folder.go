@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -179,9 +180,7 @@ func Merge(parts ...*Summary) (*Summary, error) {
 	for f, n := range kinds {
 		out.Kinds = append(out.Kinds, Kind{f, n})
 	}
-	for _, f := range found {
-		out.Found = append(out.Found, f)
-	}
+	out.Found = slices.Collect(maps.Values(found))
 	out.sort()
 	return &out, nil
 }

@@ -99,10 +99,8 @@ func visible(ctx context.Context, seeds int) ([]row, error) {
 		})
 	}
 	all.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
 	return rows, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -76,15 +77,11 @@ func (c *NodeConfig) text() (string, error) {
 
 // Role returns the node's role, which is one of Roles.
 func (c *NodeConfig) Role() (string, error) {
-	for _, id := range c.Cluster.ControllerIDs() {
-		if id == c.Self {
-			return c.Cluster.System + "-controller", nil
-		}
-	}
-	for _, id := range c.Cluster.BrokerIDs() {
-		if id == c.Self {
-			return c.Cluster.System + "-broker", nil
-		}
+	switch {
+	case slices.Contains(c.Cluster.ControllerIDs(), c.Self):
+		return c.Cluster.System + "-controller", nil
+	case slices.Contains(c.Cluster.BrokerIDs(), c.Self):
+		return c.Cluster.System + "-broker", nil
 	}
 	return "", fmt.Errorf("no node %q: expected c1 to c%d or b1 to b%d", c.Self, c.Cluster.Controllers, c.Cluster.Brokers)
 }

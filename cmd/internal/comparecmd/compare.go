@@ -142,18 +142,14 @@ func familiesNamed(names []string) ([]toys.Family, error) {
 		if name == "all" {
 			continue
 		}
-		n := len(out)
-		for _, f := range toys.Families() {
-			if f.Name == name {
-				out = append(out, f)
-			}
-		}
 		if name == troubles.LastReplica {
 			return nil, fmt.Errorf("--trouble %s does not compare the designs; use: stalemate run kafka-kraft --trouble %[1]s", name)
 		}
-		if len(out) == n {
+		i := slices.Index(familyNames(), name)
+		if i < 0 {
 			return nil, fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, familyNames()))
 		}
+		out = append(out, toys.Families()[i])
 	}
 	if len(names) == 0 || slices.Contains(names, "all") {
 		return toys.Families(), nil

@@ -110,14 +110,9 @@ func compareVerdicts(old, new *checker.Verdict, o Options) []Change {
 	if len(old.Paths) < 2 && len(new.Paths) < 2 && len(old.Paths) != len(new.Paths) {
 		olds, news = withoutSinglePathName(olds), withoutSinglePathName(news)
 	}
-	names := slices.Sorted(maps.Keys(olds))
-	for name := range news {
-		if _, ok := olds[name]; !ok {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	either := maps.Clone(olds)
+	maps.Copy(either, news)
+	for _, name := range slices.Sorted(maps.Keys(either)) {
 		d.comparePath(name, olds, news)
 	}
 	d.compareLogChecks(old, new)

@@ -123,7 +123,5 @@ func readAtDeposed(v *checker.Verdict) bool {
 
 // hasNoWarning returns a test for verdicts that have no warning with one of the codes.
 func hasNoWarning(codes ...checker.Code) func(*checker.Verdict) bool {
-	return func(v *checker.Verdict) bool {
-		return !slices.ContainsFunc(v.Notes, func(n checker.Note) bool { return slices.Contains(codes, n.Code) })
-	}
+	return func(v *checker.Verdict) bool { return !slices.ContainsFunc(codes, v.Warns) }
 }

@@ -1,6 +1,7 @@
 package labcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -175,11 +176,7 @@ func printFound(w io.Writer, s *explore.Summary, dir string) error {
 		if f.Guarded {
 			guards = "prevented"
 		}
-		cause := f.Cause
-		if cause == "" {
-			cause = "-"
-		}
-		t.Row(f.Path, f.Kind, cause, strconv.FormatUint(f.Seed, 10), strconv.Itoa(f.Faults), strconv.Itoa(f.Operations), strconv.Itoa(f.Nodes),
+		t.Row(f.Path, f.Kind, cmp.Or(f.Cause, "-"), strconv.FormatUint(f.Seed, 10), strconv.Itoa(f.Faults), strconv.Itoa(f.Operations), strconv.Itoa(f.Nodes),
 			(time.Duration(f.DurationMS) * time.Millisecond).String(), guards)
 	}
 	_, err := fmt.Fprintf(w, "\n%s\nreplay one: stalemate lab replay %s/%s\n", t, dir, s.Found[0].File)
