@@ -87,13 +87,10 @@ func visible(ctx context.Context, seeds int) ([]row, error) {
 			w, errs[i] = e.Try(ctx, 1, most, seeds)
 			r := row{
 				system: e.System, guard: e.Guard, judge: fmt.Sprintf("%s reads", e.Path),
-				breaks: fmt.Sprintf("not %s", e.Broken), without: "-", with: fmt.Sprintf("0 of %d seeds", w.Runs),
+				breaks: fmt.Sprintf("not %s", e.Broken), without: "-", with: fmt.Sprintf("%d of %d seeds", w.With, w.Runs),
 			}
 			if w.Found {
 				r.without = fmt.Sprint(w.Without)
-			}
-			if w.With > 0 {
-				r.with = fmt.Sprintf("%d of %d seeds", w.With, w.Runs)
 			}
 			rows[i] = r
 		})

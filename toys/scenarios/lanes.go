@@ -102,12 +102,10 @@ func (l *lanes) cell(e *sim.Entry) string {
 		return "W " + state()
 	case "store-refused":
 		return "W REJECTED"
-	case "elected":
+	case "elected", "active":
 		return fmt.Sprintf("ACTIVE e%d", t.Epoch)
 	case "resigned":
 		return "resigns"
-	case "active":
-		return fmt.Sprintf("ACTIVE e%d", t.Epoch)
 	case "push-applied":
 		if t.Why == "UpdateMetadata" {
 			return state()
