@@ -2,6 +2,7 @@ package explore
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -25,7 +26,7 @@ func Shrink(ctx context.Context, p *Plan, f Failure) (*Plan, error) {
 		return nil, err
 	}
 	if !slices.Contains(whole.Failures, f) {
-		return nil, &notShown{f}
+		return nil, fmt.Errorf("the run does not show what it should: %s", f)
 	}
 	s.best = p.clone()
 	// Begin with what makes all further runs shorter.
@@ -40,13 +41,6 @@ func Shrink(ctx context.Context, p *Plan, f Failure) (*Plan, error) {
 		s.times()
 	}
 	return s.best, nil
-}
-
-// notShown is the error for a plan that does not show the expected failure.
-type notShown struct{ failure Failure }
-
-func (e *notShown) Error() string {
-	return "the run does not show what it should: " + e.failure.String()
 }
 
 type shrinker struct {
