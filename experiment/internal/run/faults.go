@@ -35,10 +35,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.awaitRecovery, ShutdownTimedOut: shutdowns.noteTimeout,
 		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
-		Rolled: func(result nemesis.RollingRestartResult) {
-			seen.noteRoll()
-			shutdowns.noteRoll(result)
-		},
+		Rolled: shutdowns.noteRoll,
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true
@@ -110,7 +107,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	if broken != nil {
 		err = errors.Join(err, fmt.Errorf("injecting faults: %w", broken))
 	}
-	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.unmetRequests(r.Plan))
+	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.unmetRequests(r.Plan, len(shutdowns.rolls) > 0))
 	if errors.Is(context.Cause(ctx), errStopped) {
 		missed = folder.Notes(checker.CodeStoppedEarly, r.describeEarlyStop(time.Since(start)))
 	}

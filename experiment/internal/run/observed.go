@@ -22,8 +22,6 @@ type loadObservations struct {
 
 	mu     sync.Mutex
 	events []histories.Event // of the nemesis
-	// rollBegan is set if a rolling restart has begun. It has its own warning if it did not get to any node.
-	rollBegan bool
 	// Operations and time while nothing was broken: the effect of a fault on the
 	// rate is what the experiment measures.
 	since time.Time // zero while something is broken
@@ -43,13 +41,6 @@ func (o *loadObservations) recordEvent(e histories.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.events = append(o.events, e)
-}
-
-// noteRoll records that there was a rolling restart.
-func (o *loadObservations) noteRoll() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.rollBegan = true
 }
 
 // recordFault records that something is broken, or with "" that it is healed.
@@ -94,8 +85,9 @@ const (
 	manyUnsent = 0.05
 )
 
-// unmetRequests returns what was asked for and did not happen.
-func (o *loadObservations) unmetRequests(p *plan.Plan) (missed []checker.Note) {
+// unmetRequests returns what was asked for and did not happen. rollBegan says whether a rolling restart has begun,
+// which has its own warning if it did not get to any node.
+func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed []checker.Note) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	struck := histories.FaultSpans(o.events)
@@ -104,7 +96,7 @@ func (o *loadObservations) unmetRequests(p *plan.Plan) (missed []checker.Note) {
 		meant, _ := nemesis.Parse(asked, p.NemesisSettings()) // the plan has checked them
 		var what string
 		switch {
-		case meant == nil, meant[0].Rolls() && o.rollBegan:
+		case meant == nil, meant[0].Rolls() && rollBegan:
 			continue
 		case !anyWasInForce(struck, meant):
 			what = "was never injected"
