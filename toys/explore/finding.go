@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // Finding is a failure and the smallest case that shows it.
@@ -33,27 +35,22 @@ const (
 func (s *Search) Shrink(ctx context.Context, r *Result, progress func(done, of int)) ([]Finding, error) {
 	d := s.withDefaults()
 	findings, errs := make([]Finding, len(r.Sightings)), make([]error, len(r.Sightings))
-	todo := make(chan int)
-	var workers sync.WaitGroup
+	var workers errgroup.Group
+	workers.SetLimit(d.Workers)
 	var mu sync.Mutex
 	done := 0
-	for range d.Workers {
-		workers.Go(func() {
-			for i := range todo {
-				findings[i], errs[i] = r.Sightings[i].least(ctx)
-				mu.Lock()
-				if done++; progress != nil {
-					progress(done, len(findings))
-				}
-				mu.Unlock()
+	for i := range findings {
+		workers.Go(func() error {
+			findings[i], errs[i] = r.Sightings[i].least(ctx)
+			mu.Lock()
+			defer mu.Unlock()
+			if done++; progress != nil {
+				progress(done, len(findings))
 			}
+			return nil
 		})
 	}
-	for i := range findings {
-		todo <- i
-	}
-	close(todo)
-	workers.Wait()
+	_ = workers.Wait() // the errors are in errs
 	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
 		return nil, fmt.Errorf("%s: %w", r.Sightings[i].Failure, errs[i])
 	}

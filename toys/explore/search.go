@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/processes"
@@ -189,42 +191,30 @@ func firstError(all []seedResult) error {
 // each runs n seeds on all workers, and returns the results in the order of the seeds.
 // done, if not nil, is called after each run.
 func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace bool, done func(int, seedResult)) []seedResult {
-	todo, results := make(chan uint64), make(chan seedResult)
-	var workers sync.WaitGroup
-	for range s.Workers {
-		workers.Go(func() {
-			for seed := range todo {
-				p, o, err := s.draw(context.WithoutCancel(ctx), seed, trace)
-				r := seedResult{seed: seed, err: err}
-				if err == nil {
-					r.failures = o.Failures
-				}
-				if trace {
-					r.plan = p
-				}
-				results <- r
+	var all []seedResult
+	var mu sync.Mutex
+	var workers errgroup.Group
+	workers.SetLimit(s.Workers)
+	for i := 0; i < n && ctx.Err() == nil; i++ {
+		workers.Go(func() error {
+			p, o, err := s.draw(context.WithoutCancel(ctx), seed(i), trace)
+			r := seedResult{seed: seed(i), err: err}
+			if err == nil {
+				r.failures = o.Failures
 			}
+			if trace {
+				r.plan = p
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all = append(all, r)
+			if done != nil {
+				done(len(all), r)
+			}
+			return nil
 		})
 	}
-	go func() {
-		defer close(results)
-		defer workers.Wait()
-		defer close(todo)
-		for i := range n {
-			select {
-			case todo <- seed(i):
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	var all []seedResult
-	for o := range results {
-		all = append(all, o)
-		if done != nil {
-			done(len(all), o)
-		}
-	}
+	_ = workers.Wait() // the errors are in the results
 	slices.SortFunc(all, func(a, b seedResult) int { return cmp.Compare(a.seed, b.seed) })
 	return all
 }
