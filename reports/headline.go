@@ -109,7 +109,7 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 
 // causeBesideStory returns the cause that a simulation has found, unless the story of a divergence has it as a step.
 func causeBesideStory(v *checker.Verdict, f *finding.Finding) string {
-	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Story().Blamed != "" && f.Incident.Steps != nil) {
+	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Incident.Steps != nil) {
 		return ""
 	}
 	return sentenceEnd(prefixed("Cause: ", naming.Anomaly(v, f.Proof).Cause))
