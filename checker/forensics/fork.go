@@ -60,23 +60,17 @@ func (a *analysis) ordered() []*observer {
 	return out
 }
 
-// moment is a node of the graph: a change, or an observer between two requests.
-type moment struct {
-	observer  *observer // nil for a change
-	partition string
-	epoch     int32
-}
-
 type orders struct {
-	nodes []moment
+	// nodes has the observer of each moment, and nil for each change.
+	nodes []*observer
 	next  [][]int32
 	// why holds the fact behind an edge between a change and a moment: that of the change
 	// that was made, or of the older state that was still there.
 	why map[[2]int32]*kafkalogs.Fact
 }
 
-func (g *orders) add(m moment) int32 {
-	g.nodes = append(g.nodes, m)
+func (g *orders) add(o *observer) int32 {
+	g.nodes = append(g.nodes, o)
 	g.next = append(g.next, nil)
 	return int32(len(g.nodes) - 1)
 }
@@ -102,7 +96,7 @@ func (a *analysis) graph() *orders {
 		}
 		epochs[p] = slices.Sorted(maps.Keys(a.seen[p]))
 		for i, e := range epochs[p] {
-			n := g.add(moment{partition: p, epoch: e})
+			n := g.add(nil)
 			change[key{p, e}] = n
 			if i > 0 {
 				g.edge(n-1, n, nil)
@@ -120,7 +114,7 @@ func (a *analysis) graph() *orders {
 	}
 	for _, o := range a.ordered() {
 		back := map[string]bool{} // partitions that went back: a separate finding
-		now := g.add(moment{observer: o})
+		now := g.add(o)
 		first := now
 		var began []string // when each later moment did
 		// lastWith returns the last moment so far at which the observer had a state. A restart ends that too.
@@ -130,7 +124,7 @@ func (a *analysis) graph() *orders {
 		}
 		for i := 0; i < len(o.changes); {
 			at := o.changes[i].after.Time
-			then := g.add(moment{observer: o})
+			then := g.add(o)
 			g.edge(now, then, nil)
 			for batch := o.changes[i].batch; i < len(o.changes) && o.changes[i].batch == batch; i++ {
 				c := o.changes[i]
@@ -194,11 +188,11 @@ func (g *orders) finding(cycle []int32) Finding {
 		why := g.why[[2]int32{v, w}]
 		switch {
 		case why == nil:
-		case g.nodes[v].observer == nil:
+		case g.nodes[v] == nil:
 			had = why
 		default:
 			said = append(said, fmt.Sprintf("%s had leader epoch %d of %s while %s was still at %d",
-				g.nodes[v].observer.name, had.State.LeaderEpoch, had.Partition, why.Partition, why.State.LeaderEpoch))
+				g.nodes[v].name, had.State.LeaderEpoch, had.Partition, why.Partition, why.State.LeaderEpoch))
 			f.Lines = append(f.Lines, quote(had), quote(why))
 			partitions[had.Partition], partitions[why.Partition] = true, true
 		}

@@ -26,7 +26,6 @@ import (
 
 // takeoverTable says when each leader was replaced. It is the result of boundTakeovers.
 type takeoverTable struct {
-	history *indexedHistory
 	tenures *tenureTable
 	// prover rejects the assumptions that earlier stages of NewTimeline found to be false. Later stages
 	// reject more assumptions, but none that this table uses.
@@ -105,7 +104,6 @@ type takeoverBounder struct {
 func boundTakeovers(history *indexedHistory, tenures *tenureTable, followers followerSurvey, gaps *gapTable) *takeoverTable {
 	terms := history.terms.all
 	table := &takeoverTable{
-		history: history,
 		tenures: tenures,
 		prover:  newProver(history.h, tenures.contradicted|gaps.contradicted),
 		byTerm:  make([]termBounds, len(terms)),

@@ -81,7 +81,7 @@ const (
 )
 
 // NotUniqueError reports that the fast engine does not apply.
-type NotUniqueError struct{ op int32 }
+type NotUniqueError struct{}
 
 func (e *NotUniqueError) Error() string {
 	return "the fast engine needs every written value to be different from all others and from the initial value; use the windowed engine"
@@ -104,8 +104,8 @@ func (z *Zones) Check(h *histories.History, ops []int32, spec *Spec, key int32) 
 	if err != nil {
 		return nil, err
 	}
-	if again := z.values.build(z.written); again != noPlace {
-		return nil, &NotUniqueError{z.clusters[again].source}
+	if z.values.build(z.written) != noPlace {
+		return nil, &NotUniqueError{}
 	}
 	if v := z.gatherReads(); v != nil {
 		return v, nil
@@ -116,10 +116,7 @@ func (z *Zones) Check(h *histories.History, ops []int32, spec *Spec, key int32) 
 			return v, nil
 		}
 	}
-	if v := z.compareZones(); v != nil {
-		return v, nil
-	}
-	return nil, nil
+	return z.compareZones(), nil
 }
 
 // Written returns the value that an update leaves.
