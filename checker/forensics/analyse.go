@@ -315,14 +315,10 @@ func inOrder(facts []kafkalogs.Fact) []kafkalogs.Fact {
 // recreated records partitions whose epochs started over: dropped by a broker, deleted by
 // a controller, or created by one that already had them.
 func (a *analysis) recreated(facts []kafkalogs.Fact) {
-	type key struct {
-		node      int32
-		partition string
-	}
-	had, served := map[key]bool{}, map[key]bool{}
+	had, served := map[replica]bool{}, map[replica]bool{}
 	for i := range facts {
 		f := &facts[i]
-		switch k := (key{f.Node, f.Partition}); {
+		switch k := (replica{f.Node, f.Partition}); {
 		case f.Kind == kafkalogs.Role && f.State.Leader != kafkalogs.LeaderDuringDelete:
 			if f.New && served[k] && f.TopicID == "" {
 				a.anew[f.Partition], a.ends[f.Partition] = true, append(a.ends[f.Partition], f)

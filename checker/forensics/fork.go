@@ -84,11 +84,7 @@ func (g *orders) edge(from, to int32, why *kafkalogs.Fact) {
 
 func (a *analysis) graph() *orders {
 	g := &orders{why: map[[2]int32]*kafkalogs.Fact{}}
-	type key struct {
-		partition string
-		epoch     int32
-	}
-	change := map[key]int32{}
+	change := map[epochOf]int32{}
 	epochs := map[string][]int32{}
 	for _, p := range slices.Sorted(maps.Keys(a.seen)) {
 		if a.anew[p] {
@@ -97,7 +93,7 @@ func (a *analysis) graph() *orders {
 		epochs[p] = slices.Sorted(maps.Keys(a.seen[p]))
 		for i, e := range epochs[p] {
 			n := g.add(nil)
-			change[key{p, e}] = n
+			change[epochOf{p, e}] = n
 			if i > 0 {
 				g.edge(n-1, n, nil)
 			}
@@ -110,7 +106,7 @@ func (a *analysis) graph() *orders {
 		if i == len(list) || f.LeadersOnly { // which is in another file than the requests, so its moment is uncertain
 			return 0, false
 		}
-		return change[key{f.Partition, list[i]}], true
+		return change[epochOf{f.Partition, list[i]}], true
 	}
 	for _, o := range a.ordered() {
 		back := map[string]bool{} // partitions that went back: a separate finding
@@ -140,7 +136,7 @@ func (a *analysis) graph() *orders {
 						g.edge(lastWith(c.before), missing, c.before)
 					}
 				}
-				g.edge(change[key{p, c.after.State.LeaderEpoch}], then, c.after)
+				g.edge(change[epochOf{p, c.after.State.LeaderEpoch}], then, c.after)
 			}
 			now = then
 			began = append(began, at)

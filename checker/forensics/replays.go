@@ -22,22 +22,18 @@ func (a *analysis) compareReplayedRecords(facts []kafkalogs.Fact) {
 			a.epoch(f)
 		}
 	}
-	type decision struct {
-		node, epoch int32
-		partition   string
-	}
 	// A controller that replays another leader for an epoch has discarded the first.
-	last := map[decision]int32{}
+	last := map[replicaEpoch]int32{}
 	for i := range facts {
 		if f := &facts[i]; f.Kind == kafkalogs.Replayed && f.State.Leader != kafkalogs.Unknown {
-			last[decision{f.Node, f.State.LeaderEpoch, f.Partition}] = f.State.Leader
+			last[replicaEpoch{replica{f.Node, f.Partition}, f.State.LeaderEpoch}] = f.State.Leader
 		}
 	}
 	for i := range facts {
 		f := &facts[i]
 		other := a.seen[f.Partition][f.State.LeaderEpoch]
 		if !unsure[f] || other == nil || a.anew[f.Partition] || min(f.State.Leader, other.State.Leader) < 0 ||
-			last[decision{f.Node, f.State.LeaderEpoch, f.Partition}] != f.State.Leader {
+			last[replicaEpoch{replica{f.Node, f.Partition}, f.State.LeaderEpoch}] != f.State.Leader {
 			continue
 		}
 		if f.State.Leader == other.State.Leader {
