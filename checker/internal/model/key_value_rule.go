@@ -51,7 +51,7 @@ type Rewritten struct {
 type valueParser struct {
 	*keyHistory
 	lists    bool
-	elements map[histories.Value]uint32
+	elements valueNumbering[histories.Value]
 	numbers  map[histories.Value]histories.Datum // the register's value for each written one
 
 	written, appended textIndex
@@ -192,7 +192,7 @@ func (sp *valueParser) valueAfter(op *histories.Operation) histories.Value {
 // collectParts collects what was written and appended. It reports false if appends meet both strings
 // and lists, or other values, or add nothing.
 func (sp *valueParser) collectParts() bool {
-	sp.elements = map[histories.Value]uint32{}
+	sp.elements = valueNumbering[histories.Value]{}
 	sp.numbers = map[histories.Value]histories.Datum{sp.h.Data.Unpack(sp.initial): numberedValue(0)}
 	texts := false
 	for i, c := range sp.calls {
@@ -245,12 +245,7 @@ func (sp *valueParser) textOf(v histories.Value) (string, bool) {
 }
 
 func (sp *valueParser) appendElement(text []byte, v histories.Value) []byte {
-	n, ok := sp.elements[v]
-	if !ok {
-		n = uint32(len(sp.elements))
-		sp.elements[v] = n
-	}
-	return binary.BigEndian.AppendUint32(text, n)
+	return binary.BigEndian.AppendUint32(text, sp.elements.numberOf(v))
 }
 
 // countWays counts the ways to make a value, up to 2. If there is one, it returns the written value

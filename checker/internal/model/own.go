@@ -127,14 +127,12 @@ func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum
 		return nil, err
 	}
 	m := &ownMachine[S]{d: d, states: []S{first}, number: map[S]uint64{first: 0}, steps: map[ownStep]uint64{}}
-	numbers := map[Op]uint64{}
+	numbers := valueNumbering[Op]{}
 	for i := range calls {
 		c := &calls[i]
 		op := newOp(h, &h.Operations[c.Op], c.Known)
-		n, ok := numbers[op]
-		if !ok {
-			n = uint64(len(m.ops))
-			numbers[op] = n
+		n := uint64(numbers.numberOf(op))
+		if n == uint64(len(m.ops)) {
 			m.ops = append(m.ops, op)
 		}
 		c.Arg, c.Res = n, 0

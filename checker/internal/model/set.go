@@ -49,8 +49,8 @@ var Set = &Model{
 // search walks through share nearly all of their memory.
 type setMachine struct {
 	depth   int
-	element map[histories.Value]uint32 // element to its number
-	nodes   [][2]uint32                // children; nodes 0 and 1 are the leaves "absent" and "present"
+	element valueNumbering[histories.Value]
+	nodes   [][2]uint32 // children; nodes 0 and 1 are the leaves "absent" and "present"
 	index   []map[[2]uint32]uint32
 	initial uint64
 }
@@ -59,21 +59,21 @@ type setMachine struct {
 // numbers and the sets that reads returned by their states. If only is given, all other
 // elements are ignored.
 func newSetMachine(h *histories.History, initial []histories.Value, calls []Call, only ...histories.Value) (*setMachine, error) {
-	m := &setMachine{element: map[histories.Value]uint32{}, nodes: make([][2]uint32, 2)}
+	m := &setMachine{element: valueNumbering[histories.Value]{}, nodes: make([][2]uint32, 2)}
 	members := make([][]uint32, len(calls))
 	var start []uint32
 	for _, v := range initial {
-		start = append(start, m.numberOfElement(v))
+		start = append(start, m.element.numberOf(v))
 	}
 	for i := range calls {
 		c := &calls[i]
 		if c.Action == actAdd {
-			c.Arg = uint64(m.numberOfElement(h.Data.Unpack(histories.Datum(c.Arg))))
+			c.Arg = uint64(m.element.numberOf(h.Data.Unpack(histories.Datum(c.Arg))))
 			continue
 		}
 		err := eachReturned(h, c, func(v histories.Value) {
 			if len(only) == 0 || slices.Contains(only, v) {
-				members[i] = append(members[i], m.numberOfElement(v))
+				members[i] = append(members[i], m.element.numberOf(v))
 			}
 		})
 		if err != nil {
@@ -92,16 +92,6 @@ func newSetMachine(h *histories.History, initial []histories.Value, calls []Call
 		}
 	}
 	return m, nil
-}
-
-// numberOfElement returns the number of an element.
-func (m *setMachine) numberOfElement(element histories.Value) uint32 {
-	n, ok := m.element[element]
-	if !ok {
-		n = uint32(len(m.element))
-		m.element[element] = n
-	}
-	return n
 }
 
 // eachReturned visits the elements that a read of a set returned; nil means empty.
