@@ -74,11 +74,8 @@ func (p *Program) Observable() func(*Call) bool {
 	}
 	seen := map[uint64]bool{}
 	for i := range p.Calls {
-		switch c := &p.Calls[i]; c.Action {
-		case ActRead:
-			seen[c.Res] = true
-		case ActCAS:
-			seen[c.Arg] = true
+		if value, ok := p.Calls[i].Needs(); ok {
+			seen[value] = true
 		}
 	}
 	return func(c *Call) bool {
@@ -95,11 +92,8 @@ func withoutSpare(calls []Call) []Call {
 	needs := map[uint64]int{}
 	writes := map[uint64]int{}
 	for _, c := range calls {
-		switch c.Action {
-		case ActRead:
-			needs[c.Res]++
-		case ActCAS:
-			needs[c.Arg]++
+		if value, ok := c.Needs(); ok {
+			needs[value]++
 		}
 	}
 	kept := calls[:0]
