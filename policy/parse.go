@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -147,11 +148,7 @@ func (p *parser) syntax(err error) error {
 
 // fields reads a mapping whose keys must be among those of read.
 func (p *parser) fields(n *yaml.Node, read map[string]func(*yaml.Node) error) error {
-	var names []string
-	for name := range read {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(read))
 	return p.entries(n, func(key, value *yaml.Node) error {
 		f, ok := read[key.Value]
 		if !ok {

@@ -92,7 +92,7 @@ func (f *Guesser) tryUnwrittenValues(ctx context.Context) string {
 		return ""
 	}
 	// If all keys appear to have begun with the same value, try that value as the default.
-	if values := upToTwoDistinctValues(firstValues); len(values) == 1 {
+	if values := slices.Compact(slices.Collect(maps.Values(firstValues))); len(values) == 1 {
 		o := o
 		o.Default = values[0]
 		if class, ok := improvedClass(o); ok {
@@ -422,19 +422,4 @@ func firstValuesInTransactions(h *histories.History) map[histories.Value]histori
 		}
 	}
 	return first
-}
-
-// upToTwoDistinctValues returns at most two distinct values of a map, which is enough to tell
-// whether all are equal.
-func upToTwoDistinctValues(found map[histories.Value]histories.Value) []histories.Value {
-	var values []histories.Value
-	for _, v := range found {
-		if !slices.Contains(values, v) {
-			values = append(values, v)
-		}
-		if len(values) > 1 {
-			break
-		}
-	}
-	return values
 }

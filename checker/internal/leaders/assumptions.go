@@ -117,4 +117,8 @@ func (set *Assumptions) UnmarshalJSON(text []byte) error {
 }
 
 // Fewer reports whether p has fewer assumptions than q.
-func Fewer(p, q Assumptions) bool { return bits.OnesCount16(uint16(p)) < bits.OnesCount16(uint16(q)) }
+func Fewer(p, q Assumptions) bool { return fewestFirst(p, q) < 0 }
+
+func fewestFirst(p, q Assumptions) int {
+	return bits.OnesCount16(uint16(p)) - bits.OnesCount16(uint16(q))
+}

@@ -126,7 +126,7 @@ func (f *Findings) undecidedForLackOfLeaders(why string) Answer {
 func (f *Findings) NoStaleLeader() Answer {
 	switch {
 	case len(f.Deposed) > 0:
-		return withFewestAssumptions(f.Deposed)
+		return slices.MinFunc(f.Deposed, func(a, b Answer) int { return fewestFirst(a.Assumes, b.Assumes) })
 	case len(f.Open) > 0:
 		return openAnswer(f.Open[0], "")
 	case f.NothingStale && (f.Unmeasured == nil || f.Unmeasured.Missing != missingCompared):
@@ -150,18 +150,6 @@ func (f *Findings) NoStaleLeader() Answer {
 		return undecided(f.Incomplete, "check the history again, or a shorter one")
 	}
 	return holds("no deposed leader served a stale read", f.Cleared)
-}
-
-// withFewestAssumptions returns the answer that assumes least. Of several such answers it returns the
-// first.
-func withFewestAssumptions(answers []Answer) Answer {
-	best := answers[0]
-	for _, answer := range answers {
-		if Fewer(answer.Assumes, best.Assumes) {
-			best = answer
-		}
-	}
-	return best
 }
 
 // openAnswer returns an undecided answer that names an open operation. effect is appended to say what
@@ -308,16 +296,16 @@ func (f *Findings) openBeyond(limitMS float64) *OpenRead {
 
 // neededToExceed returns the fewest assumptions under which some overlap exceeds a limit.
 func (f *Findings) neededToExceed(limitMS float64) Assumptions {
-	var proofs []Answer
+	var proofs []Assumptions
 	for _, b := range f.Reached {
 		if b.OverlapMS > limitMS {
-			proofs = append(proofs, Answer{Assumes: b.Assumes})
+			proofs = append(proofs, b.Assumes)
 		}
 	}
 	if len(proofs) == 0 { // the verdict is from an earlier release, which did not record Reached
 		return noAssumptions
 	}
-	return withFewestAssumptions(proofs).Assumes
+	return slices.MinFunc(proofs, fewestFirst)
 }
 
 // neededToKeep returns all assumptions without which some overlap might exceed a limit.

@@ -3,6 +3,7 @@ package loss
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 
@@ -22,10 +23,7 @@ import (
 // the name of a leader, as in Kafka's metadata, in which case the warning speaks of a change of
 // leader.
 func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operation) bool) string {
-	first := histories.Open
-	for write := range r.lost {
-		first = min(first, write)
-	}
+	first := slices.Min(slices.Collect(maps.Keys(r.lost)))
 	h := r.h
 	write := &h.Operations[first]
 	read := &h.Operations[r.lost[first]]

@@ -174,13 +174,9 @@ func (q *queueRule) checkLifetimes() (Ruling, error) {
 // another.
 func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
 	q.elements = make([]elementLifetime, 0, q.values)
-	first, last := make([]int32, q.values), make([]int32, q.values) // element of a value
-	next := make([]int32, q.values)                                 // after each element, the next of its value
-	for v := range first {
-		first[v] = noPlace
-		last[v] = noPlace
-		next[v] = noPlace
-	}
+	first := slices.Repeat([]int32{noPlace}, q.values) // the first element of each value
+	last := slices.Clone(first)
+	next := slices.Clone(first) // after each element, the next of its value
 	for _, i := range begins {
 		c := &q.calls[i]
 		v := q.value[i]

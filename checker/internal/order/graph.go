@@ -74,11 +74,8 @@ func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOr
 	}
 	n := g.base[len(registers)]
 	g.waiting = make([]int32, n)
-	g.first = make([]int32, n)
+	g.first = slices.Repeat([]int32{noOp}, int(n))
 	g.stateDone = make([]bool, n)
-	for s := range g.first {
-		g.first[s] = noOp
-	}
 	g.countDependencies()
 	g.addClientOrder()
 	g.sequence = make([]int32, 0, g.unsorted-int(n))
