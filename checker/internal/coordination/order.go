@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -25,13 +26,7 @@ func newOrder(all []*op) (r answersByZxid) {
 		}
 	}
 	slices.SortStableFunc(r.ops, func(a, b *op) int {
-		if a.zxid != b.zxid || (a.f == Read) == (b.f == Read) {
-			return cmp.Compare(a.zxid, b.zxid)
-		}
-		if a.f == Read {
-			return 1
-		}
-		return -1
+		return cmp.Or(cmp.Compare(a.zxid, b.zxid), recorded.TrueFirst(a.f != Read, b.f != Read))
 	})
 	var first *op
 	for n, o := range slices.Backward(r.ops) {
