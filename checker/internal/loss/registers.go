@@ -35,14 +35,11 @@ type storeRecord struct {
 	uncovered int
 }
 
-func newStoreRecord(h *histories.History) storeRecord {
+// newStoreRecord takes the keys that the events name, as in record.inStore.
+func newStoreRecord(h *histories.History, named map[histories.Value]bool) storeRecord {
 	has := h.StoreHas()
 	if len(has.Keys) == 0 {
 		return storeRecord{}
-	}
-	named := map[histories.Value]bool{}
-	for _, key := range has.Keys {
-		named[key] = true
 	}
 	lacks := map[histories.Pair]bool{}
 	for _, write := range has.Except {
@@ -76,7 +73,7 @@ func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (foun
 	h := s.h.Fork()
 	spec := prepare.SpecOf(h, s.model.Object, s.given)
 	h, _ = prepare.WithDeletesAsWrites(h, &spec)
-	store := newStoreRecord(h)
+	store := newStoreRecord(h, s.record.inStore)
 	found.Writes = slices.Clone(store.lost)
 	storeCoversAll := store.covers != nil && store.uncovered == 0
 	if mayShowRollback && !storeCoversAll {
