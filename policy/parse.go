@@ -45,12 +45,7 @@ func Read(file string) (*Policy, error) {
 // name given twice is an error (*Error) with its position.
 func Parse(file string, text []byte) (*Policy, error) {
 	p := &parser{file: file}
-	policy, err := p.policy(text)
-	if err != nil {
-		return nil, err
-	}
-	policy.Name = file
-	return policy, nil
+	return p.policy(text)
 }
 
 type parser struct{ file string }
@@ -68,7 +63,7 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Policy{Require: map[string]map[string]Requirement{}}
+	out := &Policy{Name: p.file, Require: map[string]map[string]Requirement{}}
 	versioned := false
 	err = p.fields(root, map[string]func(*yaml.Node) error{
 		"version": func(n *yaml.Node) error {

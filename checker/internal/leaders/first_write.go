@@ -50,10 +50,6 @@ type firstWriteFinder struct {
 	firstReads *FirstReadIndex
 }
 
-func newFirstWriteFinder(b *Blamer, firstReads *FirstReadIndex) *firstWriteFinder {
-	return &firstWriteFinder{b.indexedHistory, b, b.takeovers, b.prover, firstReads}
-}
-
 // provenWrite is a write under a later leader, together with the assumptions that this claim needs.
 // Operation is the acknowledged write or its first read. The field proof has the assumptions, and is the
 // constant noAssumptions if there are none.

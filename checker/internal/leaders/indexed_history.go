@@ -85,7 +85,7 @@ func indexHistory(h *histories.History, roles *recorded.Roles, values *written.I
 	}
 	reports := h.RoleReports()
 	x.faults = faultsOf(h, reports)
-	x.clock = newClock(h, x.faults, reports)
+	x.clock = clock{hasTimes: hasAllTimes(h, x.faults, reports), clockError: int64(h.ClockError)}
 	listsMembers := len(h.Groups()) > 0
 	x.knowsMembers = listsMembers || valuesAreLeaders
 	x.hasResignations = hasResignations(terms)

@@ -50,10 +50,6 @@ type clock struct {
 	clockError int64
 }
 
-func newClock(h *histories.History, faults faultList, reports []histories.RoleReport) clock {
-	return clock{hasTimes: hasAllTimes(h, faults, reports), clockError: int64(h.ClockError)}
-}
-
 func hasAllTimes(h *histories.History, faults faultList, reports []histories.RoleReport) bool {
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.Call == histories.UnknownTime || op.Return == histories.UnknownTime {

@@ -25,10 +25,6 @@ type laterWriteFinder struct {
 	takeovers *takeoverTable
 }
 
-func newLaterWriteFinder(history *indexedHistory, followers followerSurvey, gaps *gapTable, takeovers *takeoverTable) *laterWriteFinder {
-	return &laterWriteFinder{history, followers, gaps, takeovers}
-}
-
 // laterTermShownBy looks at the values that an operation read at the node n, and finds the term in which
 // each value was written. It returns the latest of these terms, which is the term of n2 for "read 2 at n1"
 // above. Only terms of other nodes count, and only if they came after n last led. The result is nil if

@@ -44,10 +44,6 @@ type OpenReads struct {
 	firstWrites *firstWriteFinder
 }
 
-func newOpenReads(b *Blamer, firstReads *FirstReadIndex, firstWrites *firstWriteFinder) *OpenReads {
-	return &OpenReads{b.indexedHistory, b, firstReads, firstWrites}
-}
-
 // Describe explains a wrong read that Blamer.Blame has left open. It also computes the overlap that
 // the read would prove if a deposed leader had served it. That is the time from the first write
 // under a later leader to the read's return.

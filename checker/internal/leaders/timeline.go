@@ -60,7 +60,7 @@ func NewTimeline(h *histories.History, roles *recorded.Roles, values *written.In
 
 	// The next two stages tighten the bounds in ends. An old leader that returns a later leader's write
 	// is assumed to have given up the role. The profiles say who serves each kind of operation.
-	laterWrites := newLaterWriteFinder(history, followers, gaps, takeovers)
+	laterWrites := &laterWriteFinder{history, followers, gaps, takeovers}
 	serviceProfiles := surveyOldLeaders(ends, followers, laterWrites)
 	// An old leader that serves what only leaders serve still has the role.
 	answers := watchLeaderAnswers(ends, serviceProfiles, firstReads)
@@ -68,8 +68,8 @@ func NewTimeline(h *histories.History, roles *recorded.Roles, values *written.In
 	// Blamer, which uses only the remaining bounds.
 	blamer := settleAssumptions(ends, laterWrites, answers)
 
-	firstWrites := newFirstWriteFinder(blamer, firstReads)
-	openReads := newOpenReads(blamer, firstReads, firstWrites)
+	firstWrites := &firstWriteFinder{history, blamer, takeovers, blamer.prover, firstReads}
+	openReads := &OpenReads{history, blamer, firstReads, firstWrites}
 	return &Timeline{
 		Scopes:        history.scopes,
 		Terms:         history.terms,

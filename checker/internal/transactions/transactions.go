@@ -36,7 +36,7 @@ func Judge(ctx context.Context, c *prepare.Input, promise level.Level) (*finding
 	if c.Model.CollectsElements {
 		return judgeLists(ctx, c, promise)
 	}
-	return judgeRegisters(ctx, c, promise)
+	return judgeTransactions(ctx, c, promise, transactional{allowedForTransactions(c, promise).CheckRegisters, findOldFinalReads, addLostCommits})
 }
 
 func judgeLists(ctx context.Context, c *prepare.Input, promise level.Level) (*findings.Path, error) {
@@ -45,10 +45,6 @@ func judgeLists(ctx context.Context, c *prepare.Input, promise level.Level) (*fi
 		v.Warn(findings.CodeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
 	}
 	return v, err
-}
-
-func judgeRegisters(ctx context.Context, c *prepare.Input, promise level.Level) (*findings.Path, error) {
-	return judgeTransactions(ctx, c, promise, transactional{allowedForTransactions(c, promise).CheckRegisters, findOldFinalReads, addLostCommits})
 }
 
 // judgeTransactions has the steps that lists and registers share.
