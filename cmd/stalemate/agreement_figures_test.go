@@ -51,7 +51,7 @@ func (o *oracle) checkCountsOfOperations() {
 	if !h.hasPlainReads() {
 		return
 	}
-	if tested := o.line("tested"); o.verdict.Election == nil {
+	if tested := o.line("tested"); o.verdict.Election == nil { // an election has no operations
 		o.expect("counts are shown", countsOfHistory.MatchString(tested) || countsOfRun.MatchString(tested), tested)
 	}
 	if counts := countsOfHistory.FindStringSubmatch(o.line("tested")); counts != nil {
@@ -201,7 +201,10 @@ func (o *oracle) checkStaleReadsOfStep(step shownStep, counts []string, order ma
 	}
 }
 
-var lostExample = regexp.MustCompile(`lost, (?:such as|namely) the (?:change of (\S+) to|addition of) (\d+)`)
+var (
+	lostExample       = regexp.MustCompile(`lost, (?:such as|namely) the (?:change of \S+ to|addition of) (\d+)`)
+	countOfLossProofs = regexp.MustCompile(`\((?:log-)?lost, one of (\d+)\)`)
+)
 
 func (o *oracle) checkLosses() {
 	text := o.headline + " " + o.line("also")
@@ -216,13 +219,16 @@ func (o *oracle) checkLosses() {
 	if o.history.hasPlainReads() {
 		o.expectCount("acknowledged writes", numberIn(counts[3]), len(o.history.acknowledgedWrites()))
 	}
+	shown := numberIn(counts[2])
+	if proofs := countOfLossProofs.FindStringSubmatch(oneLine(o.proof)); proofs != nil {
+		o.expect("lost writes in the proof", numberIn(proofs[1]) <= shown, counts[0]+" against "+proofs[0])
+	}
 	if !isDecided {
 		return
 	}
-	shown := numberIn(counts[2])
 	o.expect("lost writes", shown == len(lost) || (counts[1] != "" && shown < len(lost)), fmt.Sprint(counts[0], " against ", len(lost)))
 	if example := lostExample.FindStringSubmatch(text); example != nil {
-		o.expect("example of a lost write", slices.ContainsFunc(lost, func(op *plainOp) bool { return hasWord(op.value, example[2]) }), example[0])
+		o.expect("example of a lost write", slices.ContainsFunc(lost, func(op *plainOp) bool { return hasWord(op.value, example[1]) }), example[0])
 	}
 }
 

@@ -170,7 +170,7 @@ func spanOfOp(op *plainOp, inTime bool) span {
 var (
 	timeInHeadline = regexp.MustCompile(`\bat (` + timePattern + `)`)
 	timeInAdvice   = regexp.MustCompile(`\b(?:at|up to|around) (` + timePattern + `)`)
-	timeInPicture  = regexp.MustCompile(`(?:^| at )(` + timePattern + `)$`)
+	timeInPicture  = regexp.MustCompile(`(?:^| at | to )(` + timePattern + `)$`)
 )
 
 func (o *oracle) checkPeriod() {
@@ -192,6 +192,9 @@ func (o *oracle) checkPeriod() {
 		// A proof may begin with old writes, but the operation that completes it belongs to the story.
 		last := slices.MaxFunc(ops, func(a, b *plainOp) int { return a.end.Index - b.end.Index })
 		o.expect("period of the proof", period.overlaps(spanOfOp(last, o.steps[0].hasTime())), o.proofRows[last.call.Index])
+		if isShortWord(last.node) {
+			o.expect("node of the proof in the story", hasWord(o.story(), last.node), o.proofRows[last.call.Index])
+		}
 		period.from = min(period.from, last.call.Time) // a picture gives its call, and the story its return
 	}
 	axis := span{math.MaxInt64, 0}
