@@ -72,7 +72,7 @@ func (s storyWriter) addAllStories() {
 	var merged []int
 	for i := range v.Episodes {
 		e := &v.Episodes[i]
-		// The episodes are sorted with the worst first. Only the worst episode of each path has a
+		// The episodes are sorted with the worst first. Only the worst of each path have a
 		// Proof, and only an episode with contradictory reads has a placeholder in Divergence.
 		isWorstOfPath := e.Proof != nil
 		deservesStory := isWorstOfPath || i < maxStories || len(splits) > 0
@@ -183,7 +183,7 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 		if a == nil || a.Kind == KindNotLinearizable || a.Kind == KindStale { // these kinds say less than any story
 			continue
 		}
-		fitsKind := story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit
+		fitsKind := story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit || a.Kind == KindRolledBack
 		if fitsKind && builder.IsShownBy(s.proofForNarrator("", a)) {
 			return new(*a)
 		}
@@ -270,6 +270,12 @@ func (s storyWriter) addStoryOfFirstLoss() {
 	write := &s.History.Operations[s.Losses.Writes[0]]
 	const allPaths = -1
 	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: allPaths}
+	// If the write was rolled back, that anomaly has the read which shows it.
+	rollback := s.rollbackOf(write)
+	if rollback != nil {
+		proof = s.proofForNarrator("", rollback)
+		proof.Path = allPaths
+	}
 	if builder := s.FindStory(proof); builder != nil && builder.Story.Kind == divergence.Lost {
 		// A loss concerns all paths. Give it the path of the worst episode, so that reports show
 		// the two together.
@@ -277,8 +283,18 @@ func (s storyWriter) addStoryOfFirstLoss() {
 		if ranked := s.v.RankedEpisodes(nil); len(ranked) > 0 {
 			path = ranked[0].Path
 		}
-		s.addOtherDivergence(path, builder, nil)
+		s.addOtherDivergence(path, builder, rollback)
 	}
+}
+
+// rollbackOf returns the anomaly that shows that a new leader went on without a write, or nil.
+func (s storyWriter) rollbackOf(write *histories.Operation) *Anomaly {
+	for _, a := range s.v.Anomalies {
+		if a.Kind == KindRolledBack && len(a.Witness) > 0 && a.Witness[0].Index == int(write.Invoked) {
+			return &a
+		}
+	}
+	return nil
 }
 
 // addStoryOfPath adds a story for a path that is divergent or has lost writes, if none of its episodes

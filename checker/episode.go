@@ -99,13 +99,14 @@ type Episode struct {
 	// Takeover is set for EpisodeTwoLeaders, and repeats the election's entry about the two leaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Proof is an anomaly that consists of the episode's reads, or of the operations of its divergence if
-	// that is told. Only the worst episode of each path has one, and each entry of Verdict.OtherDivergences.
+	// that is told. Only the worst episode and the worst deposed leader of each path have one, and each entry of
+	// Verdict.OtherDivergences.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
 	// disagree. An episode with contradictory reads has one, except in verdicts of earlier releases. Beyond the worst
 	// episode of each path, only the first 50 stories get another kind than "other".
 	Divergence *divergence.Story `json:"divergence,omitempty"`
-	// Copies is a table of what each node held meanwhile. Only the worst episode of a path has one,
+	// Copies is a table of what each node held meanwhile. Only an episode with a proof has one,
 	// and only if that episode is a divergence or is about who leads a partition.
 	Copies *divergence.Copies `json:"copies,omitempty"`
 	// Steps tell what happened, in the order of time. There are at most five. In Go, it is a pointer so
@@ -290,13 +291,26 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 	pathsHaveEpisodes := len(v.Episodes) > 0
 	pathsHaveContradiction := slices.ContainsFunc(v.Episodes, contradicts)
 	for _, e := range together {
-		e.Path = Together
+		e.moveToTogether()
 		addsContradiction := !pathsHaveContradiction && contradicts(e)
 		if !pathsHaveEpisodes || addsContradiction || e.addsBlame(v.Episodes) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}
 	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.toIncidentEpisode(), b.toIncidentEpisode()) })
+}
+
+// moveToTogether marks an episode of the check of all paths together. Its reads may not be stale on their own path.
+func (e *Episode) moveToTogether() {
+	e.Path = Together
+	story := *e.known
+	story.Steps = slices.Clone(story.Steps)
+	for i := range story.Steps {
+		if story.Steps[i].Rank == words.Behaviour {
+			story.Steps[i].Clause += ", if all paths are judged together"
+		}
+	}
+	e.tell(story)
 }
 
 // addsBlame reports whether the episode e is stronger evidence of a deposed leader than any of the

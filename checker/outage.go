@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -168,7 +169,7 @@ func (o *Outage) Summary() string {
 	}
 	text := fmt.Sprintf("no %s succeeded for %s", what, outageLength(o.LengthMS))
 	if o.LostWrites > 0 {
-		text += fmt.Sprintf(" (not counting %d that a cut-off node acknowledged and lost)", o.LostWrites)
+		text += fmt.Sprintf(" (not counting %s that a cut-off node acknowledged and lost)", english.Count(o.LostWrites, "write"))
 	}
 	return text
 }

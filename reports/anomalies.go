@@ -32,11 +32,12 @@ func (p *printer) anomalies(j *Judged, found *finding.Result) {
 // examples returns the first of some proofs on each path, and then one of each further kind that diverges or breaks a
 // requirement. It leaves out the kinds that every worse kind implies, and a proof that another path had too.
 func (j *Judged) examples(proofs []finding.Finding) (shown []finding.Finding) {
-	for _, f := range proofs {
+	for n, f := range proofs {
 		kind := f.Proof.Kind
 		addsKind := (f.Kind >= finding.Divergence || j.Ruling.Breaks(f.Path, kind)) && kind != checker.KindStale && kind != checker.KindNotLinearizable
-		isCovered := slices.ContainsFunc(shown, func(other finding.Finding) bool {
-			return finding.ProofID(other.Proof) == finding.ProofID(f.Proof) || (other.Path == f.Path && (other.Proof.Kind == kind || !addsKind))
+		isCovered := slices.ContainsFunc(proofs[:n], func(other finding.Finding) bool {
+			isSame := other.Proof.Kind == kind && SameOperations(other.Proof, f.Proof)
+			return isSame || (other.Path == f.Path && (other.Proof.Kind == kind || !addsKind))
 		})
 		if !isCovered {
 			shown = append(shown, f)
@@ -86,7 +87,7 @@ func heading(f *finding.Finding) string {
 	if !strings.Contains(strings.ToLower(head), strings.ReplaceAll(string(a.Kind), "-", " ")) {
 		more = append(more, string(a.Kind))
 	}
-	if f.Count > 1 {
+	if f.Count > 1 && a.Kind != checker.KindLost { // that also counts what only one node lacks
 		more = append(more, fmt.Sprintf("one of %d", f.Count))
 	}
 	if len(more) > 0 {

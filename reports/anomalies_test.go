@@ -59,7 +59,7 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 		}
 		return kinds
 	}
-	want := headings("c conflict", "c regress", "c stuck", "b fork", "a monotonic-reads", "a stale", "c stale", "a not-linearizable", "b stale")
+	want := headings("c conflict", "b fork", "c regress", "c stuck", "a monotonic-reads", "a stale", "b stale", "c stale", "a not-linearizable")
 	if got := heads(text.String(), `(?m)^([abc]: .*)$`); !slices.Equal(got, want) {
 		t.Errorf("the text has %v, want %v", got, want)
 	}
@@ -68,7 +68,8 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Of a path that promises nothing, only a divergence is shown.
-	want = headings("c conflict", "c regress", "c stuck", "b fork", "a monotonic-reads")
+	want = headings("c conflict", "b fork", "c regress", "c stuck", "a monotonic-reads")
+	want[1] += ", allowed"
 	if got := heads(summary.String(), `<summary>([abc]: .*)</summary>`); !slices.Equal(got, want) {
 		t.Errorf("the summary has %v, want %v", got, want)
 	}
@@ -95,7 +96,7 @@ func TestAnAnomalyOfSeveralPathsIsShownOnce(t *testing.T) {
 	if err := Text(&text, "x", v, TextOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if head := "\na, d: a client read an older value after a newer one"; strings.Count(text.String(), head) != 1 ||
+	if head := "\na: a client read an older value after a newer one"; strings.Count(text.String(), head) != 1 ||
 		strings.Contains(text.String(), "\nd: ") {
 		t.Errorf("expected one anomaly of a and d, got:\n%s", &text)
 	}

@@ -27,9 +27,7 @@ func (p *printer) writeBrief(j *Judged, f *finding.Finding) {
 	}
 	p.WriteByte('\n')
 	p.writeLabelled("verdict", j.verdictText())
-	if f.Requirement != nil && f.Requirement.Level == checker.Linearizable {
-		p.writeLabelled("proof", Confirmed(v))
-	}
+	p.writeLabelled("proof", j.confirmedBroken())
 	p.writeLabelled("proof", j.verified())
 	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && !j.hasPaths() && isAbout(f, checker.AboutLevel))) {
 		p.writeLabelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))

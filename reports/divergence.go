@@ -11,9 +11,22 @@ import (
 
 // Confirmed says on which paths porcupine confirmed that the reads are not linearizable. It is
 // empty if it did so on none.
-func Confirmed(v *checker.Verdict) string {
+func Confirmed(v *checker.Verdict) string { return confirmedAmong(v, Paths(v)) }
+
+// confirmedBroken is Confirmed for the paths that had to be linearizable. On other paths it would be no violation.
+func (j *Judged) confirmedBroken() string {
+	var broken []PathVerdict
+	for _, path := range j.Paths() {
+		if path.Answer == checker.Violated && path.Required == checker.Linearizable {
+			broken = append(broken, path.PathVerdict)
+		}
+	}
+	return confirmedAmong(j.Verdict, broken)
+}
+
+func confirmedAmong(v *checker.Verdict, paths []PathVerdict) string {
 	var names []string
-	for _, path := range Paths(v) {
+	for _, path := range paths {
 		if path.Verdict.ConfirmedBy != "" {
 			names = append(names, PathName(path, ""))
 		}

@@ -5,7 +5,7 @@ import "github.com/stalemate-io/stalemate/checker"
 // This file keeps the parts of an Opening that released programs may use, and that no report prints.
 
 func (j *Judged) withFormerFields(o Opening) Opening {
-	o.Judgement = classWithVerb(j.classInWords(), j.Final().Class)
+	o.Judgement = classWithVerb(j.ClassWord(), j.Final().Class)
 	switch answer := j.Ruling.WithoutAdded().Answer; {
 	case answer == checker.Violated:
 		o.Judgement += " and breaks its promise"

@@ -147,8 +147,13 @@ func fixForStory(f *finding.Finding) string {
 		return a.fix
 	}
 	before := ""
-	if at := f.Incident.FromMS; at != nil {
-		before = " up to " + timetext.Time(timetext.FromMS(*at))
+	isWrong := func(fact divergence.Fact) bool {
+		return fact.Role == divergence.WrongRead || fact.Role == divergence.Conflicting
+	}
+	for _, fact := range story.Facts {
+		if isWrong(fact) && fact.AtMS != nil {
+			before = " up to " + timetext.Time(timetext.FromMS(*fact.AtMS))
+		}
 	}
 	return "Search the logs of " + cmp.Or(story.Blamed, "the nodes") + before + " for " + a.usualCauses + "."
 }

@@ -88,6 +88,9 @@ func (j *Judged) classInWords() string {
 	if j.Final().Class == checker.ClassOrderedLag && subjectOf(j.Verdict) == checker.OfMessages {
 		return "one order of messages" // consumers always come later than producers, so "lag" would mislead
 	}
+	if j.Final().Class == checker.ClassOrderedLag && breaksStrongerLevel(j.Verdict) {
+		return "not serializable" // write skew, for example, has one order of commits
+	}
 	return j.ClassWord()
 }
 

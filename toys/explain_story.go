@@ -64,8 +64,12 @@ func (x storyExplainer) explain(e *checker.Episode) {
 	readAt := durationFromMS(*read.CallMS)
 	e.Proof.Cause = explainRead(x.system, node.ID(read.Node), read.Key, x.truth[n], readAt, x.trace, x.kills)
 	details := strings.TrimPrefix(e.Proof.Cause, CauseOf(e.Proof)+": ")
-	// The step follows that of the change, which is at the time of the acknowledgement.
-	at := min(durationFromMS(*write.ReturnMS)+time.Microsecond, readAt)
+	// The step follows those of the fault and of the change, which is at the time of the acknowledgement.
+	at := durationFromMS(*write.ReturnMS)
+	if e.Fault != nil && e.Fault.FromMS != nil {
+		at = max(at, durationFromMS(*e.Fault.FromMS))
+	}
+	at = min(at+time.Microsecond, readAt)
 	e.AddStep(at, read.Node, fmt.Sprintf("missed epoch %d of %s: %s", *write.Version, read.Key, details))
 }
 

@@ -308,12 +308,30 @@ func (t *teller) link(a, b int32, e edge, from, to int) Link {
 		l.Label, l.Text = "was read by", fmt.Sprintf("%s %s %s to %s, which %s read", first, wrote, what, of, second)
 	default:
 		l.Label, l.Text = "had not seen", fmt.Sprintf("%s read %s before %s %s %s", first, of, second, wrote, what)
+		l.Text += t.laterAppends(b, key, element)
 	}
 	if e == late {
 		l.Text += fmt.Sprintf(", since what it read is from event %d, which was over before %s began", t.sourceBefore(a, b, key), second)
 	}
 	l.Label += " (" + of + ")"
 	return l
+}
+
+// laterAppends names what a transaction appended to a list after an element, since another link may name only the last.
+func (t *teller) laterAppends(writer, key int32, element histories.Datum) (text string) {
+	from, to, _ := t.history.steps(writer)
+	isLater := false
+	for s := from; s < to && t.registers == nil; s++ {
+		step := t.Data.Step(s)
+		if !step.Changes() || step.Key != key {
+			continue
+		}
+		if isLater {
+			text += " and " + t.Label(t.Data.Unpack(step.Value))
+		}
+		isLater = isLater || step.Value == element
+	}
+	return text
 }
 
 // fact finds a key for which an edge holds, and the element that shows it: one appended

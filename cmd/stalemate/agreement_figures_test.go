@@ -173,6 +173,9 @@ func (o *oracle) checkRowOfPath(path shownPath, order map[*plainOp]int64) {
 // checkStaleReadsOfStep checks a step such as "n2 was behind: 3 of the 5 stale reads on path get, up to 80 ms old".
 func (o *oracle) checkStaleReadsOfStep(step shownStep, counts []string, order map[*plainOp]int64) {
 	path := cmp.Or(counts[3], "all")
+	if strings.Contains(step.text, "if all paths are judged together") {
+		path = "together"
+	}
 	total := numberIn(counts[2])
 	if v, isStored := o.verdictOn(path); isStored && v.Measured {
 		o.expectCount("stale reads in the story and the table", total, v.StaleReads)

@@ -62,7 +62,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		code    int
 		want    []string
 	}{
-		{writeSkew, nil, exitViolated, []string{"FAIL: write skew (key x and key y, event 1).", "verdict ordered lag; required and broken: linearizable", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
+		{writeSkew, nil, exitViolated, []string{"FAIL: write skew (key x and key y, event 1).", "verdict not serializable; required and broken: linearizable", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
 		{writeSkew, []string{"--require", "snapshot-isolation"}, exitHolds, []string{"required and held: snapshot-isolation"}},
 		{writeSkew, []string{"--require", "serializable", "--model", "list-append"}, exitViolated, []string{"required and broken: serializable"}},
 		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"Add --fail-on divergence to fail on this.", "verdict divergent; required and held: read-committed", "PASS, but divergent: clients 2 and 3 saw the append of 1 to x and the append of 1 to y in opposite orders.", "weakest broken: repeatable-read, prefix-consistent"}},

@@ -22,7 +22,7 @@ type Episode struct {
 	Description incident.Description
 	// KeyName is the user's name for the period's key, if there is one.
 	KeyName string
-	// Proof is set for the worst episode of each path, and Story for an episode with contradictory reads.
+	// Proof is set for the worst episode and the worst deposed leader of each path, and Story for an episode with contradictory reads.
 	Proof *explain.Anomaly
 	Story *divergence.Story
 }
@@ -83,9 +83,11 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 				v.Cleared |= p.Assumes
 			}
 		}
-		// Periods come worst first, and only the first of each path gets a proof.
+		// Periods come worst first, and only the first of each path gets a proof. So does its first deposed
+		// leader, which a requirement may forbid by itself.
 		totals := totalsByPath(periods, v)
 		hasProof := map[string]bool{}
+		hasDeposedProof := map[string]bool{}
 		for _, p := range periods[:listed] {
 			// If staleness was not measured exactly, the true numbers may be higher.
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
@@ -98,10 +100,12 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 				// placeholder, which package checker replaces if it can explain the reads.
 				e.Story = placeholderStory(c.History, &c.History.Operations[p.Contradictory[0]])
 			}
-			if !hasProof[p.Path] {
+			isDeposed := p.Kind == incident.DeposedLeader
+			if !hasProof[p.Path] || (isDeposed && !hasDeposedProof[p.Path]) {
 				e.Proof = proofOf(x, p, v)
 			}
 			hasProof[p.Path] = true
+			hasDeposedProof[p.Path] = hasDeposedProof[p.Path] || isDeposed
 			v.Episodes = append(v.Episodes, e)
 		}
 	})

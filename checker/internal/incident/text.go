@@ -44,9 +44,9 @@ type Totals struct {
 	SharesPeriod bool
 }
 
-// SharesPeriodWith reports whether another episode has stale reads of the same node and path during this one.
+// SharesPeriodWith reports whether another episode has stale reads of the same node, path and key during this one.
 func (p *Period) SharesPeriodWith(other *Period) bool {
-	return other != p && other.Node == p.Node && other.Path == p.Path && other.StaleReads > 0 && other.FirstEvent <= p.LastEvent && p.FirstEvent <= other.LastEvent
+	return other != p && other.Node == p.Node && other.Path == p.Path && other.Key == p.Key && other.StaleReads > 0 && other.FirstEvent <= p.LastEvent && p.FirstEvent <= other.LastEvent
 }
 
 // Describe finds the possible causes of an episode, and writes its steps.

@@ -101,9 +101,12 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 	}
 	if readWithout == nil {
 		// No read certainly lacks the write. Unless the log shows the loss, show at least what survived.
-		if finals := write.key.finalReads(); !sb.RestsOnLog && len(finals) > 0 && !sb.isCited(finals[0]) {
-			sb.cite(divergence.PeerRead, finals[0], "")
-			sb.addReadStep(words.Ending, finals[0], "")
+		survivors := slices.DeleteFunc(slices.Concat(s.reads, write.key.finalReads()), func(read *access) bool {
+			return read.key != write.key || !write.Precedes(read.Operation) || sb.isCited(read)
+		})
+		if !sb.RestsOnLog && len(survivors) > 0 {
+			sb.cite(divergence.PeerRead, survivors[0], "")
+			sb.addReadStep(words.Ending, survivors[0], "")
 		}
 		return sb
 	}

@@ -140,7 +140,7 @@ func TestStoriesOfTheSamples(t *testing.T) {
 		},
 		{
 			"the successor of a killed leader that lacks its last write", begun + "3s a write y; 4s start-kill a; 6s b leads; 7s b read x; 8s b write z",
-			"At 3.0 s a showed writes that appear to have been rolled back, since the other nodes never returned them: that left 1 stale read, at b. At 4.0 s a was killed. At 6.0 s b took over as leader.",
+			"At 3.0 s a showed writes that appear to have been rolled back, since the other nodes never returned them: later, that caused 1 stale read, at b. At 4.0 s a was killed. At 6.0 s b took over as leader.",
 		},
 		{
 			"a successor that only applies its log", begun + "3s a write y; 4s start-kill a; 6s b leads; 6.01s b read x; 6.02s b write z",

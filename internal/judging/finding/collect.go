@@ -41,9 +41,6 @@ func collect(v *checker.Verdict, r *policy.Ruling) (all []Finding) {
 	if log := v.WithLog; log != nil {
 		add("", &checker.Verdict{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
 	}
-	for i := range episodes {
-		all[i].takeProofAmong(all[len(episodes):])
-	}
 	slices.SortStableFunc(all, worseFirst)
 	if v.LostText() != "" && (len(all) == 0 || all[0].Kind != Loss) && !onlyCachesLack(v, all) {
 		all = slices.Insert(all, 0, lossWithoutStory(all))
@@ -136,46 +133,23 @@ func isCheckedOnRequest(kind checker.Kind) bool {
 	return slices.Contains([]checker.Level{checker.Sequential, checker.CausalConvergent, checker.Causal, checker.StrongSessionReadAtomic}, checker.Level(kind))
 }
 
-// withIncidentAmong gives the finding of an anomaly the episode of lag in which it happened.
+// withIncidentAmong gives the finding of an anomaly the episode of lag in which its last operation returned.
 func (f Finding) withIncidentAmong(episodes []Finding) Finding {
-	i := slices.IndexFunc(episodes, func(e Finding) bool { return e.Kind <= StaleLeader && e.includes(&f) })
-	if f.Kind == Lag && i >= 0 {
-		f.Incident = episodes[i].Incident
-		f.Episode = episodes[i].Episode
-		f.IsAboutProof = true
+	if f.Kind != Lag || len(f.Proof.Witness) == 0 {
+		return f
+	}
+	last := f.Proof.Witness[len(f.Proof.Witness)-1]
+	for _, other := range episodes {
+		e := other.Incident
+		isOfNode := other.Kind <= StaleLeader && other.Path == f.Path && e.Node == last.Node
+		if isOfNode && e.FromMS != nil && e.ToMS != nil && last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS {
+			f.Incident = e
+			f.Episode = other.Episode
+			f.IsAboutProof = true
+			break
+		}
 	}
 	return f
-}
-
-// includes reports whether the last operation of an anomaly is one of the reads of an episode.
-func (f *Finding) includes(anomaly *Finding) bool {
-	e := f.Incident
-	ops := anomaly.Proof.Witness
-	if f.Path != anomaly.Path || len(ops) == 0 || e.FromMS == nil || e.ToMS == nil {
-		return false
-	}
-	last := ops[len(ops)-1]
-	return last.Node == e.Node && last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS
-}
-
-// takeProofAmong gives the story of a lost write the anomaly that says that this write is lost, if there is one. Only
-// the worst episode of a path has a proof of its own, so it gives the others an anomaly of their reads.
-func (f *Finding) takeProofAmong(anomalies []Finding) {
-	isLostWrite := func(op checker.Witness) bool {
-		return slices.ContainsFunc(f.Story().Facts, func(fact divergence.Fact) bool { return fact.Role == divergence.MissedWrite && fact.Index == op.Index })
-	}
-	lacksProof := f.Proof == nil && f.Story() == nil
-	for _, a := range anomalies {
-		provesLoss := f.Kind == Loss && a.Kind == Loss && slices.ContainsFunc(a.Proof.Witness, isLostWrite)
-		if !provesLoss && (!lacksProof || !f.includes(&a)) {
-			continue
-		}
-		f.Proof = a.Proof
-		f.Count = a.Count
-		if provesLoss || a.Proof.Kind == checker.KindStale { // no other kind fits the story better
-			return
-		}
-	}
 }
 
 // worseFirst keeps the order of the episodes, which the checker has ranked, and puts them before the anomalies of the

@@ -34,7 +34,8 @@ func othersThan(main Finding, all []Finding, r *policy.Ruling) (others []Finding
 // mayFollowFrom reports whether a finding is likely to be another view of a worse one. After a lost write, for example,
 // its version is given out again, and that is a conflict. A divergence with a story or a name of its own is new.
 func (f *Finding) mayFollowFrom(worse Kind) bool {
-	return (worse == Loss && f.Kind > Divergence) || (worse >= Divergence && f.topic() == topic{kind: Divergence})
+	isSplitBrain := f.Story() != nil && f.Story().Kind == divergence.SplitBrain
+	return (worse == Loss && (f.Kind > Divergence || isSplitBrain)) || (worse >= Divergence && f.topic() == topic{kind: Divergence})
 }
 
 // repeats reports whether a finding has only the same kind of proof as another, or is about one of its operations.
