@@ -198,6 +198,9 @@ func (o *oracle) checkStaleReadsOfStep(step shownStep, counts []string, order ma
 		return ran.from <= step.first.to || ran.to >= step.last.from
 	})
 	shown := numberIn(cmp.Or(counts[1], counts[2]))
+	if strings.Contains(step.text, "at least "+counts[0]) { // other reads of that time have another cause
+		certain = nil
+	}
 	o.expect("stale reads of a step", len(certain) <= shown && shown <= len(ages), fmt.Sprint(counts[0], " against ", len(certain), " to ", len(ages)))
 	if counts[5] != "" {
 		o.expect("age of a step", spanOf(counts[5]).overlaps(span{maxAge(certain), maxAge(ages)}), fmt.Sprint(counts[0], " against ", maxAge(ages)))

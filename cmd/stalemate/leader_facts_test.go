@@ -31,7 +31,7 @@ func TestFactsAboutLeadersOutrankAssumptions(t *testing.T) {
 		{"dated-events.csv", gate + " --strict-input --json", exitViolated, `"epoch": 2, "earliest_ms": 3900,`},
 		{"other-names.jsonl", "--fail-on untested", exitUndecided, "spelt as in the event leads"},
 		{"one-reader.jsonl", gate, exitUndecided, "nothing shows when e1 gave up the lead"},
-		{"silent-successor.jsonl", limit, exitViolated, "a still answered 5000 ms after the first write under c"},
+		{"silent-successor.jsonl", limit, exitViolated, "a still answered 5000 ms after the first write under a later leader"},
 		{"small-two-leaders.jsonl", limit, exitViolated, "a still answered on path db 7010 ms after"},
 		{"small-old-writer.jsonl", limit, exitViolated, "a still answered a write as leader 6990 ms after"},
 		{"two-leaders-held.jsonl.gz", limit, exitViolated, "1070 ms after"},

@@ -247,7 +247,7 @@ func (f *Failover) overlapOrOpenText() string {
 	if f.OverlapMS != nil && *f.OverlapMS > 0 {
 		return overlapText(f)
 	}
-	return fmt.Sprintf("%s may still have answered as leader after the first write under %s", f.Old, cmp.Or(f.FirstWriteUnder, f.New))
+	return fmt.Sprintf("%s may still have answered as leader after the first write under %s", f.Old, f.firstWriter())
 }
 
 // whyWithin explains why the limit on overlaps holds. worst is Findings.Worst.
@@ -270,8 +270,15 @@ func overlapText(f *Failover) string {
 	if f.OfWrites {
 		did = "still answered a write as leader"
 	}
-	under := cmp.Or(f.FirstWriteUnder, f.New)
-	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), under)
+	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), f.firstWriter())
+}
+
+// firstWriter names the leader of the first write only if that is New, whose takeover the story of a result tells.
+func (f *Failover) firstWriter() string {
+	if f.FirstWriteUnder != "" {
+		return "a later leader"
+	}
+	return f.New
 }
 
 // AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
