@@ -76,13 +76,17 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 	switch path := v.Paths[f.Path]; {
 	case isAboutLoss(f):
 		return known.BySystem[j.System].LossFix
-	case f.Kind == finding.None, f.Kind >= finding.Conflict:
+	case f.Kind == finding.None, f.Kind >= finding.Conflict, hasTwoWriters(f.Story()):
 	case path != nil && len(path.Advice) > 0:
 		return path.Advice[0]
 	case len(v.Advice) > 0 && j.answer() == checker.Violated && !slices.ContainsFunc(Paths(v), hasAdvice): // as earlier releases stored it
 		return v.Advice[0]
 	}
 	return ""
+}
+
+func hasTwoWriters(story *divergence.Story) bool {
+	return story != nil && (story.Kind == divergence.TwoValues || story.Kind == divergence.SplitBrain)
 }
 
 func isAboutLoss(f *finding.Finding) bool {
@@ -147,11 +151,8 @@ func fixForStory(f *finding.Finding) string {
 		return a.fix
 	}
 	before := ""
-	isWrong := func(fact divergence.Fact) bool {
-		return fact.Role == divergence.WrongRead || fact.Role == divergence.Conflicting
-	}
 	for _, fact := range story.Facts {
-		if isWrong(fact) && fact.AtMS != nil {
+		if finding.IsWrong(fact) && fact.AtMS != nil {
 			before = " up to " + timetext.Time(timetext.FromMS(*fact.AtMS))
 		}
 	}

@@ -93,6 +93,7 @@ func correctStory(e *checker.Episode, wrong *checker.Witness) {
 		return
 	}
 	revised := *e.Divergence
+	revised.Kind = divergence.WentBack
 	revised.Summary = "broker " + revised.Blamed + " went back to an old epoch of partition " + wrong.Key + ", and kept it"
 	e.Divergence = &revised
 	if e.Copies == nil {

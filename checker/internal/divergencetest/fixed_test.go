@@ -43,7 +43,7 @@ func TestStatementsThatAreEasyToGetWrong(t *testing.T) {
 		name: "a peer that lacks a change in the end may have had it",
 		story: `write x 1 version=1; write x 2 version=2; n2 read x 2 version=2
 			final-reads; n1 read x 1 version=1; n2 read x 1 version=1; n3 read x 2 version=2`,
-		want: "n1 still lacked that change, like n2",
+		want: "n1 lacked that change, like n2",
 	}, {
 		name:  "a counter that had an addition did catch up with it",
 		story: `add x 10; add x -1; n1 read x 9; final-reads; n1 read x 10; n2 read x 9`,

@@ -45,7 +45,7 @@ var sentences = map[divergence.Kind][]sentence{
 		says(`{r.who} never caught up with the sum {n} of {r.key}`, binding.isTotal),
 		says(`no broker got {w.change}`, func(b binding) bool { return b.noBrokerHadIt() }),
 		reads("r", `still lacked that change, like every other broker`, func(b binding) bool { return b.noBrokerHadIt() }),
-		reads("r", `(?:still lacked that change|lacked additions)`+stuckPeers, func(b binding) bool {
+		reads("r", `(?:lacked that change|lacked additions)`+stuckPeers, func(b binding) bool {
 			lacksIt := func(r *access) bool { return r == nil || (b.isFinal(r) && b.isWrong(r)) }
 			return lacksIt(b.r) && lacksIt(b.p) && lacksIt(b.b) && b.p != b.r
 		}),

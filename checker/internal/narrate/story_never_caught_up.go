@@ -44,7 +44,7 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 		sb.addWriteStep(words.Essential, missed, "")
 		sb.describeHowKnown(missed, wrong)
 		lacks := func(read *access) bool { return read.lacks(missed) }
-		sb.describeStuckCopy(findRecoveryOfWrite(wrong, missed), sb.changeName(missed), "still lacked that change", lacks)
+		sb.describeStuckCopy(findRecoveryOfWrite(wrong, missed), sb.changeName(missed), "lacked that change", lacks)
 		return sb
 	}
 	return nil

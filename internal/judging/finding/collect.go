@@ -133,23 +133,39 @@ func isCheckedOnRequest(kind checker.Kind) bool {
 	return slices.Contains([]checker.Level{checker.Sequential, checker.CausalConvergent, checker.Causal, checker.StrongSessionReadAtomic}, checker.Level(kind))
 }
 
-// withIncidentAmong gives the finding of an anomaly the episode of lag in which its last operation returned.
+// withIncidentAmong gives the finding of an anomaly the episode whose story has the same wrong operations, or the
+// episode of lag in which its last operation returned.
 func (f Finding) withIncidentAmong(episodes []Finding) Finding {
-	if f.Kind != Lag || len(f.Proof.Witness) == 0 {
-		return f
-	}
-	last := f.Proof.Witness[len(f.Proof.Witness)-1]
-	for _, other := range episodes {
-		e := other.Incident
-		isOfNode := other.Kind <= StaleLeader && other.Path == f.Path && e.Node == last.Node
-		if isOfNode && e.FromMS != nil && e.ToMS != nil && last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS {
-			f.Incident = e
-			f.Episode = other.Episode
-			f.IsAboutProof = true
+	for _, e := range episodes {
+		isLag := f.Kind == Lag && e.Kind <= StaleLeader && e.includesEndOf(f.Proof)
+		isTold := f.Kind >= Divergence && e.Proof == nil && e.isProvenBy(f.Proof)
+		if e.Path == f.Path && (isLag || isTold) {
+			f.Incident = e.Incident
+			f.Episode = e.Episode
+			f.IsAboutProof = isLag
 			break
 		}
 	}
 	return f
+}
+
+// includesEndOf reports whether the last operation of an anomaly is one of the reads of an episode.
+func (f *Finding) includesEndOf(a *checker.Anomaly) bool {
+	e := f.Incident
+	if len(a.Witness) == 0 || e.FromMS == nil || e.ToMS == nil {
+		return false
+	}
+	last := a.Witness[len(a.Witness)-1]
+	return e.Node == last.Node && last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS
+}
+
+// isProvenBy reports whether an episode has a story, and an anomaly has all the operations that it calls wrong.
+func (f *Finding) isProvenBy(a *checker.Anomaly) bool {
+	lacks := func(fact divergence.Fact) bool {
+		return IsWrong(fact) && !slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.Index == fact.Index })
+	}
+	story := f.Story()
+	return story != nil && story.Kind != divergence.Lost && slices.ContainsFunc(story.Facts, IsWrong) && !slices.ContainsFunc(story.Facts, lacks)
 }
 
 // worseFirst keeps the order of the episodes, which the checker has ranked, and puts them before the anomalies of the
@@ -190,4 +206,9 @@ func proofKind(f Finding) checker.Kind {
 // still have such a change, so its story says more than the count.
 func onlyCachesLack(v *checker.Verdict, all []Finding) bool {
 	return v.Model == checker.Leadership.String() && len(all) > 0 && all[0].Story() != nil
+}
+
+// IsWrong reports whether a story calls an operation wrong, or one of two that cannot both be right.
+func IsWrong(fact divergence.Fact) bool {
+	return fact.Role == divergence.WrongRead || fact.Role == divergence.Conflicting
 }

@@ -55,7 +55,7 @@ func (f *Finding) isAbout(index int, value histories.Value) bool {
 	if story := f.Story(); story != nil {
 		return slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return fact.Index == index && fact.Value == value })
 	}
-	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, func(op checker.Witness) bool { return op.Index == index && op.Value == value })
+	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, func(op checker.Witness) bool { return op.Index == index && (op.Value == value || op.F == "txn") })
 }
 
 // A topic is what two findings have in common if one line can stand for both.
