@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // copiesFigure draws the copies of an episode. Each moment has a column that is as wide as its values need, so every
@@ -46,8 +47,10 @@ var (
 )
 
 // newCopiesFigure prepares a picture of a part of a table. A value or a name looks the same in all parts.
-func newCopiesFigure(p *svg, part, whole *divergence.Copies) *copiesFigure {
-	var names, parts, keys []string
+// A shortened name also differs from the nodes of the verdict, which may be nil.
+func newCopiesFigure(p *svg, part, whole *divergence.Copies, v *checker.Verdict) *copiesFigure {
+	names := naming.NodesWithReads(v)
+	var parts, keys []string
 	for _, lane := range whole.Lanes {
 		names = append(names, lane.Name)
 		parts = append(parts, lane.Part)
@@ -74,7 +77,7 @@ func drawCopies(table cells.Table, e *checker.Episode, v *checker.Verdict) strin
 		remark = "This is only lag: one order of the changes explains all answers on this path."
 	}
 	return atBothWidths(func(p *svg) string {
-		f := newCopiesFigure(p, table.Copies, e.Copies)
+		f := newCopiesFigure(p, table.Copies, e.Copies, v)
 		y := f.drawParagraph(figureMargin, 8, titleStyle, capital.UnlessName(title, v))
 		y = f.drawParagraph(figureMargin, y+2, storyStyle, remark)
 		y = f.drawLegend(f.drawStrips(y+12), f.legend())

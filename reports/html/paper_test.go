@@ -34,7 +34,7 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{page.Finding, page.Judgement, "true order", "What each read path promised and kept", "Staleness", "Settings"}
+	want := []string{page.Finding, page.Scope, "true order", "What each read path promised and kept", "Staleness", "Settings"}
 	for _, a := range page.Anomalies {
 		want = append(want, a.Title, a.Text)
 		for _, r := range a.Rows { // of a table that is folded on the screen

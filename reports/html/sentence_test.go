@@ -13,7 +13,7 @@ func TestTheHeadlineOfAViolationOfNoClass(t *testing.T) {
 		Reason: "n1 served 1 stale read",
 	}
 	p := Input{Verdict: v}.judged().Opening()
-	if !strings.HasPrefix(p.Sentence, "It is not linearizable") || !strings.Contains(p.Sentence+p.More, v.Reason) {
-		t.Errorf("%s %s", p.Sentence, p.More)
+	if !strings.Contains(p.Scope, "not linearizable") || !strings.Contains(p.Finding, v.Reason) {
+		t.Errorf("%s %s", p.Finding, p.Scope)
 	}
 }

@@ -70,7 +70,7 @@ func (f *copiesFigure) columnWidths() []float64 {
 // drawComparedCopies draws copies for the page that compares systems. It leaves out optional moments, unless strips
 // of perStrip moments have room for them.
 func drawComparedCopies(c *divergence.Copies, width float64, perStrip int, title string) template.HTML {
-	f := newCopiesFigure(&svg{width: width}, cells.At(c, momentsToDraw(c, perStrip)), c)
+	f := newCopiesFigure(&svg{width: width}, cells.At(c, momentsToDraw(c, perStrip)), c, nil)
 	return template.HTML(f.document(f.drawStrips(6), title)) // svg escapes all texts
 }
 

@@ -89,11 +89,20 @@ func (s *story) candidates(letter string) []*access {
 	return s.facts
 }
 
+// timeOfStep returns the label of a step. If that names both events of an operation, it confirms them and returns the last.
+func (s *story) timeOfStep(step checker.Step) string {
+	if !strings.HasPrefix(step.When, "events ") {
+		return step.When
+	}
+	s.require(step.When == fmt.Sprintf("events %d-%d", s.events[step.Event].op.invoked, step.Event), "no operation has the %s", step.When)
+	return fmt.Sprintf("event %d", step.Event)
+}
+
 // confirmSteps confirms what holds for the steps of every episode.
 func (s *story) confirmSteps(steps []checker.Step) {
 	s.require(1 <= len(steps) && len(steps) <= 5, "there are %d steps", len(steps))
 	for i, step := range steps {
-		when, _, _ := strings.Cut(step.When, " to ")
+		when, _, _ := strings.Cut(s.timeOfStep(step), " to ")
 		s.require(s.isTime(when, step.Event), "the step at event %d is labelled %s", step.Event, step.When)
 		s.require(step.AtMS == nil || int(*step.AtMS) == step.Event*s.tickMS, "the step at %s has another time", step.When)
 		s.require(i == 0 || steps[i-1].Event <= step.Event, "the step at %s is out of order", step.When)
@@ -143,7 +152,7 @@ func (s *story) confirmWords(steps []checker.Step) {
 		clause, saysSettled := strings.CutSuffix(step.Text, ", after the system had settled.")
 		event := s.events[step.Event]
 		s.require(!saysSettled || s.isSettledBy(event.op.invoked), "the system had not settled at %s", step.When)
-		text := "At " + step.When + " " + clause
+		text := "At " + s.timeOfStep(step) + " " + clause
 		node, _, isKill := strings.Cut(s.withoutNouns(clause), " was killed")
 		switch {
 		case isKill:

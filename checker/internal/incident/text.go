@@ -65,7 +65,7 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 	behaviour := p.behaviourText(cmp.Or(c.KeyNames[p.Key], p.Key)) + ": " + p.readsText(totals)
 	d.Steps = append(d.Steps, words.NewStep(words.Behaviour, first, words.Node(p.Node), behaviour).Spanning(words.During, last))
 	if p.Open != nil { // the history cannot decide whether the node was a deposed leader
-		at := words.Instant{Time: p.lastUndecidedRead.Return, Position: p.lastUndecidedRead.Completed}
+		at := words.CompletionOf(p.lastUndecidedRead)
 		d.Steps = append(d.Steps, words.NewStep(words.Detail, at, words.Node(cmp.Or(p.Node, "the node that answered")), "may have been a deposed leader: "+p.Open.Why))
 	}
 	return d

@@ -118,7 +118,7 @@ func (sb *StoryBuilder) instantOf(a *access) words.Instant {
 	if sb.isDatedBySending(a) {
 		return words.Instant{Time: a.Call, Position: a.Invoked}
 	}
-	return words.Instant{Time: a.Return, Position: a.Completed}
+	return words.CompletionOf(a.Operation)
 }
 
 // isDatedBySending reports whether the story gives the time of an access's request in place of its

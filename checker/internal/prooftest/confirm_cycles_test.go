@@ -38,7 +38,19 @@ type linkSentence struct {
 	holds   func(p *proof, a, b *operation) bool
 }
 
-const missedWrite = `^T(?<a>\d+) read key (\S+) before T(?<b>\d+) (?:appended|wrote) (\d+)`
+const missedWrite = `^T(?<a>\d+) read key (\S+) before T(?<b>\d+) (?:appended|wrote) (\d+)(?: and \d+)*`
+
+var laterElement = regexp.MustCompile(` and (\d+)`)
+
+// hasLaterElements reports whether the transaction of a missed write also wrote the further elements that the step names.
+func (p *proof) hasLaterElements() bool {
+	for _, said := range laterElement.FindAllStringSubmatch(p.said[0], -1) {
+		if !some(p.writesBy(3, 2), func(s step) bool { return s.value.String() == said[1] }) {
+			return false
+		}
+	}
+	return true
+}
 
 var linkSentences = []linkSentence{
 	{"p", regexp.MustCompile(`^T(?<a>\d+) came before T(?<b>\d+) from the same client$`),
@@ -49,10 +61,12 @@ var linkSentences = []linkSentence{
 		func(_ *proof, a, b *operation) bool { return a.precedesAtObserver(b) }},
 	{"r", regexp.MustCompile(`^T(?<a>\d+) (?:appended|wrote) (\S+) to key (\S+), which T(?<b>\d+) read$`),
 		func(p *proof, _, _ *operation) bool { return somePair(p.readsOf(4, 3), p.writeOf(1, 3, 2), step.sees) }},
-	{"m", regexp.MustCompile(missedWrite + "$"), func(p *proof, _, _ *operation) bool { return somePair(p.readsOf(1, 2), p.writeOf(3, 2, 4), p.misses) }},
+	{"m", regexp.MustCompile(missedWrite + "$"), func(p *proof, _, _ *operation) bool {
+		return p.hasLaterElements() && somePair(p.readsOf(1, 2), p.writeOf(3, 2, 4), p.misses)
+	}},
 	{"l", regexp.MustCompile(missedWrite + `, since what it read is from event (\d+)`), func(p *proof, _, b *operation) bool {
 		source := p.invokedAt(p.saidNumber(5))
-		return len(p.writeOf(3, 2, 4)) > 0 && source.precedes(b) && somePair(p.readsOf(1, 2), source.writes(), step.sees)
+		return p.hasLaterElements() && len(p.writeOf(3, 2, 4)) > 0 && source.precedes(b) && somePair(p.readsOf(1, 2), source.writes(), step.sees)
 	}},
 	{"w", regexp.MustCompile(`^T(?<a>\d+) wrote key (\S+) before T(?<b>\d+) (?:appended|wrote) (\d+)(?:, as the read of event (\d+) shows)?$`),
 		confirmOrderOfWrites},

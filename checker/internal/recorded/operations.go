@@ -57,7 +57,7 @@ func EndOf(op *histories.Operation) words.Instant {
 	if op.Completed == histories.Open {
 		return words.Instant{Time: op.Call, Position: op.Invoked}
 	}
-	return words.Instant{Time: op.Return, Position: op.Completed}
+	return words.CompletionOf(op)
 }
 
 // EndOfInvocations returns the position after the last invocation. Unlike History.Events, it is also right for a

@@ -2,6 +2,7 @@ package words
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +25,13 @@ const (
 type Instant struct {
 	Time     int64
 	Position int32
+	// SinceInvocation is how many events earlier the operation was invoked, if the event completes one.
+	SinceInvocation int32
+}
+
+// CompletionOf returns the instant at which an operation returned.
+func CompletionOf(op *histories.Operation) Instant {
+	return Instant{Time: op.Return, Position: op.Completed, SinceInvocation: op.Completed - op.Invoked}
 }
 
 // Rank says how much a story needs a step. If there are too many, the lowest ranks are left out.
@@ -165,6 +173,9 @@ func (s Story) timeOf(step Step) (label, phrase string) {
 	switch {
 	case step.Timing == By:
 		return "by " + from, "By " + from
+	case step.Timing == At && step.At.Time == histories.UnknownTime && step.At.SinceInvocation > 0:
+		// A proof names an operation by its first event, so the label has both.
+		return fmt.Sprintf("events %d-%d", step.At.Position-step.At.SinceInvocation, step.At.Position), "At " + from
 	case step.Timing == At || from == to:
 		return from, "At " + from
 	case step.Timing == Between:

@@ -48,14 +48,15 @@ func shownValues(op checker.Witness) (values []histories.Value) {
 // ShortenNodes returns labels for the nodes of some operations, which also tell them from the other nodes of a verdict.
 // The verdict may be nil.
 func ShortenNodes(v *checker.Verdict, ops []checker.Witness, width int) *shorten.Labels {
-	nodes := nodesWithReads(v)
+	nodes := NodesWithReads(v)
 	for _, op := range ops {
 		nodes = append(nodes, op.Node)
 	}
 	return shorten.Among(nodes, width)
 }
 
-func nodesWithReads(v *checker.Verdict) (nodes []string) {
+// NodesWithReads returns the nodes that served reads. The verdict may be nil.
+func NodesWithReads(v *checker.Verdict) (nodes []string) {
 	if v == nil {
 		return nil
 	}
@@ -63,7 +64,7 @@ func nodesWithReads(v *checker.Verdict) (nodes []string) {
 		nodes = append(nodes, node.Name)
 	}
 	for _, path := range v.Paths {
-		nodes = append(nodes, nodesWithReads(path)...)
+		nodes = append(nodes, NodesWithReads(path)...)
 	}
 	return nodes
 }
