@@ -38,6 +38,7 @@ func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 		e := episodeOf(found.Period, found.Description)
 		e.KeyName = found.KeyName
 		e.Divergence = found.Story
+		e.tell(*e.known) // again, for the sentences of that story
 		if found.Proof != nil {
 			e.Proof = new(anomalyOf(*found.Proof))
 		}

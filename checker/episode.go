@@ -123,7 +123,7 @@ type Episode struct {
 
 // Step is one line of an episode's story.
 type Step struct {
-	// When is the time as a label: "2.5 s", "2.5 s to 3.9 s", "by 2.5 s", or "event 12" if the history has no times.
+	// When is the time as a label: "2.5 s", "2.5 s to 3.9 s", "by 2.5 s", or without times "event 12" or "events 11-12".
 	When string `json:"when"`
 	// AtMS is the first time in When. It is absent if the history has no times.
 	AtMS  *float64 `json:"at_ms,omitempty"`
@@ -174,7 +174,7 @@ func (e *Episode) tell(story words.Story) {
 	e.known = &story
 	e.Steps = &steps
 	e.Text = strings.Join(story.Sentences(), " ")
-	if e.Divergence.IsTold() {
+	if e.Divergence != nil {
 		told := *e.Divergence
 		e.fillSentences(&told, story)
 		e.Divergence = &told
@@ -188,7 +188,9 @@ func (e *Episode) fillSentences(told *divergence.Story, story words.Story) {
 	context.Steps = slices.DeleteFunc(slices.Clone(story.Steps), func(step words.Step) bool { return !isContext(step) })
 	story.Steps = slices.DeleteFunc(slices.Clone(story.Steps), isContext)
 	told.Before = strings.Join(context.Sentences(), " ")
-	told.Sentences = story.Sentences()
+	if told.IsTold() {
+		told.Sentences = story.Sentences()
+	}
 	if e.ContradictoryReads > 0 {
 		told.After = "The episode has " + english.Count(e.ContradictoryReads, "contradictory read") + "."
 	}

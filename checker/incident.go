@@ -120,11 +120,40 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	if len(ranked) == 0 {
 		return nil
 	}
-	e := ranked[0]
+	e := v.withReadCounts(ranked[0])
 	if old := v.Incident; old != nil && old.Path == e.Path && old.Node == e.Node && old.FirstEvent == e.FirstEvent {
 		return old
 	}
 	return &Incident{Episode: e}
+}
+
+// withReadCounts completes an entry of OtherDivergences, which counts no reads itself, for programs that read these
+// fields of an incident. It takes them from an episode in which a step of the story happened. Reports do not show them.
+func (v *Verdict) withReadCounts(entry Episode) Episode {
+	n := slices.IndexFunc(v.Episodes, func(e Episode) bool {
+		isDuring := func(step Step) bool { return e.FirstEvent <= step.Event && step.Event <= e.LastEvent }
+		return e.Path == entry.Path && (entry.Node == "" || e.Node == entry.Node) && slices.ContainsFunc(entry.Story(), isDuring)
+	})
+	if !entry.IsOnlyStory() || n < 0 {
+		return entry
+	}
+	e := v.Episodes[n]
+	entry.Node = e.Node
+	entry.StaleReads = e.StaleReads
+	entry.ContradictoryReads = e.ContradictoryReads
+	entry.StalenessMS = e.StalenessMS
+	entry.AnsweredAfterMS = e.AnsweredAfterMS
+	entry.VersionsBehind = e.VersionsBehind
+	entry.LowerBounds = e.LowerBounds
+	entry.FromMS = e.FromMS
+	entry.ToMS = e.ToMS
+	entry.FirstEvent = e.FirstEvent
+	entry.LastEvent = e.LastEvent
+	if entry.Fault == nil {
+		entry.Fault = e.Fault
+		entry.Candidates = e.Candidates
+	}
+	return entry
 }
 
 // Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads

@@ -51,17 +51,18 @@ func (o *oracle) checkCountsOfOperations() {
 	if !h.hasPlainReads() {
 		return
 	}
-	if tested := o.line("tested"); o.verdict.Election == nil { // an election has no operations
+	tested := o.line("tested")
+	if o.verdict.Election == nil { // an election has no operations
 		o.expect("counts are shown", countsOfHistory.MatchString(tested) || countsOfRun.MatchString(tested), tested)
 	}
-	if counts := countsOfHistory.FindStringSubmatch(o.line("tested")); counts != nil {
+	if counts := countsOfHistory.FindStringSubmatch(tested); counts != nil {
 		// A failed operation and a read without a result say nothing, so they are not checked. A transaction always is.
 		unknown := h.count(func(op *plainOp) bool { return op.end.Type == "info" && op.call.F != "read" })
 		o.expectCount("operations", numberIn(counts[1]), h.count((*plainOp).isOK)+unknown)
 		o.expectCount("reads", numberIn(counts[2]), len(o.readsOn("all")))
 		o.expectCount("unknown outcomes", numberIn(counts[3]), unknown)
 	}
-	if counts := countsOfRun.FindStringSubmatch(o.line("tested")); counts != nil {
+	if counts := countsOfRun.FindStringSubmatch(tested); counts != nil {
 		// Runs of earlier releases did not count accepted moves, which then are among the failed writes.
 		isMove := func(op *plainOp) bool { return counts[3] != "" && op.isAcceptedMove() }
 		writes := h.opsWhere(func(op *plainOp) bool { return !op.isRead() && !isMove(op) })

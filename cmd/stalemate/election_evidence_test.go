@@ -79,5 +79,5 @@ func TestStandbysThatLostTheirPlacesTakeTheLead(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(c.Dir, "schedule.txt"), []byte("at 1s for 4s expire-standbys\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	expectWithoutSecrets(t, c, exitViolated, "leaders at once", "took effect: expire-standbys", "kill-leader")
+	expectWithoutSecrets(t, c, exitViolated, "of them at once", "took effect: expire-standbys", "kill-leader")
 }

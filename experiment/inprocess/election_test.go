@@ -118,7 +118,7 @@ func TestAnElectionNeedsNoOperations(t *testing.T) {
 		text     string
 	}{
 		"careful":  {leaseTime, false, checker.Holds, "verdict one leader"},
-		"careless": {3 * leaseTime, false, checker.Violated, "was cut off from store at"},
+		"careless": {3 * leaseTime, false, checker.Violated, "was cut off from store."},
 		"fenced":   {3 * leaseTime, true, checker.Holds, "had a lower token"},
 	} {
 		expect := func(t *testing.T, cluster inprocess.Cluster[*leaseHolder]) {

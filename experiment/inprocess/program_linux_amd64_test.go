@@ -84,8 +84,8 @@ func TestTheBugsOfAProgramAreFoundAndRepeat(t *testing.T) {
 		keep, habit, faults string
 		want                []string
 	}{
-		{"variable", "", "kill-node", []string{"the first lost write"}},
-		{"unsynced", "", "power-loss-node", []string{"the first lost write"}},
+		{"variable", "", "kill-node", []string{"acknowledged writes are lost"}},
+		{"unsynced", "", "power-loss-node", []string{"acknowledged writes are lost"}},
 		{"file", "exit", "kill-node", []string{"last words", "exit status 7"}},
 		{"file", "panic", "kill-node", []string{"nil pointer dereference", "habits.go:"}},
 		{"file", "fatal", "terminate-node", []string{"fatal error: sync: unlock of unlocked mutex"}},

@@ -85,7 +85,7 @@ func (b *tab) text(id string) string {
 func TestBrowserShowsWhatHappenedThen(t *testing.T) {
 	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, laggingRun(t, 1, append([]string{"lost the quorum", "\tat a.Frame"}, hostile...)...), MaxDrawn), browsertest.Desktop)
-	b.Run(chromedp.Click("p.episode > button.when"))
+	b.Run(chromedp.Click(".episode > button.when"))
 	b.Await(`document.getElementById('then-title').textContent === 'What happened at 3.000 s'`)
 	outline := b.text("then-outline")
 	if last, line := strings.Index(outline, "3.000 sn1last stale read"), strings.Index(outline, "3.020 sn1rare line lost the quorum"); last < 0 || line < last {
@@ -131,7 +131,7 @@ func TestBrowserSaysWhatItLeavesOutOfLargeLogs(t *testing.T) {
 	}
 	b := open(t, page, browsertest.Desktop)
 	t.Logf("drawn after %.0f ms", eval[float64](b, `performance.now()`))
-	b.Run(chromedp.Click("p.episode > button.when"))
+	b.Run(chromedp.Click(".episode > button.when"))
 	b.Await(`document.getElementById('then-outline').textContent.includes('lost the quorum')`)
 	t.Logf("the moment is shown after %.0f ms", eval[float64](b, `performance.now()`))
 	for _, want := range []string{"The servers logged 920001 lines, of which this page leaves out", "stalemate logs RUN --from"} {
