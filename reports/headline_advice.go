@@ -113,6 +113,8 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 		return fixForStory(f)
 	case f.Kind == finding.Anomaly && subjectOf(v) == checker.OfTransactions:
 		return "Run these transactions at a stricter isolation level, or lock what they read."
+	case f.Kind == finding.Lag && v.JudgeLoss().Status == checker.LossSuspected:
+		return "The history does not show whether that is lag or a lost write. Search the logs for a restart or a failover before the read."
 	case f.Kind == finding.Lag && j.onlyLags():
 		return "Serve reads from the newest state, not from a cache or a lagging replica."
 	case f.Proof == nil:
@@ -156,7 +158,7 @@ func fixForStory(f *finding.Finding) string {
 			before = " up to " + timetext.Time(timetext.FromMS(*fact.AtMS))
 		}
 	}
-	return "Search the logs of " + cmp.Or(story.Blamed, "the nodes") + before + " for " + a.usualCauses + "."
+	return "The history does not show why. Search the logs of " + cmp.Or(story.Blamed, "the nodes") + before + " for " + a.usualCauses + "."
 }
 
 // briefDeed returns what an operation did if that is short, and else only "the operation".

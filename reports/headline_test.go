@@ -108,7 +108,7 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 		}
 	}
 	const passes = "PASS: every read saw the newest acknowledged write."
-	const search = "Search the logs of a up to 0.9 s for a restart, a restored snapshot or an update that arrived late."
+	const search = "The history does not show why. Search the logs of a up to 0.9 s for a restart, a restored snapshot or an update that arrived late."
 	const maybeLost = "\n  - 1 acknowledged write appears to be lost. At 0.9 s, x went back from 2 to 1, and the newer values were never read again. " +
 		"To tell, record the event final-reads, and read again after it."
 	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this. " + search + maybeLost

@@ -228,7 +228,9 @@ func (p *printer) summary(j *Judged) {
 // Checked counts the operations of a history.
 func Checked(v *checker.Verdict) string {
 	text := counted(v.Operations, "operation")
-	if v.Reads > 0 {
+	if v.Reads > 0 && subjectOf(v) == checker.OfTransactions {
+		text += fmt.Sprintf(", %d of them with reads", v.Reads)
+	} else if v.Reads > 0 {
 		text += fmt.Sprintf(", %d of them reads", v.Reads)
 	}
 	if v.Unknown > 0 {

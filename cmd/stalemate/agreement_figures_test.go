@@ -13,7 +13,7 @@ import (
 // This file compares the figures on the screen with those that a plainHistory gives.
 
 var (
-	countsOfHistory = regexp.MustCompile(`^(\d+) operations?(?:, (\d+) of them reads?)?(?:, (\d+) of unknown outcome)?`)
+	countsOfHistory = regexp.MustCompile(`^(\d+) operations?(?:, (\d+) of them (?:with )?reads?)?(?:, (\d+) of unknown outcome)?`)
 	countsOfRun     = regexp.MustCompile(`^(\d+) (?:writes?|writing transactions?)(?: \(([^)]*)\))?(?:, (\d+) accepted moves?)? and (\d+) (?:read-only transactions?|reads?)(?: \(([^)]*)\))?`)
 	countsOfFaults  = regexp.MustCompile(`^(\d+) of (\d+) took effect`)
 	countsOfLoss    = regexp.MustCompile(`(?i)(at least )?(\d+) of (\d+) acknowledged writes? (?:is|are) lost`)

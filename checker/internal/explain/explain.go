@@ -347,10 +347,9 @@ func (x *Explainer) Flaw(f *order.Flaw, kind level.Kind) Anomaly {
 	default:
 		a.Text = x.list(f.Why, f.Ops)
 	}
-	cause := x.causeClauseOfFlaw(kind, last, f.Ops)
-	a.Text += cause
+	a.Text += x.causeClauseOfFlaw(kind, last, f.Ops)
 	if f.Steps != nil {
-		a.Claim = claim + cause
+		a.Claim = claim // without a cause, which the story beside it gives
 		a.Cycle = x.describeCycle(f, a.Witness)
 	}
 	return a

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -72,14 +73,22 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 }
 
 // StepsOfCauses returns a step for the only fault that may be the cause, or for each of two. More
-// candidates explain nothing, so they get no steps.
+// candidates explain nothing, so they get no steps, unless they are repeats of one fault.
 func StepsOfCauses(h *histories.History, candidates []*recorded.Fault) (steps []words.Step) {
-	if len(candidates) == 0 || len(candidates) > 2 {
+	if len(candidates) == 0 {
 		return nil
 	}
 	first, last := candidates[0], candidates[len(candidates)-1]
-	if first.Title() == last.Title() && last.From-first.From <= recorded.MaxSpanOfMoment { // a reader could not tell them apart
+	areRepeats := !slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return f.Title() != first.Title() })
+	switch {
+	case areRepeats && last.From-first.From <= recorded.MaxSpanOfMoment: // a reader could not tell them apart
 		return []words.Step{first.Step(h.Nodes)}
+	case areRepeats && len(candidates) > 2:
+		step := first.Step(h.Nodes)
+		step.Clause += ", the first of several such faults"
+		return []words.Step{step}
+	case len(candidates) > 2:
+		return nil
 	}
 	for _, f := range candidates {
 		step := f.Step(h.Nodes)

@@ -202,13 +202,15 @@ func (s Finder) describeApparentLoss(e *missed.Entry, writes int) string {
 	}
 	h := s.h
 	count := fmt.Sprintf("%d acknowledged writes appear", writes)
+	which := "the first"
 	if writes == 1 {
 		count = "1 acknowledged write appears"
+		which = "it"
 	}
 	if e.Had == nil || !s.model.HasRegistersAsKeys() {
 		write := e.Write()
-		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged the first. At %s, %s lacked it, and never returned it", count,
-			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), words.Moment(e.Read.Call, e.Read.Invoked), words.Node(h.Nodes[e.Read.Node]))
+		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged %s. At %s, %s lacked it, and never returned it", count,
+			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), which, words.Moment(e.Read.Call, e.Read.Invoked), words.Node(h.Nodes[e.Read.Node]))
 	}
 	subject := "the value"
 	if key := h.Keys[e.Read.Key]; !key.IsNil() {
