@@ -2,31 +2,38 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 )
 
-const root = "../../../.."
-
 func TestTheDocumentsShowTheResults(t *testing.T) {
-	done, err := readTallies(filepath.Join(root, results))
+	t.Chdir("../../../..")
+	const advice = "run go run ./cmd/internal/dev/atlas -runs 0"
+	done, err := readTallies(resultsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts, err := renderDocuments(done, root)
+	html, err := renderPage(done)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(messagesTable(done)+texts["docs/results/atlas.html"], notRun) {
+	if strings.Contains(messagesTable(done)+html, notRun) {
 		t.Error("some cells have no results")
 	}
-	for file, want := range texts {
-		if got, err := os.ReadFile(filepath.Join(root, file)); err != nil || string(got) != want {
-			t.Errorf("%s does not show the results (%v): run go run ./cmd/internal/dev/atlas -runs 0", file, err)
+	if got, err := os.ReadFile(htmlFile); err != nil || string(got) != html {
+		t.Errorf("%s does not show the results (%v): %s", htmlFile, err, advice)
+	}
+	page, err := os.ReadFile(pageFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for target, table := range tables {
+		if want, err := generated.Replace(string(page), target, table(done)); err != nil || string(page) != want {
+			t.Errorf("%s does not show the results of %s (%v): %s", pageFile, target, err, advice)
 		}
 	}
 }

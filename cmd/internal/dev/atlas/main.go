@@ -12,9 +12,7 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -22,21 +20,14 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
-// pageFile is the page that has the tables.
-const pageFile = "docs/results/systems.md"
+const (
+	resultsFile = "docs/results/atlas.jsonl"
+	pageFile    = "docs/results/systems.md"
+	htmlFile    = "docs/results/atlas.html"
+)
 
-// tables are what is written, each between two comments with its marker.
-var tables = []struct {
-	marker string
-	trials []trial
-	text   func(tallies) string
-}{
-	{"atlas", readTrials(), renderSummary},
-	{"atlas (messages)", messagesTrials(), messagesTable},
-}
-
-// results is the file that keeps the tallies.
-const results = "docs/results/atlas.jsonl"
+// tables has what is written into pageFile, by the target in the two comments around it.
+var tables = map[string]func(tallies) string{"atlas": renderSummary, "atlas (messages)": messagesTable}
 
 func main() {
 	r := runner{}
@@ -52,12 +43,9 @@ func main() {
 
 // updateTables does the missing runs and writes the tables.
 func updateTables(ctx context.Context, r runner, only string, anew bool) error {
-	var missing []trial
-	for _, t := range tables {
-		missing = append(missing, t.trials...)
-	}
+	missing := slices.Concat(readTrials(), messagesTrials())
 	missing = slices.DeleteFunc(missing, func(t trial) bool { return !strings.Contains(t.commandLine(), only) })
-	done, err := readTallies(results)
+	done, err := readTallies(resultsFile)
 	if err != nil {
 		return err
 	}
@@ -71,25 +59,14 @@ func updateTables(ctx context.Context, r runner, only string, anew bool) error {
 }
 
 func writeDocuments(done tallies) error {
-	texts, err := renderDocuments(done, ".")
-	for file, text := range texts {
-		err = errors.Join(err, os.WriteFile(file, []byte(text), 0o644))
-	}
-	return err
-}
-
-// renderDocuments returns the documents below root, with new tables.
-func renderDocuments(done tallies, root string) (map[string]string, error) {
-	old, err := os.ReadFile(filepath.Join(root, pageFile))
-	if err != nil {
-		return nil, err
-	}
-	page := string(old)
-	for _, t := range tables {
-		if page, err = generated.Replace(page, t.marker, t.text(done)); err != nil {
-			return nil, fmt.Errorf("%s: %w", pageFile, err)
+	for target, table := range tables {
+		if err := generated.Update(pageFile, target, table(done)); err != nil {
+			return err
 		}
 	}
 	html, err := renderPage(done)
-	return map[string]string{pageFile: page, "docs/results/atlas.html": html}, err
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(htmlFile, []byte(html), 0o644)
 }

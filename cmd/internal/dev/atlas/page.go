@@ -38,11 +38,7 @@ var pageText string
 
 // renderPage returns the atlas as a self-contained HTML page.
 func renderPage(done tallies) (string, error) {
-	t, err := template.New("page").Parse(pageText)
-	if err != nil {
-		return "", err
-	}
 	var b strings.Builder
-	err = t.Execute(&b, buildSections(done))
+	err := template.Must(template.New("page").Parse(pageText)).Execute(&b, buildSections(done))
 	return b.String(), err
 }

@@ -126,15 +126,10 @@ func (s system) newTrial(settings, fault string) trial {
 // readTrials lists all that is run of all systems.
 func readTrials() (all []trial) {
 	for _, s := range systems {
-		all = append(all, s.allTrials()...)
-	}
-	return all
-}
-
-func (s system) allTrials() (all []trial) {
-	for _, settings := range s.settings {
-		for _, fault := range s.faultColumns() {
-			all = append(all, s.newTrial(settings, fault))
+		for _, settings := range s.settings {
+			for _, fault := range s.faultColumns() {
+				all = append(all, s.newTrial(settings, fault))
+			}
 		}
 	}
 	return all

@@ -86,13 +86,11 @@ func (h harmTally) plus(o harmTally) harmTally {
 
 // mergeMaps returns the entries of both maps. Where both have a key, plus combines the values.
 func mergeMaps[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
-	all := maps.Clone(b)
+	all := map[string]V{}
+	maps.Copy(all, b)
 	for key, v := range a {
 		if other, ok := b[key]; ok {
 			v = plus(v, other)
-		}
-		if all == nil {
-			all = map[string]V{}
 		}
 		all[key] = v
 	}

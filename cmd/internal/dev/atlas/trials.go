@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -64,7 +63,7 @@ func (r runner) runMissingTrials(ctx context.Context, all tallies, trials []tria
 	defer stop()
 	err := measure.All(ctx, jobs, r.atOnce, func(_ string, one tally) error {
 		all[one.Trial] = one.plus(all[one.Trial])
-		return jsonl.Write(results, all)
+		return jsonl.Write(resultsFile, all)
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil
@@ -72,6 +71,7 @@ func (r runner) runMissingTrials(ctx context.Context, all tallies, trials []tria
 	return err
 }
 
+// runTrial does one run, and sums up its folder.
 func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) {
 	args := append(strings.Fields(t.commandLine())[1:], "--seed", strconv.Itoa(seed), "--store", r.store, "--name", t.name(seed))
 	if err := measure.Run(ctx, exec.Command("bin/stalemate", args...)); err != nil {
@@ -82,21 +82,13 @@ func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) 
 	if err := os.RemoveAll(filepath.Join(dir, "nodes")); err != nil {
 		return tally{}, err
 	}
-	return readRunTally(dir, t, seed)
-}
-
-// readRunTally sums up a run's folder.
-func readRunTally(dir string, t trial, seed int) (tally, error) {
-	var info runs.Info
-	var verdict checker.Verdict
-	for name, to := range map[string]any{runs.VerdictFile: &verdict, runs.InfoFile: &info} {
-		text, err := os.ReadFile(filepath.Join(dir, name))
-		if err == nil {
-			err = json.Unmarshal(text, to)
-		}
-		if err != nil {
-			return tally{}, err
-		}
+	verdict, err := measure.ReadJSON[checker.Verdict](filepath.Join(dir, runs.VerdictFile))
+	if err != nil {
+		return tally{}, err
+	}
+	info, err := measure.ReadJSON[runs.Info](filepath.Join(dir, runs.InfoFile))
+	if err != nil {
+		return tally{}, err
 	}
 	version, _, _ := strings.Cut(info.Versions[t.software], " ") // without what a distribution adds
 	one := tallyOf(seed, version, verdict)

@@ -5,7 +5,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
@@ -70,17 +70,14 @@ func allSubjects(zoo, raft string) []subject {
 }
 
 func main() {
-	only := flag.String("only", "", "measure only the rows whose system matches this `regexp`; the others stay")
+	var only regexp.Regexp
+	flag.TextVar(&only, "only", regexp.MustCompile(""), "measure only the rows whose system matches this `regexp`; the others stay")
 	sample := flag.Int("sample", 0, "do at most so many `runs` of each system, and leave the page as it is")
 	flag.Parse()
-	measure.Main("detection", func(ctx context.Context) error { return updateTable(ctx, *only, *sample) })
+	measure.Main("detection", func(ctx context.Context) error { return updateTable(ctx, &only, *sample) })
 }
 
-func updateTable(ctx context.Context, only string, sample int) error {
-	chosen, err := regexp.Compile(only)
-	if err != nil {
-		return fmt.Errorf("-only: %w", err)
-	}
+func updateTable(ctx context.Context, only *regexp.Regexp, sample int) error {
 	built, err := os.MkdirTemp("", "stalemate-detection-")
 	if err != nil {
 		return err
@@ -99,7 +96,7 @@ func updateTable(ctx context.Context, only string, sample int) error {
 	}
 	table := "| system | path | runs | fail | pass | stale reads | failovers | reads at the old leader |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
 	for _, s := range allSubjects(zoo, filepath.Join(built, "raft", "raft.yaml")) {
-		if !chosen.MatchString(s.name) {
+		if !only.MatchString(s.name) {
 			for line := range strings.Lines(string(page)) {
 				if strings.HasPrefix(line, "| "+s.name+" |") {
 					table += line
@@ -123,11 +120,7 @@ func updateTable(ctx context.Context, only string, sample int) error {
 	if sample > 0 {
 		return nil
 	}
-	text, err := generated.Replace(string(page), "detection", "\n"+table)
-	if err != nil {
-		return fmt.Errorf("%s: %w", pageFile, err)
-	}
-	return os.WriteFile(pageFile, []byte(text), 0o666)
+	return generated.Update(pageFile, "detection", "\n"+table)
 }
 
 // buildModuleCopy compiles a copy of a Go module.
@@ -135,10 +128,7 @@ func buildModuleCopy(ctx context.Context, source, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(source)); err != nil {
 		return err
 	}
-	c := exec.CommandContext(ctx, "go", "build", "-buildvcs=false")
-	c.Dir = dir
-	c.Stderr = os.Stderr
-	return c.Run()
+	return tool.Run(exec.CommandContext(ctx, "go", "build", "-C", dir, "-buildvcs=false"))
 }
 
 func (s subject) runAllSeeds(ctx context.Context) (verdicts []*checker.Verdict, err error) {
@@ -158,13 +148,8 @@ func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
 	c := exec.Command("bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
 		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", string(s.bug)),
 	})...)
-	var out bytes.Buffer
 	c.Env = append(os.Environ(), s.bug.Env())
-	c.Stdout = &out
-	if err := measure.Run(ctx, c); err != nil {
-		return nil, err
-	}
-	return checker.ParseVerdict(out.Bytes(), s.name)
+	return measure.Verdict(ctx, c)
 }
 
 // formatRow counts the runs. One fails only if an episode names the node that was stale, and on a path that

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -83,7 +84,7 @@ func TestAShortMissIsTriedAgainAndTheLatestTryCounts(t *testing.T) {
 	s, file := allSubjects()[0], filepath.Join(t.TempDir(), resultsFile)
 	hit.Subject, miss.Subject = s.id(), s.id()
 	for _, next := range []huntResult{hit, miss} {
-		if err := appendTry(file, next); err != nil {
+		if err := jsonl.Append(file, next); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -5,7 +5,7 @@
 //	go run ./cmd/internal/dev/huntbench [-only '^given/'] [-seeds 3] [-for 3m] [-anew] [-results DIR]
 //
 // Tries are kept in hunt-bench.jsonl, beside the page. One that has a result is not made again,
-// unless -anew is given.
+// unless -anew is given. Its earlier results then stay in the file.
 //
 // A try is one new hunt with a seed and a time limit, which is told nothing about faults or load. It needs an idle
 // machine. The correct subjects are the controls: a finding that appears only with a bug is taken to come from it.
@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
@@ -38,8 +39,9 @@ const (
 
 type options struct {
 	benchPlan
-	program, store, results, only string
-	anew                          bool
+	program, store, results string
+	only                    regexp.Regexp
+	anew                    bool
 }
 
 func main() {
@@ -47,7 +49,7 @@ func main() {
 	flag.StringVar(&o.program, "program", "bin/stalemate", "`file` of the program that hunts")
 	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile)
 	flag.StringVar(&o.store, "store", "", "`folder` in which the hunts are kept (default store/hunt-bench, or hunts in the folder of -results)")
-	flag.StringVar(&o.only, "only", "", "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/, correct/ or virtual-")
+	flag.TextVar(&o.only, "only", regexp.MustCompile(""), "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/, correct/ or virtual-")
 	flag.IntVar(&o.seeds, "seeds", 3, "try the seeds from 1 to this; 0 only writes the tables")
 	flag.DurationVar(&o.bugFor, "for", 3*time.Minute, "how long to hunt for a bug, with each seed")
 	flag.DurationVar(&o.virtualFor, "virtual-for", time.Minute, "the same in virtual time")
@@ -67,13 +69,9 @@ func main() {
 
 // updateResults makes the missing tries, and prints the tables of the chosen subjects.
 func updateResults(ctx context.Context, o options) error {
-	wanted, err := regexp.Compile(o.only)
-	if err != nil {
-		return fmt.Errorf("-only: %w", err)
-	}
-	chosen := slices.DeleteFunc(allSubjects(), func(s subject) bool { return !wanted.MatchString(s.id()) })
+	chosen := slices.DeleteFunc(allSubjects(), func(s subject) bool { return !o.only.MatchString(s.id()) })
 	if len(chosen) == 0 {
-		return fmt.Errorf("-only: no subject matches %q", o.only)
+		return fmt.Errorf("-only: no subject matches %q", &o.only)
 	}
 	done, err := writePage(o.results)
 	if err != nil {
@@ -112,7 +110,7 @@ func tryMissing(ctx context.Context, o options, chosen []subject, done results) 
 	return measure.All(ctx, jobs, 1, func(name string, t huntResult) error {
 		fmt.Printf("%s: %s after %s, %.0f faults a minute\n", name, cmp.Or(t.Symptom, "nothing"), formatSeconds(cmp.Or(t.After, t.Searched)), perMinute(t.Faults, t.Searched))
 		done.add(t)
-		if err := appendTry(filepath.Join(o.results, resultsFile), t); err != nil {
+		if err := jsonl.Append(filepath.Join(o.results, resultsFile), t); err != nil {
 			return err
 		}
 		_, err := writePage(o.results)

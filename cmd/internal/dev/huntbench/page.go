@@ -121,14 +121,18 @@ func bugCells(tries []huntResult) []string {
 }
 
 func correctCells(tries []huntResult) []string {
-	var faults int
-	var searched time.Duration
+	faults, searched := totalEffort(tries)
+	alarms := symptomCells(tries)
+	return []string{fmt.Sprintf("%d/%d", len(alarms), len(tries)), formatSeconds(searched), fmt.Sprintf("%.0f", perMinute(faults, searched)), cmp.Or(alarms...)}
+}
+
+// totalEffort returns how many faults took effect in the tries, and how long they searched.
+func totalEffort(tries []huntResult) (faults int, searched time.Duration) {
 	for _, t := range tries {
 		faults += t.Faults
 		searched += t.Searched
 	}
-	alarms := symptomCells(tries)
-	return []string{fmt.Sprintf("%d/%d", len(alarms), len(tries)), formatSeconds(searched), fmt.Sprintf("%.0f", perMinute(faults, searched)), cmp.Or(alarms...)}
+	return faults, searched
 }
 
 // symptomCells returns what the tries found, also past their limits, as text for a cell.

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"encoding/json"
-	"errors"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
@@ -40,12 +37,7 @@ type huntResult struct {
 // withHuntState returns the result, completed with what a hunt of a subject has found and covered.
 func (t huntResult) withHuntState(s *hunt.State, of subject) huntResult {
 	t.Searched = s.Covered.Time
-	for _, n := range s.Covered.Trials {
-		t.Trials += n
-	}
-	for _, n := range s.Covered.Faults {
-		t.Faults += n
-	}
+	t.Trials, t.Faults = s.Covered.Totals()
 	for _, f := range s.Findings {
 		switch {
 		case f.Known, of.excused != nil && of.excused(f.Symptom):
@@ -83,13 +75,4 @@ func (r results) forSubject(s subject) []huntResult {
 func readResults(file string) (results, error) {
 	all := results{}
 	return all, jsonl.Read(file, all.add)
-}
-
-// appendTry adds a line to the results, so that earlier tries are kept.
-func appendTry(file string, t huntResult) error {
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
-	if err != nil {
-		return err
-	}
-	return errors.Join(json.NewEncoder(f).Encode(t), f.Close())
 }

@@ -54,9 +54,19 @@ func (r *runner) runNewHunt(ctx context.Context, s subject, seed int, limit time
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return t, err
 	}
-	if s.group.virtual {
-		return r.tryVirtual(ctx, s, t, dir)
+	output, err := os.Create(filepath.Join(dir, "output.txt"))
+	if err != nil {
+		return t, err
 	}
+	defer output.Close()
+	if s.group.virtual {
+		return r.tryVirtual(ctx, s, t, dir, output)
+	}
+	return r.tryProcesses(ctx, s, t, dir, output)
+}
+
+// tryProcesses completes a try by running the program, with its hunt in dir. It interrupts it at the first finding that counts.
+func (r *runner) tryProcesses(ctx context.Context, s subject, t huntResult, dir string, output *os.File) (huntResult, error) {
 	policy := "none"
 	if s.policy != "" {
 		policy = filepath.Join(dir, "policy.yaml")
@@ -70,32 +80,18 @@ func (r *runner) runNewHunt(ctx context.Context, s subject, seed int, limit time
 	} else if target == nil {
 		target = []string{r.zoo}
 	}
-	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", limit.String()})
-	state, cpu, err := r.runHuntCommand(ctx, s, dir, args)
-	if err != nil {
-		return t, err
-	}
-	t.CPU = cpu
-	if t = t.withHuntState(state, s); t.Trials == 0 {
-		return t, fmt.Errorf("no trial has a result: see %s", dir)
-	}
-	return t, nil
-}
-
-// runHuntCommand runs the program, with its hunt and its output in dir. It interrupts it at the first finding that counts.
-func (r *runner) runHuntCommand(ctx context.Context, s subject, dir string, args []string) (_ *hunt.State, cpu time.Duration, _ error) {
-	output, err := os.Create(filepath.Join(dir, "output.txt"))
-	if err != nil {
-		return nil, 0, err
-	}
-	defer output.Close()
+	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(t.Seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", t.Limit.String()})
 	c := exec.Command(r.program, args...)
 	c.Env = append(os.Environ(), s.bug.Env(), "ISR_TRACE="+os.DevNull) // the log is to give no hints
 	c.Stdout = output
 	c.Stderr = output
 	state, err := measure.Hunt(ctx, c, filepath.Join(dir, "hunt"), func(state *hunt.State) bool { return huntResult{}.withHuntState(state, s).Symptom != "" })
 	if err != nil {
-		return nil, 0, fmt.Errorf("%w: see %s", err, output.Name())
+		return t, fmt.Errorf("%w: see %s", err, output.Name())
 	}
-	return state, cpuTime(c), nil
+	t.CPU = cpuTime(c)
+	if t = t.withHuntState(state, s); t.Trials == 0 {
+		return t, fmt.Errorf("no trial has a result: see %s", dir)
+	}
+	return t, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
@@ -40,14 +41,7 @@ func bugsRow(g subjectGroup, tried [][]huntResult) string {
 
 // alarmsRow sums up the tries of each correct system of a group.
 func alarmsRow(g subjectGroup, tried [][]huntResult) string {
-	var faults, alarms int
-	var searched time.Duration
-	for _, tries := range tried {
-		alarms += len(symptomCells(tries))
-		for _, t := range tries {
-			faults += t.Faults
-			searched += t.Searched
-		}
-	}
-	return fmt.Sprintf("| %s | %d | %.0f min | %d | %d |\n", g.title, len(tried), searched.Minutes(), faults, alarms)
+	tries := slices.Concat(tried...)
+	faults, searched := totalEffort(tries)
+	return fmt.Sprintf("| %s | %d | %.0f min | %d | %d |\n", g.title, len(tried), searched.Minutes(), faults, len(symptomCells(tries)))
 }

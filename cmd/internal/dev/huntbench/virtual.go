@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 )
@@ -36,8 +37,8 @@ func (r *runner) buildVirtual(ctx context.Context, s subject) (program string, s
 		c.Dir = s.packageDir()
 		c.Env = append(c.Environ(), "CGO_ENABLED=0", "OUTCOME="+os.DevNull, testreports.Variable+"="+r.scratch)
 		began := time.Now()
-		if out, err := c.CombinedOutput(); err != nil {
-			return "", 0, fmt.Errorf("building the test in %s: %w\n%s", c.Dir, err, out)
+		if err := tool.Run(c); err != nil {
+			return "", 0, fmt.Errorf("building the test in %s: %w", c.Dir, err)
 		}
 		start = time.Since(began)
 	}
@@ -60,17 +61,12 @@ func keepACoreBusy() (stop func()) {
 	return func() { stopped.Store(true) }
 }
 
-// tryVirtual completes a try by a hunt in virtual time, whose output and reports go to dir.
-func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir string) (huntResult, error) {
+// tryVirtual completes a try by a hunt in virtual time, whose reports go to dir.
+func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir string, output *os.File) (huntResult, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return t, err
 	}
-	output, err := os.Create(filepath.Join(dir, "output.txt"))
-	if err != nil {
-		return t, err
-	}
-	defer output.Close()
 	program, start, err := r.buildVirtual(ctx, s)
 	if err != nil {
 		return t, err
@@ -91,14 +87,10 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir st
 		return t, fmt.Errorf("%w: see %s", err, output.Name())
 	}
 	t.CPU = cpuTime(c)
-	var o struct {
+	o, err := measure.ReadJSON[struct {
 		inprocess.Outcome
 		SamePlays int
-	}
-	text, err := os.ReadFile(file)
-	if err == nil {
-		err = json.Unmarshal(text, &o)
-	}
+	}](file)
 	t.Searched = o.Time
 	t.SamePlays = o.SamePlays
 	t.Trials = o.Trials

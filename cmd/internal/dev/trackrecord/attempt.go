@@ -193,12 +193,7 @@ func (r runner) runHuntCommand(ctx context.Context, s server, limit, shrinkFor t
 
 func summarizeHunt(s *hunt.State) result {
 	got := result{Searched: s.Covered.Time}
-	for _, n := range s.Covered.Trials {
-		got.Trials += n
-	}
-	for _, n := range s.Covered.Faults {
-		got.Faults += n
-	}
+	got.Trials, got.Faults = s.Covered.Totals()
 	for _, f := range s.Findings {
 		got.Findings = append(got.Findings, f.Symptom.String())
 	}

@@ -11,17 +11,17 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
 const (
+	target      = "track-record"
 	resultsFile = "docs/results/track-record.jsonl"
 	pageFile    = "docs/results/bugs.md"
 )
@@ -34,25 +34,22 @@ func main() {
 	flag.DurationVar(&r.huntFor, "hunt-for", 15*time.Minute, "how long to hunt for a bug")
 	flag.DurationVar(&r.shrinkFor, "shrink-for", 3*time.Minute, "how long to shrink a finding before it is played on both versions")
 	flag.DurationVar(&r.surveyFor, "survey-for", 30*time.Minute, "how long to hunt on a current version")
-	only := flag.String("only", "", "make only the attempts whose name matches this `pattern`, such as 'ZOOKEEPER-4925 hunt'")
+	var only regexp.Regexp
+	flag.TextVar(&only, "only", regexp.MustCompile(""), "make only the attempts whose name matches this `pattern`, such as 'ZOOKEEPER-4925 hunt'")
 	anew := flag.Bool("anew", false, "repeat attempts that have a result")
 	flag.Parse()
-	measure.Main("trackrecord", func(ctx context.Context) error { return runMissingAttempts(ctx, r, *only, *anew) })
+	measure.Main("trackrecord", func(ctx context.Context) error { return runMissingAttempts(ctx, r, &only, *anew) })
 }
 
 // runMissingAttempts makes the missing attempts. One that fails to run does not stop the others.
-func runMissingAttempts(ctx context.Context, r runner, only string, anew bool) error {
-	wanted, err := regexp.Compile(only)
-	if err != nil {
-		return fmt.Errorf("-only: %w", err)
-	}
+func runMissingAttempts(ctx context.Context, r runner, only *regexp.Regexp, anew bool) error {
 	done, err := readResults(resultsFile)
 	if err != nil {
 		return err
 	}
 	missing := slices.DeleteFunc(r.allAttempts(), func(a attempt) bool {
 		_, known := done[a.Name]
-		return (known && !anew) || !wanted.MatchString(a.Name)
+		return (known && !anew) || !only.MatchString(a.Name)
 	})
 	failed := measure.All(ctx, missing, 1, func(name string, got result) error {
 		got.Attempt = name
@@ -70,13 +67,5 @@ func saveResults(news ...result) error {
 	for _, r := range news {
 		all.add(r)
 	}
-	old, err := os.ReadFile(pageFile)
-	if err != nil {
-		return err
-	}
-	text, err := renderPage(string(old), all)
-	if err != nil {
-		return err
-	}
-	return errors.Join(jsonl.Write(resultsFile, all), os.WriteFile(pageFile, []byte(text), 0o644))
+	return errors.Join(jsonl.Write(resultsFile, all), generated.Update(pageFile, target, renderTables(all)))
 }

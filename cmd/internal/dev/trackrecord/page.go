@@ -5,18 +5,9 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 )
 
-// renderPage returns the page with new tables.
-func renderPage(old string, all results) (string, error) {
-	text, err := generated.Replace(old, "track-record", bugTable(all)+missTable(all)+surveyTable(all))
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", pageFile, err)
-	}
-	return text, nil
-}
+func renderTables(all results) string { return bugTable(all) + missTable(all) + surveyTable(all) }
 
 func bugTable(all results) string {
 	var rows strings.Builder

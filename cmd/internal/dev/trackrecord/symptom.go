@@ -1,9 +1,7 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	_ "github.com/stalemate-io/stalemate/experiment" // registers the systems, whose known symptoms do not count
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
@@ -27,13 +26,9 @@ func anomalyPattern(kinds ...string) *regexp.Regexp {
 // The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that
 // crashed or did not restart.
 func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
-	text, err := os.ReadFile(filepath.Join(run, runs.VerdictFile))
+	v, err := measure.ReadJSON[checker.Verdict](filepath.Join(run, runs.VerdictFile))
 	if err != nil {
 		return false, false, err
-	}
-	var v checker.Verdict
-	if err := json.Unmarshal(text, &v); err != nil {
-		return false, false, fmt.Errorf("%s: %w", run, err)
 	}
 	if b.warning != "" {
 		return v.Warns(b.warning), false, nil

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 )
 
 const root = "../../../.."
@@ -21,7 +23,7 @@ func TestThePageShowsTheResults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err := renderPage(string(old), all); err != nil || text != string(old) {
+	if text, err := generated.Replace(string(old), target, renderTables(all)); err != nil || text != string(old) {
 		t.Errorf("%s is out of date (%v): run make track-record", pageFile, err)
 	}
 	for _, a := range (runner{}).allAttempts() {

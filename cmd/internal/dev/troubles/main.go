@@ -7,13 +7,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -58,25 +55,19 @@ func updateResults(ctx context.Context, runs int, only string) error {
 			}
 		}
 	}
-	file, err := os.OpenFile(resultsFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
-	if err != nil {
-		return err
-	}
 	err = measure.All(ctx, jobs, 1, func(_ string, r result) error {
 		done = append(done, r)
-		return json.NewEncoder(file).Encode(r)
+		return jsonl.Append(resultsFile, r)
 	})
-	return errors.Join(err, file.Close(), writeTables(done))
+	for file, table := range tables {
+		err = errors.Join(err, generated.Update(file, "troubles", table(done)))
+	}
+	return err
 }
 
 func runOnce(ctx context.Context, run string, seed int) (result, error) {
-	var out bytes.Buffer
 	c := exec.Command("bin/stalemate", strings.Fields(fmt.Sprintf("run %s --seed %d --store store/troubles --policy none --json", run, seed))...)
-	c.Stdout = &out
-	if err := measure.Run(ctx, c); err != nil {
-		return result{}, err
-	}
-	v, err := checker.ParseVerdict(out.Bytes(), run)
+	v, err := measure.Verdict(ctx, c)
 	if err != nil {
 		return result{}, err
 	}
@@ -90,21 +81,4 @@ func runOnce(ctx context.Context, run string, seed int) (result, error) {
 func readResults(file string) (all []result, err error) {
 	err = jsonl.Read(file, func(r result) { all = append(all, r) })
 	return all, err
-}
-
-func writeTables(results []result) error {
-	for file, table := range tables {
-		old, err := os.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		text, err := generated.Replace(string(old), "troubles", table(results))
-		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
-		}
-		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -3,6 +3,7 @@ package generated
 
 import (
 	"fmt"
+	"os"
 	"strings"
 )
 
@@ -15,4 +16,17 @@ func Replace(document, target, text string) (string, error) {
 		return "", fmt.Errorf("expected the comments %q and %q", begin, end)
 	}
 	return before + begin + text + end + after, nil
+}
+
+// Update rewrites a file with text between the two comments of the target.
+func Update(file, target, text string) error {
+	old, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	document, err := Replace(string(old), target, text)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	return os.WriteFile(file, []byte(document), 0o644)
 }

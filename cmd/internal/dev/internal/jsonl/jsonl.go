@@ -45,3 +45,12 @@ func Write[T any](file string, values map[string]T) error {
 	}
 	return os.WriteFile(file, text.Bytes(), 0o644)
 }
+
+// Append adds a line to the file, which it creates if necessary.
+func Append[T any](file string, value T) error {
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(json.NewEncoder(f).Encode(value), f.Close())
+}

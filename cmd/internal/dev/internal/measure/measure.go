@@ -1,8 +1,10 @@
-// Package measure runs stalemate as a user would, for the commands that write docs/results.
+// Package measure runs stalemate as a user would, for the commands that measure it or compare its answers.
 package measure
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
@@ -80,6 +83,28 @@ func Run(ctx context.Context, c *exec.Cmd) error {
 		return fmt.Errorf("%s%w", &said, err)
 	}
 	return nil
+}
+
+// Verdict runs stalemate, whose arguments must include --json, and returns the verdict that it prints.
+func Verdict(ctx context.Context, c *exec.Cmd) (*checker.Verdict, error) {
+	var out bytes.Buffer
+	c.Stdout = &out
+	if err := Run(ctx, c); err != nil {
+		return nil, err
+	}
+	return checker.ParseVerdict(out.Bytes(), c.String())
+}
+
+// ReadJSON decodes a file that a run has written.
+func ReadJSON[T any](file string) (content T, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return content, err
+	}
+	if err := json.Unmarshal(text, &content); err != nil {
+		return content, fmt.Errorf("%s: %w", file, err)
+	}
+	return content, nil
 }
 
 // Hunt runs a hunt in dir, and interrupts it once enough reports true.
