@@ -24,7 +24,7 @@ type equivalentEntry struct {
 const anyChange = "*"
 
 // readEntries reads the files that match a pattern, and finds the mutants of each entry among all.
-// It is an error if an entry has none.
+// It gives them the entry's argument. It is an error if an entry has no mutant.
 func readEntries(pattern string, all []*mutant) ([]*equivalentEntry, error) {
 	files, err := filepath.Glob(pattern)
 	if err != nil {
@@ -45,6 +45,9 @@ func readEntries(pattern string, all []*mutant) ([]*equivalentEntry, error) {
 	for _, e := range entries {
 		if problem := e.find(byFunction[e.function]); problem != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %s %s: %s: %w", e.place, e.file, e.function, e.change, problem))
+		}
+		for _, m := range e.mutants {
+			m.argument = e.argument
 		}
 	}
 	return entries, err

@@ -28,11 +28,8 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -41,12 +38,10 @@ import (
 
 // options say which mutants to try, and how.
 type options struct {
-	roots, names      []string
-	equivalents       string
-	part, only, again string
-	run, skip, also   string
-	all               bool
-	quick, verbose    bool
+	roots, names     []string
+	equivalents      string
+	part, again, run string
+	all, verbose     bool
 	trialSettings
 }
 
@@ -54,26 +49,11 @@ func main() {
 	o := options{roots: roots, equivalents: equivalentFiles, trialSettings: trialSettings{scales: []int{1, 100}, progress: os.Stderr}}
 	flag.StringVar(&o.part, "part", "1/1", "the part of the mutants to try, such as 2/8")
 	flag.BoolVar(&o.all, "all", false, "also mutate the files that only describe a result")
-	flag.StringVar(&o.only, "only", "", "try only the mutants whose names match this regular expression")
 	flag.StringVar(&o.again, "again", "", "try only the mutants that need a test according to the report in this file")
 	flag.StringVar(&o.run, "run", ".", "run only the tests whose names match this regular expression")
-	flag.StringVar(&o.skip, "skip", "Corpus", "do not run the tests whose names match this regular expression")
-	flag.StringVar(&o.also, "also", "", "more packages whose tests to run, such as ./fromporcupine, separated by spaces")
-	flag.BoolVar(&o.quick, "quick", false, "do not try explained mutants, nor the survivors again alone; may report some that tests catch")
 	flag.DurationVar(&o.maxTestCPUTime, "longest", time.Hour, "leave out tests that take more CPU time than this")
 	flag.BoolVar(&o.verbose, "v", false, "name every mutant, with the test that caught it")
 	flag.IntVar(&o.parallel, "p", runtime.NumCPU(), "how many tests run at a time")
-	flag.Func("scales", "percentage of its random histories that a test makes in each round (default 1,100)", func(text string) error {
-		o.scales = nil
-		for word := range strings.SplitSeq(text, ",") {
-			n, err := strconv.Atoi(word)
-			if err != nil || n < 1 {
-				return errors.New("expected positive numbers, such as 1,100")
-			}
-			o.scales = append(o.scales, n)
-		}
-		return nil
-	})
 	flag.Parse()
 	o.names, o.parallel = flag.Args(), max(o.parallel, 1)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -107,32 +87,26 @@ func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	known := argumentsOf(entries)
 	mutants, err := o.selectMutants(all)
 	if err != nil {
 		return err
-	}
-	skip, err := regexp.Compile(o.skip)
-	if err != nil {
-		return fmt.Errorf("-skip: %w", err)
 	}
 	dir, err := os.MkdirTemp("", "mutants")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	packages := strings.Fields(o.also)
+	var packages []string
 	for _, root := range o.roots {
 		packages = append(packages, "./"+root+"/...")
 	}
 	fmt.Fprintf(o.progress, "compiling %d mutants\n", len(mutants))
-	tests, err := compileTests(ctx, dir, sources, mutants, packages, o.run, skip)
+	tests, err := compileTests(ctx, dir, sources, mutants, packages, o.run)
 	if err != nil {
 		return err
 	}
-	tried := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return o.quick && known.statusOf(m) == explained })
-	if tests, err = o.tryInGroups(ctx, tests, tried); err == nil && !o.quick {
-		survivors := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return known.statusOf(m) != survived })
+	if tests, err = o.tryInGroups(ctx, tests, mutants); err == nil {
+		survivors := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return m.status() != survived })
 		err = o.runTestsOnGroups(ctx, tests, survivors, singletonGroups)
 	}
 	if ctx.Err() != nil {
@@ -144,7 +118,7 @@ func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 		}
 		err = fmt.Errorf("%w; the mutants that are not caught have not met all tests", err)
 	}
-	left, failed := known.printReport(w, mutants, o.verbose)
+	left, failed := printReport(w, mutants, o.verbose)
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
@@ -161,10 +135,6 @@ func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 
 // selectMutants returns the mutants that the arguments and flags ask for.
 func (o options) selectMutants(all []*mutant) ([]*mutant, error) {
-	only, err := regexp.Compile(o.only)
-	if err != nil {
-		return nil, fmt.Errorf("-only: %w", err)
-	}
 	var left map[string]bool
 	if o.again != "" {
 		report, err := os.ReadFile(o.again)
@@ -178,7 +148,7 @@ func (o options) selectMutants(all []*mutant) ([]*mutant, error) {
 		return nil, err
 	}
 	mutants = slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool {
-		return !o.all && m.onlyDescribes() && !isNamedIn(m.file, o.names) || !only.MatchString(m.name()) || left != nil && !left[m.name()]
+		return (!o.all && m.onlyDescribes() && !isNamedIn(m.file, o.names)) || (left != nil && !left[m.name()])
 	})
 	if len(mutants) == 0 {
 		return nil, errors.New("no mutant is among those asked for")

@@ -26,7 +26,7 @@ func TestEachMutantOfASampleMeetsItsFate(t *testing.T) {
 	}
 	t.Chdir("../../../..")
 	o := options{
-		roots: []string{sample}, equivalents: sample + "/equivalent.txt", part: "1/1", run: ".", skip: "Corpus", verbose: true,
+		roots: []string{sample}, equivalents: sample + "/equivalent.txt", part: "1/1", run: ".", verbose: true,
 		trialSettings: trialSettings{scales: []int{1, 2}, parallel: 2, maxTestCPUTime: time.Minute, progress: io.Discard},
 	}
 	var report strings.Builder
@@ -146,8 +146,12 @@ func TestEntriesFindTheirMutants(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		entries, err := readEntries(file, all)
-		if got := len(argumentsOf(entries)); (err != nil) != (want == 0) || (err == nil && got != want) {
+		for _, m := range all {
+			m.argument = ""
+		}
+		_, err := readEntries(file, all)
+		got := len(slices.DeleteFunc(slices.Clone(all), func(m *mutant) bool { return m.status() != explained }))
+		if (err != nil) != (want == 0) || (err == nil && got != want) {
 			t.Errorf("%q: explains %d mutants with the error %v, want %d", text, got, err, want)
 		}
 	}

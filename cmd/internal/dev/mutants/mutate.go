@@ -16,6 +16,7 @@ type mutant struct {
 	function string // that it is in
 	line     int
 	old, new string
+	argument string // why no test can catch it, if an equivalentEntry explains that
 
 	passed   int    // the tests that passed although it differed in them
 	caughtBy string // the test that failed, if any did

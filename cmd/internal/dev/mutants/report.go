@@ -22,24 +22,11 @@ func (f mutantStatus) String() string {
 	return [...]string{"caught", "explained", "survived", "unreached"}[f]
 }
 
-// equivalenceReasons has the explanation of each mutant that has one.
-type equivalenceReasons map[*mutant]string
-
-func argumentsOf(entries []*equivalentEntry) equivalenceReasons {
-	a := equivalenceReasons{}
-	for _, e := range entries {
-		for _, m := range e.mutants {
-			a[m] = e.argument
-		}
-	}
-	return a
-}
-
-func (a equivalenceReasons) statusOf(m *mutant) mutantStatus {
+func (m *mutant) status() mutantStatus {
 	switch {
 	case m.caughtBy != "":
 		return caught
-	case a[m] != "":
+	case m.argument != "":
 		return explained
 	case m.passed > 0:
 		return survived
@@ -49,18 +36,18 @@ func (a equivalenceReasons) statusOf(m *mutant) mutantStatus {
 
 // printReport names the mutants that need a test, or all if verbose, and counts the mutants of each file. It
 // returns how many need a test.
-func (a equivalenceReasons) printReport(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
+func printReport(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
 	var files []string
 	counts := map[string][fates]int{}
 	for _, m := range mutants {
-		f := a.statusOf(m)
+		f := m.status()
 		switch {
 		case f == survived || f == unreached:
 			fmt.Fprintf(w, "%v\tline %d\t%s\n", f, m.line, m.name())
 		case verbose && f == caught:
 			fmt.Fprintf(w, "%v\tline %d\t%s\tby %s\n", f, m.line, m.name(), m.caughtBy)
 		case verbose:
-			fmt.Fprintf(w, "%v\tline %d\t%s\t%s\n", f, m.line, m.name(), a[m])
+			fmt.Fprintf(w, "%v\tline %d\t%s\t%s\n", f, m.line, m.name(), m.argument)
 		}
 		if _, ok := counts[m.file]; !ok {
 			files = append(files, m.file)

@@ -10,12 +10,12 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/mutants/choice"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
@@ -39,8 +39,8 @@ func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
 const choiceDirectory = "internal/mutantchoice"
 
 // compileTests builds the tests of each package that uses a file of the mutants, and lists the tests that
-// match a pattern. The files are replaced through -overlay, so nothing changes outside dir.
-func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string, skip *regexp.Regexp) ([]*test, error) {
+// match a pattern, except those of the corpus. The files are replaced through -overlay, so nothing changes outside dir.
+func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string) ([]*test, error) {
 	replace := map[string]string{choiceDirectory + "/choice.go": "cmd/internal/dev/mutants/choice/choice.go"}
 	mutated := map[string]bool{}
 	for n, s := range sources {
@@ -63,12 +63,12 @@ func compileTests(ctx context.Context, dir string, sources []*source, mutants []
 	}
 	// A line for each test binary: its folder, its module, and all that it imports.
 	const format = `{{if and (eq .Name "main") (not .Match)}}{{.Dir}}{{"\t"}}{{.Module.Path}}{{range .Deps}}{{"\t"}}{{.}}{{end}}{{end}}`
-	list, err := commandOutput(exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f", format}, packages...)...))
+	list, err := tool.Output(exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f", format}, packages...)...))
 	if err != nil {
 		return nil, err
 	}
 	var tests []*test
-	for n, line := range strings.Split(strings.TrimSpace(list), "\n") {
+	for n, line := range strings.Split(list, "\n") {
 		fields := strings.Split(line, "\t")
 		if len(fields) < 2 || !slices.ContainsFunc(fields[2:], func(imported string) bool {
 			imported, _, _ = strings.Cut(imported, " ") // from "p [p.test]"
@@ -77,29 +77,20 @@ func compileTests(ctx context.Context, dir string, sources []*source, mutants []
 			continue
 		}
 		folder, binary := fields[0], filepath.Join(dir, fmt.Sprint(n, ".test"))
-		if _, err := commandOutput(exec.CommandContext(ctx, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, folder)); err != nil {
+		if err := tool.Run(exec.CommandContext(ctx, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, folder)); err != nil {
 			return nil, err
 		}
-		names, err := commandOutput(exec.CommandContext(ctx, binary, "-test.list", pattern))
+		names, err := tool.Output(exec.CommandContext(ctx, binary, "-test.list", pattern))
 		if err != nil {
 			return nil, err
 		}
 		for name := range strings.FieldsSeq(names) {
-			if !strings.HasPrefix(name, "Benchmark") && !skip.MatchString(name) {
+			if !strings.HasPrefix(name, "Benchmark") && !strings.Contains(name, "Corpus") {
 				tests = append(tests, &test{binary: binary, folder: folder, name: name})
 			}
 		}
 	}
 	return tests, nil
-}
-
-// commandOutput runs a command, and returns its standard output.
-func commandOutput(c *exec.Cmd) (string, error) {
-	out, err := c.Output()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("%s: %w\n%s", c, err, exit.Stderr)
-	}
-	return string(out), err
 }
 
 // testOutcome is the result of one run of a test.
