@@ -8,13 +8,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-)
 
-// buildWorkingTree builds the source in the working directory, and returns the path of the program.
-func buildWorkingTree(ctx context.Context, scratch string) (string, error) {
-	program := filepath.Join(scratch, "stalemate")
-	return program, buildProgram(ctx, ".", program)
-}
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
+)
 
 // buildProgram returns the path of the release's program. A commit never changes, so the program is built once and kept
 // in the user's cache.
@@ -65,10 +61,10 @@ func exportCommit(ctx context.Context, commit, dir string) error {
 		return err
 	}
 	archive := dir + ".tar"
-	if err := runTool(exec.CommandContext(ctx, "git", "archive", "--output", archive, commit)); err != nil {
+	if err := tool.Run(exec.CommandContext(ctx, "git", "archive", "--output", archive, commit)); err != nil {
 		return err
 	}
-	return runTool(exec.CommandContext(ctx, "tar", "-xf", archive, "-C", dir))
+	return tool.Run(exec.CommandContext(ctx, "tar", "-xf", archive, "-C", dir))
 }
 
 // buildProgram builds as make build does, with the GOFLAGS that make exports. Any other flag for the compiler, even
@@ -76,13 +72,5 @@ func exportCommit(ctx context.Context, commit, dir string) error {
 func buildProgram(ctx context.Context, source, program string) error {
 	build := exec.CommandContext(ctx, "go", "build", "-C", source, "-buildvcs=false", "-o", program, "./cmd/stalemate")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400")
-	return runTool(build)
-}
-
-// runTool runs a command, and includes its output in the error.
-func runTool(tool *exec.Cmd) error {
-	if out, err := tool.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", tool, err, out)
-	}
-	return nil
+	return tool.Run(build)
 }

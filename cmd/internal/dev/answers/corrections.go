@@ -112,14 +112,10 @@ func matchesAny(patterns []pattern, text string) bool {
 }
 
 // unexplainedChanges returns the changes since a release that no correction matches.
-func unexplainedChanges(r release, changes []change, corrections []correction) (unexplained []change) {
-	for _, ch := range changes {
-		isExplained := slices.ContainsFunc(corrections, func(c correction) bool { return c.appliesTo(r) && c.matches(ch) })
-		if !isExplained {
-			unexplained = append(unexplained, ch)
-		}
-	}
-	return unexplained
+func unexplainedChanges(r release, changes []change, corrections []correction) []change {
+	return slices.DeleteFunc(slices.Clone(changes), func(ch change) bool {
+		return slices.ContainsFunc(corrections, func(c correction) bool { return c.appliesTo(r) && c.matches(ch) })
+	})
 }
 
 // unusedPatterns returns the lines of a release's own corrections that explain none of its changes. Such a line

@@ -15,9 +15,6 @@
 //
 // With -whole, it fails unless each exit code and each JSON result is the same byte for byte, and lists the paths that
 // differ. It then ignores corrections.txt. Use this to show that a refactoring changes nothing.
-//
-// If the environment variable LEFT_OUT names a file, a missing commit is not an error. A line about it is added to
-// that file, and so is a line about a missing corpus.
 package main
 
 import (
@@ -26,10 +23,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
+	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
 type options struct {
@@ -50,12 +48,7 @@ func main() {
 	flag.StringVar(&o.only, "only", "", "compare only the cases whose names match this pattern, such as 'run push *'")
 	flag.Parse()
 	o.releaseNames = flag.Args()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, o); err != nil {
-		fmt.Fprintln(os.Stderr, "answers:", err)
-		os.Exit(1)
-	}
+	measure.Main("answers", func(ctx context.Context) error { return run(ctx, o) })
 }
 
 func run(ctx context.Context, o options) error {
@@ -78,8 +71,8 @@ func run(ctx context.Context, o options) error {
 	defer os.RemoveAll(scratch)
 
 	fmt.Println("comparing", describeCases(cases))
-	program, err := buildWorkingTree(ctx, scratch)
-	if err != nil {
+	program := filepath.Join(scratch, "stalemate")
+	if err := buildProgram(ctx, ".", program); err != nil {
 		return err
 	}
 	r := runner{scratch: scratch, checkTimeout: o.checkTimeout()}

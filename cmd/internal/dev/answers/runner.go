@@ -11,9 +11,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/runs"
@@ -44,32 +44,23 @@ type runner struct {
 
 // runAll returns a program's result for each case, by the name of the case.
 func (r runner) runAll(ctx context.Context, program string, cases []testCase) (map[string]result, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	results := make([]result, len(cases))
-	var taken atomic.Int64
-	var workers sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for ctx.Err() == nil {
-				i := int(taken.Add(1)) - 1
-				if i >= len(cases) {
-					return
-				}
-				var err error
-				results[i], err = r.runCase(ctx, program, cases[i])
-				if err != nil {
-					cancel(fmt.Errorf("%s: %w", cases[i].name, err))
-				}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i, c := range cases {
+		group.Go(func() (err error) {
+			if results[i], err = r.runCase(ctx, program, c); err != nil {
+				return fmt.Errorf("%s: %w", c.name, err)
 			}
+			return ctx.Err() // the exit code of a program that was killed is no result
 		})
 	}
-	workers.Wait()
+	err := group.Wait()
 	byName := make(map[string]result, len(cases))
 	for i, c := range cases {
 		byName[c.name] = results[i]
 	}
-	return byName, context.Cause(ctx)
+	return byName, err
 }
 
 func (r runner) runCase(ctx context.Context, program string, c testCase) (result, error) {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
@@ -95,8 +96,8 @@ func (b *bench) checkFiles() error {
 	}
 	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "stalemate")
-	if out, err := exec.Command("go", "build", "-o", binary, "./cmd/stalemate").CombinedOutput(); err != nil {
-		return fmt.Errorf("building the command: %w\n%s", err, out)
+	if err := tool.Run(exec.Command("go", "build", "-o", binary, "./cmd/stalemate")); err != nil {
+		return err
 	}
 	if err := b.checkLevels(binary, dir, levels); err != nil {
 		return err
@@ -107,7 +108,7 @@ func (b *bench) checkFiles() error {
 	if err := b.checkFormats(binary, dir, formats); err != nil {
 		return err
 	}
-	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x first", "x other"}}
+	t := table{format: "%-58s %10v %8v %8v %8v %10v %9v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x first", "x other"}}
 	for len(rows) > 0 {
 		n := 1 // the names of other forms begin with the name of the first
 		for n < len(rows) && strings.HasPrefix(rows[n].name, rows[0].name+", ") {

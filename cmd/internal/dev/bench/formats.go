@@ -155,7 +155,7 @@ func (b *bench) checkFormats(binary, dir string, formats []fileFormat) error {
 	if len(formats) == 0 {
 		return nil
 	}
-	t := table{out: b.out, format: "%-40s %10v %8v %8v %10v %8v %9v\n", head: []any{"format, stalemate check, median", "operations", "file MB", "CPU", "memory MB", "x CPU", "x memory"}}
+	t := table{format: "%-40s %10v %8v %8v %10v %8v %9v\n", head: []any{"format, stalemate check, median", "operations", "file MB", "CPU", "memory MB", "x CPU", "x memory"}}
 	ourDir := filepath.Join(dir, "ours")
 	otherDir := filepath.Join(dir, "other")
 	for _, operations := range b.sizes {

@@ -108,7 +108,7 @@ var levelRows = []levelRow{
 // checkLevels measures some levels. Each takes turns with the check of the same file for linearizability.
 func (b *bench) checkLevels(binary, dir string, rows []levelRow) error {
 	const rounds = 5
-	t := table{out: b.out, format: "%-46s %10v %8v %10v %8v %9v\n", head: []any{"level, stalemate check, median", "operations", "CPU", "memory MB", "x CPU", "x memory"}}
+	t := table{format: "%-46s %10v %8v %10v %8v %9v\n", head: []any{"level, stalemate check, median", "operations", "CPU", "memory MB", "x CPU", "x memory"}}
 	file := filepath.Join(dir, "levels.jsonl")
 	defer os.Remove(file)
 	for _, r := range rows {

@@ -13,7 +13,6 @@ package main
 import (
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"regexp"
 	"strconv"
@@ -23,8 +22,7 @@ import (
 
 // bench is what to measure.
 type bench struct {
-	out        io.Writer
-	only       *regexp.Regexp
+	only       regexp.Regexp
 	operations int
 	limit      time.Duration
 	sizes      []int
@@ -32,11 +30,8 @@ type bench struct {
 }
 
 func main() {
-	b := bench{out: os.Stdout, only: regexp.MustCompile(""), sizes: []int{1e6, 1e7}}
-	flag.Func("only", "regular expression of the rows to measure", func(text string) (err error) {
-		b.only, err = regexp.Compile(text)
-		return err
-	})
+	b := bench{sizes: []int{1e6, 1e7}}
+	flag.TextVar(&b.only, "only", regexp.MustCompile(""), "regular `expression` of the rows to measure")
 	flag.IntVar(&b.operations, "operations", 10_000, "length of the history of each model")
 	flag.DurationVar(&b.limit, "limit", 5*time.Second, "CPU time after which porcupine is stopped, if that is twice our own")
 	flag.Func("sizes", "lengths of the history that is read in each format (default 1000000,10000000)", func(text string) error {
@@ -67,6 +62,6 @@ func (b *bench) run() error {
 		return err
 	}
 	table, err := measureOverhead(20_000)
-	fmt.Fprint(b.out, "\n", table)
+	fmt.Print("\n", table)
 	return err
 }

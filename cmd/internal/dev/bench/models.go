@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"runtime"
 	"syscall"
 	"time"
@@ -162,7 +161,7 @@ func cpuTime() time.Duration {
 
 // checkModels prints the CPU time of each model beside porcupine's.
 func (b *bench) checkModels() error {
-	t := table{out: b.out, format: "%-58s %10v %10v %12v %9v\n", head: []any{"model, CPU time in memory", "operations", "stalemate", "porcupine", "x faster"}}
+	t := table{format: "%-58s %10v %10v %12v %9v\n", head: []any{"model, CPU time in memory", "operations", "stalemate", "porcupine", "x faster"}}
 	for _, r := range modelRows(b.operations) {
 		if !b.only.MatchString("model " + r.name()) {
 			continue
@@ -204,15 +203,14 @@ func formatMilliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", 
 
 // table prints rows as they come, and its head before the first.
 type table struct {
-	out    io.Writer
 	format string
 	head   []any
 }
 
 func (t *table) printRow(cells ...any) {
 	if t.head != nil {
-		fmt.Fprintf(t.out, "\n"+t.format, t.head...)
+		fmt.Printf("\n"+t.format, t.head...)
 		t.head = nil
 	}
-	fmt.Fprintf(t.out, t.format, cells...)
+	fmt.Printf(t.format, cells...)
 }

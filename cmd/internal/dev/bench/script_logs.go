@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 // A scriptLog is the log of a script with one line for each request, and with the role of the server on each answer.
@@ -40,7 +42,7 @@ func (s scriptLog) generate(out *bufio.Writer, operations int) error {
 
 // checkScriptLogs measures each log by turns with the same history in our JSONL, as the command convert writes it.
 func (b *bench) checkScriptLogs(binary, dir string, logs []scriptLog) error {
-	t := table{out: b.out, format: "%-40s %10v %8v %8v %10v %8v %9v\n", head: []any{"log, stalemate check, median", "operations", "CPU", "our CPU", "memory MB", "x CPU", "x memory"}}
+	t := table{format: "%-40s %10v %8v %8v %10v %8v %9v\n", head: []any{"log, stalemate check, median", "operations", "CPU", "our CPU", "memory MB", "x CPU", "x memory"}}
 	log := filepath.Join(dir, "log")
 	ours := filepath.Join(dir, "ours.jsonl")
 	for _, operations := range b.sizes {
@@ -48,8 +50,8 @@ func (b *bench) checkScriptLogs(binary, dir string, logs []scriptLog) error {
 			if err := generator(s.generate).toFile(log, operations); err != nil {
 				return err
 			}
-			if out, err := exec.Command(binary, "convert", log, "-o", ours).CombinedOutput(); err != nil {
-				return fmt.Errorf("converting %s: %w\n%s", s.name, err, out)
+			if err := tool.Run(exec.Command(binary, "convert", log, "-o", ours)); err != nil {
+				return fmt.Errorf("converting %s: %w", s.name, err)
 			}
 			rounds := 9
 			if operations > 2e6 {

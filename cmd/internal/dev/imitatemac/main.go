@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 func main() {
@@ -52,7 +54,7 @@ func runTests(packages, testFlags []string) error {
 	if err != nil {
 		return err
 	}
-	goFlags, err := goOutput("env", "GOFLAGS")
+	goFlags, err := tool.Output(exec.Command("go", "env", "GOFLAGS"))
 	if err != nil {
 		return err
 	}
@@ -70,7 +72,8 @@ func runTests(packages, testFlags []string) error {
 
 // packagesThatLink returns the packages among the given ones whose test binaries contain an affected package.
 func packagesThatLink(packages []string, affected map[string]bool) ([]string, error) {
-	list, err := goOutput(append([]string{"list", "-test", "-f", `{{.ImportPath}}{{range .Deps}},{{.}}{{end}}`}, packages...)...)
+	args := append([]string{"list", "-test", "-f", `{{.ImportPath}}{{range .Deps}},{{.}}{{end}}`}, packages...)
+	list, err := tool.Output(exec.Command("go", args...))
 	if err != nil {
 		return nil, err
 	}
@@ -104,15 +107,4 @@ func makeTempDir(work string) (string, error) {
 	}
 	link := filepath.Join(work, strings.Repeat("T", tempDirLength-len(work)-len("//")))
 	return link + "/", os.Symlink(target, link)
-}
-
-// goOutput runs the go command and returns what it printed.
-func goOutput(args ...string) (string, error) {
-	command := exec.Command("go", args...)
-	command.Stderr = os.Stderr
-	out, err := command.Output()
-	if err != nil {
-		return "", fmt.Errorf("go %s: %w", args[0], err)
-	}
-	return strings.TrimSpace(string(out)), nil
 }

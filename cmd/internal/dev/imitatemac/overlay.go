@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"go/build"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 // keptPackages are built as on Linux.
@@ -28,7 +31,7 @@ type overlay struct {
 // writeOverlay writes an overlay for the whole module into the folder work, and returns its path. It also returns the
 // import paths of the packages that it changes, and of the packages that use Unix sockets, whose paths may get too long.
 func writeOverlay(work string) (path string, affected map[string]bool, err error) {
-	list, err := goOutput("list", "-f", "{{.ImportPath}} {{.Dir}}", "./...")
+	list, err := tool.Output(exec.Command("go", "list", "-f", "{{.ImportPath}} {{.Dir}}", "./..."))
 	if err != nil {
 		return "", nil, err
 	}
