@@ -40,9 +40,16 @@ func fileRows() (rows []fileRow) {
 	}
 	rows = append(rows, violationRows("cas, 30 clients, unique values", 0)...)
 	rows = append(rows, violationRows("cas, 30 clients, 5 values", 5)...)
-	rows = append(rows, failoverRows()...)
-	rows = append(rows, divergenceRows()...)
+	polled := failoverStore{every: 12, overlap: 4, polled: true}
 	return append(rows, []fileRow{
+		{"200 failovers", "ordered-lag", 1e6, failoverStore{every: 5000, overlap: 300, unrecorded: true}.write},
+		{"200 failovers, with their leaders", "ordered-lag", 1e6, failoverStore{every: 5000, overlap: 300}.write},
+		{"800 polled failovers", "ordered-lag", 800 * polled.every, polled.write},
+		{"800 polled failovers, ten times", "ordered-lag", 8000 * polled.every, polled.write},
+		{"200 divergences of one key", violated, 1e6, divergingStore{keys: 1}.write},
+		{"200 divergences of 100 keys", violated, 1e6, divergingStore{keys: 100}.write},
+		{"divergent: a stuck follower of 40,000 keys", violated, 4e5, writeStuckFollower},
+		{"divergent: 2,000 failovers that lose writes", violated, 4e5, writeLossyFailovers},
 		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
 		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},
 		{"rw-register without versions, 2 clients", "strict-serializable", 15e3, store{model: checker.RWRegister, clients: 2}.write},
@@ -69,20 +76,16 @@ func violationRows(name string, values int) []fileRow {
 // violated stands for the level of a history that must be found not to be linearizable.
 const violated = ""
 
-// measureCheck measures the check of a row's file. It is an error if the answer is wrong.
-func (r fileRow) measureCheck(binary, file string) (cost, error) {
-	if r.holds != violated {
-		return measureCommand(binary, "check", file, "--require", r.holds)
+// checkAtLevel returns the check of a file whose history keeps a level, or is violated.
+func checkAtLevel(binary, file, holds string) checkCommand {
+	if holds == violated {
+		return checkCommand{binary: binary, args: []string{file}, exitCode: 1}
 	}
-	c, err := measureCommand(binary, "check", file)
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 {
-		return c, nil
-	}
-	return c, cmp.Or(err, errors.New("the violation was not found"))
+	return checkCommand{binary: binary, args: []string{file, "--require", holds}}
 }
 
-// checkFiles measures stalemate check from file to verdict. The largest file has 4 GB.
-func (b *bench) checkFiles() error {
+// checkFiles measures stalemate check from file to verdict. It writes the files into dir, and the largest has 4 GB.
+func (b *bench) checkFiles(dir string) error {
 	rows := slices.DeleteFunc(fileRows(), func(r fileRow) bool { return !b.only.MatchString("file " + r.name) })
 	formats := slices.DeleteFunc(slices.Clone(spellings[1:]), func(s fileFormat) bool { return !b.only.MatchString("format " + s.name) })
 	logs := slices.DeleteFunc(slices.Clone(scriptLogs), func(s scriptLog) bool { return !b.only.MatchString("format " + s.name) })
@@ -90,11 +93,6 @@ func (b *bench) checkFiles() error {
 	if len(rows)+len(formats)+len(logs)+len(levels) == 0 {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", "stalemate-bench")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "stalemate")
 	if err := tool.Run(exec.Command("go", "build", "-o", binary, "./cmd/stalemate")); err != nil {
 		return err
@@ -140,7 +138,7 @@ func (b *bench) checkTogether(t *table, binary, dir string, rows []fileRow) erro
 	ratiosToOther := make([][]float64, len(rows))
 	for round := range rounds {
 		for n, h := range rows {
-			c, err := h.measureCheck(binary, file(n))
+			c, err := checkAtLevel(binary, file(n), h.holds).measure()
 			if err != nil {
 				return fmt.Errorf("%s: %w", h.name, err)
 			}
@@ -149,7 +147,7 @@ func (b *bench) checkTogether(t *table, binary, dir string, rows []fileRow) erro
 			if b.against == "" {
 				continue
 			}
-			other, err := h.measureCheck(b.against, file(n))
+			other, err := checkAtLevel(b.against, file(n), h.holds).measure()
 			if err != nil {
 				return fmt.Errorf("%s, with %s: %w", h.name, b.against, err)
 			}
@@ -192,20 +190,25 @@ type cost struct {
 	bytes     int64
 }
 
-// measureCommand runs a command. If that ends with an error, the cost is still known.
-func measureCommand(program string, args ...string) (cost, error) {
-	c, start := exec.Command(program, args...), time.Now()
-	out, err := c.CombinedOutput()
-	if err != nil {
-		err = fmt.Errorf("%w\n%s", err, out)
-	}
-	used := c.ProcessState
-	if used == nil {
-		return cost{}, err
+// A checkCommand is a call of stalemate check, with the exit code of the right answer.
+type checkCommand struct {
+	binary   string
+	args     []string
+	exitCode int
+}
+
+// measure runs the command. It is an error if the answer is wrong.
+func (c checkCommand) measure() (cost, error) {
+	command := exec.Command(c.binary, append([]string{"check"}, c.args...)...)
+	start := time.Now()
+	out, err := command.CombinedOutput()
+	used := command.ProcessState
+	if used.ExitCode() != c.exitCode {
+		return cost{}, fmt.Errorf("%w\n%s", cmp.Or(err, errors.New("the violation was not found")), out)
 	}
 	needed := cost{time.Since(start), used.UserTime() + used.SystemTime(), used.SysUsage().(*syscall.Rusage).Maxrss}
 	if runtime.GOOS != "darwin" { // the others count kilobytes
 		needed.bytes <<= 10
 	}
-	return needed, err
+	return needed, nil
 }

@@ -12,15 +12,6 @@ import (
 // tells as many stories as it ever does.
 type divergingStore struct{ keys int }
 
-func divergenceRows() []fileRow {
-	return []fileRow{
-		{"200 divergences of one key", violated, 1e6, divergingStore{keys: 1}.write},
-		{"200 divergences of 100 keys", violated, 1e6, divergingStore{keys: 100}.write},
-		{"divergent: a stuck follower of 40,000 keys", violated, 4e5, writeStuckFollower},
-		{"divergent: 2,000 failovers that lose writes", violated, 4e5, writeLossyFailovers},
-	}
-}
-
 func (s divergingStore) write(out *bufio.Writer, operations int) error {
 	const every, versionsBack = 5000, 20
 	random := rand.New(rand.NewPCG(3, 3))

@@ -19,19 +19,6 @@ type failoverStore struct {
 	polled bool
 }
 
-func failoverRows() []fileRow {
-	exact := failoverStore{every: 5000, overlap: 300}
-	unrecorded := exact
-	unrecorded.unrecorded = true
-	polled := failoverStore{every: 12, overlap: 4, polled: true}
-	return []fileRow{
-		{"200 failovers", "ordered-lag", 1e6, unrecorded.write},
-		{"200 failovers, with their leaders", "ordered-lag", 1e6, exact.write},
-		{"800 polled failovers", "ordered-lag", 800 * polled.every, polled.write},
-		{"800 polled failovers, ten times", "ordered-lag", 8000 * polled.every, polled.write},
-	}
-}
-
 func (s failoverStore) write(out *bufio.Writer, operations int) error {
 	random := rand.New(rand.NewPCG(2, 2))
 	var values, oldValues [5]int

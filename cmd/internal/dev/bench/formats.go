@@ -130,16 +130,17 @@ func (s fileFormat) newGenerator(client int) generator {
 	}
 }
 
-// saveHistory writes a history into a folder, and returns the arguments that name it and its size.
-func (s fileFormat) saveHistory(dir string, operations int) (args []string, size int64, err error) {
+// saveHistory writes a history into a folder, and returns its check and its size.
+func (s fileFormat) saveHistory(binary, dir string, operations int) (check checkCommand, size int64, err error) {
+	var args []string
 	for client := 0; client == 0 || (s.merged && client < spellingClients); client++ {
 		name := filepath.Join(dir, fmt.Sprint("history", client))
 		if err := cmp.Or(os.MkdirAll(dir, 0o777), s.newGenerator(client).toFile(name, operations)); err != nil {
-			return nil, 0, err
+			return check, 0, err
 		}
 		info, err := os.Stat(name)
 		if err != nil {
-			return nil, 0, err
+			return check, 0, err
 		}
 		args = append(args, name)
 		size += info.Size()
@@ -147,7 +148,7 @@ func (s fileFormat) saveHistory(dir string, operations int) (args []string, size
 	if s.merged {
 		args = append(args, "--merge")
 	}
-	return args, size, nil
+	return checkCommand{binary: binary, args: args}, size, nil
 }
 
 // checkFormats measures one history in several formats. Each takes turns with our JSONL.
@@ -159,7 +160,7 @@ func (b *bench) checkFormats(binary, dir string, formats []fileFormat) error {
 	ourDir := filepath.Join(dir, "ours")
 	otherDir := filepath.Join(dir, "other")
 	for _, operations := range b.sizes {
-		ours, ourSize, err := spellings[0].saveHistory(ourDir, operations)
+		ours, ourSize, err := spellings[0].saveHistory(binary, ourDir, operations)
 		if err != nil {
 			return err
 		}
@@ -169,13 +170,11 @@ func (b *bench) checkFormats(binary, dir string, formats []fileFormat) error {
 		}
 		var all []cost
 		for _, s := range formats {
-			other, size, err := s.saveHistory(otherDir, operations)
+			other, size, err := s.saveHistory(binary, otherDir, operations)
 			if err != nil {
 				return err
 			}
-			base, c, err := inTurns(rounds,
-				func() (cost, error) { return measureCommand(binary, append([]string{"check"}, ours...)...) },
-				func() (cost, error) { return measureCommand(binary, append([]string{"check"}, other...)...) })
+			base, c, err := inTurns(rounds, ours, other)
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
@@ -197,11 +196,11 @@ func medianCost(costs []cost) cost {
 }
 
 // inTurns measures two commands in turns, and returns the median cost of each.
-func inTurns(rounds int, first, second func() (cost, error)) (ofFirst, ofSecond cost, err error) {
+func inTurns(rounds int, first, second checkCommand) (ofFirst, ofSecond cost, err error) {
 	var costs [2][]cost
 	for range rounds {
-		for n, run := range []func() (cost, error){first, second} {
-			c, err := run()
+		for n, check := range []checkCommand{first, second} {
+			c, err := check.measure()
 			if err != nil {
 				return cost{}, cost{}, err
 			}

@@ -116,9 +116,7 @@ func (b *bench) checkLevels(binary, dir string, rows []levelRow) error {
 			if err := generator(r.store.write).toFile(file, operations); err != nil {
 				return err
 			}
-			base, c, err := inTurns(rounds,
-				func() (cost, error) { return fileRow{holds: violated}.measureCheck(binary, file) },
-				func() (cost, error) { return fileRow{holds: string(r.level)}.measureCheck(binary, file) })
+			base, c, err := inTurns(rounds, checkAtLevel(binary, file, violated), checkAtLevel(binary, file, string(r.level)))
 			if err != nil {
 				return fmt.Errorf("%s: %w", r.name, err)
 			}

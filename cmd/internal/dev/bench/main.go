@@ -18,6 +18,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 // bench is what to measure.
@@ -47,21 +49,23 @@ func main() {
 	})
 	flag.StringVar(&b.against, "against", "", "another stalemate, such as a release, that takes turns with this one on each file")
 	flag.Parse()
-	if err := b.run(); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
-		os.Exit(1)
-	}
+	tool.ExitOnError("bench", b.run())
 }
 
 func (b *bench) run() error {
+	dir, err := os.MkdirTemp("", "stalemate-bench")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
 	// On Linux a command's peak memory is at least its parent's memory, so files come first.
-	if err := b.checkFiles(); err != nil {
+	if err := b.checkFiles(dir); err != nil {
 		return err
 	}
 	if err := b.checkModels(); err != nil || !b.only.MatchString("overhead") {
 		return err
 	}
-	table, err := measureOverhead(20_000)
+	table, err := measureOverhead(dir, 20_000)
 	fmt.Print("\n", table)
 	return err
 }

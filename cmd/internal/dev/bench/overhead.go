@@ -23,12 +23,7 @@ import (
 // measureOverhead tells, as a table, what the tool itself adds to an operation on a live
 // system: the recording, and the way to a node that answers at once and back.
 // Whatever an operation takes beyond that is the system's.
-func measureOverhead(operations int) (string, error) {
-	dir, err := os.MkdirTemp("", "stalemate-bench")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(dir)
+func measureOverhead(dir string, operations int) (string, error) {
 	file, err := os.Create(filepath.Join(dir, "history.jsonl"))
 	if err != nil {
 		return "", err

@@ -8,7 +8,7 @@ import (
 )
 
 func TestOverheadIsMeasured(t *testing.T) {
-	table, err := measureOverhead(50)
+	table, err := measureOverhead(t.TempDir(), 50)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,9 +57,7 @@ func (b *bench) checkScriptLogs(binary, dir string, logs []scriptLog) error {
 			if operations > 2e6 {
 				rounds = 1
 			}
-			base, c, err := inTurns(rounds,
-				func() (cost, error) { return measureCommand(binary, "check", ours) },
-				func() (cost, error) { return measureCommand(binary, "check", log) })
+			base, c, err := inTurns(rounds, checkCommand{binary: binary, args: []string{ours}}, checkCommand{binary: binary, args: []string{log}})
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}

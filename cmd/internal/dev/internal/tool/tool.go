@@ -1,9 +1,10 @@
-// Package tool runs programs such as go and git.
+// Package tool has what the commands for developers share to run programs such as go and git, and to exit.
 package tool
 
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 )
@@ -24,4 +25,12 @@ func Output(c *exec.Cmd) (string, error) {
 		err = fmt.Errorf("%s: %w\n%s", c, err, exit.Stderr)
 	}
 	return strings.TrimSpace(string(out)), err
+}
+
+// ExitOnError prints an error after the name of the command, and exits with the code 1. It does nothing if err is nil.
+func ExitOnError(command string, err error) {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %v\n", command, err)
+		os.Exit(1)
+	}
 }
