@@ -57,14 +57,11 @@ func (r release) commitHash(ctx context.Context) (string, error) {
 
 // exportCommit writes the source of a commit to a new folder.
 func exportCommit(ctx context.Context, commit, dir string) error {
-	if err := os.Mkdir(dir, 0o777); err != nil {
-		return err
-	}
 	archive := dir + ".tar"
-	if err := tool.Run(exec.CommandContext(ctx, "git", "archive", "--output", archive, commit)); err != nil {
+	if err := tool.Run(exec.CommandContext(ctx, "git", "archive", "--prefix", filepath.Base(dir)+"/", "--output", archive, commit)); err != nil {
 		return err
 	}
-	return tool.Run(exec.CommandContext(ctx, "tar", "-xf", archive, "-C", dir))
+	return tool.Run(exec.CommandContext(ctx, "tar", "-xf", archive, "-C", filepath.Dir(dir)))
 }
 
 // buildProgram builds as make build does, with the GOFLAGS that make exports. Any other flag for the compiler, even

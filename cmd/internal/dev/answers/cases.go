@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -40,9 +41,9 @@ type testCase struct {
 // isRight reports whether an exit code is an answer, and a right one. A refusal is no answer.
 func (c *testCase) isRight(code int) bool {
 	if c.rightCodes == nil {
-		return code == exitHolds || code == exitViolated
+		return code == cli.ExitHolds || code == cli.ExitViolated
 	}
-	return code != exitRefused && slices.Contains(c.rightCodes, strconv.Itoa(code))
+	return code != cli.ExitUsage && slices.Contains(c.rightCodes, strconv.Itoa(code))
 }
 
 func describeCases(cases []testCase) string {

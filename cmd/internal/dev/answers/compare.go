@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
 // A change is a difference from a release that needs a fix, or an entry in corrections.txt.
@@ -63,20 +65,20 @@ func (c *comparison) compareFields(tc testCase, before, after result) {
 }
 
 func isVerdict(exitCode int) bool {
-	return exitCode == exitHolds || exitCode == exitViolated || exitCode == exitUndecided
+	return exitCode == cli.ExitHolds || exitCode == cli.ExitViolated || exitCode == cli.ExitUndecided
 }
 
 // isImprovement reports whether a different exit code is known to be better, and so needs no entry in corrections.txt.
 func isImprovement(tc testCase, before, after int) bool {
 	if tc.kind == simulatedRun {
 		// Nothing records the right answer of a run. But a release may not have had its trouble or condition yet.
-		return before == exitRefused
+		return before == cli.ExitUsage
 	}
 	if !tc.isRight(after) {
 		return false
 	}
 	// A manifest may accept undecided beside the true answer, which is better.
-	isNowDecided := before == exitUndecided && (after == exitHolds || after == exitViolated)
+	isNowDecided := before == cli.ExitUndecided && (after == cli.ExitHolds || after == cli.ExitViolated)
 	return isNowDecided || !tc.isRight(before)
 }
 

@@ -3,6 +3,8 @@ package main
 import (
 	"slices"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
 // changesBetween returns what compare finds in one case.
@@ -70,14 +72,14 @@ func TestLostFieldsAreFound(t *testing.T) {
 }
 
 func TestFieldsAreOnlyComparedBetweenLikeResults(t *testing.T) {
-	before := result{exitCode: exitViolated, output: []byte(`{"proof":1}`)}
-	if got := changesBetween(releases[0], testCase{rightCodes: []string{"0"}}, before, result{exitCode: exitHolds}); got != nil {
+	before := result{exitCode: cli.ExitViolated, output: []byte(`{"proof":1}`)}
+	if got := changesBetween(releases[0], testCase{rightCodes: []string{"0"}}, before, result{exitCode: cli.ExitHolds}); got != nil {
 		t.Errorf("a corrected answer: got %q", got)
 	}
-	if got := changesBetween(releases[0], testCase{}, before, result{exitCode: exitViolated, mayBeIncomplete: true}); got != nil {
+	if got := changesBetween(releases[0], testCase{}, before, result{exitCode: cli.ExitViolated, mayBeIncomplete: true}); got != nil {
 		t.Errorf("a search that hit a limit: got %q", got)
 	}
-	if got := changesBetween(release{corpusCodesOnly: true}, testCase{}, before, result{exitCode: exitViolated}); got != nil {
+	if got := changesBetween(release{corpusCodesOnly: true}, testCase{}, before, result{exitCode: cli.ExitViolated}); got != nil {
 		t.Errorf("an older release: got %q", got)
 	}
 }

@@ -19,14 +19,6 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// The exit codes of stalemate that the comparison tells apart.
-const (
-	exitHolds     = 0
-	exitViolated  = 1
-	exitUndecided = 2
-	exitRefused   = 254
-)
-
 // A result is what a program answered in one case.
 type result struct {
 	exitCode int

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
 // fakeProgram returns a shell script that stands in for stalemate.
@@ -30,7 +32,7 @@ func TestAStoredRunInTheCorpusIsNotChanged(t *testing.T) {
 		results, err := r.runAll(t.Context(), program, cases)
 		got := results["run"]
 		_, hasOldField := fieldsOf(got.output)["old"]
-		if err != nil || got.exitCode != exitViolated || !hasOldField || got.mayBeIncomplete {
+		if err != nil || got.exitCode != cli.ExitViolated || !hasOldField || got.mayBeIncomplete {
 			t.Fatalf("got %+v, %v", got, err)
 		}
 	}

@@ -71,19 +71,17 @@ var listIndex = regexp.MustCompile(`\[\d+\]`)
 // printDifferences prints the differences of one case, and returns their paths without the indexes of lists. If a field
 // differs in several elements of a list, only the first is printed.
 func printDifferences(out io.Writer, differences []difference) (paths []string) {
-	printed := 0
 	for _, d := range differences {
 		path := listIndex.ReplaceAllString(d.path, "[]")
 		if slices.Contains(paths, path) {
 			continue
 		}
 		paths = append(paths, path)
-		if printed < maxDifferencesPerCase {
+		if len(paths) <= maxDifferencesPerCase {
 			fmt.Fprintf(out, "    %s\n", d)
-			printed++
 		}
 	}
-	if printed < len(differences) {
+	if printed := min(len(paths), maxDifferencesPerCase); printed < len(differences) {
 		fmt.Fprintf(out, "    and %d more\n", len(differences)-printed)
 	}
 	return paths

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
 func TestEveryChangedByteIsFound(t *testing.T) {
@@ -47,7 +49,7 @@ func TestTheWholeComparisonListsCasesAndCountsPaths(t *testing.T) {
 	}
 	current := map[string]result{
 		"same": {output: []byte(`{"a":1}`)},
-		"code": {output: []byte(`{"e":[{"n":2}]}`), exitCode: exitUndecided},
+		"code": {output: []byte(`{"e":[{"n":2}]}`), exitCode: cli.ExitUndecided},
 		"list": {output: []byte(`{"e":[{"n":2},{"n":3}]}`), mayBeIncomplete: true},
 	}
 	const want = `since main: code

@@ -82,11 +82,11 @@ func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) 
 	if err := os.RemoveAll(filepath.Join(dir, "nodes")); err != nil {
 		return tally{}, err
 	}
-	verdict, err := measure.ReadJSON[checker.Verdict](filepath.Join(dir, runs.VerdictFile))
+	verdict, err := jsonl.ReadOne[checker.Verdict](filepath.Join(dir, runs.VerdictFile))
 	if err != nil {
 		return tally{}, err
 	}
-	info, err := measure.ReadJSON[runs.Info](filepath.Join(dir, runs.InfoFile))
+	info, err := jsonl.ReadOne[runs.Info](filepath.Join(dir, runs.InfoFile))
 	if err != nil {
 		return tally{}, err
 	}

@@ -85,10 +85,8 @@ func internalTypes(m *apidiff.Module) (found []*types.TypeName) {
 		if p := queue[0]; !seen[p] && strings.HasPrefix(p.Path()+"/", m.Path+"/") {
 			seen[p] = true
 			queue = append(queue, p.Imports()...)
+			found = append(found, declaredTypes(p)...)
 		}
-	}
-	for p := range seen {
-		found = append(found, declaredTypes(p)...)
 	}
 	return slices.DeleteFunc(found, func(t *types.TypeName) bool { return !isInternal(t.Pkg()) })
 }

@@ -15,6 +15,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 const released = "cmd/internal/dev/compat/released"
@@ -24,10 +26,8 @@ func main() {
 	for _, p := range problems {
 		fmt.Println(p)
 	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "compat:", err)
-	}
-	if err != nil || len(problems) > 0 {
+	tool.ExitOnError("compat", err)
+	if len(problems) > 0 {
 		os.Exit(1)
 	}
 }

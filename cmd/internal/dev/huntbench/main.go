@@ -38,10 +38,21 @@ const (
 )
 
 type options struct {
-	benchPlan
-	program, store, results string
-	only                    regexp.Regexp
-	anew                    bool
+	program, store, results        string
+	only                           regexp.Regexp
+	seeds                          int
+	bugFor, virtualFor, correctFor time.Duration
+	anew                           bool
+}
+
+func (o options) timeLimit(s subject) time.Duration {
+	if s.group.correct {
+		return o.correctFor
+	}
+	if s.group.virtual {
+		return o.virtualFor
+	}
+	return o.bugFor
 }
 
 func main() {

@@ -12,52 +12,64 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
+// renderSummary returns the tables of the published page, which have a row for each group.
+func renderSummary(subjects []subject, all results) string {
+	bugs := "\n| planted bugs | found | median time |\n|---|--:|--:|\n"
+	alarms := "\n| hunts | systems | searched | faults | false alarms |\n|---|--:|--:|--:|--:|\n"
+	for _, g := range groups {
+		tried := all.ofTried(g.membersAmong(subjects))
+		if g.correct {
+			tries := slices.Concat(tried...)
+			faults, searched := totalEffort(tries)
+			alarms += fmt.Sprintf("| %s | %d | %.0f min | %d | %d |\n", g.title, len(tried), searched.Minutes(), faults, len(symptomCells(tries)))
+		} else {
+			times := timesToFind(tried)
+			bugs += fmt.Sprintf("| %s | %d of %d | %s |\n", g.title, len(times), len(tried), formatSeconds(median.Of(times)))
+		}
+	}
+	return bugs + alarms
+}
+
 // renderTables returns a table for each group that has one of the subjects.
 func renderTables(subjects []subject, all results) string {
 	var text strings.Builder
 	for _, g := range groups {
-		var rows strings.Builder
-		var count, tried, found, alarms, unrecovered int
-		for _, s := range subjects {
-			if s.group != g {
-				continue
-			}
-			tries := all.forSubject(s)
-			count++
-			if len(tries) > 0 {
-				tried++
-			}
-			if _, ok := timeToFind(tries); ok {
-				found++
-			}
-			alarms += len(symptomCells(tries))
-			for _, t := range tries {
-				if t.NoRecovery {
-					unrecovered++
-				}
-			}
-			rows.WriteString(formatRow(s, tries))
-		}
-		if count == 0 {
+		members := g.membersAmong(subjects)
+		if len(members) == 0 {
 			continue
 		}
-		sum := fmt.Sprintf("Found: %d of %d.", found, count)
+		tried := all.ofTried(members)
+		tries := slices.Concat(tried...)
+		sum := fmt.Sprintf("Found: %d of %d.", len(timesToFind(tried)), len(members))
 		header := bugHeader
 		if g.correct {
-			sum = fmt.Sprintf("False alarms: %d.", alarms)
+			sum = fmt.Sprintf("False alarms: %d.", len(symptomCells(tries)))
 			header = correctHeader
 		}
-		if tried == 0 {
+		if len(tried) == 0 {
 			sum = "Not run."
-		} else if tried < count {
-			sum += fmt.Sprintf(" Not run: %d of %d.", count-tried, count)
+		} else if len(tried) < len(members) {
+			sum += fmt.Sprintf(" Not run: %d of %d.", len(members)-len(tried), len(members))
 		}
-		if unrecovered > 0 {
-			sum += fmt.Sprintf(" Tries with no recovery: %d.", unrecovered)
+		if unrecovered := slices.DeleteFunc(tries, func(t huntResult) bool { return !t.NoRecovery }); len(unrecovered) > 0 {
+			sum += fmt.Sprintf(" Tries with no recovery: %d.", len(unrecovered))
 		}
-		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n%s%s", g.title, sum, header, rows.String())
+		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n%s", g.title, sum, header)
+		for _, s := range members {
+			text.WriteString(formatRow(s, all.forSubject(s)))
+		}
 	}
 	return text.String() + renderCostTable(subjects, all) + samePlays(subjects, all)
+}
+
+// timesToFind takes the tries of each bug, and returns the timeToFind of those that were found.
+func timesToFind(tried [][]huntResult) (times []time.Duration) {
+	for _, tries := range tried {
+		if after, found := timeToFind(tries); found {
+			times = append(times, after)
+		}
+	}
+	return times
 }
 
 // timeToFind returns the median time to the finding, if most tries found one. A miss counts as longer

@@ -72,6 +72,16 @@ func (r results) forSubject(s subject) []huntResult {
 	return slices.SortedFunc(maps.Values(r[s.id()]), func(a, b huntResult) int { return a.Seed - b.Seed })
 }
 
+// ofTried returns the results of each of the subjects that has any.
+func (r results) ofTried(subjects []subject) (tried [][]huntResult) {
+	for _, s := range subjects {
+		if tries := r.forSubject(s); len(tries) > 0 {
+			tried = append(tried, tries)
+		}
+	}
+	return tried
+}
+
 func readResults(file string) (results, error) {
 	all := results{}
 	return all, jsonl.Read(file, all.add)

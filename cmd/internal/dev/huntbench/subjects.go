@@ -2,8 +2,8 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
@@ -21,6 +21,10 @@ type subjectGroup struct {
 	correct bool
 	// virtual is true if they are hunted in virtual time.
 	virtual bool
+}
+
+func (g subjectGroup) membersAmong(subjects []subject) []subject {
+	return slices.DeleteFunc(slices.Clone(subjects), func(s subject) bool { return s.group != g })
 }
 
 var (
@@ -176,20 +180,4 @@ func unguardedToy(g toys.VisibleGuard) subject {
 // policyRequiring returns a policy that requires a level on a path. Most paths of the toys promise nothing.
 func policyRequiring(system, path string, level checker.Level) string {
 	return fmt.Sprintf("version: 1\nrequire:\n  %s:\n    %s: %s\n", system, path, level)
-}
-
-// A benchPlan says which tries are wanted.
-type benchPlan struct {
-	seeds                          int
-	bugFor, virtualFor, correctFor time.Duration
-}
-
-func (p benchPlan) timeLimit(s subject) time.Duration {
-	if s.group.correct {
-		return p.correctFor
-	}
-	if s.group.virtual {
-		return p.virtualFor
-	}
-	return p.bugFor
 }

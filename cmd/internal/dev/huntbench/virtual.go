@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
@@ -87,7 +87,7 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir st
 		return t, fmt.Errorf("%w: see %s", err, output.Name())
 	}
 	t.CPU = cpuTime(c)
-	o, err := measure.ReadJSON[struct {
+	o, err := jsonl.ReadOne[struct {
 		inprocess.Outcome
 		SamePlays int
 	}](file)

@@ -26,10 +26,7 @@ func main() {
 		testFlags = packages[i+1:]
 		packages = packages[:i]
 	}
-	if err := runTests(packages, testFlags); err != nil {
-		fmt.Fprintln(os.Stderr, "imitatemac:", err)
-		os.Exit(1)
-	}
+	tool.ExitOnError("imitatemac", runTests(packages, testFlags))
 }
 
 func runTests(packages, testFlags []string) error {

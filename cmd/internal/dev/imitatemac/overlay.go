@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"go/build"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
@@ -47,12 +47,8 @@ func writeOverlay(work string) (path string, affected map[string]bool, err error
 			return "", nil, err
 		}
 	}
-	text, err := json.Marshal(o)
-	if err != nil {
-		return "", nil, err
-	}
 	path = filepath.Join(work, "overlay.json")
-	return path, affected, os.WriteFile(path, text, 0o644)
+	return path, affected, jsonl.WriteOne(path, o)
 }
 
 // addPackage adds the substitutions for the files in dir, and writes the substitutes into the folder work.

@@ -4,11 +4,11 @@ import "testing"
 
 func TestEveryExplainedMutantExists(t *testing.T) {
 	t.Chdir("../../../..")
-	sources, err := readSources(roots)
+	_, all, err := readSources(checksFolder)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readEntries(equivalentFiles, mutantsOf(sources)); err != nil {
+	if _, err := readEntries(equivalentFiles, all); err != nil {
 		t.Errorf("correct or remove these entries:\n%v", err)
 	}
 }

@@ -12,14 +12,13 @@ import (
 	"strings"
 )
 
-// roots are the folders of the checks. All source in and below them is mutated.
-var roots = []string{"checker"}
+// checksFolder has the checks. All source in and below it is mutated.
+const checksFolder = "checker"
 
-// readSources reads the source files in and below some folders. It leaves out tests, and
-// packages that import "testing", since such packages only help tests.
-func readSources(folders []string) (sources []*source, err error) {
-	count := 0
-	visit := func(folder string, entry fs.DirEntry, err error) error {
+// readSources reads the source files in and below a folder, and lists their mutants in the order of their numbers.
+// It leaves out tests, and packages that import "testing", since such packages only help tests.
+func readSources(root string) (sources []*source, all []*mutant, err error) {
+	err = filepath.WalkDir(root, func(folder string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
@@ -33,29 +32,16 @@ func readSources(folders []string) (sources []*source, err error) {
 			return err
 		}
 		for _, name := range p.GoFiles {
-			s, err := readSource(path.Join(filepath.ToSlash(folder), name), count)
+			s, err := readSource(path.Join(filepath.ToSlash(folder), name), len(all))
 			if err != nil {
 				return err
 			}
 			sources = append(sources, s)
-			count += len(s.mutants)
+			all = append(all, s.mutants...)
 		}
 		return nil
-	}
-	for _, folder := range folders {
-		if err := filepath.WalkDir(folder, visit); err != nil {
-			return nil, err
-		}
-	}
-	return sources, nil
-}
-
-// mutantsOf lists the mutants of all sources, in the order of their numbers.
-func mutantsOf(sources []*source) (all []*mutant) {
-	for _, s := range sources {
-		all = append(all, s.mutants...)
-	}
-	return all
+	})
+	return sources, all, err
 }
 
 // mutantsWithin returns the mutants in some files and folders, or all if there are no names. As for the
@@ -75,7 +61,7 @@ func mutantsWithin(all []*mutant, names []string) ([]*mutant, error) {
 			}
 		}
 		if _, err := os.Stat(folder); err != nil && len(chosen) == before {
-			return nil, fmt.Errorf("expected a file or folder in %s: %w", strings.Join(roots, " or "), err)
+			return nil, fmt.Errorf("expected a file or folder in %s: %w", checksFolder, err)
 		}
 	}
 	slices.SortFunc(chosen, func(a, b *mutant) int { return a.number - b.number })

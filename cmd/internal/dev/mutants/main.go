@@ -38,15 +38,15 @@ import (
 
 // options say which mutants to try, and how.
 type options struct {
-	roots, names     []string
-	equivalents      string
-	part, again, run string
-	all, verbose     bool
+	root, equivalents string
+	names             []string
+	part, again, run  string
+	all, verbose      bool
 	trialSettings
 }
 
 func main() {
-	o := options{roots: roots, equivalents: equivalentFiles, trialSettings: trialSettings{scales: []int{1, 100}, progress: os.Stderr}}
+	o := options{root: checksFolder, equivalents: equivalentFiles, trialSettings: trialSettings{scales: []int{1, 100}, progress: os.Stderr}}
 	flag.StringVar(&o.part, "part", "1/1", "the part of the mutants to try, such as 2/8")
 	flag.BoolVar(&o.all, "all", false, "also mutate the files that only describe a result")
 	flag.StringVar(&o.again, "again", "", "try only the mutants that need a test according to the report in this file")
@@ -75,11 +75,10 @@ var (
 
 // tryMutants tries the mutants and writes the report. After an error or an interrupt, it reports how far it came.
 func (o options) tryMutants(ctx context.Context, w io.Writer) error {
-	sources, err := readSources(o.roots)
+	sources, all, err := readSources(o.root)
 	if err != nil {
 		return err
 	}
-	all := mutantsOf(sources)
 	if len(all) >= choice.MaxMutants {
 		return fmt.Errorf("there are %d mutants: raise choice.MaxMutants", len(all))
 	}
@@ -96,12 +95,8 @@ func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	var packages []string
-	for _, root := range o.roots {
-		packages = append(packages, "./"+root+"/...")
-	}
 	fmt.Fprintf(o.progress, "compiling %d mutants\n", len(mutants))
-	tests, err := compileTests(ctx, dir, sources, mutants, packages, o.run)
+	tests, err := compileTests(ctx, dir, sources, mutants, "./"+o.root+"/...", o.run)
 	if err != nil {
 		return err
 	}

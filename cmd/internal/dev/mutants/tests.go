@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/mutants/choice"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -40,7 +40,7 @@ const choiceDirectory = "internal/mutantchoice"
 
 // compileTests builds the tests of each package that uses a file of the mutants, and lists the tests that
 // match a pattern, except those of the corpus. The files are replaced through -overlay, so nothing changes outside dir.
-func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string) ([]*test, error) {
+func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages, pattern string) ([]*test, error) {
 	replace := map[string]string{choiceDirectory + "/choice.go": "cmd/internal/dev/mutants/choice/choice.go"}
 	mutated := map[string]bool{}
 	for n, s := range sources {
@@ -54,16 +54,12 @@ func compileTests(ctx context.Context, dir string, sources []*source, mutants []
 		mutated[path.Dir(s.file)] = true
 	}
 	overlay := filepath.Join(dir, "overlay.json")
-	text, err := json.Marshal(map[string]map[string]string{"Replace": replace})
-	if err == nil {
-		err = os.WriteFile(overlay, text, 0o600)
-	}
-	if err != nil {
+	if err := jsonl.WriteOne(overlay, map[string]map[string]string{"Replace": replace}); err != nil {
 		return nil, err
 	}
 	// A line for each test binary: its folder, its module, and all that it imports.
 	const format = `{{if and (eq .Name "main") (not .Match)}}{{.Dir}}{{"\t"}}{{.Module.Path}}{{range .Deps}}{{"\t"}}{{.}}{{end}}{{end}}`
-	list, err := tool.Output(exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f", format}, packages...)...))
+	list, err := tool.Output(exec.CommandContext(ctx, "go", "list", "-test", "-f", format, packages))
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,8 @@ import (
 	"sync"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 // Most files are the same on all platforms, and are parsed once.
@@ -48,10 +50,7 @@ func main() {
 			Tests:     true,
 			Env:       append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch),
 		}, "./...")
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
+		tool.ExitOnError("platforms", err)
 		if packages.PrintErrors(found) > 0 || len(found) == 0 {
 			failed = true
 		}

@@ -19,6 +19,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 const (
@@ -36,10 +38,7 @@ func main() {
 	flag.BoolVar(&o.strict, "strict", false, "fail also if a quick test finds that the machine lacks something")
 	flag.TextVar(&o.only, "only", regexp.MustCompile(""), "run only the tests whose FOLDER.NAME matches this `expression`")
 	flag.Parse()
-	if err := run(steps, flag.Args(), o, os.Stdout); err != nil {
-		fmt.Fprintln(os.Stderr, "tiers:", err)
-		os.Exit(1)
-	}
+	tool.ExitOnError("tiers", run(steps, flag.Args(), o, os.Stdout))
 }
 
 // run goes on after a step has failed, so that one run shows all failures.

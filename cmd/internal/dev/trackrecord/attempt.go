@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
@@ -170,11 +170,7 @@ func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, e
 func (r runner) shrinkFinding(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
 	state.Findings = state.Findings[i : i+1]
 	state.Finished = false
-	text, err := json.Marshal(state)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(r.huntDir(s), "hunt.json"), text, 0o666)
-	}
-	if err != nil {
+	if err := jsonl.WriteOne(filepath.Join(r.huntDir(s), "hunt.json"), state); err != nil {
 		return nil, err
 	}
 	return r.runHuntCommand(ctx, s, state.Spent, r.shrinkFor, func(s *hunt.State) bool { return s.Findings[0].Trial.Rounds > 1 })

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	_ "github.com/stalemate-io/stalemate/experiment" // registers the systems, whose known symptoms do not count
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
@@ -26,7 +26,7 @@ func anomalyPattern(kinds ...string) *regexp.Regexp {
 // The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that
 // crashed or did not restart.
 func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
-	v, err := measure.ReadJSON[checker.Verdict](filepath.Join(run, runs.VerdictFile))
+	v, err := jsonl.ReadOne[checker.Verdict](filepath.Join(run, runs.VerdictFile))
 	if err != nil {
 		return false, false, err
 	}

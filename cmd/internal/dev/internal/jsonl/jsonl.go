@@ -1,5 +1,5 @@
 // Package jsonl reads and writes the files in which commands keep their results, one JSON value on
-// each line.
+// each line. It also handles files that have a single value.
 package jsonl
 
 import (
@@ -54,3 +54,18 @@ func Append[T any](file string, value T) error {
 	}
 	return errors.Join(json.NewEncoder(f).Encode(value), f.Close())
 }
+
+// ReadOne returns the only value of a file, which may span lines.
+func ReadOne[T any](file string) (value T, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return value, err
+	}
+	if err := json.Unmarshal(text, &value); err != nil {
+		return value, fmt.Errorf("%s: %w", file, err)
+	}
+	return value, nil
+}
+
+// WriteOne replaces the file with a single value.
+func WriteOne[T any](file string, value T) error { return Write(file, map[string]T{"": value}) }

@@ -4,7 +4,6 @@ package measure
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -18,18 +17,15 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
 // Main calls update with a context that a signal cancels, and exits if it fails.
 func Main(command string, update func(context.Context) error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := update(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", command, err)
-		os.Exit(1)
-	}
+	defer stop()
+	tool.ExitOnError(command, update(ctx))
 }
 
 // A Job is one measurement.
@@ -93,18 +89,6 @@ func Verdict(ctx context.Context, c *exec.Cmd) (*checker.Verdict, error) {
 		return nil, err
 	}
 	return checker.ParseVerdict(out.Bytes(), c.String())
-}
-
-// ReadJSON decodes a file that a run has written.
-func ReadJSON[T any](file string) (content T, err error) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return content, err
-	}
-	if err := json.Unmarshal(text, &content); err != nil {
-		return content, fmt.Errorf("%s: %w", file, err)
-	}
-	return content, nil
 }
 
 // Hunt runs a hunt in dir, and interrupts it once enough reports true.
