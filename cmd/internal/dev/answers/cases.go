@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -107,25 +108,21 @@ func simulatedCase(line string) testCase {
 // corpusCases returns the rows of the manifests in a folder and in the folders directly below it. The first
 // column of a manifest has the file. Some go on with "flags" and "right exit codes".
 func corpusCases(corpus string) (cases []testCase, err error) {
-	manifests, err := filepath.Glob(filepath.Join(corpus, "*", "MANIFEST.tsv"))
+	manifests, err := fs.Glob(os.DirFS(corpus), "*/MANIFEST.tsv")
 	if err != nil || len(manifests) == 0 {
 		return nil, err
 	}
-	for _, manifest := range append(manifests, filepath.Join(corpus, "MANIFEST.tsv")) {
-		text, err := os.ReadFile(manifest)
+	for _, manifest := range append(manifests, "MANIFEST.tsv") {
+		text, err := os.ReadFile(filepath.Join(corpus, manifest))
 		if err != nil {
 			return nil, err
 		}
-		dir := filepath.Dir(manifest)
-		relativeDir, err := filepath.Rel(corpus, dir)
-		if err != nil {
-			return nil, err
-		}
+		relativeDir := filepath.Dir(manifest)
 		rows := strings.Split(strings.TrimSpace(string(text)), "\n")
 		hasCodes := strings.HasPrefix(rows[0], "file\tflags\tright exit codes")
 		for _, row := range rows[1:] {
 			cells := strings.Split(row, "\t")
-			c := testCase{kind: corpusRow, dir: dir, args: []string{cells[0]}}
+			c := testCase{kind: corpusRow, dir: filepath.Join(corpus, relativeDir), args: []string{cells[0]}}
 			if hasCodes && len(cells) > 2 {
 				c.args = append(c.args, strings.Fields(cells[1])...)
 				c.rightCodes = strings.Fields(cells[2])

@@ -48,10 +48,10 @@ func main() {
 	flag.StringVar(&o.only, "only", "", "compare only the cases whose names match this pattern, such as 'run push *'")
 	flag.Parse()
 	o.releaseNames = flag.Args()
-	measure.Main("answers", func(ctx context.Context) error { return run(ctx, o) })
+	measure.Main("answers", func(ctx context.Context, scratch string) error { return run(ctx, o, scratch) })
 }
 
-func run(ctx context.Context, o options) error {
+func run(ctx context.Context, o options, scratch string) error {
 	if o.whole && len(o.releaseNames) == 0 {
 		return errors.New("-whole needs a commit to compare with, such as HEAD or main")
 	}
@@ -64,11 +64,6 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	scratch, err := os.MkdirTemp("", "stalemate-answers")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(scratch)
 
 	fmt.Println("comparing", describeCases(cases))
 	program := filepath.Join(scratch, "stalemate")

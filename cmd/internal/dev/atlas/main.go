@@ -38,7 +38,7 @@ func main() {
 	only := flag.String("only", "", "do only runs whose command contains this")
 	anew := flag.Bool("anew", false, "forget the results so far")
 	flag.Parse()
-	measure.Main("atlas", func(ctx context.Context) error { return updateTables(ctx, r, *only, *anew) })
+	measure.Main("atlas", func(ctx context.Context, _ string) error { return updateTables(ctx, r, *only, *anew) })
 }
 
 // updateTables does the missing runs and writes the tables.

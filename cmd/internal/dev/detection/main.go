@@ -74,20 +74,15 @@ func main() {
 	flag.TextVar(&only, "only", regexp.MustCompile(""), "measure only the rows whose system matches this `regexp`; the others stay")
 	sample := flag.Int("sample", 0, "do at most so many `runs` of each system, and leave the page as it is")
 	flag.Parse()
-	measure.Main("detection", func(ctx context.Context) error { return updateTable(ctx, &only, *sample) })
+	measure.Main("detection", func(ctx context.Context, scratch string) error { return updateTable(ctx, scratch, &only, *sample) })
 }
 
-func updateTable(ctx context.Context, only *regexp.Regexp, sample int) error {
-	built, err := os.MkdirTemp("", "stalemate-detection-")
+func updateTable(ctx context.Context, scratch string, only *regexp.Regexp, sample int) error {
+	zoo, err := planted.Build(ctx, scratch)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(built)
-	zoo, err := planted.Build(ctx, built)
-	if err != nil {
-		return err
-	}
-	if err := buildModuleCopy(ctx, "examples/raft", filepath.Join(built, "raft")); err != nil {
+	if err := buildModuleCopy(ctx, "examples/raft", filepath.Join(scratch, "raft")); err != nil {
 		return fmt.Errorf("building examples/raft: %w", err)
 	}
 	page, err := os.ReadFile(pageFile)
@@ -95,7 +90,7 @@ func updateTable(ctx context.Context, only *regexp.Regexp, sample int) error {
 		return err
 	}
 	table := "| system | path | runs | fail | pass | stale reads | failovers | reads at the old leader |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
-	for _, s := range allSubjects(zoo, filepath.Join(built, "raft", "raft.yaml")) {
+	for _, s := range allSubjects(zoo, filepath.Join(scratch, "raft", "raft.yaml")) {
 		if !only.MatchString(s.name) {
 			for line := range strings.Lines(string(page)) {
 				if strings.HasPrefix(line, "| "+s.name+" |") {

@@ -58,8 +58,7 @@ func (o options) timeLimit(s subject) time.Duration {
 func main() {
 	var o options
 	flag.StringVar(&o.program, "program", "bin/stalemate", "`file` of the program that hunts")
-	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile)
-	flag.StringVar(&o.store, "store", "", "`folder` in which the hunts are kept (default store/hunt-bench, or hunts in the folder of -results)")
+	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile+"; if given, it also gets the hunts, in place of store/"+target)
 	flag.TextVar(&o.only, "only", regexp.MustCompile(""), "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/, correct/ or virtual-")
 	flag.IntVar(&o.seeds, "seeds", 3, "try the seeds from 1 to this; 0 only writes the tables")
 	flag.DurationVar(&o.bugFor, "for", 3*time.Minute, "how long to hunt for a bug, with each seed")
@@ -71,15 +70,15 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
+	o.store = filepath.Join("store", target)
 	if filepath.Clean(o.results) != filepath.FromSlash(published) {
-		o.store = cmp.Or(o.store, filepath.Join(o.results, "hunts"))
+		o.store = filepath.Join(o.results, "hunts")
 	}
-	o.store = cmp.Or(o.store, filepath.Join("store", target))
-	measure.Main("huntbench", func(ctx context.Context) error { return updateResults(ctx, o) })
+	measure.Main("huntbench", func(ctx context.Context, scratch string) error { return updateResults(ctx, o, scratch) })
 }
 
 // updateResults makes the missing tries, and prints the tables of the chosen subjects.
-func updateResults(ctx context.Context, o options) error {
+func updateResults(ctx context.Context, o options, scratch string) error {
 	chosen := slices.DeleteFunc(allSubjects(), func(s subject) bool { return !o.only.MatchString(s.id()) })
 	if len(chosen) == 0 {
 		return fmt.Errorf("-only: no subject matches %q", &o.only)
@@ -88,22 +87,17 @@ func updateResults(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	failed := tryMissing(ctx, o, chosen, done)
+	failed := tryMissing(ctx, o, scratch, chosen, done)
 	fmt.Print(renderTables(chosen, done))
 	return failed
 }
 
 // tryMissing adds the missing tries to done and to the files, one at a time. Every subject gets its
 // first seed before any gets its second. A hunt that fails to run does not stop the others.
-func tryMissing(ctx context.Context, o options, chosen []subject, done results) error {
+func tryMissing(ctx context.Context, o options, scratch string, chosen []subject, done results) error {
 	if o.seeds == 0 {
 		return nil
 	}
-	scratch, err := os.MkdirTemp("", "stalemate-hunt-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(scratch)
 	r, err := newRunner(ctx, o.program, o.store, scratch)
 	if err != nil {
 		return err
@@ -137,19 +131,14 @@ func writePage(dir string) (results, error) {
 		return nil, err
 	}
 	file := filepath.Join(dir, pageFile)
-	old, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		old, err = os.ReadFile(filepath.Join(published, pageFile))
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+		page, err := os.ReadFile(filepath.Join(published, pageFile))
+		if err != nil {
+			return nil, err
+		}
+		if err := cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(file, page, 0o644)); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	text, err := generated.Replace(string(old), target, renderSummary(allSubjects(), all))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	return all, os.WriteFile(file, []byte(text), 0o644)
+	return all, generated.Update(file, target, renderSummary(allSubjects(), all))
 }

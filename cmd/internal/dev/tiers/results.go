@@ -137,20 +137,14 @@ func (r *results) skip(id symbol, state progress, maySkip bool) error {
 
 func reasonFor(lacking needs.Need) string { return "needs " + string(lacking) }
 
-// leftOut returns the tests that ran in no step, by reason.
-func (r *results) leftOut() map[string][]string {
+// printSummary counts the tests, and writes the names of the tests that ran in no step to list, by reason.
+func (r *results) printSummary(list io.Writer) {
 	byReason := map[string][]string{}
 	for id, reason := range r.skipped {
 		if !r.passed[id] && !r.failed[id] {
 			byReason[reason] = append(byReason[reason], id.String())
 		}
 	}
-	return byReason
-}
-
-// printSummary counts the tests, and writes the names of the tests that were left out to list.
-func (r *results) printSummary(list io.Writer) {
-	byReason := r.leftOut()
 	skipped := 0
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		names := slices.Sorted(slices.Values(byReason[reason]))

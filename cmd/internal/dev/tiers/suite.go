@@ -32,14 +32,11 @@ type suite struct {
 }
 
 // selectTests returns the tests that the suite has on this machine.
-func (s suite) selectTests(tests []test, o options) (selected []test) {
-	for _, t := range tests {
+func (s suite) selectTests(tests []test, o options) []test {
+	return slices.DeleteFunc(slices.Clone(tests), func(t test) bool {
 		isInGroup := slices.ContainsFunc(s.groups, func(g *group) bool { return g.includes(t) })
-		if isInGroup && o.only.MatchString(t.String()) && s.covers(t, build.Default) {
-			selected = append(selected, t)
-		}
-	}
-	return selected
+		return !isInGroup || !o.only.MatchString(t.String()) || !s.covers(t, build.Default)
+	})
 }
 
 // arguments returns the packages and the flag with which go test runs the selected tests.

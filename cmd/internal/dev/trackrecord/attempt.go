@@ -46,11 +46,8 @@ func (r runner) allAttempts() []attempt {
 	}
 	for _, s := range surveys {
 		hunts = append(hunts, attempt{Name: s.name(), Do: func(ctx context.Context) (result, error) {
-			state, err := r.runNewHunt(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
-			if err != nil {
-				return result{}, err
-			}
-			return summarizeHunt(state), nil
+			_, got, err := r.runNewHunt(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
+			return got, err
 		}})
 	}
 	return append(schedules, hunts...)
@@ -132,11 +129,10 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 		})
 	}
 	affected := server{b.system, b.affected}
-	state, err := r.runNewHunt(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
+	state, got, err := r.runNewHunt(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
 	if err != nil {
 		return result{}, err
 	}
-	got := summarizeHunt(state)
 	i := matching(state)
 	if i < 0 {
 		return got, nil
@@ -157,12 +153,21 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 
 func (r runner) huntDir(s server) string { return filepath.Join(r.store, "hunt-"+s.system+s.version) }
 
-// runNewHunt runs a new hunt without shrinking, until the time is up or enough reports true.
-func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
+// runNewHunt runs a new hunt without shrinking, until the time is up or enough reports true. The result sums it up.
+func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, result, error) {
 	if err := os.RemoveAll(r.huntDir(s)); err != nil {
-		return nil, err
+		return nil, result{}, err
 	}
-	return r.runHuntCommand(ctx, s, limit, 0, enough)
+	state, err := r.runHuntCommand(ctx, s, limit, 0, enough)
+	if err != nil {
+		return nil, result{}, err
+	}
+	got := result{Searched: state.Covered.Time}
+	got.Trials, got.Faults = state.Covered.Totals()
+	for _, f := range state.Findings {
+		got.Findings = append(got.Findings, f.Symptom.String())
+	}
+	return state, got, nil
 }
 
 // shrinkFinding resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
@@ -185,13 +190,4 @@ func (r runner) runHuntCommand(ctx context.Context, s server, limit, shrinkFor t
 	c := exec.Command(r.program, args...)
 	c.Stderr = os.Stderr
 	return measure.Hunt(ctx, c, r.huntDir(s), enough)
-}
-
-func summarizeHunt(s *hunt.State) result {
-	got := result{Searched: s.Covered.Time}
-	got.Trials, got.Faults = s.Covered.Totals()
-	for _, f := range s.Findings {
-		got.Findings = append(got.Findings, f.Symptom.String())
-	}
-	return got
 }

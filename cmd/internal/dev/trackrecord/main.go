@@ -38,7 +38,7 @@ func main() {
 	flag.TextVar(&only, "only", regexp.MustCompile(""), "make only the attempts whose name matches this `pattern`, such as 'ZOOKEEPER-4925 hunt'")
 	anew := flag.Bool("anew", false, "repeat attempts that have a result")
 	flag.Parse()
-	measure.Main("trackrecord", func(ctx context.Context) error { return runMissingAttempts(ctx, r, &only, *anew) })
+	measure.Main("trackrecord", func(ctx context.Context, _ string) error { return runMissingAttempts(ctx, r, &only, *anew) })
 }
 
 // runMissingAttempts makes the missing attempts. One that fails to run does not stop the others.

@@ -39,7 +39,7 @@ func main() {
 	runs := flag.Int("runs", 3, "runs for each cell")
 	only := flag.String("only", "", "do only runs whose command contains this")
 	flag.Parse()
-	measure.Main("troubles", func(ctx context.Context) error { return updateResults(ctx, *runs, *only) })
+	measure.Main("troubles", func(ctx context.Context, _ string) error { return updateResults(ctx, *runs, *only) })
 }
 
 func updateResults(ctx context.Context, runs int, only string) error {

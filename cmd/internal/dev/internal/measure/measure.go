@@ -21,11 +21,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
-// Main calls update with a context that a signal cancels, and exits if it fails.
-func Main(command string, update func(context.Context) error) {
+// Main calls run with a context that a signal cancels, and with a temporary folder that it removes afterwards.
+// It exits if run fails.
+func Main(command string, run func(ctx context.Context, scratch string) error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	tool.ExitOnError(command, update(ctx))
+	scratch, err := os.MkdirTemp("", "stalemate-"+command+"-")
+	tool.ExitOnError(command, err)
+	err = run(ctx, scratch)
+	os.RemoveAll(scratch)
+	stop()
+	tool.ExitOnError(command, err)
 }
 
 // A Job is one measurement.
