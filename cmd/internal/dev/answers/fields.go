@@ -15,15 +15,13 @@ type fieldSet map[string]string
 // null counts as absent. Output that is not JSON has no fields.
 func fieldsOf(output []byte) fieldSet {
 	fields := fieldSet{}
-	decoder := json.NewDecoder(bytes.NewReader(output))
+	decoder := json.NewDecoder(bytes.NewReader(asOneValue(output)))
 	decoder.UseNumber()
-	for {
-		var value any // the shape of a result is what is being compared, so it has no type here
-		if decoder.Decode(&value) != nil {
-			return fields
-		}
+	var value any // the shape of a result is what is being compared, so it has no type here
+	if decoder.Decode(&value) == nil {
 		fields.addChildren("", value)
 	}
+	return fields
 }
 
 func (f fieldSet) addChildren(parent string, value any) {

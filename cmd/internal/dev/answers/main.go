@@ -59,7 +59,6 @@ func run(ctx context.Context, o options, scratch string) error {
 	if err != nil {
 		return err
 	}
-	chosen := o.selectedReleases()
 	cases, isComplete, err := o.selectedCases()
 	if err != nil {
 		return err
@@ -76,7 +75,7 @@ func run(ctx context.Context, o options, scratch string) error {
 		return err
 	}
 	problems := 0
-	for _, release := range chosen {
+	for _, release := range o.selectedReleases() {
 		program, err := release.buildProgram(ctx, scratch)
 		if err != nil {
 			return err

@@ -87,11 +87,9 @@ func (c documentedGuarantee) describeRuns(runs tally) (checker.Class, string) {
 	if !ok {
 		return "", notRun
 	}
-	text := fmt.Sprintf("%s %d/%d", formatClass(path.Class), path.Runs, len(runs.Seeds))
+	text := fmt.Sprintf("%s %d/%d", strings.ReplaceAll(string(path.Class), "-", " "), path.Runs, len(runs.Seeds))
 	if path.Back > 0 {
 		text += "; goes back"
 	}
 	return path.Class, text
 }
-
-func formatClass(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -75,17 +74,21 @@ func timesToFind(tried [][]huntResult) (times []time.Duration) {
 // timeToFind returns the median time to the finding, if most tries found one. A miss counts as longer
 // than any time, and of two middle times the longer one is taken.
 func timeToFind(tries []huntResult) (time.Duration, bool) {
-	const never = time.Duration(math.MaxInt64)
-	times := slices.Repeat([]time.Duration{never}, len(tries))
-	for i, t := range tries {
-		if t.foundInTime() {
-			times[i] = t.After
-		}
-	}
-	if middle := median.Of(times); len(tries) > 0 && middle != never {
-		return middle, true
+	if times := findingTimes(tries); len(times) > len(tries)/2 {
+		return times[len(tries)/2], true
 	}
 	return 0, false
+}
+
+// findingTimes returns the times of the findings that came within their limits, the shortest first.
+func findingTimes(tries []huntResult) (times []time.Duration) {
+	for _, t := range tries {
+		if t.foundInTime() {
+			times = append(times, t.After)
+		}
+	}
+	slices.Sort(times)
+	return times
 }
 
 // logTime matches the time in a line of the planted store's log, which differs in each try.
@@ -111,12 +114,7 @@ func formatRow(s subject, tries []huntResult) string {
 }
 
 func bugCells(tries []huntResult) []string {
-	var times []time.Duration
-	for _, t := range tries {
-		if t.foundInTime() {
-			times = append(times, t.After)
-		}
-	}
+	times := findingTimes(tries)
 	middle := "**missed**"
 	if after, ok := timeToFind(tries); ok {
 		middle = formatSeconds(after)

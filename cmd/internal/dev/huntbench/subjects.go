@@ -128,25 +128,20 @@ func allSubjects() []subject {
 	for _, g := range toys.VisibleGuards() {
 		all = append(all, unguardedToy(g))
 	}
-	return append(all,
+	all = append(all,
 		subject{group: virtualClocks, name: "drift-1.5x", store: paxosStore, faults: clockDriftFaults(1.5)},
 		subject{group: virtualClocks, name: string(paxos.WallClockLease), bug: paxos.WallClockLease, store: paxosStore, faults: jumps},
 		subject{group: virtualCorrect, name: "paxos", store: paxosStore, faults: jumps + "," + clockDriftFaults(1+paxos.MaxDrift)},
 		subject{group: virtualCorrect, name: "planted"},
 		subject{group: virtualCorrect, name: "planted-unseeded", unseeded: true},
 		subject{group: virtualCorrect, name: "isr", store: isrStore},
-		subject{group: virtualCorrect, name: "kvserver", example: "kvserver"},
-		subject{group: virtualCorrect, name: "etcd", example: "etcd"},
-		subject{group: virtualCorrect, name: "nats", example: "nats"},
-		subject{group: virtualCorrect, name: "kvserver-program", example: "kvserver/program"},
-		subject{group: virtualCorrect, name: "etcd-program", example: "etcd/program"},
-		subject{group: virtualCorrect, name: "nats-program", example: "nats/program"},
-		subject{group: virtualPlays, name: "kvserver", example: "kvserver"},
-		subject{group: virtualPlays, name: "etcd", example: "etcd"},
-		subject{group: virtualPlays, name: "nats", example: "nats"},
-		subject{group: virtualPlays, name: "kvserver-program", example: "kvserver/program"},
-		subject{group: virtualPlays, name: "etcd-program", example: "etcd/program"},
-		subject{group: virtualPlays, name: "nats-program", example: "nats/program"},
+	)
+	for _, group := range []subjectGroup{virtualCorrect, virtualPlays} {
+		for _, example := range []string{"kvserver", "etcd", "nats", "kvserver/program", "etcd/program", "nats/program"} {
+			all = append(all, subject{group: group, name: strings.ReplaceAll(example, "/", "-"), example: example})
+		}
+	}
+	return append(all,
 		subject{group: correct, name: "planted"},
 		subject{group: correct, name: "isr", store: isrStore},
 		// Distributions have versions with published bugs, which a hunt finds.

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
@@ -50,15 +49,10 @@ func (s subject) seededFlag() string { return fmt.Sprint("-stalemate.seeded=", !
 
 const seedsToPlay = 100
 
-// keepACoreBusy does that until stop is called.
-func keepACoreBusy() (stop func()) {
-	var stopped atomic.Bool
-	go func() {
-		for !stopped.Load() {
-			continue
-		}
-	}()
-	return func() { stopped.Store(true) }
+func keepACoreBusy(ctx context.Context) {
+	for ctx.Err() == nil {
+		continue
+	}
 }
 
 // tryVirtual completes a try by a hunt in virtual time, whose reports go to dir.
@@ -79,7 +73,9 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir st
 	c.Env = append(os.Environ(), s.bug.Env(), "STORE="+string(s.store), "FAULTS="+s.faults, "OUTCOME="+file, testreports.Variable+"="+dir)
 	if s.group == virtualPlays {
 		c.Env = append(c.Env, fmt.Sprint("PLAYS=", seedsToPlay))
-		defer keepACoreBusy()()
+		untilReturn, stop := context.WithCancel(ctx)
+		defer stop()
+		go keepACoreBusy(untilReturn)
 	}
 	c.Stdout = output
 	c.Stderr = output

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 )
@@ -49,9 +50,7 @@ func printReport(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
 		case verbose:
 			fmt.Fprintf(w, "%v\tline %d\t%s\t%s\n", f, m.line, m.name(), m.argument)
 		}
-		if _, ok := counts[m.file]; !ok {
-			files = append(files, m.file)
-		}
+		files = append(files, m.file)
 		for _, row := range []string{m.file, "all"} {
 			c := counts[row]
 			c[f]++
@@ -60,7 +59,7 @@ func printReport(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(t, "mutants\t%v\t%v\t%v\t%v\t  file\n", caught, explained, survived, unreached)
-	for _, row := range append(files, "all") {
+	for _, row := range append(slices.Compact(files), "all") {
 		c := counts[row]
 		fmt.Fprintf(t, "%d\t%d\t%d\t%d\t%d\t  %s\n", c[caught]+c[explained]+c[survived]+c[unreached], c[caught], c[explained], c[survived], c[unreached], row)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -53,22 +54,17 @@ func newResults(tests []test, out io.Writer) *results {
 // read adds the events of one go test, and copies them to log.
 func (r *results) read(events io.Reader, log io.Writer, maySkip bool) error {
 	var problems []error
-	lines := bufio.NewReader(io.TeeReader(events, log))
-	for {
-		line, err := lines.ReadBytes('\n')
+	lines := bufio.NewScanner(io.TeeReader(events, log))
+	lines.Buffer(nil, math.MaxInt)
+	for lines.Scan() {
 		var e event
-		if json.Unmarshal(line, &e) != nil {
-			fmt.Fprintf(r.out, "%s", line) // a wrapper has printed it
+		if json.Unmarshal(lines.Bytes(), &e) != nil {
+			fmt.Fprintln(r.out, lines.Text()) // a wrapper has printed it
 		} else if problem := r.add(e, maySkip); problem != nil {
 			problems = append(problems, problem)
 		}
-		if err == io.EOF {
-			return errors.Join(problems...)
-		}
-		if err != nil {
-			return err
-		}
 	}
+	return cmp.Or(lines.Err(), errors.Join(problems...))
 }
 
 // add prints a line for each package, and the output of failures. It returns an error for a test that must not be skipped.

@@ -36,8 +36,7 @@ func (r runner) allAttempts() []attempt {
 				if err != nil {
 					return got, err
 				}
-				err = r.compare(ctx, b, flags, &got)
-				return got, err
+				return r.compare(ctx, b, flags, got)
 			}})
 		}
 		if !b.afterUpgrade { // an unaided hunt upgrades nothing
@@ -74,11 +73,12 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 }
 
 // compare plays a schedule on the version that has a bug and, if that shows it, on the fixed one.
-func (r runner) compare(ctx context.Context, b bug, flags []string, into *result) (err error) {
-	if into.Affected, err = r.runVersion(ctx, b, b.affected, flags); err == nil && into.Affected.Shown > 0 {
-		into.Fixed, err = r.runVersion(ctx, b, b.fixed, flags)
+// It returns got with the tallies of these runs.
+func (r runner) compare(ctx context.Context, b bug, flags []string, got result) (_ result, err error) {
+	if got.Affected, err = r.runVersion(ctx, b, b.affected, flags); err == nil && got.Affected.Shown > 0 {
+		got.Fixed, err = r.runVersion(ctx, b, b.fixed, flags)
 	}
-	return err
+	return got, err
 }
 
 // runVersion runs one version several times. A run without a verdict is tried again, a few times.
@@ -147,8 +147,7 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 	for _, f := range replay {
 		flags = append(flags, "--"+f.Name+"="+f.Value) // play gives the version last
 	}
-	err = r.compare(ctx, b, append(flags, strings.Fields(b.apart)...), &got)
-	return got, err
+	return r.compare(ctx, b, append(flags, strings.Fields(b.apart)...), got)
 }
 
 func (r runner) huntDir(s server) string { return filepath.Join(r.store, "hunt-"+s.system+s.version) }
