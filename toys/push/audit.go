@@ -2,6 +2,7 @@ package push
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -96,13 +97,9 @@ func (a *Audit) Note(id node.ID, t node.Trace) {
 // forget is called when a broker boots, since it then knows nothing.
 func (a *Audit) forget(id node.ID) {
 	delete(a.heard, id)
-	for _, m := range []map[replicaKey]int32{a.caches, a.roles} {
-		for k := range m {
-			if k.node == id {
-				delete(m, k)
-			}
-		}
-	}
+	isOfBroker := func(k replicaKey, _ int32) bool { return k.node == id }
+	maps.DeleteFunc(a.caches, isOfBroker)
+	maps.DeleteFunc(a.roles, isOfBroker)
 }
 
 func (a *Audit) regress(last map[replicaKey]int32, k replicaKey, epoch int32, kind FaultKind, what string) {

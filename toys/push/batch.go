@@ -50,6 +50,13 @@ func (b *batch) updateMetadata(brokers []int32, ps ...*partition) {
 	}
 }
 
+// sendMetadata is like updateMetadata, in a batch of its own that is sent at once.
+func (c *Controller) sendMetadata(brokers []int32, ps ...*partition) {
+	b := c.newBatch()
+	b.updateMetadata(brokers, ps...)
+	b.send()
+}
+
 // stopReplica tells brokers to stop their replica of p.
 func (b *batch) stopReplica(brokers []int32, p *partition, remove bool) {
 	for _, broker := range brokers {

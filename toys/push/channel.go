@@ -1,6 +1,8 @@
 package push
 
 import (
+	"cmp"
+
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -92,25 +94,16 @@ func (ch *channel) trace(what string, p *push, s *PartitionState, why string) {
 	ch.c.env.Trace(t)
 }
 
-// answerError returns ": CODE" if a broker's answer contains an error, and otherwise "".
+// answerError returns ": CODE" for the first error in a broker's answer, and otherwise "".
 func answerError(answer node.Message) string {
 	code := protocol.None
-	first := func(codes []protocol.Code) {
-		for _, c := range codes {
-			if code == protocol.None {
-				code = c
-			}
-		}
-	}
 	switch a := answer.(type) {
 	case *LeaderAndISRResponse:
-		code = a.Error
-		first(a.Partitions)
+		code = cmp.Or(a.Error, cmp.Or(a.Partitions...))
 	case *UpdateMetadataResponse:
 		code = a.Error
 	case *StopReplicaResponse:
-		code = a.Error
-		first(a.Partitions)
+		code = cmp.Or(a.Error, cmp.Or(a.Partitions...))
 	}
 	if code == protocol.None {
 		return ""

@@ -141,26 +141,25 @@ func (t *topic) node() topicNode {
 	return n
 }
 
-// leaderless lists the partitions whose leader is not live.
-func (k *cluster) leaderless() []*partition {
+// knownPartitions lists the partitions that have a state in the store, and that match.
+func (k *cluster) knownPartitions(matches func(*partition) bool) []*partition {
 	var out []*partition
 	for _, p := range k.partitions {
-		if p.known && !k.isLive(p.state.Leader) {
+		if p.known && matches(p) {
 			out = append(out, p)
 		}
 	}
 	return out
 }
 
+// leaderless lists the partitions whose leader is not live.
+func (k *cluster) leaderless() []*partition {
+	return k.knownPartitions(func(p *partition) bool { return !k.isLive(p.state.Leader) })
+}
+
 // hosted lists the partitions that have a replica on the broker.
 func (k *cluster) hosted(broker int32) []*partition {
-	var out []*partition
-	for _, p := range k.partitions {
-		if p.known && contains(p.replicas, broker) {
-			out = append(out, p)
-		}
-	}
-	return out
+	return k.knownPartitions(func(p *partition) bool { return contains(p.replicas, broker) })
 }
 
 // target returns the assignment without the replicas that a reassignment removes.

@@ -19,9 +19,7 @@ func (c *Controller) electLeader(r *protocol.ElectLeadersRequest, reply func(nod
 	if r.Target == protocol.NoLeader {
 		choose = c.preferredElection
 	}
-	b := c.newBatch()
-	c.change([]*partition{p}, "elect-leaders", choose, b, func(out []outcome) {
-		b.send()
+	c.changeAndSend([]*partition{p}, "elect-leaders", choose, func(out []outcome) {
 		reply(c.answer(out[0]))
 		done()
 	})
@@ -95,18 +93,11 @@ func (c *Controller) schedulePreferredElection() {
 	}
 	c.session.after(c.cfg.PreferredElection, func() {
 		c.put(func(done func()) {
-			var ps []*partition
-			for _, p := range c.cluster.partitions {
+			ps := c.cluster.knownPartitions(func(p *partition) bool {
 				first := p.replicas[0]
-				if p.known && p.state.Leader != first && c.cluster.serving(first) && contains(p.state.ISR, first) {
-					ps = append(ps, p)
-				}
-			}
-			b := c.newBatch()
-			c.change(ps, "preferred-election", c.preferredElection, b, func([]outcome) {
-				b.send()
-				done()
+				return p.state.Leader != first && c.cluster.serving(first) && contains(p.state.ISR, first)
 			})
+			c.changeAndSend(ps, "preferred-election", c.preferredElection, func([]outcome) { done() })
 		})
 		c.schedulePreferredElection()
 	})

@@ -68,12 +68,8 @@ func (c *Controller) startup(ids []int32, next func()) {
 		next()
 		return
 	}
-	others := c.newBatch()
-	others.updateMetadata(minus(c.cluster.live, ids))
-	others.send()
-	all := c.newBatch()
-	all.updateMetadata(ids, c.cluster.partitions...)
-	all.send()
+	c.sendMetadata(minus(c.cluster.live, ids))
+	c.sendMetadata(ids, c.cluster.partitions...)
 	// Roles come last. As with every LeaderAndIsr, all brokers also get the state of these
 	// partitions.
 	roles := c.newBatch()
@@ -98,9 +94,7 @@ func (c *Controller) failure(ids []int32, next func()) {
 	c.electLeaderless(func() {
 		c.replicasOffline(ids, func() {
 			if c.pushes == before {
-				b := c.newBatch()
-				b.updateMetadata(c.cluster.live)
-				b.send()
+				c.sendMetadata(c.cluster.live)
 			}
 			next()
 		})
@@ -121,9 +115,5 @@ func (c *Controller) replicasOffline(ids []int32, next func()) {
 			affected = append(affected, p)
 		}
 	}
-	b := c.newBatch()
-	c.change(affected, "replica-offline", c.withoutReplica(gone), b, func([]outcome) {
-		b.send()
-		c.replicasOffline(ids[1:], next)
-	})
+	c.changeAndSend(affected, "replica-offline", c.withoutReplica(gone), func([]outcome) { c.replicasOffline(ids[1:], next) })
 }

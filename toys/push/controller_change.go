@@ -2,6 +2,7 @@ package push
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -44,6 +45,15 @@ func (c *Controller) change(ps []*partition, why string, choose chooser, b *batc
 	m.round(todo)
 }
 
+// changeAndSend is like change with a batch of its own, which it sends before it calls then.
+func (c *Controller) changeAndSend(ps []*partition, why string, choose chooser, then func([]outcome)) {
+	b := c.newBatch()
+	c.change(ps, why, choose, b, func(out []outcome) {
+		b.send()
+		then(out)
+	})
+}
+
 type changing struct {
 	c      *Controller
 	ps     []*partition
@@ -82,13 +92,8 @@ func (m *changing) round(todo []int) {
 			}
 		}
 		m.c.session.all(len(writes), func(k int, one func()) { m.write(writes[k], one) }, func() {
-			var rest []int
-			for _, i := range writes {
-				if m.work[i].again {
-					rest = append(rest, i)
-				}
-			}
-			m.round(rest)
+			isFinished := func(i int) bool { return !m.work[i].again }
+			m.round(slices.DeleteFunc(writes, isFinished))
 		})
 	})
 }
@@ -189,13 +194,5 @@ func (m *changing) written(i int, version int32) {
 
 // equal reports whether two states are the same, including the order of the ISR.
 func (s State) equal(t State) bool {
-	if s.Leader != t.Leader || s.LeaderEpoch != t.LeaderEpoch || s.ControllerEpoch != t.ControllerEpoch || len(s.ISR) != len(t.ISR) {
-		return false
-	}
-	for i := range s.ISR {
-		if s.ISR[i] != t.ISR[i] {
-			return false
-		}
-	}
-	return true
+	return s.Leader == t.Leader && s.LeaderEpoch == t.LeaderEpoch && s.ControllerEpoch == t.ControllerEpoch && slices.Equal(s.ISR, t.ISR)
 }

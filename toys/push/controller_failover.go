@@ -128,9 +128,7 @@ func (c *Controller) readState(p *partition, then func()) {
 // follow another.
 func (c *Controller) announceBrokers(next func()) {
 	if c.cfg.Guards.AnnounceBrokersFirst {
-		b := c.newBatch()
-		b.updateMetadata(c.cluster.live)
-		b.send()
+		c.sendMetadata(c.cluster.live)
 	}
 	next()
 }
@@ -162,11 +160,7 @@ func (c *Controller) removeOfflineReplicas(next func()) {
 // is not live.
 func (c *Controller) electLeaderless(next func()) {
 	c.createStates(func() {
-		b := c.newBatch()
-		c.change(c.cluster.leaderless(), "offline-election", c.offlineElection, b, func([]outcome) {
-			b.send()
-			next()
-		})
+		c.changeAndSend(c.cluster.leaderless(), "offline-election", c.offlineElection, func([]outcome) { next() })
 	})
 }
 

@@ -42,8 +42,7 @@ func (c *Controller) alterPartition(r *AlterPartitionRequest, reply func(node.Me
 		}
 		return choice{leader: now.Leader, isr: a.ISR, keepEpoch: true}
 	}
-	b := c.newBatch()
-	c.change(ps, "alter-partition", choose, b, func(out []outcome) {
+	c.changeAndSend(ps, "alter-partition", choose, func(out []outcome) {
 		for i, o := range out {
 			if o.code != protocol.None {
 				answer.Partitions[asked[ps[i]]].Error = o.code
@@ -51,7 +50,6 @@ func (c *Controller) alterPartition(r *AlterPartitionRequest, reply func(node.Me
 			}
 			answer.Partitions[asked[ps[i]]] = ps[i].result()
 		}
-		b.send()
 		reply(answer)
 		for _, p := range ps {
 			c.caughtUp(p)
@@ -124,9 +122,7 @@ func (c *Controller) takeISRChanges(names []string, done func()) {
 		}
 		c.session.all(len(ps), func(i int, one func()) { c.readState(ps[i], one) }, func() {
 			if len(ps) > 0 {
-				b := c.newBatch()
-				b.updateMetadata(c.cluster.live, ps...)
-				b.send()
+				c.sendMetadata(c.cluster.live, ps...)
 			}
 			for _, p := range ps {
 				c.caughtUp(p)

@@ -95,9 +95,7 @@ func (c *Controller) advance(p *partition, then func(outcome)) {
 		c.finishReassignment(p, then)
 		return
 	}
-	b := c.newBatch()
-	c.change([]*partition{p}, "reassignment-begun", c.bumpEpoch, b, func(out []outcome) { // A1, A2
-		b.send()
+	c.changeAndSend([]*partition{p}, "reassignment-begun", c.bumpEpoch, func(out []outcome) { // A1, A2
 		then(out[0])
 	})
 }
@@ -105,14 +103,11 @@ func (c *Controller) advance(p *partition, then func(outcome)) {
 func (c *Controller) finishReassignment(p *partition, then func(outcome)) {
 	leaving := p.removing
 	p.replicas, p.adding, p.removing = p.target(), nil, nil // B1, B2
-	b := c.newBatch()
-	c.change([]*partition{p}, "reassignment-election", c.reassignElection, b, func(out []outcome) { // B3
-		b.send()
+
+	c.changeAndSend([]*partition{p}, "reassignment-election", c.reassignElection, func(out []outcome) { // B3
 		c.dropReplicas(p, leaving, func() { // B4, B5
 			c.writeTopic(p.topic, func(error) { // B6, B7
-				last := c.newBatch()
-				last.updateMetadata(c.cluster.live, p) // B8
-				last.send()
+				c.sendMetadata(c.cluster.live, p) // B8
 				then(out[0])
 			})
 		})
@@ -136,13 +131,7 @@ func (c *Controller) dropReplicas(p *partition, gone []int32, next func()) {
 
 // resumeReassignments continues all reassignments that have begun.
 func (c *Controller) resumeReassignments(next func()) {
-	var ps []*partition
-	for _, p := range c.cluster.partitions {
-		if p.known && p.reassigning() {
-			ps = append(ps, p)
-		}
-	}
-	c.resume(ps, next)
+	c.resume(c.cluster.knownPartitions((*partition).reassigning), next)
 }
 
 func (c *Controller) resume(ps []*partition, next func()) {

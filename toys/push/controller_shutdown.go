@@ -26,9 +26,7 @@ func (c *Controller) controlledShutdown(r *ControlledShutdownRequest, reply func
 			followed = append(followed, p)
 		}
 	}
-	b := c.newBatch()
-	c.change(led, "controlled-shutdown", c.shutdownElection, b, func([]outcome) {
-		b.send()
+	c.changeAndSend(led, "controlled-shutdown", c.shutdownElection, func([]outcome) {
 		var inSync []*partition
 		stop := c.newBatch()
 		for _, p := range followed {
@@ -38,9 +36,7 @@ func (c *Controller) controlledShutdown(r *ControlledShutdownRequest, reply func
 			}
 		}
 		stop.send()
-		b := c.newBatch()
-		c.change(inSync, "controlled-shutdown", c.withoutReplica(r.Broker), b, func([]outcome) {
-			b.send()
+		c.changeAndSend(inSync, "controlled-shutdown", c.withoutReplica(r.Broker), func([]outcome) {
 			answer := &ControlledShutdownResponse{}
 			for _, p := range led {
 				if p.state.Leader == r.Broker {

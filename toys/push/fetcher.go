@@ -1,6 +1,8 @@
 package push
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -15,7 +17,6 @@ type fetcher struct {
 	// dirty reports that partitions were added, so a new fetch is sent without waiting for
 	// the answer to the last.
 	dirty bool
-	idle  bool
 	timer node.Timer
 }
 
@@ -28,16 +29,13 @@ func (b *Broker) follow(p *replica) {
 			return
 		}
 	}
-	b.fetchers = append(b.fetchers, &fetcher{leader: p.leader, replicas: []*replica{p}, dirty: true, idle: true})
+	b.fetchers = append(b.fetchers, &fetcher{leader: p.leader, replicas: []*replica{p}, dirty: true})
 }
 
 func (b *Broker) unfollow(p *replica) {
 	for _, f := range b.fetchers {
-		for i, q := range f.replicas {
-			if q == p {
-				f.replicas = append(f.replicas[:i], f.replicas[i+1:]...)
-				break
-			}
+		if i := slices.Index(f.replicas, p); i >= 0 {
+			f.replicas = slices.Delete(f.replicas, i, i+1)
 		}
 	}
 }
@@ -52,7 +50,7 @@ func (b *Broker) runFetchers() {
 }
 
 func (b *Broker) sendFetch(f *fetcher) {
-	f.dirty, f.idle = false, false
+	f.dirty = false
 	f.turn++
 	if f.timer != nil {
 		f.timer.Stop()
@@ -68,7 +66,7 @@ func (b *Broker) sendFetch(f *fetcher) {
 		}
 	}
 	if len(r.Partitions) == 0 {
-		if f.idle = len(f.replicas) == 0; !f.idle {
+		if len(f.replicas) > 0 {
 			b.fetchLater(f)
 		}
 		return

@@ -2,6 +2,7 @@ package push
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -10,10 +11,9 @@ import (
 // isrChanges tracks how a broker requests changes of the in-sync sets that it leads.
 type isrChanges struct {
 	asking bool // an AlterPartition is pending
-	// With DirectISR: changes that the controller has not been told yet, and whether it is
-	// about to be.
-	unsaid  []protocol.Partition
-	telling bool
+	// With DirectISR: changes that the controller has not been told yet. While there are
+	// any, a notification is scheduled.
+	unsaid []protocol.Partition
 }
 
 // considerExpansion requests to add a follower to the in-sync set, once the follower has
@@ -197,18 +197,14 @@ func (b *Broker) forgetDirectChanges() {
 // notifyLater tells the controller about direct changes after ISRNotification, several at
 // once.
 func (b *Broker) notifyLater(id protocol.Partition) {
-	for _, p := range b.isr.unsaid {
-		if p == id {
-			return
-		}
-	}
-	b.isr.unsaid = append(b.isr.unsaid, id)
-	if b.isr.telling {
+	if slices.Contains(b.isr.unsaid, id) {
 		return
 	}
-	b.isr.telling = true
+	b.isr.unsaid = append(b.isr.unsaid, id)
+	if len(b.isr.unsaid) > 1 {
+		return // the notification is scheduled already
+	}
 	b.env.After(b.cfg.ISRNotification, func() {
-		b.isr.telling = false
 		var n isrChangeNode
 		for _, p := range b.isr.unsaid {
 			n.Partitions = append(n.Partitions, isrChangePartition{Topic: p.Topic, Partition: p.Index})

@@ -1,6 +1,8 @@
 package push
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -231,29 +233,22 @@ func (b *Broker) wake(p *replica) {
 }
 
 func (h *parkedFetch) asksFor(id protocol.Partition) bool {
-	for i := range h.request.Partitions {
-		if h.request.Partitions[i].Partition == id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(h.request.Partitions, func(f ReplicaFetch) bool { return f.Partition == id })
 }
 
 // release answers a fetch that has waited for FetchMaxWait. The answer contains only high
 // watermarks.
 func (b *Broker) release(held *parkedFetch) {
-	for i, h := range b.parked {
-		if h != held {
-			continue
-		}
-		b.parked = append(b.parked[:i], b.parked[i+1:]...)
-		a := &ReplicaFetchResponse{}
-		for j := range held.request.Partitions {
-			if p, code := b.leading(held.request.Partitions[j].Partition, -1); code == protocol.None {
-				a.Partitions = append(a.Partitions, ReplicaFetchResult{Partition: p.id, HighWatermark: p.highWatermark})
-			}
-		}
-		held.reply(a)
+	i := slices.Index(b.parked, held)
+	if i < 0 {
 		return
 	}
+	b.parked = slices.Delete(b.parked, i, i+1)
+	a := &ReplicaFetchResponse{}
+	for j := range held.request.Partitions {
+		if p, code := b.leading(held.request.Partitions[j].Partition, -1); code == protocol.None {
+			a.Partitions = append(a.Partitions, ReplicaFetchResult{Partition: p.id, HighWatermark: p.highWatermark})
+		}
+	}
+	held.reply(a)
 }

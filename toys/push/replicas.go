@@ -8,15 +8,7 @@ import "slices"
 func contains(ids []int32, id int32) bool { return slices.Contains(ids, id) }
 
 // without returns a copy of ids without id.
-func without(ids []int32, id int32) []int32 {
-	out := make([]int32, 0, len(ids))
-	for _, x := range ids {
-		if x != id {
-			out = append(out, x)
-		}
-	}
-	return out
-}
+func without(ids []int32, id int32) []int32 { return minus(ids, []int32{id}) }
 
 // minus returns a copy of ids without those in drop.
 func minus(ids, drop []int32) []int32 {
@@ -42,12 +34,7 @@ func union(a, b []int32) []int32 {
 
 // subset reports whether b contains all of a.
 func subset(a, b []int32) bool {
-	for _, x := range a {
-		if !contains(b, x) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(a, func(x int32) bool { return !contains(b, x) })
 }
 
 // sameSet reports whether a and b have the same members. Neither has

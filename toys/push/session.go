@@ -146,8 +146,7 @@ func (s *session) all(n int, start func(i int, one func()), done func()) {
 // failedOp returns the index of the operation that made a multi fail, -1 if
 // none did.
 func failedOp(err error) int {
-	var op *node.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*node.OpError](err); ok {
 		return op.Index
 	}
 	return -1
