@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -64,12 +65,7 @@ func (b *Broker) Replica() *raft.Replica { return b.replica }
 func (b *Broker) Image() *metadata.Image { return b.image }
 
 // Err returns the error that stopped the broker, or nil if it runs.
-func (b *Broker) Err() error {
-	if b.err != nil {
-		return b.err
-	}
-	return b.replica.Err()
-}
+func (b *Broker) Err() error { return cmp.Or(b.err, b.replica.Err()) }
 
 // Serving reports whether the broker answers clients. It does so as soon as it has been
 // unfenced once. Without self-fencing, it continues even if it is fenced again.

@@ -188,11 +188,5 @@ func (a *active) createTopic(name string, assignment [][]int32, done func(commit
 
 // without returns a copy of ids without id.
 func without(ids []int32, id int32) []int32 {
-	out := make([]int32, 0, len(ids))
-	for _, i := range ids {
-		if i != id {
-			out = append(out, i)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(ids), func(other int32) bool { return other == id })
 }

@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -120,26 +121,14 @@ func brokerOf(id node.ID) (int32, error) {
 }
 
 func (c Config) withDefaults() Config {
-	durations := []struct {
-		at    *time.Duration
-		value time.Duration
-	}{
-		{&c.SessionTimeout, 9 * time.Second},
-		{&c.HeartbeatInterval, 2 * time.Second},
-		{&c.MaxIdle, 500 * time.Millisecond},
-		{&c.ReplicaLagTime, 30 * time.Second},
-		{&c.FetchMaxWait, 500 * time.Millisecond},
-		{&c.RoleDelay, time.Millisecond},
-		{&c.TopicWait, 5 * time.Second},
-	}
-	for _, d := range durations {
-		if *d.at == 0 {
-			*d.at = d.value
-		}
-	}
-	if c.MinISR == 0 {
-		c.MinISR = 2
-	}
+	c.SessionTimeout = cmp.Or(c.SessionTimeout, 9*time.Second)
+	c.HeartbeatInterval = cmp.Or(c.HeartbeatInterval, 2*time.Second)
+	c.MaxIdle = cmp.Or(c.MaxIdle, 500*time.Millisecond)
+	c.ReplicaLagTime = cmp.Or(c.ReplicaLagTime, 30*time.Second)
+	c.FetchMaxWait = cmp.Or(c.FetchMaxWait, 500*time.Millisecond)
+	c.RoleDelay = cmp.Or(c.RoleDelay, time.Millisecond)
+	c.TopicWait = cmp.Or(c.TopicWait, 5*time.Second)
+	c.MinISR = cmp.Or(c.MinISR, 2)
 	c.Raft.Voters = c.Controllers
 	c.Raft.Guards = c.Guards.raft()
 	return c

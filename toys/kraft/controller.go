@@ -1,6 +1,8 @@
 package kraft
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -49,12 +51,7 @@ func (c *Controller) Image() *metadata.Image { return c.image }
 func (c *Controller) Active() bool { return c.active != nil }
 
 // Err returns the error that stopped the controller, or nil if it runs.
-func (c *Controller) Err() error {
-	if c.err != nil {
-		return c.err
-	}
-	return c.replica.Err()
-}
+func (c *Controller) Err() error { return cmp.Or(c.err, c.replica.Err()) }
 
 // Receive handles messages of the quorum, brokers and clients.
 func (c *Controller) Receive(from node.ID, m node.Message, reply func(node.Message)) {
@@ -125,28 +122,25 @@ func (c *Controller) leader() string { return string(c.replica.Standing().Leader
 //   - leader: the active controller, without checking that it still is;
 //   - quorum: the active controller, after a majority has confirmed that it still is.
 func (c *Controller) metadata(m *protocol.MetadataRequest, reply func(node.Message)) {
-	notController := func() {
+	refuse := func(code protocol.Code) {
 		reply(&protocol.MetadataResponse{
-			Error: protocol.NotController, Leader: protocol.NoLeader, LeaderEpoch: -1,
+			Error: code, Leader: protocol.NoLeader, LeaderEpoch: -1,
 			Offset: protocol.NoOffset, Controller: c.leader(),
 		})
 	}
 	switch {
 	case m.Path == protocol.ReadBroker && !c.current:
-		reply(&protocol.MetadataResponse{
-			Error: BrokerNotAvailable, Leader: protocol.NoLeader, LeaderEpoch: -1,
-			Offset: protocol.NoOffset, Controller: c.leader(),
-		})
+		refuse(BrokerNotAvailable)
 	case m.Path == protocol.ReadBroker:
 		reply(describe(c.image, m.Partition, c.leader()))
 	case c.active == nil:
-		notController()
+		refuse(protocol.NotController)
 	case m.Path == protocol.ReadLeader:
 		reply(describe(c.image, m.Partition, c.leader()))
 	case m.Path == protocol.ReadQuorum:
 		c.replica.ReadIndex(func(_ int64, err error) {
 			if err != nil {
-				notController()
+				refuse(protocol.NotController)
 				return
 			}
 			reply(describe(c.image, m.Partition, c.leader()))
@@ -255,10 +249,9 @@ func newActive(c *Controller, epoch int32) *active {
 // over reports whether this epoch has ended. Callbacks then do nothing.
 func (a *active) over() bool { return a.c.active != a }
 
-// write appends records as one batch and calls done when they are committed. It returns the
-// offset of the first record. The records must be valid changes of a.image.
-func (a *active) write(records []metadata.Record, done func(committed bool)) int64 {
-	base := a.image.Offset
+// write appends records as one batch and calls done when they are committed. The records
+// must be valid changes of a.image.
+func (a *active) write(records []metadata.Record, done func(committed bool)) {
 	encoded := make([][]byte, len(records))
 	for i, r := range records {
 		encoded[i] = metadata.Encode(r)
@@ -266,7 +259,7 @@ func (a *active) write(records []metadata.Record, done func(committed bool)) int
 			// This is a bug: the controller wrote a record that its own state does not
 			// allow.
 			a.c.fail(err)
-			return base
+			return
 		}
 		for _, s := range a.image.Changed(r) {
 			a.c.trace("appended", s)
@@ -279,7 +272,6 @@ func (a *active) write(records []metadata.Record, done func(committed bool)) int
 	if _, err := a.c.replica.Append(a.epoch, encoded...); err != nil {
 		a.c.fail(err)
 	}
-	return base
 }
 
 // whenCommitted calls done once everything before an offset is committed.
@@ -292,9 +284,7 @@ func (a *active) whenCommitted(end int64, done func(committed bool)) {
 	for i > 0 && a.waiting[i-1].end > end {
 		i--
 	}
-	a.waiting = append(a.waiting, waiting{})
-	copy(a.waiting[i+1:], a.waiting[i:])
-	a.waiting[i] = waiting{end, done}
+	a.waiting = slices.Insert(a.waiting, i, waiting{end, done})
 }
 
 // committed answers the requests whose records are committed now.

@@ -143,21 +143,12 @@ func (a *active) complete(s *metadata.PartitionState, c *metadata.PartitionChang
 	if c.Target != nil {
 		target = c.Target
 	}
-	if len(target) == 0 {
+	isOutOfSync := func(r int32) bool { return !slices.Contains(isr, r) }
+	if len(target) == 0 || slices.ContainsFunc(target, isOutOfSync) {
 		return
 	}
-	for _, r := range target {
-		if !slices.Contains(isr, r) {
-			return
-		}
-	}
 	c.Replicas, c.Target = target, []int32{}
-	c.ISR = []int32{}
-	for _, r := range isr {
-		if slices.Contains(target, r) {
-			c.ISR = append(c.ISR, r)
-		}
-	}
+	c.ISR = slices.DeleteFunc(slices.Clone(isr), func(r int32) bool { return !slices.Contains(target, r) })
 	leader := a.choose(target, c.ISR, metadata.NoLeader)
 	removed := slices.ContainsFunc(s.Replicas, func(r int32) bool { return !slices.Contains(target, r) })
 	if leader != s.Leader || removed {

@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -141,12 +142,7 @@ func (r *roles) serve(m *ReplicaFetchRequest, canWait bool) *ReplicaFetchRespons
 // wake answers the fetches that wait for a partition.
 func (r *roles) wake(name protocol.Partition) {
 	r.unpark(func(w *parkedFetch) bool {
-		for i := range w.request.Partitions {
-			if w.request.Partitions[i].Partition == name {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(w.request.Partitions, func(q ReplicaPosition) bool { return q.Partition == name })
 	})
 }
 

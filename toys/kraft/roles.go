@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -41,10 +42,7 @@ func (r *roles) apply(s *metadata.PartitionState) {
 		}
 		r.byName[s.Partition] = p
 		i, _ := slices.BinarySearchFunc(r.hosted, s, func(p *partition, s *metadata.PartitionState) int {
-			if d := int(p.state.TopicID) - int(s.TopicID); d != 0 {
-				return d
-			}
-			return int(p.state.Partition.Index) - int(s.Partition.Index)
+			return cmp.Or(cmp.Compare(p.state.TopicID, s.TopicID), cmp.Compare(p.state.Partition.Index, s.Partition.Index))
 		})
 		r.hosted = slices.Insert(r.hosted, i, p)
 		p.become(s)

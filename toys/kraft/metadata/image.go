@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
@@ -189,10 +190,7 @@ func (r *Partition) apply(m *Image, offset int64) error {
 func (m *Image) put(s *PartitionState) {
 	m.partitions[s.Partition] = s
 	i, _ := slices.BinarySearchFunc(m.order, s, func(p protocol.Partition, s *PartitionState) int {
-		if t := m.partitions[p].TopicID; t != s.TopicID {
-			return int(t) - int(s.TopicID)
-		}
-		return int(p.Index) - int(s.Partition.Index)
+		return cmp.Or(cmp.Compare(m.partitions[p].TopicID, s.TopicID), cmp.Compare(p.Index, s.Partition.Index))
 	})
 	m.order = slices.Insert(m.order, i, s.Partition)
 }

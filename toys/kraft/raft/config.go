@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -82,28 +83,14 @@ func AllGuards() Guards {
 
 // withDefaults replaces zero values with the defaults.
 func (c Config) withDefaults() Config {
-	durations := []struct {
-		at    *time.Duration
-		value time.Duration
-	}{
-		{&c.ElectionTimeout, time.Second},
-		{&c.FetchTimeout, 2 * time.Second},
-		{&c.FetchMaxWait, 500 * time.Millisecond},
-		{&c.RequestTimeout, time.Second},
-		{&c.RetryBackoff, 50 * time.Millisecond},
-		{&c.MaxElectionBackoff, time.Second},
-	}
-	for _, d := range durations {
-		if *d.at == 0 {
-			*d.at = d.value
-		}
-	}
-	if c.MaxFetchBatches == 0 {
-		c.MaxFetchBatches = 64
-	}
-	if c.SnapshotChunk == 0 {
-		c.SnapshotChunk = 4 << 10
-	}
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
+	c.FetchTimeout = cmp.Or(c.FetchTimeout, 2*time.Second)
+	c.FetchMaxWait = cmp.Or(c.FetchMaxWait, 500*time.Millisecond)
+	c.RequestTimeout = cmp.Or(c.RequestTimeout, time.Second)
+	c.RetryBackoff = cmp.Or(c.RetryBackoff, 50*time.Millisecond)
+	c.MaxElectionBackoff = cmp.Or(c.MaxElectionBackoff, time.Second)
+	c.MaxFetchBatches = cmp.Or(c.MaxFetchBatches, 64)
+	c.SnapshotChunk = cmp.Or(c.SnapshotChunk, 4<<10)
 	return c
 }
 

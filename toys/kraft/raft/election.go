@@ -38,7 +38,7 @@ func (r *Replica) askForVote(voter node.ID) {
 	}
 	call(r, voter, request, func(a *VoteResponse, err error) {
 		if err != nil {
-			r.env.After(r.cfg.RetryBackoff, r.inTerm(func() { r.askForVote(voter) }))
+			r.retry(func() { r.askForVote(voter) })
 			return
 		}
 		if a.Granted {

@@ -96,18 +96,13 @@ func New(env node.Env, cfg Config, sm StateMachine) *Replica {
 		}
 	}
 	r.timeout = alarm{env: env, ring: r.onTimeout}
-	var err error
-	if r.quorum, err = readQuorumState(r.disk); err != nil {
-		r.err = err
+	if r.quorum, r.err = readQuorumState(r.disk); r.err != nil {
 		return r
 	}
-	if r.log, err = epochlog.Open(r.disk, logName); err != nil {
-		r.err = err
+	if r.log, r.err = epochlog.Open(r.disk, logName); r.err != nil {
 		return r
 	}
-	if err = r.openSnapshot(); err != nil {
-		r.err = err
-	}
+	r.err = r.openSnapshot()
 	return r
 }
 
@@ -258,33 +253,25 @@ func (r *Replica) Receive(from node.ID, m node.Message, reply func(node.Message)
 	if reply == nil {
 		reply = func(node.Message) {}
 	}
+	var handle func()
 	switch m := m.(type) {
 	case *VoteRequest:
-		if r.err == nil {
-			r.onVote(m, reply)
-		}
+		handle = func() { r.onVote(m, reply) }
 	case *BeginQuorumEpochRequest:
-		if r.err == nil {
-			r.onBeginQuorumEpoch(m, reply)
-		}
+		handle = func() { r.onBeginQuorumEpoch(m, reply) }
 	case *EndQuorumEpochRequest:
-		if r.err == nil {
-			r.onEndQuorumEpoch(m, reply)
-		}
+		handle = func() { r.onEndQuorumEpoch(m, reply) }
 	case *FetchRequest:
-		if r.err == nil {
-			r.onFetch(m, reply)
-		}
+		handle = func() { r.onFetch(m, reply) }
 	case *FetchSnapshotRequest:
-		if r.err == nil {
-			r.onFetchSnapshot(m, reply)
-		}
+		handle = func() { r.onFetchSnapshot(m, reply) }
 	case *DescribeQuorumRequest:
-		if r.err == nil {
-			r.onDescribeQuorum(reply)
-		}
+		handle = func() { r.onDescribeQuorum(reply) }
 	default:
 		return false
+	}
+	if r.err == nil {
+		handle()
 	}
 	return true
 }
