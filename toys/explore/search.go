@@ -84,9 +84,7 @@ func (s *Search) withDefaults() *Search {
 			*n.at = n.value
 		}
 	}
-	if d.Workload == "" {
-		d.Workload = toys.Leadership
-	}
+	d.Workload = cmp.Or(d.Workload, toys.Leadership)
 	if d.Require == nil {
 		d.Require = Requirements(d.System, d.Workload, "")
 	}

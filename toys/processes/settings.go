@@ -1,6 +1,7 @@
 package processes
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -32,9 +33,7 @@ func Systems() []string { return []string{"push", "kraft"} }
 
 // WithDefaults returns the settings with defaults instead of zero values.
 func (s Settings) WithDefaults() Settings {
-	if s.SessionTimeout == 0 {
-		s.SessionTimeout = 6 * time.Second
-	}
+	s.SessionTimeout = cmp.Or(s.SessionTimeout, 6*time.Second)
 	return s
 }
 

@@ -17,7 +17,6 @@ type stage interface {
 	brokers() []node.ID
 	// active returns the active controller, or an empty ID if there is none.
 	active() node.ID
-	now() time.Duration
 	wait(time.Duration) error
 	// call sends a request of the client, and returns after it has called done.
 	call(to node.ID, m node.Message, timeout time.Duration, done func(node.Message, error)) error

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -66,17 +67,11 @@ func (c *content) apply(w write) {
 }
 
 func (c *content) clone() content {
-	var d content
+	d := content{files: maps.Clone(c.files)}
 	if c.logs != nil {
 		d.logs = make(map[string][][]byte, len(c.logs))
 		for name, l := range c.logs {
 			d.logs[name] = l[:len(l):len(l)]
-		}
-	}
-	if c.files != nil {
-		d.files = make(map[string][]byte, len(c.files))
-		for name, f := range c.files {
-			d.files[name] = f
 		}
 	}
 	return d

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -149,12 +150,9 @@ func (f *Fault) Validate() error {
 }
 
 func kindNames() string {
-	var names string
-	for i, k := range kinds {
-		if i > 0 {
-			names += ", "
-		}
-		names += k.Name
+	var names []string
+	for _, k := range kinds {
+		names = append(names, k.Name)
 	}
-	return names
+	return strings.Join(names, ", ")
 }

@@ -54,12 +54,7 @@ func (w *World) Inject(whole histories.Fault, parts []Fault) (end func()) {
 		}
 	}
 	w.active = append(w.active, a)
-	return func() {
-		if i := slices.Index(w.active, a); i >= 0 {
-			w.active = slices.Delete(w.active, i, i+1)
-			w.end(a)
-		}
-	}
+	return func() { w.endIfActive(a) }
 }
 
 // settleDisks leaves no unsynced write on the disks of hosts that are about to crash.

@@ -99,7 +99,7 @@ func (w *World) arm(f *Fault) {
 			if done || w.healed || t.What != f.On.What || f.On.Key != "" && t.Key != f.On.Key {
 				return
 			}
-			if f.On.Node != "" && !slices.ContainsFunc(w.resolve([]node.ID{f.On.Node}), func(h *host) bool { return h.id == id }) {
+			if f.On.Node != "" && !w.among(id, []node.ID{f.On.Node}) {
 				return
 			}
 			if seen++; seen == f.On.Nth {
@@ -127,12 +127,12 @@ func (w *World) inject(f *Fault, hosts []*host) {
 	if len(hosts) == 0 {
 		return // no node has the role now
 	}
-	nodes := make([]node.ID, len(hosts))
+	targets := make([]string, len(hosts))
 	for i, h := range hosts {
-		nodes[i] = h.id
+		targets[i] = string(h.id)
 	}
 	k := kindNamed(f.Kind)
-	a := &active{fault: recorded(f, nodes)}
+	a := &active{fault: f.Recorded(targets)}
 	_ = a.fault.Begin(w.Record, func() error {
 		a.undo = k.inject(w, f, hosts)
 		return nil
@@ -143,12 +143,15 @@ func (w *World) inject(f *Fault, hosts []*host) {
 	}
 	w.active = append(w.active, a)
 	if f.For > 0 {
-		w.at(w.now+f.For, func() {
-			if i := slices.Index(w.active, a); i >= 0 {
-				w.active = slices.Delete(w.active, i, i+1)
-				w.end(a)
-			}
-		})
+		w.at(w.now+f.For, func() { w.endIfActive(a) })
+	}
+}
+
+// endIfActive ends a fault, unless it has ended already.
+func (w *World) endIfActive(a *active) {
+	if i := slices.Index(w.active, a); i >= 0 {
+		w.active = slices.Delete(w.active, i, i+1)
+		w.end(a)
 	}
 }
 
@@ -185,15 +188,6 @@ func (w *World) Heal() {
 // Healed reports whether Heal was called.
 func (w *World) Healed() bool { return w.healed }
 
-// recorded returns a fault as the history records it.
-func recorded(f *Fault, nodes []node.ID) histories.Fault {
-	r := f.Recorded(nil)
-	for _, id := range nodes {
-		r.Targets = append(r.Targets, string(id))
-	}
-	return r
-}
-
 // armMessage waits for the message that a fault affects.
 func (w *World) armMessage(f *Fault) {
 	seen := 0
@@ -214,7 +208,7 @@ func (w *World) armMessage(f *Fault) {
 		case "double-message":
 			fate.Copies++
 		}
-		recorded(f, []node.ID{e.From, e.To}).Instant(w.Record)
+		f.Recorded([]string{string(e.From), string(e.To)}).Instant(w.Record)
 		w.at(w.now, remove)
 	})
 }
@@ -270,14 +264,14 @@ func (w *World) between(from []*host, to []node.ID) (links []*link) {
 	return links
 }
 
-// strike changes links and returns how to undo that.
-func strike(links []*link, change func(l *link, sign int)) func() {
-	for _, l := range links {
-		change(l, 1)
+// strike changes links or hosts and returns how to undo that.
+func strike[T any](targets []T, change func(target T, sign int)) func() {
+	for _, target := range targets {
+		change(target, 1)
 	}
 	return func() {
-		for _, l := range links {
-			change(l, -1)
+		for _, target := range targets {
+			change(target, -1)
 		}
 	}
 }
@@ -329,24 +323,12 @@ func reorder(w *World, f *Fault, hosts []*host) func() {
 	return strike(w.between(hosts, f.Peers), func(l *link, sign int) { l.unordered += sign })
 }
 
-// each changes hosts and returns how to undo that.
-func each(hosts []*host, change func(h *host, sign int)) func() {
-	for _, h := range hosts {
-		change(h, 1)
-	}
-	return func() {
-		for _, h := range hosts {
-			change(h, -1)
-		}
-	}
-}
-
 func slowNode(_ *World, f *Fault, hosts []*host) func() {
-	return each(hosts, func(h *host, sign int) { h.cost += time.Duration(sign) * f.Amount })
+	return strike(hosts, func(h *host, sign int) { h.cost += time.Duration(sign) * f.Amount })
 }
 
 func slowDisk(_ *World, f *Fault, hosts []*host) func() {
-	return each(hosts, func(h *host, sign int) { h.disk.slow += time.Duration(sign) * f.Amount })
+	return strike(hosts, func(h *host, sign int) { h.disk.slow += time.Duration(sign) * f.Amount })
 }
 
 func clockJump(_ *World, f *Fault, hosts []*host) func() {
@@ -357,7 +339,7 @@ func clockJump(_ *World, f *Fault, hosts []*host) func() {
 }
 
 func clockDrift(_ *World, f *Fault, hosts []*host) func() {
-	return each(hosts, func(h *host, sign int) { h.setClock(0, h.clock.drift+int64(sign*f.PerMille)*1000) })
+	return strike(hosts, func(h *host, sign int) { h.setClock(0, h.clock.drift+int64(sign*f.PerMille)*1000) })
 }
 
 func expireSession(w *World, _ *Fault, hosts []*host) func() {
@@ -368,7 +350,7 @@ func expireSession(w *World, _ *Fault, hosts []*host) func() {
 }
 
 func storeLag(_ *World, f *Fault, hosts []*host) func() {
-	return each(hosts, func(h *host, sign int) {
+	return strike(hosts, func(h *host, sign int) {
 		if h.server != nil {
 			h.server.slow += time.Duration(sign) * f.Amount
 		}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -52,10 +53,7 @@ func (f *Fault) String() string {
 	if t := f.On; t != nil {
 		b.WriteString(" on")
 		for _, word := range []string{string(t.Node), t.What, t.Key} {
-			if word == "" {
-				word = "*"
-			}
-			b.WriteString(" " + word)
+			b.WriteString(" " + cmp.Or(word, "*"))
 		}
 		fmt.Fprintf(&b, " #%d", t.Nth)
 	}
@@ -194,9 +192,7 @@ func (p *faultParser) share() int {
 	number, negative := strings.CutPrefix(number, "-")
 	number = strings.TrimPrefix(number, "+")
 	whole, tenth, _ := strings.Cut(number, ".")
-	if tenth == "" {
-		tenth = "0"
-	}
+	tenth = cmp.Or(tenth, "0")
 	w, err1 := strconv.ParseUint(whole, 10, 8)
 	t, err2 := strconv.ParseUint(tenth, 10, 8)
 	if !found || err1 != nil || err2 != nil || len(tenth) > 1 {

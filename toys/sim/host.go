@@ -62,7 +62,7 @@ func (h *host) start() {
 	w.note(Entry{Kind: Booted, Node: h.id})
 	h.machine = h.boot(h.env)
 	if h.env.session != nil {
-		h.env.session.start()
+		h.env.session.connect()
 	}
 	it := w.agenda.take()
 	it.kind, it.host, it.boot, it.run = callback, h, h.life, h.machine.Start

@@ -3,6 +3,7 @@ package sim
 import (
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -150,9 +151,7 @@ func (w *World) carry(l *link, it *item, last *time.Duration, extra time.Duratio
 func (w *World) again(l *link, it *item, copies int) {
 	for range copies {
 		double := w.agenda.take()
-		free := double.next
 		*double = *it
-		double.next, double.pooled = free, true
 		w.message(Doubled, double, "")
 		w.carry(l, double, nil, 0, false)
 	}
@@ -256,10 +255,7 @@ func (h *host) send(to node.ID, m node.Message) {
 
 // drop discards a message that does not arrive.
 func (w *World) drop(it *item, why string) {
-	switch it.kind {
-	case request, answer:
-		w.message(Lost, it, why)
-	}
+	w.message(Lost, it, why)
 	w.agenda.recycle(it)
 }
 
@@ -312,12 +308,8 @@ func (w *World) Intercept(f func(*Envelope, *Fate)) (remove func()) {
 	i := &interceptor{f}
 	w.intercepts = append(w.intercepts, i)
 	return func() {
-		for n, other := range w.intercepts {
-			if other == i {
-				w.intercepts = append(w.intercepts[:n:n], w.intercepts[n+1:]...)
-				return
-			}
-		}
+		// The list is copied, because decide may be iterating over it.
+		w.intercepts = slices.DeleteFunc(slices.Clone(w.intercepts), func(other *interceptor) bool { return other == i })
 	}
 }
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -82,9 +83,7 @@ func (r *Recording) Invoke(e histories.Event) {
 func (r *Recording) OK(result histories.Event) {
 	e := r.open
 	e.Type, e.Value, e.Version, e.Extra = histories.OK, result.Value, result.Version, result.Extra
-	if result.Node != "" {
-		e.Node = result.Node
-	}
+	e.Node = cmp.Or(result.Node, e.Node)
 	r.world.Record(e)
 }
 

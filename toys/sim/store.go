@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -84,12 +85,8 @@ func newStore(w *World, config StoreConfig) *Store {
 	if config.SessionTimeout <= 0 {
 		config.SessionTimeout = 18 * time.Second
 	}
-	if config.Commit == (Delay{}) {
-		config.Commit = LogNormal(2*time.Millisecond, 0.5)
-	}
-	if config.Lag == (Delay{}) {
-		config.Lag = LogNormal(time.Millisecond, 0.8)
-	}
+	config.Commit = cmp.Or(config.Commit, LogNormal(2*time.Millisecond, 0.5))
+	config.Lag = cmp.Or(config.Lag, LogNormal(time.Millisecond, 0.8))
 	s := &Store{
 		world:    w,
 		config:   config,

@@ -258,9 +258,7 @@ func (s *storeServer) hangUp(c *storeConn) {
 // crash closes all connections of the server.
 func (s *storeServer) crash() {
 	for _, c := range s.conns {
-		if !c.closed {
-			s.hangUp(c)
-		}
+		s.hangUp(c)
 	}
 	s.conns = nil
 	clear(s.watches)

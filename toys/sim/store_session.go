@@ -36,8 +36,6 @@ func newSession(e *env, store *Store) *session {
 	return &session{env: e, store: store, life: h.life, random: random, server: random.IntN(len(store.servers))}
 }
 
-func (s *session) start() { s.connect() }
-
 // patience returns the fraction parts/of of the session timeout.
 func (s *session) patience(parts, of int) time.Duration {
 	return s.store.config.SessionTimeout * time.Duration(parts) / time.Duration(of)

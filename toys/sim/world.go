@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -55,12 +56,8 @@ type World struct {
 
 // New returns an empty world at time 0.
 func New(config Config) *World {
-	if config.Delay == (Delay{}) {
-		config.Delay = LogNormal(400*time.Microsecond, 0.5)
-	}
-	if config.Sync == (Delay{}) {
-		config.Sync = LogNormal(time.Millisecond, 0.5)
-	}
+	config.Delay = cmp.Or(config.Delay, LogNormal(400*time.Microsecond, 0.5))
+	config.Sync = cmp.Or(config.Sync, LogNormal(time.Millisecond, 0.5))
 	w := &World{config: config, byID: map[node.ID]*host{}}
 	if config.Store != nil {
 		w.store = newStore(w, *config.Store)
@@ -170,11 +167,10 @@ func (w *World) step(until time.Duration) bool {
 // At calls a function at a given time, or now if that time is past.
 func (w *World) At(t time.Duration, f func()) { w.at(max(t, w.now), f) }
 
-func (w *World) at(t time.Duration, f func()) *item {
+func (w *World) at(t time.Duration, f func()) {
 	it := w.agenda.take()
 	it.kind, it.run = worldEvent, f
 	w.agenda.add(t, it)
-	return it
 }
 
 // stream returns the world's source of random numbers for one purpose.

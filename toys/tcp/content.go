@@ -1,5 +1,7 @@
 package tcp
 
+import "maps"
+
 // content is the content of a disk: logs and small files, by name.
 type content struct {
 	logs  map[string][][]byte
@@ -49,9 +51,7 @@ func (c *content) clone() content {
 	for name, l := range c.logs {
 		d.logs[name] = l[:len(l):len(l)]
 	}
-	for name, f := range c.files {
-		d.files[name] = f
-	}
+	maps.Copy(d.files, c.files)
 	return d
 }
 

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,9 +64,7 @@ type Node struct {
 // Start boots a node. It runs until Close, or until an error such as a full disk. Then Done
 // is closed, and Err returns the error.
 func Start(c Config) (*Node, error) {
-	if c.MaxFrame == 0 {
-		c.MaxFrame = 16 << 20
-	}
+	c.MaxFrame = cmp.Or(c.MaxFrame, 16<<20)
 	n := &Node{config: c, loop: newLoop(), listener: c.Listener, peers: map[node.ID]*peer{}}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.trace = tracer{self: c.Self, to: c.Trace, fail: n.fail}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,12 +43,11 @@ type peer struct {
 
 // call is a request that has no answer yet.
 type call struct {
-	id      int32
-	message node.Message
-	frame   []byte
-	sent    time.Duration
-	timer   *time.Timer
-	done    func(node.Message, error)
+	id    int32
+	frame []byte
+	sent  time.Duration
+	timer *time.Timer
+	done  func(node.Message, error)
 }
 
 func newPeer(n *Node, address string) *peer {
@@ -56,7 +56,7 @@ func newPeer(n *Node, address string) *peer {
 
 // call sends a request, and posts done to the loop when it ends.
 func (p *peer) call(m node.Message, timeout time.Duration, done func(node.Message, error)) {
-	c := &call{message: m, done: done}
+	c := &call{done: done}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lastID++
@@ -107,12 +107,9 @@ func (p *peer) expire(c *call) {
 		p.end(c, nil, node.ErrTimeout)
 		return
 	}
-	for i, w := range p.waiting {
-		if w == c {
-			p.waiting = append(p.waiting[:i:i], p.waiting[i+1:]...)
-			p.end(c, nil, node.ErrTimeout)
-			return
-		}
+	if i := slices.Index(p.waiting, c); i >= 0 {
+		p.waiting = slices.Delete(p.waiting, i, i+1)
+		p.end(c, nil, node.ErrTimeout)
 	}
 }
 

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"crypto/sha256"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/systems/kafka/codec"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -65,12 +66,7 @@ func (c *Cluster) reachable(a *node.ClusterResponse) []reachable {
 }
 
 func tellsOf(a *node.ClusterResponse, topic string) bool {
-	for i := range a.Partitions {
-		if a.Partitions[i].Partition.Topic == topic {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(a.Partitions, func(b node.Belief) bool { return b.Partition.Topic == topic })
 }
 
 // topicsOf converts beliefs, which must be sorted by topic, into Kafka's format.
