@@ -224,7 +224,7 @@ func (b *Builder) invoke(e *Event, d *draft, c *client, position int32, line int
 		b.pairs.invoke(e)
 	}
 	var err error
-	if o.Key, err = b.key(e.Key, position, line); err != nil {
+	if o.Key, err = b.key(e.Key, line); err != nil {
 		return err
 	}
 	if err := b.place(&o, e, line); err != nil {
@@ -246,7 +246,7 @@ func (b *Builder) invoke(e *Event, d *draft, c *client, position int32, line int
 const fewKeys = 8
 
 // key returns the number of a key. Either all operations have one or none.
-func (b *Builder) key(k Value, position int32, line int) (int32, error) {
+func (b *Builder) key(k Value, line int) (int32, error) {
 	if b.operations.n == 0 {
 		b.keyless = k.IsNil()
 		b.keyIndex = make(map[Value]int32)

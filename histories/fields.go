@@ -174,10 +174,7 @@ func nanoseconds(v Value) (n int64, ok bool) {
 
 // name sets a field that is a name. Node 7 and node "7" are the same.
 func (f *fields) name(to *string, field fieldSet, name []byte, v Value) error {
-	text, ok := v.Name()
-	if !ok {
-		text, ok = numberAsName(v)
-	}
+	text, ok := nodeName(v)
 	if !ok && !v.IsNil() {
 		return expected(string(name), "a name or a number", v)
 	}

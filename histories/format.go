@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -38,10 +39,8 @@ func (f Format) String() string {
 
 // ParseFormat finds a format by name: auto, jsonl, json, edn or text.
 func ParseFormat(name string) (Format, error) {
-	for i, n := range formatNames {
-		if n == name {
-			return Format(i), nil
-		}
+	if i := slices.Index(formatNames[:], name); i >= 0 {
+		return Format(i), nil
 	}
 	return Auto, fmt.Errorf("expected one of the formats %s, found %s", strings.Join(formatNames[:], ", "), quoteShort(name))
 }

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -335,21 +336,8 @@ func hex4(b []byte) (rune, bool) {
 	if len(b) < 6 || b[0] != '\\' || b[1] != 'u' {
 		return 0, false
 	}
-	var r rune
-	for _, c := range b[2:6] {
-		switch {
-		case c >= '0' && c <= '9':
-			c -= '0'
-		case c >= 'a' && c <= 'f':
-			c -= 'a' - 10
-		case c >= 'A' && c <= 'F':
-			c -= 'A' - 10
-		default:
-			return 0, false
-		}
-		r = r<<4 | rune(c)
-	}
-	return r, true
+	r, err := strconv.ParseUint(string(b[2:6]), 16, 16)
+	return rune(r), err == nil
 }
 
 // list reads a vector or a list.
@@ -545,7 +533,7 @@ func ednNumber(token []byte) (Value, bool) {
 	case strings.Contains(text, "/"):
 		return ednRatio(text)
 	case strings.HasSuffix(text, "M"):
-		if _, err := strconv.ParseFloat(text[:len(text)-1], 64); err != nil && !isRange(err) || !startsDecimal(text) {
+		if _, err := strconv.ParseFloat(text[:len(text)-1], 64); err != nil && !errors.Is(err, strconv.ErrRange) || !startsDecimal(text) {
 			return Nil, false
 		}
 		return Value{kind: NumberKind, text: text}, true
@@ -573,11 +561,6 @@ func ednRatio(text string) (Value, bool) {
 		return bigInt(r.Num()), true
 	}
 	return Value{kind: NumberKind, text: r.String()}, true
-}
-
-func isRange(err error) bool {
-	e, ok := err.(*strconv.NumError)
-	return ok && e.Err == strconv.ErrRange
 }
 
 // startsDecimal excludes Go's additional forms of floats: hex, inf, underscores.

@@ -43,9 +43,7 @@ type Summary struct {
 
 // ReadFile is like ReadHistory but reads a file.
 func ReadFile(path string, o ReadOptions) (*History, error) {
-	if o.Name == "" {
-		o.Name = path
-	}
+	o.Name = cmp.Or(o.Name, path)
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -141,8 +139,7 @@ func readLines(r io.Reader, o ReadOptions, where goroutine, take func(*decoded) 
 
 // nameInput adds the name of the source to an error about its content.
 func nameInput(err error, name string) error {
-	var e *InputError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*InputError](err); ok {
 		e.File = name
 		return err
 	}

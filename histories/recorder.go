@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -73,9 +74,7 @@ func (r *Recorder) Note(e Event) {
 	if e.Process.IsClient() {
 		e.Process = Nemesis
 	}
-	if e.Type == 0 {
-		e.Type = Info
-	}
+	e.Type = cmp.Or(e.Type, Info)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.record(&e)

@@ -3,6 +3,7 @@ package histories
 import (
 	"encoding/json"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -50,12 +51,7 @@ func (v Value) appendJSON(dst []byte) []byte {
 // jsonNames reports whether the keys of a map can be the field names of an object that is
 // not mistaken for a value in EDN.
 func jsonNames(pairs []Pair) bool {
-	for _, p := range pairs {
-		if p.Key.kind != StringKind || p.Key.text == ednField {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(pairs, func(p Pair) bool { return p.Key.kind != StringKind || p.Key.text == ednField })
 }
 
 func appendJSONArray(dst []byte, list Value, each func(Value, []byte) []byte) []byte {

@@ -84,8 +84,7 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 			break
 		}
 		if err != nil {
-			var fault *histories.InputError
-			if errors.As(err, &fault) {
+			if fault, ok := errors.AsType[*histories.InputError](err); ok {
 				fault.Line = reader.linesRead + 1
 			}
 			return nil, withName(name, err)
@@ -104,8 +103,7 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 }
 
 func withName(name string, err error) error {
-	var fault *histories.InputError
-	if errors.As(err, &fault) {
+	if fault, ok := errors.AsType[*histories.InputError](err); ok {
 		fault.File = name
 		return fault
 	}
