@@ -14,7 +14,7 @@ var pathOrder = []string{"broker", "leader", "quorum"}
 func (s Survey) result(all []finding) *reports.Comparison {
 	r := &reports.Comparison{Seeds: s.Seeds, First: s.First}
 	rows := map[string]*reports.CompareRow{}
-	var order []string
+	var order []*reports.CompareRow
 	for _, f := range all {
 		r.Simulated += f.simulated.Seconds()
 		family, system := s.Families[f.family], s.Systems[f.system]
@@ -31,22 +31,21 @@ func (s Survey) result(all []finding) *reports.Comparison {
 			if row == nil {
 				row = &reports.CompareRow{Trouble: family.Name, System: system, Path: path, Promise: Promises(system)[path], Off: family.With(s.On[system]).OffIn(system)}
 				rows[key] = row
-				order = append(order, key)
+				order = append(order, row)
 			}
 			row.Add(f.seed, v)
 			row.AddOffsets(f.offsets)
 		}
 	}
 	// Rows may be out of order, because a run may lack a path.
-	slices.SortStableFunc(order, func(a, b string) int {
-		x, y := rows[a], rows[b]
+	slices.SortStableFunc(order, func(x, y *reports.CompareRow) int {
 		if x.Trouble != y.Trouble || x.System != y.System {
 			return 0
 		}
 		return strings.Compare(x.Path, y.Path)
 	})
-	for _, key := range order {
-		r.Rows = append(r.Rows, *rows[key])
+	for _, row := range order {
+		r.Rows = append(r.Rows, *row)
 	}
 	return r
 }

@@ -126,7 +126,7 @@ func (b *Broker) metadata(m *protocol.MetadataRequest, reply func(node.Message))
 // role store.
 func (b *Broker) Commit(batch *epochlog.Batch) {
 	err := apply(b.image, batch, func(s *metadata.PartitionState) {
-		b.trace("applied", s)
+		traceState(b.env, "applied", s)
 		if b.published {
 			b.enqueue(s)
 		}
@@ -166,7 +166,7 @@ func (b *Broker) Load(_ raft.SnapshotID, data []byte) error {
 	}
 	for _, p := range m.Partitions() {
 		s := m.Partition(p)
-		b.trace("applied", s)
+		traceState(b.env, "applied", s)
 		if b.published {
 			b.enqueue(s)
 		}
@@ -200,8 +200,8 @@ func (b *Broker) applyDeltas() {
 	b.roles.follow()
 }
 
-func (b *Broker) trace(what string, s *metadata.PartitionState) {
-	b.env.Trace(node.Trace{What: what, Key: s.Key, Leader: s.Leader, Epoch: s.LeaderEpoch, Version: s.Offset})
+func traceState(env node.Env, what string, s *metadata.PartitionState) {
+	env.Trace(node.Trace{What: what, Key: s.Key, Leader: s.Leader, Epoch: s.LeaderEpoch, Version: s.Offset})
 }
 
 // register asks the active controller for a broker epoch, until it gets one.

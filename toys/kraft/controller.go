@@ -154,7 +154,7 @@ func (c *Controller) metadata(m *protocol.MetadataRequest, reply func(node.Messa
 func (c *Controller) Commit(b *epochlog.Batch) {
 	err := apply(c.image, b, func(s *metadata.PartitionState) {
 		if c.active != nil {
-			c.trace("committed", s)
+			traceState(c.env, "committed", s)
 		}
 	})
 	if err != nil {
@@ -201,10 +201,6 @@ func (c *Controller) fail(err error) {
 	c.err = err
 	c.env.Trace(node.Trace{What: "halted", Why: err.Error()})
 	c.replica.Resign()
-}
-
-func (c *Controller) trace(what string, s *metadata.PartitionState) {
-	c.env.Trace(node.Trace{What: what, Key: s.Key, Leader: s.Leader, Epoch: s.LeaderEpoch, Version: s.Offset})
 }
 
 // active is the state of the active controller during one epoch. Its image also contains
@@ -262,7 +258,7 @@ func (a *active) write(records []metadata.Record, done func(committed bool)) {
 			return
 		}
 		for _, s := range a.image.Changed(r) {
-			a.c.trace("appended", s)
+			traceState(a.c.env, "appended", s)
 		}
 	}
 	a.wrote = a.c.env.Now()

@@ -68,7 +68,7 @@ func (p *partition) become(s *metadata.PartitionState) {
 	p.state = s
 	p.pending = nil
 	if s.LeaderEpoch != old.LeaderEpoch {
-		p.b.trace("role", s)
+		traceState(p.b.env, "role", s)
 		p.start = p.log.End()
 		p.followers = nil
 	}

@@ -116,13 +116,11 @@ func (a *active) reassign(m *protocol.AlterReassignmentRequest, reply func(node.
 		a.refuseAdmin(reply, protocol.UnknownTopicOrPartition)
 		return
 	}
+	isValid := len(m.Replicas) > 0
 	for i, r := range m.Replicas {
-		if a.image.Broker(r) == nil || slices.Contains(m.Replicas[:i], r) {
-			a.refuseAdmin(reply, InvalidReplicaAssignment)
-			return
-		}
+		isValid = isValid && a.image.Broker(r) != nil && !slices.Contains(m.Replicas[:i], r)
 	}
-	if len(m.Replicas) == 0 {
+	if !isValid {
 		a.refuseAdmin(reply, InvalidReplicaAssignment)
 		return
 	}

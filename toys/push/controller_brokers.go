@@ -109,11 +109,8 @@ func (c *Controller) replicasOffline(ids []int32, next func()) {
 		return
 	}
 	gone := ids[0]
-	var affected []*partition
-	for _, p := range c.cluster.hosted(gone) {
-		if contains(p.state.ISR, gone) || p.state.Leader == gone {
-			affected = append(affected, p)
-		}
-	}
+	affected := c.cluster.knownPartitions(func(p *partition) bool {
+		return contains(p.replicas, gone) && (contains(p.state.ISR, gone) || p.state.Leader == gone)
+	})
 	c.changeAndSend(affected, "replica-offline", c.withoutReplica(gone), func([]outcome) { c.replicasOffline(ids[1:], next) })
 }

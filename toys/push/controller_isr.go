@@ -106,7 +106,7 @@ func (c *Controller) takeISRChanges(names []string, done func()) {
 		path := isrChangesPath + "/" + names[i]
 		c.session.get(path, nil, func(_ node.Stat, data []byte, err error) {
 			if err == nil {
-				nodes[i], _ = decodeISRChange(path, data) // an unreadable one is deleted too
+				nodes[i], _ = decodeNode[isrChangeNode](path, data) // an unreadable one is deleted too
 			}
 			one()
 		})

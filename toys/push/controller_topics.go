@@ -1,6 +1,8 @@
 package push
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -9,12 +11,8 @@ import (
 func (c *Controller) topicsChanged() {
 	c.put(func(done func()) {
 		c.session.children(topicsPath, c.topicsChanged, func(names []string, _ error) {
-			var added []string
-			for _, name := range names {
-				if c.cluster.topic(name) == nil {
-					added = append(added, name)
-				}
-			}
+			isKnown := func(name string) bool { return c.cluster.topic(name) != nil }
+			added := slices.DeleteFunc(slices.Clone(names), isKnown)
 			c.readTopicNodes(added, func([]*topic) { c.electLeaderless(done) })
 		})
 	})
@@ -39,12 +37,8 @@ func (c *Controller) bootstrap(next func()) {
 		next()
 		return
 	}
-	var missing []Topic
-	for _, t := range c.cfg.Topics {
-		if c.cluster.topic(t.Name) == nil {
-			missing = append(missing, t)
-		}
-	}
+	exists := func(t Topic) bool { return c.cluster.topic(t.Name) != nil }
+	missing := slices.DeleteFunc(slices.Clone(c.cfg.Topics), exists)
 	c.session.all(len(missing), func(i int, one func()) {
 		c.writeNewTopic(missing[i], one)
 	}, next)

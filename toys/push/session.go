@@ -23,14 +23,7 @@ type session struct {
 }
 
 // after runs f once d has passed, unless the session ends first.
-func (s *session) after(d time.Duration, f func()) {
-	generation := s.generation
-	s.env.After(d, func() {
-		if s.generation == generation {
-			f()
-		}
-	})
-}
+func (s *session) after(d time.Duration, f func()) { s.env.After(d, s.watcher(f)) }
 
 // again runs f after the backoff, unless the session ends first.
 func (s *session) again(f func()) { s.after(s.backoff, f) }
@@ -62,7 +55,8 @@ func (s *session) resume() {
 	}
 }
 
-// watcher returns a watch that does nothing once the session has ended.
+// watcher wraps a watch or the callback of a timer, so that it does nothing once the session
+// has ended.
 func (s *session) watcher(watch func()) func() {
 	if watch == nil {
 		return nil

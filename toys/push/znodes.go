@@ -212,11 +212,7 @@ func (n controllerNode) encode() []byte {
 }
 
 func decodeController(data []byte) (controllerNode, error) {
-	var n controllerNode
-	if err := json.Unmarshal(data, &n); err != nil {
-		return n, badPayload(controllerPath, data, err)
-	}
-	return n, nil
+	return decodeNode[controllerNode](controllerPath, data)
 }
 
 func decodeEpoch(data []byte) (int32, error) {
@@ -245,8 +241,9 @@ func (n isrChangeNode) encode() []byte {
 	return b
 }
 
-func decodeISRChange(path string, data []byte) (isrChangeNode, error) {
-	var n isrChangeNode
+// decodeNode decodes the JSON payload of the node at path.
+func decodeNode[T any](path string, data []byte) (T, error) {
+	var n T
 	if err := json.Unmarshal(data, &n); err != nil {
 		return n, badPayload(path, data, err)
 	}

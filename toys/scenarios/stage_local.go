@@ -63,7 +63,7 @@ func (l *Local) start(ctx context.Context, dir string, a *Act) (stage, error) {
 	if l.Started != nil {
 		l.Started(cluster)
 	}
-	s := &real{ctx: ctx, started: clock.ThisMoment()}
+	s := &real{ctx: ctx, started: clock.ThisMoment(), seen: map[node.ID]int{}}
 	s.system = &watchedCluster{Cluster: cluster, now: s.now}
 	s.recorder = histories.NewRecorderAt(&s.saw, func() int64 { return int64(s.now()) })
 	n := &nemesis.Nemesis{Cluster: s.system, Rand: targetRand(), Note: s.recorder.Note}
@@ -134,9 +134,6 @@ func (s *real) trace() ([]sim.Entry, error) {
 	lines, err := s.system.Trace()
 	if err != nil {
 		return nil, err
-	}
-	if s.seen == nil {
-		s.seen = map[node.ID]int{}
 	}
 	fresh := s.system.takeEntries()
 	count := map[node.ID]int{}

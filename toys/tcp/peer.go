@@ -116,7 +116,7 @@ func (p *peer) expire(c *call) {
 // run connects to the peer whenever there is something to send, until the node stops.
 func (p *peer) run() {
 	backoff := firstBackoff
-	for p.wait(p.pending) {
+	for p.wait() {
 		conn, err := p.dial()
 		if err != nil {
 			p.refuse(err)
@@ -134,11 +134,11 @@ func (p *peer) run() {
 	}
 }
 
-// wait waits until cond returns true. It returns false if the node stops first.
-func (p *peer) wait(cond func() bool) bool {
+// wait waits until there is something to send. It returns false if the node stops first.
+func (p *peer) wait() bool {
 	for {
 		p.mu.Lock()
-		ok := cond()
+		ok := len(p.waiting) > 0
 		p.mu.Unlock()
 		if p.n.ctx.Err() != nil {
 			return false
@@ -153,8 +153,6 @@ func (p *peer) wait(cond func() bool) bool {
 		}
 	}
 }
-
-func (p *peer) pending() bool { return len(p.waiting) > 0 }
 
 func (p *peer) dial() (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout}
