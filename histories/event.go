@@ -17,17 +17,12 @@ const (
 	Info                   // unknown: it may have happened, or may still happen
 )
 
+var typeNames = [...]string{Invoke: "invoke", OK: "ok", Fail: "fail", Info: "info"}
+
 // String returns the name used in files: invoke, ok, fail or info.
 func (t Type) String() string {
-	switch t {
-	case Invoke:
-		return "invoke"
-	case OK:
-		return "ok"
-	case Fail:
-		return "fail"
-	case Info:
-		return "info"
+	if Invoke <= t && t <= Info {
+		return typeNames[t]
 	}
 	return "type(" + strconv.Itoa(int(t)) + ")"
 }

@@ -565,12 +565,7 @@ func ednRatio(text string) (Value, bool) {
 
 // startsDecimal excludes Go's additional forms of floats: hex, inf, underscores.
 func startsDecimal(text string) bool {
-	for _, c := range []byte(text) {
-		if (c < '0' || c > '9') && strings.IndexByte("+-.eEM", c) < 0 {
-			return false
-		}
-	}
-	return true
+	return strings.Trim(text, "0123456789+-.eEM") == ""
 }
 
 func isHex(text string) bool {
@@ -580,12 +575,7 @@ func isHex(text string) bool {
 
 func isDecimalInt(text string) bool {
 	text = strings.TrimPrefix(text, "-")
-	for _, c := range []byte(text) {
-		if c < '0' || c > '9' {
-			return false
-		}
-	}
-	return text != ""
+	return text != "" && strings.Trim(text, "0123456789") == ""
 }
 
 // plainInt reads an integer that certainly fits in 64 bits: most numbers.

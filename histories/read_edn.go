@@ -26,24 +26,21 @@ func readEDN(w *window, s *stream) (ending, error) {
 			end.whole = wrapped
 			return end, nil
 		}
-		if err == nil {
-			switch {
-			case c == '[' || c == '(':
-				if len(closers) == deepest {
-					err = p.fail("values nest deeper than %d levels", deepest)
-					break
-				}
-				closers = append(closers, map[byte]byte{'[': ']', '(': ')'}[c])
-				wrapped = true
-				w.pass(p.pos + 1)
-				continue
-			case len(closers) > 0 && c == closers[len(closers)-1]:
-				closers = closers[:len(closers)-1]
-				w.pass(p.pos + 1)
-				continue
-			}
-		}
-		if err == nil {
+		opensList := c == '[' || c == '('
+		switch {
+		case err != nil:
+		case opensList && len(closers) == deepest:
+			err = p.fail("values nest deeper than %d levels", deepest)
+		case opensList:
+			closers = append(closers, map[byte]byte{'[': ']', '(': ')'}[c])
+			wrapped = true
+			w.pass(p.pos + 1)
+			continue
+		case len(closers) > 0 && c == closers[len(closers)-1]:
+			closers = closers[:len(closers)-1]
+			w.pass(p.pos + 1)
+			continue
+		default:
 			err = readEDNEvent(w, s, &p, c)
 		}
 		switch {

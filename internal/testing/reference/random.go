@@ -213,12 +213,4 @@ func NearlySequential(r *rand.Rand, operations int) (events []histories.Event) {
 }
 
 // Build makes a history of events.
-func Build(events []histories.Event) (*histories.History, error) {
-	var b histories.Builder
-	for i := range events {
-		if err := b.Add(&events[i]); err != nil {
-			return nil, err
-		}
-	}
-	return b.History()
-}
+func Build(events []histories.Event) (*histories.History, error) { return histories.FromEvents(events) }
