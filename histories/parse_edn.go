@@ -2,6 +2,7 @@ package histories
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -335,21 +336,8 @@ func hex4(b []byte) (rune, bool) {
 	if len(b) < 6 || b[0] != '\\' || b[1] != 'u' {
 		return 0, false
 	}
-	var r rune
-	for _, c := range b[2:6] {
-		switch {
-		case c >= '0' && c <= '9':
-			c -= '0'
-		case c >= 'a' && c <= 'f':
-			c -= 'a' - 10
-		case c >= 'A' && c <= 'F':
-			c -= 'A' - 10
-		default:
-			return 0, false
-		}
-		r = r<<4 | rune(c)
-	}
-	return r, true
+	r, err := strconv.ParseUint(string(b[2:6]), 16, 16)
+	return rune(r), err == nil
 }
 
 // list reads a vector or a list.
@@ -545,7 +533,7 @@ func ednNumber(token []byte) (Value, bool) {
 	case strings.Contains(text, "/"):
 		return ednRatio(text)
 	case strings.HasSuffix(text, "M"):
-		if _, err := strconv.ParseFloat(text[:len(text)-1], 64); err != nil && !isRange(err) || !startsDecimal(text) {
+		if _, err := strconv.ParseFloat(text[:len(text)-1], 64); err != nil && !errors.Is(err, strconv.ErrRange) || !startsDecimal(text) {
 			return Nil, false
 		}
 		return Value{kind: NumberKind, text: text}, true
@@ -575,19 +563,9 @@ func ednRatio(text string) (Value, bool) {
 	return Value{kind: NumberKind, text: r.String()}, true
 }
 
-func isRange(err error) bool {
-	e, ok := err.(*strconv.NumError)
-	return ok && e.Err == strconv.ErrRange
-}
-
 // startsDecimal excludes Go's additional forms of floats: hex, inf, underscores.
 func startsDecimal(text string) bool {
-	for _, c := range []byte(text) {
-		if (c < '0' || c > '9') && strings.IndexByte("+-.eEM", c) < 0 {
-			return false
-		}
-	}
-	return true
+	return strings.Trim(text, "0123456789+-.eEM") == ""
 }
 
 func isHex(text string) bool {
@@ -597,12 +575,7 @@ func isHex(text string) bool {
 
 func isDecimalInt(text string) bool {
 	text = strings.TrimPrefix(text, "-")
-	for _, c := range []byte(text) {
-		if c < '0' || c > '9' {
-			return false
-		}
-	}
-	return text != ""
+	return text != "" && strings.Trim(text, "0123456789") == ""
 }
 
 // plainInt reads an integer that certainly fits in 64 bits: most numbers.

@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -64,12 +65,7 @@ func (b *Broker) Replica() *raft.Replica { return b.replica }
 func (b *Broker) Image() *metadata.Image { return b.image }
 
 // Err returns the error that stopped the broker, or nil if it runs.
-func (b *Broker) Err() error {
-	if b.err != nil {
-		return b.err
-	}
-	return b.replica.Err()
-}
+func (b *Broker) Err() error { return cmp.Or(b.err, b.replica.Err()) }
 
 // Serving reports whether the broker answers clients. It does so as soon as it has been
 // unfenced once. Without self-fencing, it continues even if it is fenced again.
@@ -130,7 +126,7 @@ func (b *Broker) metadata(m *protocol.MetadataRequest, reply func(node.Message))
 // role store.
 func (b *Broker) Commit(batch *epochlog.Batch) {
 	err := apply(b.image, batch, func(s *metadata.PartitionState) {
-		b.trace("applied", s)
+		traceState(b.env, "applied", s)
 		if b.published {
 			b.enqueue(s)
 		}
@@ -170,7 +166,7 @@ func (b *Broker) Load(_ raft.SnapshotID, data []byte) error {
 	}
 	for _, p := range m.Partitions() {
 		s := m.Partition(p)
-		b.trace("applied", s)
+		traceState(b.env, "applied", s)
 		if b.published {
 			b.enqueue(s)
 		}
@@ -204,8 +200,8 @@ func (b *Broker) applyDeltas() {
 	b.roles.follow()
 }
 
-func (b *Broker) trace(what string, s *metadata.PartitionState) {
-	b.env.Trace(node.Trace{What: what, Key: s.Key, Leader: s.Leader, Epoch: s.LeaderEpoch, Version: s.Offset})
+func traceState(env node.Env, what string, s *metadata.PartitionState) {
+	env.Trace(node.Trace{What: what, Key: s.Key, Leader: s.Leader, Epoch: s.LeaderEpoch, Version: s.Offset})
 }
 
 // register asks the active controller for a broker epoch, until it gets one.

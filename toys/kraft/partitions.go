@@ -116,13 +116,11 @@ func (a *active) reassign(m *protocol.AlterReassignmentRequest, reply func(node.
 		a.refuseAdmin(reply, protocol.UnknownTopicOrPartition)
 		return
 	}
+	isValid := len(m.Replicas) > 0
 	for i, r := range m.Replicas {
-		if a.image.Broker(r) == nil || slices.Contains(m.Replicas[:i], r) {
-			a.refuseAdmin(reply, InvalidReplicaAssignment)
-			return
-		}
+		isValid = isValid && a.image.Broker(r) != nil && !slices.Contains(m.Replicas[:i], r)
 	}
-	if len(m.Replicas) == 0 {
+	if !isValid {
 		a.refuseAdmin(reply, InvalidReplicaAssignment)
 		return
 	}
@@ -143,21 +141,12 @@ func (a *active) complete(s *metadata.PartitionState, c *metadata.PartitionChang
 	if c.Target != nil {
 		target = c.Target
 	}
-	if len(target) == 0 {
+	isOutOfSync := func(r int32) bool { return !slices.Contains(isr, r) }
+	if len(target) == 0 || slices.ContainsFunc(target, isOutOfSync) {
 		return
 	}
-	for _, r := range target {
-		if !slices.Contains(isr, r) {
-			return
-		}
-	}
 	c.Replicas, c.Target = target, []int32{}
-	c.ISR = []int32{}
-	for _, r := range isr {
-		if slices.Contains(target, r) {
-			c.ISR = append(c.ISR, r)
-		}
-	}
+	c.ISR = slices.DeleteFunc(slices.Clone(isr), func(r int32) bool { return !slices.Contains(target, r) })
 	leader := a.choose(target, c.ISR, metadata.NoLeader)
 	removed := slices.ContainsFunc(s.Replicas, func(r int32) bool { return !slices.Contains(target, r) })
 	if leader != s.Leader || removed {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,12 +43,11 @@ type peer struct {
 
 // call is a request that has no answer yet.
 type call struct {
-	id      int32
-	message node.Message
-	frame   []byte
-	sent    time.Duration
-	timer   *time.Timer
-	done    func(node.Message, error)
+	id    int32
+	frame []byte
+	sent  time.Duration
+	timer *time.Timer
+	done  func(node.Message, error)
 }
 
 func newPeer(n *Node, address string) *peer {
@@ -56,7 +56,7 @@ func newPeer(n *Node, address string) *peer {
 
 // call sends a request, and posts done to the loop when it ends.
 func (p *peer) call(m node.Message, timeout time.Duration, done func(node.Message, error)) {
-	c := &call{message: m, done: done}
+	c := &call{done: done}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lastID++
@@ -107,19 +107,16 @@ func (p *peer) expire(c *call) {
 		p.end(c, nil, node.ErrTimeout)
 		return
 	}
-	for i, w := range p.waiting {
-		if w == c {
-			p.waiting = append(p.waiting[:i:i], p.waiting[i+1:]...)
-			p.end(c, nil, node.ErrTimeout)
-			return
-		}
+	if i := slices.Index(p.waiting, c); i >= 0 {
+		p.waiting = slices.Delete(p.waiting, i, i+1)
+		p.end(c, nil, node.ErrTimeout)
 	}
 }
 
 // run connects to the peer whenever there is something to send, until the node stops.
 func (p *peer) run() {
 	backoff := firstBackoff
-	for p.wait(p.pending) {
+	for p.wait() {
 		conn, err := p.dial()
 		if err != nil {
 			p.refuse(err)
@@ -137,11 +134,11 @@ func (p *peer) run() {
 	}
 }
 
-// wait waits until cond returns true. It returns false if the node stops first.
-func (p *peer) wait(cond func() bool) bool {
+// wait waits until there is something to send. It returns false if the node stops first.
+func (p *peer) wait() bool {
 	for {
 		p.mu.Lock()
-		ok := cond()
+		ok := len(p.waiting) > 0
 		p.mu.Unlock()
 		if p.n.ctx.Err() != nil {
 			return false
@@ -156,8 +153,6 @@ func (p *peer) wait(cond func() bool) bool {
 		}
 	}
 }
-
-func (p *peer) pending() bool { return len(p.waiting) > 0 }
 
 func (p *peer) dial() (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout}

@@ -108,7 +108,7 @@ var levelRows = []levelRow{
 // checkLevels measures some levels. Each takes turns with the check of the same file for linearizability.
 func (b *bench) checkLevels(binary, dir string, rows []levelRow) error {
 	const rounds = 5
-	t := table{out: b.out, format: "%-46s %10v %8v %10v %8v %9v\n", head: []any{"level, stalemate check, median", "operations", "CPU", "memory MB", "x CPU", "x memory"}}
+	t := table{format: "%-46s %10v %8v %10v %8v %9v\n", head: []any{"level, stalemate check, median", "operations", "CPU", "memory MB", "x CPU", "x memory"}}
 	file := filepath.Join(dir, "levels.jsonl")
 	defer os.Remove(file)
 	for _, r := range rows {
@@ -116,9 +116,7 @@ func (b *bench) checkLevels(binary, dir string, rows []levelRow) error {
 			if err := generator(r.store.write).toFile(file, operations); err != nil {
 				return err
 			}
-			base, c, err := inTurns(rounds,
-				func() (cost, error) { return fileRow{holds: violated}.measureCheck(binary, file) },
-				func() (cost, error) { return fileRow{holds: string(r.level)}.measureCheck(binary, file) })
+			base, c, err := inTurns(rounds, checkAtLevel(binary, file, violated), checkAtLevel(binary, file, string(r.level)))
 			if err != nil {
 				return fmt.Errorf("%s: %w", r.name, err)
 			}

@@ -13,18 +13,18 @@ package main
 import (
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
 // bench is what to measure.
 type bench struct {
-	out        io.Writer
-	only       *regexp.Regexp
+	only       regexp.Regexp
 	operations int
 	limit      time.Duration
 	sizes      []int
@@ -32,11 +32,8 @@ type bench struct {
 }
 
 func main() {
-	b := bench{out: os.Stdout, only: regexp.MustCompile(""), sizes: []int{1e6, 1e7}}
-	flag.Func("only", "regular expression of the rows to measure", func(text string) (err error) {
-		b.only, err = regexp.Compile(text)
-		return err
-	})
+	b := bench{sizes: []int{1e6, 1e7}}
+	flag.TextVar(&b.only, "only", regexp.MustCompile(""), "regular `expression` of the rows to measure")
 	flag.IntVar(&b.operations, "operations", 10_000, "length of the history of each model")
 	flag.DurationVar(&b.limit, "limit", 5*time.Second, "CPU time after which porcupine is stopped, if that is twice our own")
 	flag.Func("sizes", "lengths of the history that is read in each format (default 1000000,10000000)", func(text string) error {
@@ -52,21 +49,23 @@ func main() {
 	})
 	flag.StringVar(&b.against, "against", "", "another stalemate, such as a release, that takes turns with this one on each file")
 	flag.Parse()
-	if err := b.run(); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
-		os.Exit(1)
-	}
+	tool.ExitOnError("bench", b.run())
 }
 
 func (b *bench) run() error {
+	dir, err := os.MkdirTemp("", "stalemate-bench")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
 	// On Linux a command's peak memory is at least its parent's memory, so files come first.
-	if err := b.checkFiles(); err != nil {
+	if err := b.checkFiles(dir); err != nil {
 		return err
 	}
 	if err := b.checkModels(); err != nil || !b.only.MatchString("overhead") {
 		return err
 	}
-	table, err := measureOverhead(20_000)
-	fmt.Fprint(b.out, "\n", table)
+	table, err := measureOverhead(dir, 20_000)
+	fmt.Print("\n", table)
 	return err
 }

@@ -5,7 +5,7 @@
 //	go run ./cmd/internal/dev/huntbench [-only '^given/'] [-seeds 3] [-for 3m] [-anew] [-results DIR]
 //
 // Tries are kept in hunt-bench.jsonl, beside the page. One that has a result is not made again,
-// unless -anew is given.
+// unless -anew is given. Its earlier results then stay in the file.
 //
 // A try is one new hunt with a seed and a time limit, which is told nothing about faults or load. It needs an idle
 // machine. The correct subjects are the controls: a finding that appears only with a bug is taken to come from it.
@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
@@ -37,17 +38,28 @@ const (
 )
 
 type options struct {
-	benchPlan
-	program, store, results, only string
-	anew                          bool
+	program, store, results        string
+	only                           regexp.Regexp
+	seeds                          int
+	bugFor, virtualFor, correctFor time.Duration
+	anew                           bool
+}
+
+func (o options) timeLimit(s subject) time.Duration {
+	if s.group.correct {
+		return o.correctFor
+	}
+	if s.group.virtual {
+		return o.virtualFor
+	}
+	return o.bugFor
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.program, "program", "bin/stalemate", "`file` of the program that hunts")
-	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile)
-	flag.StringVar(&o.store, "store", "", "`folder` in which the hunts are kept (default store/hunt-bench, or hunts in the folder of -results)")
-	flag.StringVar(&o.only, "only", "", "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/, correct/ or virtual-")
+	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile+"; if given, it also gets the hunts, in place of store/"+target)
+	flag.TextVar(&o.only, "only", regexp.MustCompile(""), "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/, correct/ or virtual-")
 	flag.IntVar(&o.seeds, "seeds", 3, "try the seeds from 1 to this; 0 only writes the tables")
 	flag.DurationVar(&o.bugFor, "for", 3*time.Minute, "how long to hunt for a bug, with each seed")
 	flag.DurationVar(&o.virtualFor, "virtual-for", time.Minute, "the same in virtual time")
@@ -58,43 +70,34 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
+	o.store = filepath.Join("store", target)
 	if filepath.Clean(o.results) != filepath.FromSlash(published) {
-		o.store = cmp.Or(o.store, filepath.Join(o.results, "hunts"))
+		o.store = filepath.Join(o.results, "hunts")
 	}
-	o.store = cmp.Or(o.store, filepath.Join("store", target))
-	measure.Main("huntbench", func(ctx context.Context) error { return updateResults(ctx, o) })
+	measure.Main("huntbench", func(ctx context.Context, scratch string) error { return updateResults(ctx, o, scratch) })
 }
 
 // updateResults makes the missing tries, and prints the tables of the chosen subjects.
-func updateResults(ctx context.Context, o options) error {
-	wanted, err := regexp.Compile(o.only)
-	if err != nil {
-		return fmt.Errorf("-only: %w", err)
-	}
-	chosen := slices.DeleteFunc(allSubjects(), func(s subject) bool { return !wanted.MatchString(s.id()) })
+func updateResults(ctx context.Context, o options, scratch string) error {
+	chosen := slices.DeleteFunc(allSubjects(), func(s subject) bool { return !o.only.MatchString(s.id()) })
 	if len(chosen) == 0 {
-		return fmt.Errorf("-only: no subject matches %q", o.only)
+		return fmt.Errorf("-only: no subject matches %q", &o.only)
 	}
 	done, err := writePage(o.results)
 	if err != nil {
 		return err
 	}
-	failed := tryMissing(ctx, o, chosen, done)
+	failed := tryMissing(ctx, o, scratch, chosen, done)
 	fmt.Print(renderTables(chosen, done))
 	return failed
 }
 
 // tryMissing adds the missing tries to done and to the files, one at a time. Every subject gets its
 // first seed before any gets its second. A hunt that fails to run does not stop the others.
-func tryMissing(ctx context.Context, o options, chosen []subject, done results) error {
+func tryMissing(ctx context.Context, o options, scratch string, chosen []subject, done results) error {
 	if o.seeds == 0 {
 		return nil
 	}
-	scratch, err := os.MkdirTemp("", "stalemate-hunt-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(scratch)
 	r, err := newRunner(ctx, o.program, o.store, scratch)
 	if err != nil {
 		return err
@@ -112,7 +115,7 @@ func tryMissing(ctx context.Context, o options, chosen []subject, done results) 
 	return measure.All(ctx, jobs, 1, func(name string, t huntResult) error {
 		fmt.Printf("%s: %s after %s, %.0f faults a minute\n", name, cmp.Or(t.Symptom, "nothing"), formatSeconds(cmp.Or(t.After, t.Searched)), perMinute(t.Faults, t.Searched))
 		done.add(t)
-		if err := appendTry(filepath.Join(o.results, resultsFile), t); err != nil {
+		if err := jsonl.Append(filepath.Join(o.results, resultsFile), t); err != nil {
 			return err
 		}
 		_, err := writePage(o.results)
@@ -128,19 +131,14 @@ func writePage(dir string) (results, error) {
 		return nil, err
 	}
 	file := filepath.Join(dir, pageFile)
-	old, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		old, err = os.ReadFile(filepath.Join(published, pageFile))
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+		page, err := os.ReadFile(filepath.Join(published, pageFile))
+		if err != nil {
+			return nil, err
+		}
+		if err := cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(file, page, 0o644)); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	text, err := generated.Replace(string(old), target, renderSummary(allSubjects(), all))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	return all, os.WriteFile(file, []byte(text), 0o644)
+	return all, generated.Update(file, target, renderSummary(allSubjects(), all))
 }

@@ -2,16 +2,16 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 )
@@ -36,8 +36,8 @@ func (r *runner) buildVirtual(ctx context.Context, s subject) (program string, s
 		c.Dir = s.packageDir()
 		c.Env = append(c.Environ(), "CGO_ENABLED=0", "OUTCOME="+os.DevNull, testreports.Variable+"="+r.scratch)
 		began := time.Now()
-		if out, err := c.CombinedOutput(); err != nil {
-			return "", 0, fmt.Errorf("building the test in %s: %w\n%s", c.Dir, err, out)
+		if err := tool.Run(c); err != nil {
+			return "", 0, fmt.Errorf("building the test in %s: %w", c.Dir, err)
 		}
 		start = time.Since(began)
 	}
@@ -49,28 +49,18 @@ func (s subject) seededFlag() string { return fmt.Sprint("-stalemate.seeded=", !
 
 const seedsToPlay = 100
 
-// keepACoreBusy does that until stop is called.
-func keepACoreBusy() (stop func()) {
-	var stopped atomic.Bool
-	go func() {
-		for !stopped.Load() {
-			continue
-		}
-	}()
-	return func() { stopped.Store(true) }
+func keepACoreBusy(ctx context.Context) {
+	for ctx.Err() == nil {
+		continue
+	}
 }
 
-// tryVirtual completes a try by a hunt in virtual time, whose output and reports go to dir.
-func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir string) (huntResult, error) {
+// tryVirtual completes a try by a hunt in virtual time, whose reports go to dir.
+func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir string, output *os.File) (huntResult, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return t, err
 	}
-	output, err := os.Create(filepath.Join(dir, "output.txt"))
-	if err != nil {
-		return t, err
-	}
-	defer output.Close()
 	program, start, err := r.buildVirtual(ctx, s)
 	if err != nil {
 		return t, err
@@ -83,7 +73,9 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir st
 	c.Env = append(os.Environ(), s.bug.Env(), "STORE="+string(s.store), "FAULTS="+s.faults, "OUTCOME="+file, testreports.Variable+"="+dir)
 	if s.group == virtualPlays {
 		c.Env = append(c.Env, fmt.Sprint("PLAYS=", seedsToPlay))
-		defer keepACoreBusy()()
+		untilReturn, stop := context.WithCancel(ctx)
+		defer stop()
+		go keepACoreBusy(untilReturn)
 	}
 	c.Stdout = output
 	c.Stderr = output
@@ -91,14 +83,10 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir st
 		return t, fmt.Errorf("%w: see %s", err, output.Name())
 	}
 	t.CPU = cpuTime(c)
-	var o struct {
+	o, err := jsonl.ReadOne[struct {
 		inprocess.Outcome
 		SamePlays int
-	}
-	text, err := os.ReadFile(file)
-	if err == nil {
-		err = json.Unmarshal(text, &o)
-	}
+	}](file)
 	t.Searched = o.Time
 	t.SamePlays = o.SamePlays
 	t.Trials = o.Trials

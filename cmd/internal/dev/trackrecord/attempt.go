@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
@@ -36,8 +36,7 @@ func (r runner) allAttempts() []attempt {
 				if err != nil {
 					return got, err
 				}
-				err = r.compare(ctx, b, flags, &got)
-				return got, err
+				return r.compare(ctx, b, flags, got)
 			}})
 		}
 		if !b.afterUpgrade { // an unaided hunt upgrades nothing
@@ -46,11 +45,8 @@ func (r runner) allAttempts() []attempt {
 	}
 	for _, s := range surveys {
 		hunts = append(hunts, attempt{Name: s.name(), Do: func(ctx context.Context) (result, error) {
-			state, err := r.runNewHunt(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
-			if err != nil {
-				return result{}, err
-			}
-			return summarizeHunt(state), nil
+			_, got, err := r.runNewHunt(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
+			return got, err
 		}})
 	}
 	return append(schedules, hunts...)
@@ -77,11 +73,12 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 }
 
 // compare plays a schedule on the version that has a bug and, if that shows it, on the fixed one.
-func (r runner) compare(ctx context.Context, b bug, flags []string, into *result) (err error) {
-	if into.Affected, err = r.runVersion(ctx, b, b.affected, flags); err == nil && into.Affected.Shown > 0 {
-		into.Fixed, err = r.runVersion(ctx, b, b.fixed, flags)
+// It returns got with the tallies of these runs.
+func (r runner) compare(ctx context.Context, b bug, flags []string, got result) (_ result, err error) {
+	if got.Affected, err = r.runVersion(ctx, b, b.affected, flags); err == nil && got.Affected.Shown > 0 {
+		got.Fixed, err = r.runVersion(ctx, b, b.fixed, flags)
 	}
-	return err
+	return got, err
 }
 
 // runVersion runs one version several times. A run without a verdict is tried again, a few times.
@@ -132,11 +129,10 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 		})
 	}
 	affected := server{b.system, b.affected}
-	state, err := r.runNewHunt(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
+	state, got, err := r.runNewHunt(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
 	if err != nil {
 		return result{}, err
 	}
-	got := summarizeHunt(state)
 	i := matching(state)
 	if i < 0 {
 		return got, nil
@@ -151,18 +147,26 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 	for _, f := range replay {
 		flags = append(flags, "--"+f.Name+"="+f.Value) // play gives the version last
 	}
-	err = r.compare(ctx, b, append(flags, strings.Fields(b.apart)...), &got)
-	return got, err
+	return r.compare(ctx, b, append(flags, strings.Fields(b.apart)...), got)
 }
 
 func (r runner) huntDir(s server) string { return filepath.Join(r.store, "hunt-"+s.system+s.version) }
 
-// runNewHunt runs a new hunt without shrinking, until the time is up or enough reports true.
-func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
+// runNewHunt runs a new hunt without shrinking, until the time is up or enough reports true. The result sums it up.
+func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, result, error) {
 	if err := os.RemoveAll(r.huntDir(s)); err != nil {
-		return nil, err
+		return nil, result{}, err
 	}
-	return r.runHuntCommand(ctx, s, limit, 0, enough)
+	state, err := r.runHuntCommand(ctx, s, limit, 0, enough)
+	if err != nil {
+		return nil, result{}, err
+	}
+	got := result{Searched: state.Covered.Time}
+	got.Trials, got.Faults = state.Covered.Totals()
+	for _, f := range state.Findings {
+		got.Findings = append(got.Findings, f.Symptom.String())
+	}
+	return state, got, nil
 }
 
 // shrinkFinding resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
@@ -170,11 +174,7 @@ func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, e
 func (r runner) shrinkFinding(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
 	state.Findings = state.Findings[i : i+1]
 	state.Finished = false
-	text, err := json.Marshal(state)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(r.huntDir(s), "hunt.json"), text, 0o666)
-	}
-	if err != nil {
+	if err := jsonl.WriteOne(filepath.Join(r.huntDir(s), "hunt.json"), state); err != nil {
 		return nil, err
 	}
 	return r.runHuntCommand(ctx, s, state.Spent, r.shrinkFor, func(s *hunt.State) bool { return s.Findings[0].Trial.Rounds > 1 })
@@ -189,18 +189,4 @@ func (r runner) runHuntCommand(ctx context.Context, s server, limit, shrinkFor t
 	c := exec.Command(r.program, args...)
 	c.Stderr = os.Stderr
 	return measure.Hunt(ctx, c, r.huntDir(s), enough)
-}
-
-func summarizeHunt(s *hunt.State) result {
-	got := result{Searched: s.Covered.Time}
-	for _, n := range s.Covered.Trials {
-		got.Trials += n
-	}
-	for _, n := range s.Covered.Faults {
-		got.Faults += n
-	}
-	for _, f := range s.Findings {
-		got.Findings = append(got.Findings, f.Symptom.String())
-	}
-	return got
 }

@@ -1,7 +1,8 @@
-// Package measure runs stalemate as a user would, for the commands that write docs/results.
+// Package measure runs stalemate as a user would, for the commands that measure it or compare its answers.
 package measure
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,18 +16,21 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
-// Main calls update with a context that a signal cancels, and exits if it fails.
-func Main(command string, update func(context.Context) error) {
+// Main calls run with a context that a signal cancels, and with a temporary folder that it removes afterwards.
+// It exits if run fails.
+func Main(command string, run func(ctx context.Context, scratch string) error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := update(ctx)
+	scratch, err := os.MkdirTemp("", "stalemate-"+command+"-")
+	tool.ExitOnError(command, err)
+	err = run(ctx, scratch)
+	os.RemoveAll(scratch)
 	stop()
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", command, err)
-		os.Exit(1)
-	}
+	tool.ExitOnError(command, err)
 }
 
 // A Job is one measurement.
@@ -80,6 +84,16 @@ func Run(ctx context.Context, c *exec.Cmd) error {
 		return fmt.Errorf("%s%w", &said, err)
 	}
 	return nil
+}
+
+// Verdict runs stalemate, whose arguments must include --json, and returns the verdict that it prints.
+func Verdict(ctx context.Context, c *exec.Cmd) (*checker.Verdict, error) {
+	var out bytes.Buffer
+	c.Stdout = &out
+	if err := Run(ctx, c); err != nil {
+		return nil, err
+	}
+	return checker.ParseVerdict(out.Bytes(), c.String())
 }
 
 // Hunt runs a hunt in dir, and interrupts it once enough reports true.
