@@ -161,6 +161,10 @@ func correctedFields(then, now *checker.Verdict) (fields []string) {
 	if now.Incident != nil && now.Incident.Divergence != nil && strings.HasPrefix(now.Incident.Divergence.Summary, "no broker") {
 		fields = append(fields, ".incident.divergence.blamed", ".episodes.divergence.blamed")
 	}
+	// Up to 11fbbf38, a story could have a proof of other operations, whose moments its table marked as optional.
+	if then.Incident != nil && then.Incident.Proof != nil && now.Incident != nil && now.Incident.Proof != nil && then.Incident.Proof.Kind != now.Incident.Proof.Kind {
+		fields = append(fields, ".incident.copies.moments.optional", ".episodes.copies.moments.optional")
+	}
 	if lossWasUnproven(then, now) {
 		fields = append(fields, ".lost", ".lost.writes", ".lost.acknowledged", ".lost_at_least", ".reason_besides_loss")
 	}
