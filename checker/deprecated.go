@@ -97,12 +97,10 @@ func (v *Verdict) Decided() *Verdict {
 
 // breaksLevel reports whether some path broke the level that it promised.
 func (v *Verdict) breaksLevel() bool {
-	for _, p := range v.Paths {
-		if p.breaksLevel() {
-			return true
-		}
+	if len(v.Paths) > 0 {
+		return v.hasPath((*Verdict).breaksLevel)
 	}
-	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
+	return v.Kept == Violated && v.Levels[v.Promise] == Violated
 }
 
 // notLinearizable is how earlier releases began the reason for a violation that was neither

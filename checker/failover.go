@@ -10,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -86,7 +85,7 @@ func failoverOf(f leaders.Failover) Failover {
 
 // forConditions returns the fields that package leaders needs to judge requirements such as
 // --max-overlap.
-func (f *Failover) forConditions() leaders.Failover {
+func (f Failover) forConditions() leaders.Failover {
 	return leaders.Failover{
 		Old: f.Old, New: f.New, Path: f.Path, FirstWriteUnder: f.FirstWriteUnder, LastAnswerMS: f.LastAnswerMS,
 		OverlapMS: f.OverlapMS, UntilHealed: f.UntilHealed, OfWrites: f.OfWrites, Open: (*leaders.OpenRead)(f.Open),
@@ -102,10 +101,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 		return
 	}
 	// measured says for each path whether all its stale reads are known.
-	var measured []bool
-	for _, path := range h.Paths {
-		measured = append(measured, cmp.Or(v.Paths[recorded.PathName(path)], v).hasAllStaleReads(d))
-	}
+	measured := convertAll(h.Paths, func(path string) bool { return v.verdictOfPath(path).hasAllStaleReads(d) })
 	// wrongReads has the episodes of deposed leaders, by the position of their last read. It also has
 	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
 	// zero value, so that their stale reads are not counted against a deposed leader.
@@ -127,10 +123,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 	v.Facts.ReadsOnlyUnchangedKeys = hasReads && test == nil
 	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
-	v.Failovers = nil
-	for _, f := range overlaps.Failovers {
-		v.Failovers = append(v.Failovers, failoverOf(f))
-	}
+	v.Failovers = convertAll(overlaps.Failovers, failoverOf)
 	v.LeaderBasis = &LeaderBasis{
 		Cleared: v.leaderBasis().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
 		Unmeasured: unmeasured, UnaskedMS: overlaps.UnaskedMS, UnknownNodes: timeline.HasUnknownNodes(),

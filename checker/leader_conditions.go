@@ -84,6 +84,7 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	facts := v.KnownFacts()
 	f := &leaders.Findings{
 		Basis:         v.leaderBasis(),
+		Failovers:     convertAll(v.Failovers, Failover.forConditions),
 		LateAnswer:    (*leaders.OpenRead)(v.LateAnswer),
 		NamesLeaders:  v.NamesLeaders(),
 		HasTimes:      operationsHaveTimes && termsHaveTimes,
@@ -91,9 +92,6 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 		MissingLeader: v.MissingLeader,
 		Untested:      v.WhyUntested(),
 		IsDamaged:     facts.HasInternalError,
-	}
-	for i := range v.Failovers {
-		f.Failovers = append(f.Failovers, v.Failovers[i].forConditions())
 	}
 	if worst := v.WorstFailover(); worst != nil {
 		f.Worst = new(worst.forConditions())

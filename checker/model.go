@@ -90,10 +90,7 @@ func ParseModel(name string) (Model, error) {
 	if n := slices.IndexFunc(all, func(m Model) bool { return m.String() == name }); n >= 0 {
 		return all[n], nil
 	}
-	var known []string
-	for _, m := range Models() {
-		known = append(known, m.String())
-	}
+	known := convertAll(Models(), Model.String)
 	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, catalog.ModelsCommand))
 }
 

@@ -106,9 +106,7 @@ func objectPaths(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 		}
 		return v, err
 	}
-	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
-		return judgePath(ctx, c, p, promise)
-	})
+	all, err := judgeEachPath(ctx, c, paths, judgePath)
 	if err != nil {
 		return nil, err
 	}
@@ -216,7 +214,8 @@ func checkWholeHistory(ctx context.Context, c *prepare.Input, promise level.Leve
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
 func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	paths := readpath.WithReads(c)
-	hasOtherPromise := func(p int16) bool { return c.PromiseOf(c.History.Paths[p]) != c.PromiseOf(c.History.Paths[paths[0]]) }
+	promiseOf := func(p int16) level.Level { return c.PromiseOf(c.History.Paths[p]) }
+	hasOtherPromise := func(p int16) bool { return promiseOf(p) != promiseOf(paths[0]) }
 	if c.Model.Subject == level.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
 		// A message that was delivered on another path is not lost. So if all paths have the same
 		// promise, act as if there were only one path. The switch below then checks the undivided
@@ -227,15 +226,15 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 	case 0:
 		return checkWholeHistory(ctx, c, readpath.PromiseOfAll(c))
 	case 1:
-		return checkWholeHistory(ctx, c, c.PromiseOf(c.History.Paths[paths[0]]))
+		return checkWholeHistory(ctx, c, promiseOf(paths[0]))
 	}
 	// With very many paths that share one promise, a check of each would cost too much.
 	if readpath.AreCheckedOnlyTogether(c, paths) {
-		v, err := checkWholeHistory(ctx, c, c.PromiseOf(c.History.Paths[paths[0]]))
+		v, err := checkWholeHistory(ctx, c, promiseOf(paths[0]))
 		v.warnOfManyPaths(paths)
 		return v, err
 	}
-	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, c *prepare.Input, p int16, promise level.Level) (*Verdict, error) {
 		return checkWholeHistory(ctx, readpath.OnlyTransactionReadsOver(c, []int16{p}), promise)
 	})
 	if err != nil {
@@ -244,10 +243,7 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 	// Paths that each keep their promise may still contradict each other, so check them together.
 	// The user may name the level for this check in Promises[Together]. The default is the
 	// strongest level that every path promises.
-	var promises []level.Level
-	for _, p := range paths {
-		promises = append(promises, c.PromiseOf(c.History.Paths[p]))
-	}
+	promises := convertAll(paths, promiseOf)
 	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[Together], readpath.CommonPromise(c, promises)))
 	if err != nil {
 		return nil, err
@@ -265,7 +261,7 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 // judgeEachPath calls judge for each read path with the level that the path promises, and returns
 // the verdicts by path name. A path may use half of the time that is left, so that a hard path does
 // not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
-func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
+func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, *prepare.Input, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
@@ -276,7 +272,7 @@ func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge f
 			continue
 		}
 		share, cancel := withHalfOfTimeLeft(ctx, time.Now())
-		v, err := judge(share, p, promise)
+		v, err := judge(share, c, p, promise)
 		cancel()
 		if err != nil {
 			return nil, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -156,14 +157,8 @@ func (m Model) Tested(h *histories.History) *Tested {
 	faults := recorded.Faults(h)
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
 	timeline := prepare.State{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &prepare.Options{})
-	changes := timeline.Failovers.Changes()
 	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: (*Stall)(writes.TimeAfterLastSuccess(faults))}
-	if changes != nil {
-		t.LeaderChanges = []LeaderChange{}
-	}
-	for _, c := range changes {
-		t.LeaderChanges = append(t.LeaderChanges, LeaderChange(c))
-	}
+	t.LeaderChanges = convertAll(timeline.Failovers.Changes(), func(c leaders.LeaderChange) LeaderChange { return LeaderChange(c) })
 	t.LedKeys = timeline.Scopes.LedKeys()
 	for i := range faults {
 		f := &faults[i]

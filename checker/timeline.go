@@ -141,14 +141,13 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 	v := order.NewView(h, path)
 	found := order.Find(&v, s, histories.Open)
 	for _, f := range found.Flaws {
-		last := f.Ops[len(f.Ops)-1]
-		if Kind(f.Kind) == KindFork {
-			for _, i := range f.Ops {
-				t.Broken[i] = Kind(f.Kind)
-			}
-			continue
+		broken := f.Ops
+		if Kind(f.Kind) != KindFork {
+			broken = f.Ops[len(f.Ops)-1:]
 		}
-		t.Broken[last] = Kind(f.Kind)
+		for _, i := range broken {
+			t.Broken[i] = Kind(f.Kind)
+		}
 	}
 	for key := range v.Keys {
 		found.MeasureByValue(index, int32(key))

@@ -79,9 +79,6 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 	}
 }
 
-func (v *Verdict) namesOf(set Assumptions) (names []string) {
-	for _, assumption := range v.Explain(set) {
-		names = append(names, assumption.Name)
-	}
-	return names
+func (v *Verdict) namesOf(set Assumptions) []string {
+	return convertAll(v.Explain(set), func(a Assumption) string { return a.Name })
 }

@@ -3,7 +3,6 @@ package checker
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -55,15 +54,7 @@ func (v *Verdict) forHints() hints.Result {
 // hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
 // client wrote.
 func hasPhantomValue(v *Verdict) bool {
-	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
-		return true
-	}
-	for _, p := range v.Paths {
-		if hasPhantomValue(p) {
-			return true
-		}
-	}
-	return false
+	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 || v.hasPath(hasPhantomValue)
 }
 
 // warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
@@ -198,10 +189,10 @@ func reportIgnoredVersions(c *prepare.Input, v *Verdict) error {
 // lags: it keeps ordered lag, but is not known to be linearizable.
 func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 	knowsClientOrder := c.Clients.IsShown // some client has two operations
-	lags := false
-	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
-		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
+	isLagging := func(part *Verdict) bool {
+		return part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds
 	}
+	lags := isLagging(v) || v.hasPath(isLagging)
 	if c.Model.Subject == level.OfMessages {
 		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
 		// of steps, such as sends and polls, whereas a queue's operations have none.

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -116,12 +117,8 @@ func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost 
 
 // onlyPath returns the name of the path of a history that has just one.
 func onlyPath(h *histories.History) string {
-	for _, path := range h.Paths {
-		if path != "" {
-			return path
-		}
-	}
-	return "all"
+	name := cmp.Or(h.Paths...)
+	return cmp.Or(name, "all")
 }
 
 // LastLists returns a substitute for the log of a system whose log cannot be read: the
