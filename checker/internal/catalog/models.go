@@ -53,14 +53,15 @@ var (
 	FencedLock     = objectModel(model.FencedLock, Descriptor{})
 	AckQueue       = objectModel(model.AckQueue, Descriptor{})
 	Bank           = objectModel(model.Bank, Descriptor{})
-	ListAppend     = withElements(wholeHistoryModel("list-append", level.OfTransactions, nil, functions.Txn))
-	RWRegister     = withVersions(wholeHistoryModel("rw-register", level.OfTransactions, Registers, functions.Txn))
-	Log            = withOffsets(wholeHistoryModel("log", level.OfMessages, nil,
-		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions))
-	MessageQueue = wholeHistoryModel("message-queue", level.OfMessages, nil,
+	ListAppend     = wholeHistoryModel("list-append", level.OfTransactions, Descriptor{CollectsElements: true}, functions.Txn)
+	RWRegister     = wholeHistoryModel("rw-register", level.OfTransactions, Descriptor{OrdersByVersion: true, Fallback: Registers}, functions.Txn)
+	// To relate polls to sends, each message of a log is treated like a value that was written to a register.
+	Log = wholeHistoryModel("log", level.OfMessages, Descriptor{Values: written.Registers},
+		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)
+	MessageQueue = wholeHistoryModel("message-queue", level.OfMessages, Descriptor{},
 		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)
 	UniqueIDs    = objectModel(model.UniqueIDs, Descriptor{})
-	Coordination = wholeHistoryModel("coordination", level.OfCoordination, nil,
+	Coordination = wholeHistoryModel("coordination", level.OfCoordination, Descriptor{},
 		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)
 )
 
@@ -82,25 +83,6 @@ func UserDefined(object *model.Model) *Descriptor {
 // registerDefaults has the fields that the register models share.
 var registerDefaults = Descriptor{MayBeZero: true, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
 
-// withElements marks a model in which each change adds an element.
-func withElements(d *Descriptor) *Descriptor {
-	d.CollectsElements = true
-	return d
-}
-
-// withOffsets marks a model whose polls return single messages of a log. To relate polls to sends,
-// each message is treated like a value that was written to a register.
-func withOffsets(d *Descriptor) *Descriptor {
-	d.Values = written.Registers
-	return d
-}
-
-// withVersions marks a model whose transactions may be ordered by their versions.
-func withVersions(d *Descriptor) *Descriptor {
-	d.OrdersByVersion = true
-	return d
-}
-
 // objectModel completes the descriptor of a model in which every key is a separate object.
 func objectModel(object *model.Model, d Descriptor) *Descriptor {
 	d.Name = cmp.Or(d.Name, object.Name)
@@ -109,13 +91,14 @@ func objectModel(object *model.Model, d Descriptor) *Descriptor {
 	return &d
 }
 
-// wholeHistoryModel returns the descriptor of a model whose keys cannot be checked separately. allowed
-// lists the functions that its histories may have. For fallback, which may be nil, see descriptor.
-func wholeHistoryModel(name string, subject level.Subject, fallback *Descriptor, allowed ...functions.Function) *Descriptor {
-	return &Descriptor{
-		Name: name, Subject: subject, Object: &model.Model{Name: name},
-		Functions: functions.Names(allowed...), Fallback: fallback,
-	}
+// wholeHistoryModel completes the descriptor of a model whose keys cannot be checked separately. allowed
+// lists the functions that its histories may have.
+func wholeHistoryModel(name string, subject level.Subject, d Descriptor, allowed ...functions.Function) *Descriptor {
+	d.Name = name
+	d.Subject = subject
+	d.Object = &model.Model{Name: name}
+	d.Functions = functions.Names(allowed...)
+	return &d
 }
 
 // errIfTokensFall returns an error if a history of locks may pass as a mutex, but fail as a fenced

@@ -180,34 +180,32 @@ func (k Kind) row() int {
 	return -1
 }
 
+// description returns a kind's row. An unknown kind breaks nothing, and is described by its name.
+func (k Kind) description() kindRow {
+	if i := k.row(); i >= 0 {
+		return kinds[i]
+	}
+	return kindRow{kind: k, title: string(k), text: string(k)}
+}
+
 // Title describes the anomaly in a few words, Text in a sentence. For an unknown kind,
 // Title is its name.
-func (k Kind) Title() string {
-	if i := k.row(); i >= 0 {
-		return kinds[i].title
-	}
-	return string(k)
-}
+func (k Kind) Title() string { return k.description().title }
 
 // Text describes the anomaly in a sentence.
-func (k Kind) Text() string {
-	if i := k.row(); i >= 0 {
-		return kinds[i].text
-	}
-	return string(k)
-}
+func (k Kind) Text() string { return k.description().text }
 
 // Divergent reports whether no single order explains an anomaly of this kind.
-func (k Kind) Divergent() bool { i := k.row(); return i >= 0 && kinds[i].divergent }
+func (k Kind) Divergent() bool { return k.description().divergent }
 
 // OfLog reports whether the anomaly is a contradiction between the clients and the
 // system's own log.
-func (k Kind) OfLog() bool { i := k.row(); return i >= 0 && kinds[i].log }
+func (k Kind) OfLog() bool { return k.description().log }
 
 // Breaks reports whether an anomaly of this kind breaks a level.
 func (k Kind) Breaks(l Level) bool {
-	i := k.row()
-	return i >= 0 && kinds[i].breaks != "" && l.Implies(kinds[i].breaks)
+	weakest := k.description().breaks
+	return weakest != "" && l.Implies(weakest)
 }
 
 // Graver compares kinds for sorting, the most serious first.
