@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
 func (r *Report) setSummaryAndReason() {
@@ -48,13 +49,8 @@ func (r *Report) gapsInSummary() string {
 
 // stillLeadingFirst sorts the brokers that still lead a partition before the other nodes that are behind.
 func stillLeadingFirst(x, y Finding) int {
-	rank := func(f *Finding) int {
-		if f.Kind == Behind && f.successor != "" {
-			return 0
-		}
-		return 1
-	}
-	return rank(&x) - rank(&y)
+	stillLeads := func(f *Finding) bool { return f.Kind == Behind && f.successor != "" }
+	return recorded.TrueFirst(stillLeads(&x), stillLeads(&y))
 }
 
 // joinClauses joins the non-empty texts with semicolons.

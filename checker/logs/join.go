@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -69,12 +70,7 @@ const (
 
 // steps returns the steps of an operation: those of its answer, if it has one.
 func (h *history) steps(i int32) (from, to uint32) {
-	op := &h.Operations[i]
-	from, to, ok := h.Data.Steps(op.Result)
-	if !ok {
-		from, to, _ = h.Data.Steps(op.Argument)
-	}
-	return from, to
+	return recorded.StepsOf(h.History, &h.Operations[i])
 }
 
 // at returns the sighting of a step that sent or polled.

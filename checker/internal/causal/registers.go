@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -51,7 +52,7 @@ func joinRegisters(v *order.View, spec *model.Spec) *registerHistory {
 		view: v, spec: spec, source: slices.Repeat([]int32{noRead}, n), candidates: map[int32][]int32{},
 		toldBy: map[int32]int32{}, initialToldBy: map[int32]int32{}, contradictedBy: map[int32]int32{},
 	}
-	if slices.ContainsFunc(v.History.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion }) {
+	if recorded.HasVersions(v.History) {
 		r.version = slices.Repeat([]int64{histories.UnknownVersion}, n)
 	}
 	writers := writersByValue{once: map[histories.Datum]int32{}}

@@ -6,25 +6,21 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // This file expects transactions that are read atomic, and write no value twice. It passes over what
 // contradicts that.
 
-type keyedValue struct {
-	key   int32
-	value histories.Datum
-}
-
 // txnHistory is a history of transactions, with the writer of each value.
 type txnHistory struct {
 	*dependencies
 	initial map[int32]histories.Datum
-	writers map[keyedValue]int32
+	writers map[recorded.KeyedDatum]int32
 	lists   map[uint32]*longestListRead
 	// toldVersions has the versions that reads returned.
-	toldVersions map[keyedValue]int64
+	toldVersions map[recorded.KeyedDatum]int64
 }
 
 // longestListRead is the longest of several reads of one list. The other reads returned prefixes of it.
@@ -50,12 +46,12 @@ func joinTransactions(h *histories.History, initial map[int32]histories.Datum) *
 	t := &txnHistory{
 		initial:      initial,
 		dependencies: newDependencies(h, len(h.Data.StepKeys())),
-		writers:      map[keyedValue]int32{}, lists: map[uint32]*longestListRead{}, toldVersions: map[keyedValue]int64{},
+		writers:      map[recorded.KeyedDatum]int32{}, lists: map[uint32]*longestListRead{}, toldVersions: map[recorded.KeyedDatum]int64{},
 	}
 	t.eachStep(func(i int32, _ uint32, step histories.Step, isAnswered bool) {
 		switch {
 		case step.Changes():
-			t.writers[keyedValue{step.Key, step.Value}] = i
+			t.writers[recorded.KeyedDatum{Key: step.Key, Value: step.Value}] = i
 		case step.Kind == histories.StepList && isAnswered:
 			l := cmp.Or(t.lists[step.List], &longestListRead{key: step.Key})
 			l.length = max(l.length, step.Length)
@@ -96,7 +92,7 @@ func (t *txnHistory) findAppenders() (lists []*longestListRead) {
 	for _, number := range slices.Sorted(maps.Keys(t.lists)) {
 		l := t.lists[number]
 		t.history.Data.EachOfList(number, func(element histories.Datum, known bool, length uint32) {
-			if appender, ok := t.writers[keyedValue{l.key, element}]; ok && known && length <= l.length {
+			if appender, ok := t.writers[recorded.KeyedDatum{Key: l.key, Value: element}]; ok && known && length <= l.length {
 				l.lengths = append(l.lengths, length)
 				l.appenders = append(l.appenders, appender)
 			}
@@ -124,7 +120,7 @@ func (t *txnHistory) noteWhatReadShows(i int32, number uint32, step histories.St
 			shown(appender)
 		}
 	}
-	written := keyedValue{step.Key, step.Value}
+	written := recorded.KeyedDatum{Key: step.Key, Value: step.Value}
 	if writer, ok := t.writers[written]; ok && step.Kind == histories.StepRead {
 		shown(writer)
 		if version, ok := t.history.Data.StepVersion(number).Get(); ok {
@@ -144,7 +140,7 @@ func (t *txnHistory) addTransaction(i int32) {
 	firstWrite := len(t.writes)
 	for s := from; s < to && t.tookEffect(i); s++ {
 		step := t.history.Data.Step(s)
-		writer, isWritten := t.writers[keyedValue{step.Key, step.Value}]
+		writer, isWritten := t.writers[recorded.KeyedDatum{Key: step.Key, Value: step.Value}]
 		switch {
 		case step.Changes():
 			t.writes = append(t.writes, step.Key)
@@ -198,7 +194,7 @@ func (t *txnHistory) orderWrites(lists []*longestListRead) {
 		case step.Kind == histories.StepWrite:
 			version, ok := model.WrittenVersion(t.history, i, number).Get()
 			if !ok {
-				version, ok = t.toldVersions[keyedValue{step.Key, step.Value}]
+				version, ok = t.toldVersions[recorded.KeyedDatum{Key: step.Key, Value: step.Value}]
 			}
 			if writes := versioned[step.Key]; ok && (len(writes) == 0 || writes[len(writes)-1].op != i) {
 				versioned[step.Key] = append(writes, versionedWrite{version, step.Value, i})

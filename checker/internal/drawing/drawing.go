@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -61,19 +62,15 @@ func Draw(h *histories.History, o *prepare.Options, operations []int32) ([]byte,
 // withWriters adds the first write of each value that one of the operations
 // returned and none of them wrote.
 func withWriters(h *histories.History, operations []int32) []int32 {
-	type cell struct {
-		key   int32
-		value histories.Datum
-	}
-	missing := make(map[cell]bool)
+	missing := make(map[recorded.KeyedDatum]bool)
 	for _, i := range operations {
 		if op := &h.Operations[i]; op.F == histories.Read && op.Outcome == histories.Happened {
-			missing[cell{op.Key, op.Result}] = true
+			missing[recorded.KeyedDatum{Key: op.Key, Value: op.Result}] = true
 		}
 	}
 	for _, i := range operations {
 		if op := &h.Operations[i]; order.Writes(op) {
-			delete(missing, cell{op.Key, model.Written(op)})
+			delete(missing, recorded.KeyedDatum{Key: op.Key, Value: model.Written(op)})
 		}
 	}
 	out := slices.Clone(operations)
@@ -82,7 +79,7 @@ func withWriters(h *histories.History, operations []int32) []int32 {
 		if len(missing) == 0 {
 			break
 		}
-		if at := (cell{op.Key, model.Written(op)}); order.Writes(op) && missing[at] {
+		if at := (recorded.KeyedDatum{Key: op.Key, Value: model.Written(op)}); order.Writes(op) && missing[at] {
 			out = append(out, int32(i))
 			delete(missing, at)
 		}

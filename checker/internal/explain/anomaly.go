@@ -2,6 +2,7 @@ package explain
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -16,11 +17,7 @@ type Anomaly struct {
 }
 
 // Link explains why one operation of a witness has to come before another.
-type Link struct {
-	From, To    int
-	Key         histories.Value
-	Label, Text string
-}
+type Link = isolation.Link
 
 // Witness is one operation in the proof of an anomaly.
 type Witness struct {

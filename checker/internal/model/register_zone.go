@@ -127,9 +127,9 @@ func Written(op *histories.Operation) histories.Datum {
 	return op.Argument
 }
 
-// isNoop reports whether an operation is a cas of a value to itself: if it succeeds it is
-// equivalent to a read of that value.
-func isNoop(op *histories.Operation) bool {
+// IsCASToSameValue reports whether an operation is a compare-and-set such as from 2 to 2. If it succeeds, it is
+// equivalent to a read of that value. A store may skip it, and answer with the version that it has.
+func IsCASToSameValue(op *histories.Operation) bool {
 	return op.F == histories.CAS && op.Argument == op.Result
 }
 
@@ -159,7 +159,7 @@ func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 		case op.F == histories.Read:
 			continue
 		case op.F == histories.CAS && z.spec.Model.actions[op.F] == ActCAS:
-			if isNoop(op) {
+			if IsCASToSameValue(op) {
 				continue
 			}
 			hasCAS = true
@@ -182,7 +182,7 @@ func (z *Zones) valueSeen(op *histories.Operation) (histories.Datum, bool) {
 	switch {
 	case op.F == histories.Read:
 		return op.Result, !SkipsRead(z.spec, op, ActRead)
-	case isNoop(op):
+	case IsCASToSameValue(op):
 		return op.Argument, true
 	}
 	return 0, false

@@ -22,7 +22,7 @@ const (
 func (z *Zones) hasCluster(i int32) bool {
 	op := &z.h.Operations[i]
 	_, returned := z.valueSeen(op)
-	return returned || (op.F != histories.Read && !isNoop(op))
+	return returned || (op.F != histories.Read && !IsCASToSameValue(op))
 }
 
 // clusterOf returns the cluster of an operation that happened.

@@ -60,7 +60,7 @@ const maxRemovalRounds = 200
 // returns the findings on one read path of that copy.
 func checkPathWithoutAllowedAnomalies(ctx context.Context, c *prepare.Input, path int16, promise level.Level) (*findings.Path, error) {
 	rest := *c
-	rest.History = recorded.Without(c.History, nil) // a copy whose operations may be changed
+	rest.History = recorded.CopyOperations(c.History)
 	if c.Spec.Model.Register {
 		// Removing one flaw may uncover the next, so repeat until nothing more is removed.
 		view := order.NewView(rest.History, path)

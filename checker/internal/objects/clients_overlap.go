@@ -70,8 +70,7 @@ func (j *judgement) searchAllKeysInClientOrder(ctx context.Context) {
 // withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends
 // before the later one begins. Positions are renumbered to make room for the moved completions.
 func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histories.History {
-	ordered := *h
-	ordered.Operations = slices.Clone(h.Operations)
+	ordered := recorded.CopyOperations(h)
 	ops := ordered.Operations
 	// inserted counts, for each position, the completions that move to before it.
 	inserted := make([]int32, h.Events)
@@ -94,7 +93,7 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 			earlier.Return = min(earlier.Return, ops[t.Later].Call)
 		}
 	}
-	return &ordered
+	return ordered
 }
 
 // undisturbedTurns returns the overlapping turns that can be enforced without adding a false order.

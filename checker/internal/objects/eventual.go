@@ -134,10 +134,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	var acknowledged, optional []histories.Value
 	for _, i := range changes {
 		op := &h.Operations[i]
-		value := op.Argument
-		if op.F == histories.CAS { // Result has the value that a compare-and-set writes
-			value = op.Result
-		}
+		value := model.Written(op)
 		if op.Outcome == histories.Happened && op.Completed < position {
 			acknowledged = append(acknowledged, h.Data.Unpack(value))
 		} else {

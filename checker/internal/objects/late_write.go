@@ -34,10 +34,7 @@ func (j *judgement) lateWrite() string {
 	var late []pair
 	again := make(map[int32]bool) // writes whose value another one wrote too
 	for i, op := range j.view.Operations {
-		value := op.Result
-		if op.F != histories.Read {
-			value = model.Written(op)
-		}
+		value := order.WroteOrSaw(op)
 		if !some.has(value) || op.Outcome == histories.Failed {
 			continue
 		}

@@ -153,7 +153,7 @@ func (r *keyOrderBuilder) resolveKey(key int32) *keyOrder {
 // that value too, it may have made its version or not, just as a write of 2.
 func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
 	ops := r.v.History.Operations
-	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return IsCASToSameValue(&ops[i]) }) {
+	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return model.IsCASToSameValue(&ops[i]) }) {
 		return nil
 	}
 	versioned := slices.DeleteFunc(slices.Clone(r.v.Keys[key]), func(i int32) bool {
@@ -170,7 +170,7 @@ func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
 			values = nil
 		}
 		values = append(values, WroteOrSaw(&ops[i]))
-		if IsCASToSameValue(&ops[i]) && !slices.Contains(valuesBefore, ops[i].Argument) {
+		if model.IsCASToSameValue(&ops[i]) && !slices.Contains(valuesBefore, ops[i].Argument) {
 			redundant[i] = true
 		}
 	}
@@ -428,13 +428,7 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 // isChangingCAS reports whether an operation is a compare-and-set to another value. Each is a change, so
 // no two of them can have made the same version.
 func isChangingCAS(h *histories.History, i int32) bool {
-	return i != noOp && h.Operations[i].F == histories.CAS && !IsCASToSameValue(&h.Operations[i])
-}
-
-// IsCASToSameValue reports whether an operation is a compare-and-set such as from 2 to 2. A store may skip
-// it, and answer with the version that it has.
-func IsCASToSameValue(op *histories.Operation) bool {
-	return op.F == histories.CAS && op.Argument == op.Result
+	return i != noOp && h.Operations[i].F == histories.CAS && !model.IsCASToSameValue(&h.Operations[i])
 }
 
 // stateWithVersion returns the state with a version, other than the initial one; hint is where to
@@ -468,7 +462,7 @@ func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State 
 	hint := 0
 	for _, i := range r.v.Keys[reg.key] {
 		op := &ops[i]
-		isRedundantCAS := IsCASToSameValue(op) && reg.retries[i]
+		isRedundantCAS := model.IsCASToSameValue(op) && reg.retries[i]
 		if (!r.isSeen(op) && !isRedundantCAS) || op.Version == histories.UnknownVersion {
 			continue
 		}

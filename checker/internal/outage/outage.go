@@ -139,12 +139,11 @@ func withUnknownOutcomes(h *histories.History, invoked map[int32]bool) *historie
 	if len(invoked) == 0 {
 		return h
 	}
-	changed := *h
-	changed.Operations = slices.Clone(h.Operations)
+	changed := recorded.CopyOperations(h)
 	for i := range changed.Operations {
 		if op := &changed.Operations[i]; invoked[op.Invoked] {
 			op.Outcome = histories.Unknown
 		}
 	}
-	return &changed
+	return changed
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -87,6 +86,7 @@ type keyedVersion struct {
 type logIndex struct {
 	h         *histories.History
 	log       *histories.Log
+	keys      map[histories.Value]int32       // indexes into h.Keys
 	byValue   map[recorded.KeyedDatum][]int32 // indexes into log.Writes
 	byVersion map[keyedVersion]histories.Datum
 	newest    map[int32]int64 // the newest version that the log has of a key
@@ -96,17 +96,16 @@ type logIndex struct {
 
 func newLogIndex(h *histories.History, log *histories.Log) *logIndex {
 	x := &logIndex{
-		h: h, log: log,
+		h: h, log: log, keys: make(map[histories.Value]int32, len(h.Keys)),
 		byValue: map[recorded.KeyedDatum][]int32{}, byVersion: map[keyedVersion]histories.Datum{}, newest: map[int32]int64{},
 		writers: map[recorded.KeyedDatum][]int32{}, versioned: map[int32]bool{},
 	}
-	keys := make(map[histories.Value]int32, len(h.Keys))
 	for k, key := range h.Keys {
-		keys[key] = int32(k)
+		x.keys[key] = int32(k)
 	}
 	for n := range log.Writes {
 		w := &log.Writes[n]
-		key, ok := keys[w.Key]
+		key, ok := x.keys[w.Key]
 		if !ok {
 			continue // a key that is not in the history
 		}
@@ -184,7 +183,7 @@ func (x *logIndex) compare(r *Resolution, i int32) {
 	switch {
 	case len(entries) == 0:
 		// A store need not log a compare-and-set that changes nothing.
-		if happened && x.log.Complete && !order.IsCASToSameValue(op) {
+		if happened && x.log.Complete && !model.IsCASToSameValue(op) {
 			r.flaw(level.KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
 		}
 		return
@@ -260,13 +259,9 @@ func (x *logIndex) read(r *Resolution, i int32) {
 
 // unwritten reports the entries of the log that no client requested.
 func (x *logIndex) unwritten(r *Resolution) {
-	keys := make(map[histories.Value]int32, len(x.h.Keys))
-	for k, key := range x.h.Keys {
-		keys[key] = int32(k)
-	}
 	for n := range x.log.Writes {
 		w := &x.log.Writes[n]
-		key, ok := keys[w.Key]
+		key, ok := x.keys[w.Key]
 		if !ok || len(x.writers[recorded.KeyedDatum{Key: key, Value: x.h.Data.Pack(w.Value)}]) > 0 {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -41,13 +42,12 @@ func ReadsOfSilentPaths(h *histories.History, m *catalog.Descriptor) []int {
 func NodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	const valuesAreLeaders = true
 	scopes := leaders.ScopesOf(h, valuesAreLeaders)
-	type pathAndNode struct{ path, node int16 }
-	answeredBefore := map[pathAndNode]bool{}
-	answeredAfter := map[pathAndNode]bool{}
+	answeredBefore := map[recorded.NodeAndPath]bool{}
+	answeredAfter := map[recorded.NodeAndPath]bool{}
 	pathsWithFinalReads := map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		switch at := (pathAndNode{op.Path, op.Node}); {
+		switch at := (recorded.NodeAndPath{Node: op.Node, Path: op.Path}); {
 		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.NamesLeaders(op):
 			// Only successful reads about leaders count.
 		case op.Invoked < final:
@@ -63,8 +63,8 @@ func NodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	const onlyClusterLeaders = true
 	isLeaderOnly := leaders.LeaderOnlyPaths(h, onlyClusterLeaders)
 	for at := range answeredBefore {
-		if pathsWithFinalReads[at.path] && !answeredAfter[at] && !isLeaderOnly[at.path] {
-			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.node], h.Paths[at.path]))
+		if pathsWithFinalReads[at.Path] && !answeredAfter[at] && !isLeaderOnly[at.Path] {
+			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.Node], h.Paths[at.Path]))
 		}
 	}
 	slices.Sort(why)

@@ -14,10 +14,7 @@ import (
 // OnlyReads reports whether a transaction has at least one step, and none that changes anything. It
 // looks at the steps in the result, or in the request if there is no result.
 func OnlyReads(h *histories.History, op *histories.Operation) bool {
-	from, to, hasResult := h.Data.Steps(op.Result)
-	if !hasResult {
-		from, to, _ = h.Data.Steps(op.Argument)
-	}
+	from, to := StepsOf(h, op)
 	for s := from; s < to; s++ {
 		if h.Data.Step(s).Changes() {
 			return false

@@ -74,10 +74,7 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise level.Leve
 		if level.Kind(a.Kind).Divergent() {
 			contradictory = append(contradictory, incident.LastRead(c.History, a.Ops)...)
 		}
-		told := explain.Anomaly{Kind: level.Kind(a.Kind), Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...)}
-		for _, l := range a.Cycle {
-			told.Cycle = append(told.Cycle, explain.Link(l))
-		}
+		told := explain.Anomaly{Kind: level.Kind(a.Kind), Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...), Cycle: a.Cycle}
 		v.Anomalies = append(v.Anomalies, told)
 	}
 	for kind, n := range found.Counts {

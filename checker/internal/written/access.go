@@ -18,6 +18,7 @@ import (
 	"iter"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -54,10 +55,7 @@ func Accesses(h *histories.History, op *histories.Operation) iter.Seq[Access] {
 			yield(Access{histories.Step{Kind: histories.StepWrite, Value: model.Written(op)}, Key(op.Key)})
 			return
 		}
-		from, to, hasResult := h.Data.Steps(op.Result)
-		if !hasResult {
-			from, to, _ = h.Data.Steps(op.Argument)
-		}
+		from, to := recorded.StepsOf(h, op)
 		for n := from; n < to; n++ {
 			if s := h.Data.Step(n); !yield(Access{s, keyOfStep(s.Key)}) {
 				return

@@ -280,7 +280,7 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 	if seen.mayComeLate {
 		return nil
 	}
-	for _, write := range invokedBetween(r.writes, seen.knownBy, read.Invoked) {
+	for _, write := range InvokedBetween(r.writes, seen.knownBy, read.Invoked) {
 		if write.Precedes(read.Operation) {
 			return write.Operation
 		}
@@ -297,7 +297,7 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 // was written or read after the read's value had taken effect, and before the read began.
 func (r *Register) mayHideMiss(read Entry) bool {
 	valueKnownAt := r.effectSeenBy(read).knownBy
-	writes := invokedBetween(r.writes, valueKnownAt, read.Invoked)
+	writes := InvokedBetween(r.writes, valueKnownAt, read.Invoked)
 	if len(writes) == 0 {
 		return false
 	}
@@ -308,12 +308,12 @@ func (r *Register) mayHideMiss(read Entry) bool {
 		list := r.candidates(other)
 		return showedOtherValue(other) && len(list) > 0 && r.writes[list[len(list)-1]].Invoked >= valueKnownAt
 	}
-	return slices.ContainsFunc(writes, showedOtherValue) || slices.ContainsFunc(invokedBetween(r.reads(), valueKnownAt, read.Invoked), readNewerValue)
+	return slices.ContainsFunc(writes, showedOtherValue) || slices.ContainsFunc(InvokedBetween(r.reads(), valueKnownAt, read.Invoked), readNewerValue)
 }
 
-// invokedBetween returns the entries that were sent at or after the position from, and before the
+// InvokedBetween returns the entries that were sent at or after the position from, and before the
 // position to.
-func invokedBetween(all []Entry, from, to int32) []Entry {
+func InvokedBetween(all []Entry, from, to int32) []Entry {
 	all = all[invokedBefore(all, from):]
 	return all[:invokedBefore(all, to)]
 }

@@ -3,7 +3,6 @@ package missed
 import (
 	"iter"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -160,9 +159,9 @@ func (r *registerReads) entries(yield func(Entry) bool) {
 		if e.Missed == nil || !e.Missed.Precedes(e.Read) || !r.register.Explains(run.last) { // a phantom is another anomaly
 			continue
 		}
-		e.Lacked = sentBetween(writes, state.Known, e.Read.Invoked)
+		e.Lacked = written.InvokedBetween(writes, state.Known, e.Read.Invoked)
 		if newer.Write != nil {
-			e.Lacked = slices.Concat([]written.Entry{newer.Entry}, sentBetween(writes, min(state.Known, newer.Known), e.Read.Invoked))
+			e.Lacked = slices.Concat([]written.Entry{newer.Entry}, written.InvokedBetween(writes, min(state.Known, newer.Known), e.Read.Invoked))
 		}
 		e.Lacked = fromFirstAcknowledged(e.Lacked, e.Read)
 		if !yield(e) {
@@ -172,7 +171,7 @@ func (r *registerReads) entries(yield func(Entry) bool) {
 }
 
 func (r *registerReads) stateOf(read *histories.Operation) written.State {
-	return r.register.StateReadBy(sentBetween(r.Index.Reads(r.key), read.Invoked, histories.Open)[0])
+	return r.register.StateReadBy(written.InvokedBetween(r.Index.Reads(r.key), read.Invoked, histories.Open)[0])
 }
 
 func (r *registerReads) certainlyLacks(read *histories.Operation, write written.Entry) bool {
@@ -185,7 +184,7 @@ func (r *registerReads) certainlyLacks(read *histories.Operation, write written.
 }
 
 func (r *registerReads) buildingOn(write written.Entry, until int32) []written.Entry {
-	later := sentBetween(r.Index.Writes(r.key), write.Completed, until)
+	later := written.InvokedBetween(r.Index.Writes(r.key), write.Completed, until)
 	return slices.Concat([]written.Entry{write}, later[:min(len(later), maxWritesExamined)])
 }
 
@@ -227,7 +226,7 @@ func (r *registerReads) showing(writes []written.Entry) iter.Seq[*histories.Oper
 }
 
 func (r *registerReads) wasFreshAfter(position int32) bool {
-	return slices.ContainsFunc(sentBetween(r.Index.Reads(r.key), position, histories.Open), func(read written.Entry) bool {
+	return slices.ContainsFunc(written.InvokedBetween(r.Index.Reads(r.key), position, histories.Open), func(read written.Entry) bool {
 		missed := written.FirstToComplete(r.register.Missed(read), r.FoundStale(r.key, read.Operation))
 		return missed == nil || !missed.Precedes(read.Operation)
 	})
@@ -235,12 +234,6 @@ func (r *registerReads) wasFreshAfter(position int32) bool {
 
 func (r *registerReads) sourceOf(read *histories.Operation) *histories.Operation {
 	return r.stateOf(read).Operation
-}
-
-// sentBetween returns the entries that were sent from one position on, and before another.
-func sentBetween(all []written.Entry, from, to int32) []written.Entry {
-	all = all[sort.Search(len(all), func(i int) bool { return all[i].Invoked >= from }):]
-	return all[:sort.Search(len(all), func(i int) bool { return all[i].Invoked >= to })]
 }
 
 // fromFirstAcknowledged drops the writes before the first one that was acknowledged before a read.

@@ -126,7 +126,7 @@ func (g *growingReads) missedBySearch(reads []written.Entry) func(written.Entry)
 }
 
 func (g *growingReads) lastAcknowledgedBefore(read *histories.Operation) *histories.Operation {
-	for _, write := range slices.Backward(sentBetween(g.writes, 0, read.Invoked)) {
+	for _, write := range slices.Backward(written.InvokedBetween(g.writes, 0, read.Invoked)) {
 		if isAcknowledgedBefore(write, read) {
 			return write.Operation
 		}
@@ -167,7 +167,7 @@ func (g *growingReads) findEnding(reads []written.Entry, missedBy func(written.E
 }
 
 func (g *growingReads) overlapsAcknowledgedWrite(read *histories.Operation) bool {
-	begun := sentBetween(g.writes, 0, read.Completed)
+	begun := written.InvokedBetween(g.writes, 0, read.Completed)
 	return slices.ContainsFunc(begun[max(0, len(begun)-maxConcurrentOperations):], func(write written.Entry) bool {
 		return write.Outcome == histories.Happened && !write.Precedes(read)
 	})
@@ -236,7 +236,7 @@ func (g *growingReads) lackedAt(end ending) (lacked []written.Entry) {
 	if end.complete != nil {
 		from = min(end.complete.Invoked, last.Invoked)
 	}
-	return fromFirstAcknowledged(sentBetween(g.writes, from, last.Invoked+1), end.firstStale)
+	return fromFirstAcknowledged(written.InvokedBetween(g.writes, from, last.Invoked+1), end.firstStale)
 }
 
 func (g *growingReads) showing(writes []written.Entry) iter.Seq[*histories.Operation] {

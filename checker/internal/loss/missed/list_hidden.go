@@ -38,7 +38,7 @@ func (g *growingReads) entriesBeforeAddedAgain(reads []written.Entry) (entries [
 		if !exists {
 			continue
 		}
-		from := max(0, len(sentBetween(reads, 0, again))-maxConcurrentOperations)
+		from := max(0, len(written.InvokedBetween(reads, 0, again))-maxConcurrentOperations)
 		for i := from; i+1 < len(reads); i++ {
 			read := reads[i].Operation
 			next := reads[i+1].Operation
@@ -59,7 +59,7 @@ func (g *growingReads) entriesBeforeAddedAgain(reads []written.Entry) (entries [
 // showingBeforeAddedAgain returns the reads that had an element before it was added again.
 func (g *growingReads) showingBeforeAddedAgain(add written.Entry) (reads []*histories.Operation) {
 	again := g.addedAgain[add.Operation]
-	for _, read := range sentBetween(g.Index.Reads(g.key), add.Invoked, again) {
+	for _, read := range written.InvokedBetween(g.Index.Reads(g.key), add.Invoked, again) {
 		reads = append(reads, read.Operation)
 	}
 	return slices.DeleteFunc(reads, func(read *histories.Operation) bool { return read.Completed > again || g.certainlyLacks(read, add) })
@@ -68,7 +68,7 @@ func (g *growingReads) showingBeforeAddedAgain(add written.Entry) (reads []*hist
 // mayBeMadeUp reports whether a read is of a counter, and may include an addition that timed out.
 func (a *accountant) mayBeMadeUp(key written.Key, read *histories.Operation) bool {
 	hasTimedOut := func(add written.Entry) bool { return add.Outcome == histories.Unknown }
-	return a.Kind == written.Counters && slices.ContainsFunc(sentBetween(a.Index.Writes(key), 0, read.Completed), hasTimedOut)
+	return a.Kind == written.Counters && slices.ContainsFunc(written.InvokedBetween(a.Index.Writes(key), 0, read.Completed), hasTimedOut)
 }
 
 // entriesOfShortSumsAtLeader returns the entries among the reads of one copy of a counter, before its complete read. In
@@ -78,14 +78,14 @@ func (g *growingReads) entriesOfShortSumsAtLeader(reads []written.Entry, complet
 		return nil
 	}
 	nodes := g.writers(g.key)
-	for _, read := range sentBetween(reads, 0, complete.Invoked) {
+	for _, read := range written.InvokedBetween(reads, 0, complete.Invoked) {
 		missed := g.missedByValue(read)
 		if missed == nil {
 			continue
 		}
 		last := g.lastAcknowledgedBefore(read.Operation)
 		if last != nil && nodes.SuccessionOf(nodes.HolderOf(last), last, read.Operation, complete.Completed) == leaders.TakesWrites {
-			lacked := sentBetween(g.writes, last.Invoked, last.Invoked+1)
+			lacked := written.InvokedBetween(g.writes, last.Invoked, last.Invoked+1)
 			entries = append(entries, Entry{Key: g.key, First: read.Operation, Read: read.Operation, Missed: missed, Lacked: lacked, Next: complete, source: g})
 		}
 	}

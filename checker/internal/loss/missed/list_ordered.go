@@ -114,7 +114,7 @@ func (o *orderedReads) showing(writes []written.Entry) iter.Seq[*histories.Opera
 }
 
 func (o *orderedReads) wasFreshAfter(position int32) bool {
-	return slices.ContainsFunc(sentBetween(o.Index.Reads(o.key), position, histories.Open), func(read written.Entry) bool {
+	return slices.ContainsFunc(written.InvokedBetween(o.Index.Reads(o.key), position, histories.Open), func(read written.Entry) bool {
 		return o.missedBy(read.Operation) == nil
 	})
 }

@@ -36,7 +36,7 @@ func (r *registerReads) writeFoundByLevels(read *histories.Operation, state writ
 		return nil
 	}
 	newer := r.register.WriteOf(missed)
-	if shown := sentBetween(r.Index.Reads(r.key), missed.Invoked, missed.Invoked+1); newer == nil && len(shown) > 0 {
+	if shown := written.InvokedBetween(r.Index.Reads(r.key), missed.Invoked, missed.Invoked+1); newer == nil && len(shown) > 0 {
 		newer = r.register.Candidates(shown[0]).Only()
 	}
 	if newer == nil || newer.IsInitial() || newer == state.Write || newer.Begun > state.Known || newer.Known < state.Begun {

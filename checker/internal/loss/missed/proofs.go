@@ -104,7 +104,7 @@ func (s *situation) isLostAtFinalReads() bool {
 // system had settled, since that write hides what the register held.
 func (s *situation) informativeFinalReads() (reads []*histories.Operation) {
 	register := s.Index.Register(s.Key)
-	for _, read := range sentBetween(s.Index.Reads(s.Key), s.final+1, histories.Open) {
+	for _, read := range written.InvokedBetween(s.Index.Reads(s.Key), s.final+1, histories.Open) {
 		if !s.hasWritesThatReplace() || register == nil || register.StateReadBy(read).Begun < s.final {
 			reads = append(reads, read.Operation)
 		}

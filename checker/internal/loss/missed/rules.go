@@ -120,7 +120,7 @@ func (s *situation) nextReadShowsLaterWriteOfHolder() bool {
 		return false
 	}
 	shown := s.source.sourceOf(s.Next)
-	return slices.ContainsFunc(sentBetween(s.Index.Writes(s.Key), s.Read.Completed, s.Next.Completed), func(later written.Entry) bool {
+	return slices.ContainsFunc(written.InvokedBetween(s.Index.Writes(s.Key), s.Read.Completed, s.Next.Completed), func(later written.Entry) bool {
 		return later.Operation == shown && !s.mayNotBuildOnWrite(later)
 	})
 }
@@ -137,7 +137,7 @@ func (s *situation) hasHandedOverKey() bool {
 	if previous == nil || previous.Node != s.Read.Node {
 		return false
 	}
-	for _, write := range sentBetween(s.Index.Writes(s.Key), s.Write().Invoked, histories.Open) {
+	for _, write := range written.InvokedBetween(s.Index.Writes(s.Key), s.Write().Invoked, histories.Open) {
 		if write.Outcome != histories.Happened {
 			continue
 		}

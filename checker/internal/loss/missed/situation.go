@@ -221,7 +221,7 @@ func (s *situation) isOnlyBehind() bool {
 	if s.Next != nil || s.source.wasFreshAfter(s.Missed.Completed) {
 		return true
 	}
-	isSingle := !slices.ContainsFunc(sentBetween(s.Index.Reads(s.Key), s.Missed.Completed, histories.Open), func(read written.Entry) bool {
+	isSingle := !slices.ContainsFunc(written.InvokedBetween(s.Index.Reads(s.Key), s.Missed.Completed, histories.Open), func(read written.Entry) bool {
 		return read.Operation != s.Read
 	})
 	if isSingle && s.Read.Node != s.Write().Node && (s.First == s.Read || !s.Missed.Precedes(s.First)) {

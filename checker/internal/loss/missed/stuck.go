@@ -19,7 +19,7 @@ type Behind struct {
 // that only leaders serve, since such a node no longer answers there.
 func (a *accountant) findBehind(last []*Entry, isLeaderOnly func() []bool) (all []Behind) {
 	for _, e := range last {
-		later := sentBetween(a.Index.Reads(e.Key), e.Read.Invoked+1, histories.Open)
+		later := written.InvokedBetween(a.Index.Reads(e.Key), e.Read.Invoked+1, histories.Open)
 		// A counter may end with sums that are large enough, but do not count as complete.
 		isReadAgain := slices.ContainsFunc(later, func(read written.Entry) bool {
 			return read.Path == e.Read.Path && (read.Node == e.Read.Node || isLeaderOnly()[read.Path])
@@ -54,7 +54,7 @@ func (a *accountant) endOfEffect(f *recorded.Fault, e *Entry) int64 {
 		return f.To
 	}
 	if f.Hits(a.nodeOf(e.Read)) {
-		later := sentBetween(a.Index.Reads(e.Key), f.DeadFrom(), e.Read.Invoked)
+		later := written.InvokedBetween(a.Index.Reads(e.Key), f.DeadFrom(), e.Read.Invoked)
 		restarted := slices.IndexFunc(later, func(read written.Entry) bool { return read.Node == e.Read.Node })
 		if f.Kills() && restarted >= 0 {
 			return later[restarted].Call

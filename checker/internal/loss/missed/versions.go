@@ -2,6 +2,7 @@ package missed
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -27,7 +28,7 @@ func (s *situation) versionsContinue() bool {
 	if !s.hasWritesThatReplace() || write.Version == histories.UnknownVersion {
 		return false
 	}
-	for _, next := range sentBetween(s.Index.Writes(s.Key), write.Completed, histories.Open) {
+	for _, next := range written.InvokedBetween(s.Index.Writes(s.Key), write.Completed, histories.Open) {
 		if next.Outcome != histories.Happened {
 			continue
 		}
