@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -40,16 +41,10 @@ func newResult() *Result {
 // finish answers what is still open.
 func (r *Result) finish(b *bounds) {
 	for _, l := range Levels() {
-		if r.Levels[l] == "" {
-			r.Levels[l] = Undecided
-		}
+		r.Levels[l] = cmp.Or(r.Levels[l], Undecided)
 	}
-	if r.Lag == "" {
-		r.Lag = Undecided
-	}
-	if b.reason != "" {
-		r.Reason = b.reason
-	}
+	r.Lag = cmp.Or(r.Lag, Undecided)
+	r.Reason = cmp.Or(b.reason, r.Reason)
 }
 
 // errUnsorted reports a bug. Only a replayed order proves strict serializability.

@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -107,10 +108,7 @@ func (j *judgement) tellCircles(all []Cycle, t *teller, name Kind) {
 		if j.Counts[VersionConflict] > 0 && j.registers.hasTie && cycle.count(ww)+cycle.count(rw) > 0 {
 			continue // it may rest on the tie, which already breaks every level
 		}
-		kind := name
-		if kind == "" {
-			kind = cycle.kind()
-		}
+		kind := cmp.Or(name, cycle.kind())
 		a := t.cycle(kind, cycle)
 		known := func(b Anomaly) bool { return b.Cycle != nil && slices.Equal(a.Ops, b.Ops) }
 		if !slices.ContainsFunc(j.Anomalies, known) {

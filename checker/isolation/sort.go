@@ -84,10 +84,7 @@ const noEvent = math.MinInt32
 // timeline returns the events of the transactions that take part, by position: the
 // transaction for a beginning, ^ of it for an end, or noEvent.
 func (h *history) timeline() []int32 {
-	events := make([]int32, h.Events)
-	for at := range events {
-		events[at] = noEvent
-	}
+	events := slices.Repeat([]int32{noEvent}, h.Events)
 	for i := range h.Operations {
 		if op := &h.Operations[i]; h.taken[i] {
 			events[op.Invoked] = int32(i)

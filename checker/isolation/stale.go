@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -63,10 +64,7 @@ func (h *history) knownAt(key int32, state uint32) uint32 {
 // known returns, for each state, the first transaction to return that wrote or read it or
 // a newer one.
 func (h *history) known() []int32 {
-	known := make([]int32, len(h.writers)+2*len(h.keys)+1)
-	for n := range known {
-		known[n] = nobody
-	}
+	known := slices.Repeat([]int32{nobody}, len(h.writers)+2*len(h.keys)+1)
 	earlier := func(n uint32, i int32) {
 		if known[n] == nobody || h.Operations[i].Completed < h.Operations[known[n]].Completed {
 			known[n] = i

@@ -3,6 +3,7 @@ package logs
 import (
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
@@ -239,10 +240,7 @@ func (h *history) order(l *log, p *places) {
 		}
 		p.offsets = append(p.offsets, offset)
 	}
-	l.places = make([]spot, p.number())
-	for i := range l.places {
-		l.places[i] = spot{polled: nobody, sent: nobody}
-	}
+	l.places = slices.Repeat([]spot{{polled: nobody, sent: nobody}}, p.number())
 	for i, at := range h.in(l) {
 		if at.place = p.of(p.offsets[i-l.from]); at.place == nowhere {
 			continue

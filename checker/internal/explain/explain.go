@@ -49,8 +49,7 @@ func (x *Explainer) one(i int32) Witness {
 	w := x.Frame(op)
 	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.History, op.F), x.Key(op.Key), x.value(op), x.Text(i)
 	if op.Version != histories.UnknownVersion {
-		v := op.Version
-		w.Version = &v
+		w.Version = new(op.Version)
 	}
 	return w
 }
@@ -65,12 +64,10 @@ func (x *Explainer) Frame(op *histories.Operation) Witness {
 	w.Function = origin.Function
 	w.Label = origin.Label
 	if op.Call != histories.UnknownTime {
-		c := words.MS(op.Call)
-		w.CallMS = &c
+		w.CallMS = new(words.MS(op.Call))
 	}
-	if op.Outcome == histories.Happened && op.Return != histories.UnknownTime && op.Return != histories.OpenTime {
-		r := words.MS(op.Return)
-		w.ReturnMS = &r
+	if op.Outcome == histories.Happened {
+		w.ReturnMS = words.KnownMS(op.Return)
 	}
 	return w
 }
@@ -416,12 +413,7 @@ func (x *Explainer) fork(f *order.Flaw) string {
 	if f.Searched {
 		return x.list(f.Why, f.Ops)
 	}
-	first := 0
-	for n, i := range f.Ops {
-		if x.History.Operations[i].Invoked < x.History.Operations[f.Ops[first]].Invoked {
-			first = n
-		}
-	}
+	first := slices.Index(f.Ops, slices.Min(f.Ops)) // operations are in order of invocation
 	cycle := slices.Concat(f.Ops[first:], f.Ops[:first])
 	return x.list("no single order is possible, because each of these must come before the next, and the last before the first", cycle)
 }

@@ -248,10 +248,8 @@ func (x *messenger) pollLinks(polls, sends []logs.Message) (links []explain.Link
 // meanwhile reports who led a log between the times when two of its messages were sent or
 // polled, and which faults may be the cause, if the history records it.
 func (x *messenger) meanwhile(a, b logs.Message) string {
-	from, to := x.History.Operations[a.Op].Invoked, x.History.Operations[b.Op].Invoked
-	if from > to {
-		from, to = to, from
-	}
+	from := min(x.History.Operations[a.Op].Invoked, x.History.Operations[b.Op].Invoked)
+	to := max(x.History.Operations[a.Op].Invoked, x.History.Operations[b.Op].Invoked)
 	text := ""
 	var leaders []string
 	log := x.History.Data.Unpack(x.History.Data.StepKeys()[x.History.Data.Step(a.Step).Key])

@@ -97,12 +97,7 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 	}
 	if j.order != nil {
 		for _, kind := range []level.Kind{level.KindConflict, level.KindDualLeader, level.KindPhantom, level.KindFork, level.KindRegress} {
-			var flaws []order.Flaw
-			for _, f := range j.order.Flaws {
-				if kindOf(j.Input, &f) == kind {
-					flaws = append(flaws, f)
-				}
-			}
+			flaws := slices.DeleteFunc(slices.Clone(j.order.Flaws), func(f order.Flaw) bool { return kindOf(j.Input, &f) != kind })
 			show(kind, len(flaws), len(flaws), func(i int) explain.Anomaly { return x.Flaw(&flaws[i], kind) })
 		}
 		show(level.KindStuck, len(j.stuck), len(j.stuck), func(i int) explain.Anomaly {
@@ -112,12 +107,7 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 	j.explainObjects(v)
 	v.AddTooStale(j.Input, x, j.certainlyStale)
 	for _, l := range level.SessionGuarantees {
-		var flaws []order.SessionFlaw
-		for _, f := range j.sessions.Flaws {
-			if level.Level(f.Level) == l {
-				flaws = append(flaws, f)
-			}
-		}
+		flaws := slices.DeleteFunc(slices.Clone(j.sessions.Flaws), func(f order.SessionFlaw) bool { return level.Level(f.Level) != l })
 		show(level.Kind(l), len(flaws), len(flaws), func(i int) explain.Anomaly { return x.SessionFlaw(&flaws[i]) })
 	}
 	v.AddStale(x, level.KindStale, j.stale.Stale)

@@ -658,10 +658,7 @@ func (reg *keyOrder) addFlaw(kind Kind, why string, ops ...int32) {
 // newest to oldest.
 func (r *keyOrderBuilder) findKnown(reg *keyOrder) {
 	ops := r.v.History.Operations
-	reg.known = make([]int32, len(reg.states))
-	for s := range reg.known {
-		reg.known[s] = noOp
-	}
+	reg.known = slices.Repeat([]int32{noOp}, len(reg.states))
 	sooner := func(s int32, i int32) {
 		if old := reg.known[s]; ops[i].Outcome == histories.Happened && (old == noOp || ops[i].Completed < ops[old].Completed) {
 			reg.known[s] = i
