@@ -7,8 +7,7 @@ import (
 // withOverwrites returns the graph in which each read also comes before the writes that follow its source.
 func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 	var direct []edge // between writes that the dependencies order
-	type session struct{ key, client int32 }
-	lastWrite := map[session]int32{}
+	lastWrite := map[clientKey]int32{}
 	isInOrder := make([]bool, d.nodeCount()) // the write is known to follow another one
 	firstWrites := make([][]int32, d.keys)
 	for _, e := range d.ordered {
@@ -19,7 +18,7 @@ func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 			if isInOrder[n] && len(d.readsOf(n)) == 0 {
 				continue
 			}
-			s := session{key, d.history.Operations[n].Process}
+			s := clientKey{d.history.Operations[n].Process, key}
 			if before, ok := lastWrite[s]; ok {
 				direct = append(direct, plainEdge(before, n))
 			} else {

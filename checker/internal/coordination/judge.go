@@ -73,7 +73,6 @@ func measureCoordinationStaleness(c *prepare.Input, v *findings.Path, all *order
 		stale = append(stale, order.StaleRead{Op: s.Read, Missed: s.Missed, Lag: order.Lag(c.History, s.Missed, s.Read), Behind: s.Behind})
 	}
 	v.Measured = true
-	v.StaleReads = len(stale)
 	v.MeasureStaleness(stale)
 	v.Nodes, v.Keys = findings.ByNode(all, stale), findings.ByKey(all, stale)
 	return stale

@@ -24,7 +24,7 @@ func (x *Explainer) CauseClause(last int32, proof ...int32) string {
 			return incident.CauseClause(candidates, op)
 		}
 	}
-	o := x.OnsetOf(append([]int32{last}, proof...))
+	o := incident.OnsetOfProof(x.History, append([]int32{last}, proof...))
 	return incident.CauseClause(o.Candidates(x.Faults), op)
 }
 
@@ -38,9 +38,4 @@ func (x *Explainer) causeClauseOfFlaw(kind level.Kind, last int32, proof []int32
 		}
 	}
 	return x.CauseClause(last, proof...)
-}
-
-// OnsetOf returns the window in which the anomaly that some operations prove came about.
-func (x *Explainer) OnsetOf(proof []int32) incident.Onset {
-	return incident.OnsetOfProof(x.History, proof)
 }

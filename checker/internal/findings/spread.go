@@ -56,6 +56,7 @@ func Summary(stale []order.StaleRead) (lag, behind Spread) {
 // MeasureStaleness fills in how stale the reads were.
 func (v *Path) MeasureStaleness(stale []order.StaleRead) {
 	v.Stale = stale
+	v.StaleReads = len(stale)
 	v.StalenessMS, v.VersionsBehind = Summary(stale)
 	for i := range stale {
 		if stale[i].Lag < 0 {

@@ -43,9 +43,8 @@ func (k *keyCheck) decideKey() keyOutcome {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: whyContextEnded(k.ctx.Err())}}
 	}
 	if mayUseRules := k.engine == EngineAuto || k.engine == EngineFast; mayUseRules && k.spec.Model.Narrow != nil {
-		all := len(k.ops)
 		if k.ops = k.spec.Model.Narrow(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
-			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}, operations: all}
+			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}}
 		}
 	} else if k.engine == EngineAuto && k.spec.Model.Rewrite != nil {
 		if out, done := k.asRegister(); done {
@@ -63,7 +62,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 	if out, done := k.beforeSearch(&p); done {
 		return out
 	}
-	out := keyOutcome{operations: len(p.Calls)}
+	var out keyOutcome
 	usePorcupine := k.engine == EnginePorcupine
 	if !usePorcupine {
 		b := k.newBudget(windowedSteps / k.share)
@@ -135,7 +134,6 @@ func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 	if err != nil {
 		return k.uncheckedOutcome(err), true
 	}
-	out.operations = k.zones.Counted
 	if violation == nil {
 		out.answer = Holds
 		return out, true
@@ -189,14 +187,12 @@ func (k *keyCheck) applyRule() (out keyOutcome, done bool) {
 	if err != nil {
 		return k.uncheckedOutcome(err), true
 	}
-	return k.outcomeOfRule(&r, len(calls)), true
+	return k.outcomeOfRule(&r), true
 }
 
 // outcomeOfRule turns the result of a rule into the answer for a key.
-func (k *keyCheck) outcomeOfRule(r *model.Ruling, operations int) keyOutcome {
-	out := keyOutcome{operations: operations}
-	out.engine = EngineFast
-	out.answer = Holds
+func (k *keyCheck) outcomeOfRule(r *model.Ruling) keyOutcome {
+	out := keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}}
 	if r.Kind != "" {
 		out.answer = Violated
 		out.kind = r.Kind
@@ -260,7 +256,7 @@ func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 		return out, false
 	}
 	if r == nil {
-		return k.outcomeOfRule(&ruling, len(calls)), true
+		return k.outcomeOfRule(&ruling), true
 	}
 	register := *k
 	register.h = r.History

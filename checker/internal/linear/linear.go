@@ -29,9 +29,7 @@ const (
 )
 
 // requestableEngines lists the engines that can be requested.
-func requestableEngines() []Engine {
-	return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine}
-}
+var requestableEngines = []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine}
 
 // EnginesDisagree is the reason for an undecided key if two engines contradict each
 // other, which is a bug in one of them.
@@ -68,9 +66,8 @@ type Result struct {
 	Engine Engine
 	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable, up to enoughProofs at least.
 	ConfirmedBy Engine
-	// Keys, Operations count what was checked. Operations excludes the operations that constrain
-	// nothing: failed operations and unknown reads.
-	Keys, Operations int
+	// Keys counts the keys that were checked.
+	Keys int
 	// Failures holds one entry for each key that is not linearizable, ordered by key.
 	Failures []Failure
 	// Err is set if the answer must not be used at all.
@@ -225,8 +222,8 @@ func (o Options) Exceeded(ctx context.Context, held int64) string {
 
 // validate returns an error for options that no engine supports.
 func (o Options) validate() error {
-	if !slices.Contains(requestableEngines(), o.Engine) {
-		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), requestableEngines()))
+	if !slices.Contains(requestableEngines, o.Engine) {
+		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), requestableEngines))
 	}
 	return nil
 }
@@ -235,9 +232,8 @@ func (o Options) validate() error {
 // no operations.
 type keyOutcome struct {
 	keyResult
-	failure    Failure
-	confirmed  bool
-	operations int
+	failure   Failure
+	confirmed bool
 	// proofSkipped is set if the witness was left as the zones found it; see enoughProofs.
 	proofSkipped bool
 }
@@ -269,7 +265,6 @@ func Summarize(keys []keyOutcome) Result {
 			continue
 		}
 		r.Keys++
-		r.Operations += k.operations
 		if k.engine != "" {
 			engines[k.engine] = true
 		}

@@ -19,7 +19,7 @@ func (k *keyCheck) beforeSearch(p *model.Program) (out keyOutcome, done bool) {
 	if order == nil {
 		return out, false
 	}
-	return k.outcomeOfRule(&model.Ruling{Order: order}, len(p.Calls)), true
+	return k.outcomeOfRule(&model.Ruling{Order: order}), true
 }
 
 // witnessOfRefutation builds the witness for a violation that model.Refute finds; done is false if it finds none.
@@ -30,9 +30,8 @@ func (k *keyCheck) witnessOfRefutation(p *model.Program) (out keyOutcome, done b
 		return out, false
 	}
 	out = keyOutcome{
-		keyResult:  keyResult{answer: Violated, engine: EngineFast},
-		failure:    Failure{Key: k.key, Kind: r.Kind, Anchor: noAnchor, Minimal: true},
-		operations: len(p.Calls),
+		keyResult: keyResult{answer: Violated, engine: EngineFast},
+		failure:   Failure{Key: k.key, Kind: r.Kind, Anchor: noAnchor, Minimal: true},
 	}
 	witness := []model.Call{*r.Read}
 	if r.Overwriter != nil {

@@ -149,7 +149,7 @@ func TestARuleIsNotBelievedWithoutAProof(t *testing.T) {
 		order []int32
 		want  Answer
 	}{{[]int32{0, 1, 2}, Holds}, {[]int32{1, 0, 2}, Undecided}} {
-		out := k.outcomeOfRule(&model.Ruling{Order: c.order}, 3)
+		out := k.outcomeOfRule(&model.Ruling{Order: c.order})
 		if out.answer != c.want || (c.want == Undecided) != strings.Contains(out.reason, "internal error: the engine fast has no proof") {
 			t.Errorf("order %v: %v, %q; expected %v", c.order, out.answer, out.reason, c.want)
 		}

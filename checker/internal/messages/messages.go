@@ -264,7 +264,7 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 			text += fmt.Sprintf(", %s from %s on", t.Node, words.Seconds(t.Began.Latest))
 		}
 	}
-	o := x.OnsetOf([]int32{a.Op, b.Op})
+	o := incident.OnsetOfProof(x.History, []int32{a.Op, b.Op})
 	if len(leaders) > 0 {
 		o.Sources = leaders
 	}

@@ -219,7 +219,7 @@ func queueCause(x *explain.Explainer, kind level.Kind, ops []int32) string {
 	if kind != level.Kind(logs.Unseen) {
 		return x.CauseClause(last, ops...)
 	}
-	o := x.OnsetOf([]int32{last, int32(len(x.History.Operations) - 1)})
+	o := incident.OnsetOfProof(x.History, []int32{last, int32(len(x.History.Operations) - 1)})
 	return incident.CauseClause(o.Candidates(x.Faults), &x.History.Operations[last])
 }
 

@@ -59,8 +59,7 @@ func (j *judgement) searchInClientOrder(ctx context.Context) (result linear.Resu
 
 // searchAllKeysInClientOrder is the exact search.
 func (j *judgement) searchAllKeysInClientOrder(ctx context.Context) {
-	limits := j.SearchOptions()
-	j.exact = order.FindLinearization(j.view, &j.Spec, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	j.exact = order.FindLinearization(j.view, &j.Spec, j.exceedsLimits(ctx))
 	if j.exact.Answer == linear.Holds {
 		j.valuesFitTurns = true
 		j.lacksClientOrder = j.History.Revisions // only addSequentialOrder compares the versions of different keys

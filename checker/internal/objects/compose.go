@@ -28,7 +28,6 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 	v.ConfirmedBy = j.linear.ConfirmedBy
 	v.Order = j.findSequence(ctx)
 	v.Measured = j.stale.Measured
-	v.StaleReads = len(j.stale.Stale)
 	v.MayHide = j.mayHideOtherKinds()
 	v.CountOperations(j.view)
 	v.MeasureStaleness(j.stale.Stale)

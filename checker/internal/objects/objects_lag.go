@@ -55,8 +55,13 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) level.Answer 
 }
 
 func (j *judgement) findCommonOrder(ctx context.Context, final int32) order.CommonOrder {
+	return order.FindCommonOrder(j.view, &j.Spec, final, j.exceedsLimits(ctx))
+}
+
+// exceedsLimits returns the function that tells a search whether it has run out of time or memory.
+func (j *judgement) exceedsLimits(ctx context.Context) func(memory int64) bool {
 	limits := j.SearchOptions()
-	return order.FindCommonOrder(j.view, &j.Spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	return func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" }
 }
 
 // findSequence returns the value of findings.Path.Order.
@@ -115,10 +120,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) level.Answe
 	if err != nil {
 		return level.Undecided
 	}
-	limits := j.SearchOptions()
 	newSearch := func(calls []model.Call) *order.Search {
 		s := order.NewSearch(program.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.History, &j.History.Operations[c.Op]) })
-		s.Full = func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" }
+		s.Full = j.exceedsLimits(ctx)
 		return s
 	}
 	s := newSearch(program.Calls)

@@ -153,7 +153,7 @@ func describeLostElement(x *explain.Explainer, e element) explain.Anomaly {
 		ops = append(ops, e.add)
 	}
 	missed := &x.History.Operations[e.lastAbsent]
-	loss := onsetOfLoss(x, e)
+	loss := incident.OnsetOfLoss(x.History, x.Faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
 	where := ""
 	if len(recorded.ReadPaths(x.History)) > 1 {
 		where = " on that path"
@@ -164,9 +164,4 @@ func describeLostElement(x *explain.Explainer, e element) explain.Anomaly {
 			x.History.Label(value), x.Text(e.known), x.History.DescribeClient(missed.Process), x.At(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.Faults), missed)),
 		Witness: x.Witness(ops...),
 	}
-}
-
-// onsetOfLoss returns the window in which an element of a set was lost.
-func onsetOfLoss(x *explain.Explainer, e element) incident.Onset {
-	return incident.OnsetOfLoss(x.History, x.Faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
 }

@@ -141,7 +141,8 @@ func measureTransactions(c *prepare.Input, x *explain.Explainer, v *findings.Pat
 		}
 	}
 	all := order.NewView(c.History, order.EveryPath)
-	v.Measured, v.StaleReads, v.Nodes = true, len(stale), findings.ByNode(&all, stale)
+	v.Measured = true
+	v.Nodes = findings.ByNode(&all, stale)
 	v.MeasureStaleness(stale)
 	v.Convergence = findings.ConvergenceAfterFaults(c.History, c.Faults, stale)
 	return stale
