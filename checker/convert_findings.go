@@ -5,6 +5,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
 // This file copies the findings of the internal packages into the public types. It decides nothing.
@@ -97,14 +98,7 @@ func convertNames[To, From ~string](names []From) []To {
 	return convertAll(names, func(name From) To { return To(name) })
 }
 
-// convertAll converts each element of a slice. A nil slice stays nil, since JSON tells it from an empty one.
+// convertAll converts each element of a slice. A nil slice stays nil.
 func convertAll[From, To any](all []From, convert func(From) To) []To {
-	if all == nil {
-		return nil
-	}
-	converted := make([]To, len(all))
-	for i, element := range all {
-		converted[i] = convert(element)
-	}
-	return converted
+	return recorded.ConvertAll(all, convert)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
@@ -57,10 +58,7 @@ func (c missedChangeCause) String() string {
 	if c == nil {
 		return ""
 	}
-	var reasons []string
-	for _, f := range c {
-		reasons = append(reasons, f.Why)
-	}
+	reasons := recorded.ConvertAll(c, func(f *kafkalogs.Fact) string { return f.Why })
 	return "; the likely cause is that " + strings.Join(reasons, ", and ")
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
@@ -100,11 +101,8 @@ func partitionOf(item kafkameta.Item) string {
 }
 
 // copiesWithItem returns the copies that have a value for the item of a difference.
-func (c *copyComparison) copiesWithItem(d *kafkameta.Difference) (copies []*metadataCopy) {
-	for _, cell := range d.Cells {
-		copies = append(copies, c.bySource[cell.Source])
-	}
-	return copies
+func (c *copyComparison) copiesWithItem(d *kafkameta.Difference) []*metadataCopy {
+	return recorded.ConvertAll(d.Cells, func(cell kafkameta.Cell) *metadataCopy { return c.bySource[cell.Source] })
 }
 
 // reclassifyDifference corrects the class of a difference with what only saved files show, or fail to show.

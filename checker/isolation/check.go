@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -86,13 +87,8 @@ func (h *history) result(r *Result) error {
 }
 
 // count returns how many transactions take part.
-func (h *history) count() (n int) {
-	for _, taken := range h.taken {
-		if taken {
-			n++
-		}
-	}
-	return n
+func (h *history) count() int {
+	return recorded.Count(h.taken, func(taken bool) bool { return taken })
 }
 
 // record sets the answer for a level, and for all that follow from it.

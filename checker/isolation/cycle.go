@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/cycle"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
 // A point is a node and one of its two sides: snapshot or commit. Helpers have only one
@@ -95,13 +96,8 @@ func (g *graph) shortest(r *rule, c *components) (found []Cycle) {
 	return found
 }
 
-func (c Cycle) count(e edge) (n int) {
-	for _, r := range c {
-		if r.edge == e {
-			n++
-		}
-	}
-	return n
+func (c Cycle) count(e edge) int {
+	return recorded.Count(c, func(r Reason) bool { return r.edge == e })
 }
 
 // breadth is a breadth-first search. Helpers cost nothing, so distances count only

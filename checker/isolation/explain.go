@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -215,10 +216,7 @@ func (t *teller) finding(f finding) Anomaly {
 func (t *teller) tell(kind Kind, text string, named ...int32) Anomaly {
 	named = slices.DeleteFunc(named, func(i int32) bool { return i == nobody })
 	ops := slices.Compact(slices.Sorted(slices.Values(named)))
-	var names []any
-	for _, i := range named {
-		names = append(names, fmt.Sprintf("T%d", slices.Index(ops, i)+1))
-	}
+	names := recorded.ConvertAll(named, func(i int32) any { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) })
 	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, names...)}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -448,10 +449,7 @@ func (j *registerJoiner) inOrder(known []int32, last int32) []int {
 		when[last] = histories.Open
 	}
 	// Transactions with versions swap places among themselves.
-	places := make([]int32, len(versioned))
-	for i, op := range versioned {
-		places[i] = when[op]
-	}
+	places := recorded.ConvertAll(versioned, func(op int32) int32 { return when[op] })
 	slices.Sort(places)
 	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(version[a], version[b]) })
 	for i, op := range versioned {

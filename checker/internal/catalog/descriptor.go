@@ -127,10 +127,7 @@ func (d *Descriptor) RolesIn(h *histories.History) *recorded.Roles {
 
 // LevelNames lists levels for an error message.
 func LevelNames(all []level.Level) string {
-	var names []string
-	for _, l := range all {
-		names = append(names, string(l))
-	}
+	names := recorded.ConvertAll(all, func(l level.Level) string { return string(l) })
 	return strings.Join(names, ", ")
 }
 

@@ -57,10 +57,7 @@ func (l *LeaderVerifier) ConfirmNoStaleLeader(v *checker.Verdict) error {
 	if answer != checker.Holds || v.Levels[checker.Linearizable] == checker.Holds {
 		return nil
 	}
-	var named []string
-	for _, assumption := range v.Explain(assumes) {
-		named = append(named, assumption.Name)
-	}
+	named := recorded.ConvertAll(v.Explain(assumes), func(a checker.Assumption) string { return a.Name })
 	return l.Replaced(l.stale, l.upToDate).NoStaleLeader(named)
 }
 

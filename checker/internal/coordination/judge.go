@@ -146,10 +146,7 @@ func hasStaleNodeWithoutFinalRead(c *prepare.Input, stale []order.StaleRead) boo
 // the one that shows the anomaly.
 func coordinationAnomaly(x *explain.Explainer, found Anomaly) explain.Anomaly {
 	last := found.Ops[len(found.Ops)-1]
-	var steps []string
-	for _, i := range found.Ops {
-		steps = append(steps, x.Text(i))
-	}
+	steps := recorded.ConvertAll(found.Ops, x.Text)
 	op := &x.History.Operations[last]
 	return explain.Anomaly{
 		Kind: found.Kind, Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],

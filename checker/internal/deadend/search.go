@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -159,11 +160,6 @@ func (s *search) stuckAt(p partialOrder) int64 {
 	return int64(s.ops[p.stuck].Completed)
 }
 
-func (s *search) countHappened(order []int) (count int) {
-	for _, n := range order {
-		if s.ops[n].Outcome == histories.Happened {
-			count++
-		}
-	}
-	return count
+func (s *search) countHappened(order []int) int {
+	return recorded.Count(order, func(n int) bool { return s.ops[n].Outcome == histories.Happened })
 }

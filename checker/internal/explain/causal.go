@@ -111,10 +111,7 @@ func (x *Explainer) describeOpsByClient(ops []int32) string {
 		}
 		last[op.Process] = op
 	}
-	var parts []string
-	for _, client := range clients {
-		parts = append(parts, textByClient[client])
-	}
+	parts := recorded.ConvertAll(clients, func(client int32) string { return textByClient[client] })
 	if len(ops) > maxOpsInText {
 		parts = append(parts, english.Count(len(ops)-maxOpsInText, "more operation")+" follow")
 	}

@@ -19,10 +19,7 @@ type Convergence struct {
 // ConvergenceAfterFaults measures the time for every healed fault, in a history with times.
 func ConvergenceAfterFaults(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
 	var out []Convergence
-	reads := make([]int32, len(stale))
-	for i := range stale {
-		reads[i] = stale[i].Op
-	}
+	reads := recorded.ConvertAll(stale, func(s order.StaleRead) int32 { return s.Op })
 	slices.Sort(reads) // operations are in order of invocation
 	for k := range faults {
 		f := &faults[k]

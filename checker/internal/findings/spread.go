@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -58,11 +59,7 @@ func (v *Path) MeasureStaleness(stale []order.StaleRead) {
 	v.Stale = stale
 	v.StaleReads = len(stale)
 	v.StalenessMS, v.VersionsBehind = Summary(stale)
-	for i := range stale {
-		if stale[i].Lag < 0 {
-			v.Untimed++
-		}
-	}
+	v.Untimed += recorded.Count(stale, isUntimed)
 }
 
 // shares divides stale reads among groups.

@@ -26,12 +26,13 @@ func (v *Path) BoundStaleness(c *prepare.Input, certain, inOrder []order.StaleRe
 		v.MaxStaleness = c.Options.MaxStaleness
 	}
 	v.StalenessBounds = StalenessBounds{AtLeast: longestLag(certain)}
-	isUntimed := func(s order.StaleRead) bool { return s.Lag < 0 }
 	if hasOrder && !slices.ContainsFunc(inOrder, isUntimed) {
 		v.StalenessBounds.AtMost = longestLag(inOrder)
 		v.StalenessBounds.HasAtMost = true
 	}
 }
+
+func isUntimed(s order.StaleRead) bool { return s.Lag < 0 }
 
 func longestLag(stale []order.StaleRead) (longest time.Duration) {
 	for i := range stale {

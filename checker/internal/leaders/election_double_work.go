@@ -1,5 +1,7 @@
 package leaders
 
+import "github.com/stalemate-io/stalemate/checker/internal/recorded"
+
 // In an application's election, work is a recorded job that only the leader should do. An overlap
 // of two leaders may be harmless if the old leader did no work in it. This file measures the double
 // work, which is the work of the old leader after the next one has begun:
@@ -12,13 +14,8 @@ package leaders
 
 // countOldWorkBesideNext counts the pieces of work that the old leader surely did during the tenure
 // of the next.
-func (p tenurePair) countOldWorkBesideNext() (count int) {
-	for _, s := range p.oldWorkBesideNext() {
-		if p.isSurelyBesideNext(s) {
-			count++
-		}
-	}
-	return count
+func (p tenurePair) countOldWorkBesideNext() int {
+	return recorded.Count(p.oldWorkBesideNext(), p.isSurelyBesideNext)
 }
 
 func (p tenurePair) reversed() tenurePair { return tenurePair{p.next, p.old} }

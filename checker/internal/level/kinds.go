@@ -3,6 +3,7 @@ package level
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
 )
@@ -163,11 +164,7 @@ func stronger(end Kind, level Level, title, text string) []kindRow {
 
 // Kinds lists every kind of anomaly that a verdict may contain, the most serious first.
 func Kinds() []Kind {
-	var all []Kind
-	for i := range kinds {
-		all = append(all, kinds[i].kind)
-	}
-	return all
+	return recorded.ConvertAll(kinds, func(r kindRow) Kind { return r.kind })
 }
 
 // row returns a kind's index in the table, which starts with the most serious, or -1.

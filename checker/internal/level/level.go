@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
@@ -76,11 +77,7 @@ func (f Subject) Levels() []Level {
 	case OfMessages:
 		return []Level{ExactlyOnce, AtLeastOnce, AtMostOnce, OrderedLag, None}
 	}
-	var all []Level
-	for _, l := range isolation.Levels() {
-		all = append(all, Level(l))
-	}
-	return all
+	return recorded.ConvertAll(isolation.Levels(), func(l isolation.Level) Level { return Level(l) })
 }
 
 // All lists every level: those of objects, strongest first, then those of transactions

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
@@ -129,6 +130,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	outcomes := make([]keyOutcome, len(byKey))
+	isViolated := func(key int) bool { return outcomes[key].answer == Violated }
 	var keys []int // to check
 	for key := range byKey {
 		if len(byKey[key]) > 0 {
@@ -146,13 +148,9 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 				skipsProofs: violations >= enoughProofs,
 			}
 			template.decideKeys(batch, byKey, min(o.Workers, share), outcomes)
-			for _, key := range batch {
-				if outcomes[key].answer == Violated {
-					violations++
-				}
-			}
+			violations += recorded.Count(batch, isViolated)
 		}
-		if ctx.Err() != nil || slices.ContainsFunc(keys, func(key int) bool { return outcomes[key].answer == Violated }) {
+		if ctx.Err() != nil || slices.ContainsFunc(keys, isViolated) {
 			break
 		}
 		keys = slices.DeleteFunc(keys, func(key int) bool { return !outcomes[key].starved })

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -312,13 +313,7 @@ func (m *proofMinimizer) markCertainCAS(calls []model.Call) []model.Call {
 
 // countUncertainCalls counts the calls that may or may not have happened.
 func (m *proofMinimizer) countUncertainCalls(calls []model.Call) int {
-	n := 0
-	for _, c := range m.markCertainCAS(calls) {
-		if !c.Known {
-			n++
-		}
-	}
-	return n
+	return recorded.Count(m.markCertainCAS(calls), func(c model.Call) bool { return !c.Known })
 }
 
 // nameViolation describes in a few words what a witness shows.

@@ -60,14 +60,9 @@ func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
 	return found
 }
 
-func (s Finder) countAcknowledged() (count int) {
+func (s Finder) countAcknowledged() int {
 	roles := s.model.RolesIn(s.h)
-	for i := range s.h.Operations {
-		if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
-			count++
-		}
-	}
-	return count
+	return recorded.Count(s.h.Operations, func(op histories.Operation) bool { return op.Outcome == histories.Happened && roles.Writes(&op) })
 }
 
 // Evidence is what a history shows about lost writes, short of a proof.

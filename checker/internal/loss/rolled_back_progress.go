@@ -34,10 +34,7 @@ func (r *rollbackFinder) findDisruptions() {
 	faults := recorded.Faults(r.h)
 	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
-		var all []histories.Moment
-		for _, t := range terms {
-			all = append(all, t.Began)
-		}
+		all := recorded.ConvertAll(terms, func(t histories.Term) histories.Moment { return t.Began })
 		for _, f := range faults {
 			if !f.MayHit(node) {
 				continue

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -322,12 +323,7 @@ func EveryLaggingOrder(h *histories.History, p *model.Program) bool {
 		}
 		return false
 	}
-	known := 0
-	for i := range p.Calls {
-		if p.Calls[i].Known {
-			known++
-		}
-	}
+	known := recorded.Count(p.Calls, func(c model.Call) bool { return c.Known })
 	return try(p.Machine.Start(), known)
 }
 

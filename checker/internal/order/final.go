@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -35,10 +36,7 @@ func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *
 		return reg
 	}
 	ops := r.v.Keys[reg.key]
-	seen := make([]int32, len(ops))
-	for n, i := range ops {
-		seen[n] = r.seen[i]
-	}
+	seen := recorded.LookUpAll(ops, r.seen)
 	retry := *r
 	retry.final = final
 	retry.forgetStates(reg.key)

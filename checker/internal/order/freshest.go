@@ -179,13 +179,7 @@ func (k *keySequence) mayFollow(b, next *block) bool {
 
 // postponeWrites moves each block after the blocks that are needed for a shorter time, where the history allows that.
 func (k *keySequence) postponeWrites() {
-	count := 0
-	for _, i := range k.ops {
-		if k.beginsBlock(i) {
-			count++
-		}
-	}
-	blocks := make([]block, 0, count)
+	blocks := make([]block, 0, recorded.Count(k.ops, k.beginsBlock))
 	from := slices.IndexFunc(k.ops, k.beginsBlock)
 	isMoved := false
 	for start := from; start >= 0 && start < len(k.ops); {

@@ -198,11 +198,6 @@ func (c *membership) majorityAt(faults []*faultInForce, at int64) Majority {
 
 // leavesMajority reports whether more than half of a group is not among some nodes.
 func leavesMajority(group []string, gone map[string]bool) bool {
-	left := 0
-	for _, node := range group {
-		if !gone[node] {
-			left++
-		}
-	}
+	left := recorded.Count(group, func(node string) bool { return !gone[node] })
 	return 2*left > len(group)
 }

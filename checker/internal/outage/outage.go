@@ -122,16 +122,11 @@ func (a *attemptLog) explainSilences(m *serviceMeter, members *membership, lost 
 }
 
 // countLost counts the lost writes that were called during a silence.
-func (a *attemptLog) countLost(lost map[int32]bool, s unavailablePeriod) (n int) {
+func (a *attemptLog) countLost(lost map[int32]bool, s unavailablePeriod) int {
 	if len(lost) == 0 {
 		return 0
 	}
-	for _, op := range a.calledBetween(s.from, s.to) {
-		if lost[op.Invoked] {
-			n++
-		}
-	}
-	return n
+	return recorded.Count(a.calledBetween(s.from, s.to), func(op histories.Operation) bool { return lost[op.Invoked] })
 }
 
 // withUnknownOutcomes returns a history in which the outcome of some operations is unknown.

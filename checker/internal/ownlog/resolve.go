@@ -215,7 +215,7 @@ func (x *logIndex) compareRepeated(r *Resolution, i int32, at recorded.KeyedDatu
 	if i != writers[0] {
 		return
 	}
-	acknowledged, failed, certain := 0, model.NoOp, 0
+	acknowledged, failed := 0, model.NoOp
 	for _, w := range writers {
 		switch x.h.Operations[w].Outcome {
 		case histories.Unknown:
@@ -226,11 +226,7 @@ func (x *logIndex) compareRepeated(r *Resolution, i int32, at recorded.KeyedDatu
 			acknowledged++
 		}
 	}
-	for _, n := range x.byValue[at] {
-		if !x.log.Writes[n].Uncertain {
-			certain++
-		}
-	}
+	certain := recorded.Count(x.byValue[at], func(n int32) bool { return !x.log.Writes[n].Uncertain })
 	switch {
 	case certain > len(writers):
 		r.flaw(level.KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)

@@ -28,11 +28,7 @@ func StepsOf(h *histories.History, op *histories.Operation) (from, to uint32) {
 // StepKeys returns the keys in the steps of transactions. A step is one read or write within a
 // transaction. A history lists these keys apart from History.Keys, the keys of plain operations.
 func StepKeys(h *histories.History) []histories.Value {
-	keys := make([]histories.Value, len(h.Data.StepKeys()))
-	for n, key := range h.Data.StepKeys() {
-		keys[n] = h.Data.Unpack(key)
-	}
-	return keys
+	return ConvertAll(h.Data.StepKeys(), h.Data.Unpack)
 }
 
 func IsDelete(h *histories.History, op *histories.Operation) bool {

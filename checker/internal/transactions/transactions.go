@@ -189,9 +189,7 @@ func allowedForTransactions(c *prepare.Input, promise level.Level) isolation.Apa
 	case level.OrderedLag:
 		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
-	for _, k := range c.Options.Allowed {
-		a.Allowed = append(a.Allowed, isolation.Kind(k))
-	}
+	a.Allowed = recorded.ConvertAll(c.Options.Allowed, func(k level.Kind) isolation.Kind { return isolation.Kind(k) })
 	return a
 }
 

@@ -3,6 +3,7 @@ package written
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -33,7 +34,7 @@ func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
 		if read == nil {
 			continue
 		}
-		attempts := r.entriesOf(r.candidates(Entry{read, r.writes[n].Datum}))
+		attempts := recorded.LookUpAll(r.candidates(Entry{read, r.writes[n].Datum}), r.writes)
 		wasAcknowledged := func(attempt Entry) bool { return attempt.Completed < read.Completed }
 		if !slices.ContainsFunc(attempts, wasAcknowledged) {
 			all = append(all, FirstRead{Read: read, Writes: attempts})
@@ -60,7 +61,7 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 		// The read may have returned write n, or any retry of it. So keep the candidates from n on.
 		first, _ := slices.BinarySearch(candidates, int32(n))
 		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfFirstRead)]
-		all = append(all, FirstRead{Read: read, Writes: r.entriesOf(attempts), IsAmbiguous: true})
+		all = append(all, FirstRead{Read: read, Writes: recorded.LookUpAll(attempts, r.writes), IsAmbiguous: true})
 	}
 	return all
 }
@@ -101,12 +102,4 @@ func (r *Register) valueWrittenBefore(n int) histories.Datum {
 		return r.initial
 	}
 	return r.writes[n-1].Datum
-}
-
-func (r *Register) entriesOf(indexes []int32) []Entry {
-	entries := make([]Entry, len(indexes))
-	for i, n := range indexes {
-		entries[i] = r.writes[n]
-	}
-	return entries
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -57,11 +58,10 @@ func (g *growingReads) entriesBeforeAddedAgain(reads []written.Entry) (entries [
 }
 
 // showingBeforeAddedAgain returns the reads that had an element before it was added again.
-func (g *growingReads) showingBeforeAddedAgain(add written.Entry) (reads []*histories.Operation) {
+func (g *growingReads) showingBeforeAddedAgain(add written.Entry) []*histories.Operation {
 	again := g.addedAgain[add.Operation]
-	for _, read := range written.InvokedBetween(g.Index.Reads(g.key), add.Invoked, again) {
-		reads = append(reads, read.Operation)
-	}
+	entries := written.InvokedBetween(g.Index.Reads(g.key), add.Invoked, again)
+	reads := recorded.ConvertAll(entries, func(read written.Entry) *histories.Operation { return read.Operation })
 	return slices.DeleteFunc(reads, func(read *histories.Operation) bool { return read.Completed > again || g.certainlyLacks(read, add) })
 }
 
