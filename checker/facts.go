@@ -85,12 +85,8 @@ func (f *Facts) addEpisodes(v *Verdict) {
 
 // addTo passes the deposed leaders and the open reads on to package leaders.
 func (f *Facts) addTo(findings *leaders.Findings) {
-	for _, d := range f.DeposedLeaders {
-		findings.Deposed = append(findings.Deposed, leaders.Violated(d.Text, d.Assumes))
-	}
-	for _, open := range f.OpenReads {
-		findings.Open = append(findings.Open, (*leaders.OpenRead)(open))
-	}
+	findings.Deposed = convertAll(f.DeposedLeaders, func(d DeposedLeader) leaders.Answer { return leaders.Violated(d.Text, d.Assumes) })
+	findings.Open = convertAll(f.OpenReads, func(open *OpenRead) *leaders.OpenRead { return (*leaders.OpenRead)(open) })
 }
 
 // IsInDoubt reports whether the history shows less than it seems to, so that nothing may pass. See Doubt.

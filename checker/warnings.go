@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -127,13 +128,10 @@ func warnOfNilReads(c *prepare.Input, v *Verdict) {
 	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != level.OfObjects {
 		return
 	}
-	ignored := 0
 	actions := c.Spec.Actions(c.History)
-	for i := range c.History.Operations {
-		if op := &c.History.Operations[i]; op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, op, actions[op.F]) {
-			ignored++
-		}
-	}
+	ignored := recorded.Count(c.History.Operations, func(op histories.Operation) bool {
+		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
+	})
 	if ignored > 0 {
 		v.Warn(CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
 	}
@@ -221,14 +219,10 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 
 // hasReadWithoutNode reports whether something was read from a node that the history does not name.
 func hasReadWithoutNode(c *prepare.Input) bool {
-	for i := range c.History.Operations {
-		op := &c.History.Operations[i]
+	return slices.ContainsFunc(c.History.Operations, func(op histories.Operation) bool {
 		// Node 0 is the unnamed node.
-		if op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.History, op)) {
-			return true
-		}
-	}
-	return false
+		return op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.History, &op))
+	})
 }
 
 // warnOfUnknownNodes warns if faults and leaders seem to name nodes differently than operations do,

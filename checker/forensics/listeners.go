@@ -1,9 +1,9 @@
 package forensics
 
 import (
-	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -51,17 +51,14 @@ func (c *metadataCopy) answeredAddresses() (addresses []string) {
 }
 
 // answersByListener groups the answers that list brokers.
-func answersByListener(copies []*metadataCopy) (groups [][]*metadataCopy) {
+func answersByListener(copies []*metadataCopy) [][]*metadataCopy {
 	byNumber := map[int][]*metadataCopy{}
 	for _, c := range copies {
 		if c.listener != 0 {
 			byNumber[c.listener] = append(byNumber[c.listener], c)
 		}
 	}
-	for _, number := range slices.Sorted(maps.Keys(byNumber)) {
-		groups = append(groups, byNumber[number])
-	}
-	return groups
+	return recorded.ValuesByKey(byNumber)
 }
 
 // brokerDifferences compares the brokers in copies whose answers came through several listeners.

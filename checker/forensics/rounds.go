@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -143,11 +144,8 @@ func (h itemHistory) current() (readings []itemReading) {
 func (s readingSeries) last() itemReading { return s.readings[len(s.readings)-1] }
 
 // lastAtEachAddress is like current, but takes every address for one server.
-func (h itemHistory) lastAtEachAddress() (readings []itemReading) {
-	for _, s := range h.series {
-		readings = append(readings, s.last())
-	}
-	return readings
+func (h itemHistory) lastAtEachAddress() []itemReading {
+	return recorded.ConvertAll(h.series, readingSeries.last)
 }
 
 // lagging returns the readings of one server that disagreed with another's in the same round, and then its last reading. It returns

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
@@ -76,16 +77,13 @@ func serverName(f *kafkalogs.Fact) string { return cmp.Or(f.Server.Name, f.File)
 var withoutCommands = strings.NewReplacer("srvr", "", "mntr", "", "stat", "")
 
 // byServer groups facts by the name of their server, in the order of the names.
-func byServer(facts []*kafkalogs.Fact) (groups [][]*kafkalogs.Fact) {
+func byServer(facts []*kafkalogs.Fact) [][]*kafkalogs.Fact {
 	of := map[string][]*kafkalogs.Fact{}
 	for _, f := range facts {
 		name := withoutCommands.Replace(serverName(f))
 		of[name] = append(of[name], f)
 	}
-	for _, name := range slices.Sorted(maps.Keys(of)) {
-		groups = append(groups, of[name])
-	}
-	return groups
+	return recorded.ValuesByKey(of)
 }
 
 func (a *analysis) digestMismatches(facts []*kafkalogs.Fact) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
@@ -65,11 +66,8 @@ func (a *analysis) markObservers(rounds []statusRound) {
 	}
 }
 
-func (a *analysis) rolesOf(answers []*kafkalogs.Fact) (roles []fourletter.Role) {
-	for _, f := range answers {
-		roles = append(roles, fourletter.RoleOf(a.servers[f.Server], statusOf(f)))
-	}
-	return roles
+func (a *analysis) rolesOf(answers []*kafkalogs.Fact) []fourletter.Role {
+	return recorded.ConvertAll(answers, func(f *kafkalogs.Fact) fourletter.Role { return fourletter.RoleOf(a.servers[f.Server], statusOf(f)) })
 }
 
 // troublesOf returns what is wrong in any round, each once and the worst first.

@@ -294,12 +294,10 @@ const (
 
 // prepare makes room for the writes among the steps of a key.
 func (j *registerJoiner) prepare(steps []place) {
-	writes := 0
-	for _, p := range steps {
-		if _, changes := j.Data.StepKey(p.step); changes {
-			writes++
-		}
-	}
+	writes := recorded.Count(steps, func(p place) bool {
+		_, changes := j.Data.StepKey(p.step)
+		return changes
+	})
 	j.need(writeBytes*int64(writes) + 8*int64(cap(j.reads)))
 	j.values.reset(writes / 4) // at most half full
 	j.writes, j.versions = slices.Grow(j.writes[:0], writes), slices.Grow(j.versions[:0], writes)

@@ -146,11 +146,7 @@ func (d *drawing) model() porcupine.Model {
 			for _, op := range all {
 				byKey[op.Input.(*drawn).key] = append(byKey[op.Input.(*drawn).key], op)
 			}
-			var out [][]porcupine.Operation
-			for _, key := range slices.Sorted(maps.Keys(byKey)) {
-				out = append(out, byKey[key])
-			}
-			return out
+			return recorded.ValuesByKey(byKey)
 		},
 		Step: func(state, input, _ any) (bool, any) {
 			c, at := input.(*drawn), state.(drawnState)

@@ -2,7 +2,6 @@ package findings
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -69,10 +69,7 @@ func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRea
 			worst[id] = s
 		}
 	}
-	var out []order.StaleRead
-	for _, id := range slices.Sorted(maps.Keys(worst)) {
-		out = append(out, worst[id])
-	}
+	out := recorded.ValuesByKey(worst)
 	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
@@ -283,11 +284,9 @@ func (f *Failover) firstWriter() string {
 
 // AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
 // Unmeasured.
-func (f *Findings) AllOpen() (all []*OpenRead) {
-	for _, failover := range f.Failovers {
-		all = append(all, failover.Open)
-	}
-	all = slices.Concat(all, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
+func (f *Findings) AllOpen() []*OpenRead {
+	ofFailovers := recorded.ConvertAll(f.Failovers, func(failover Failover) *OpenRead { return failover.Open })
+	all := slices.Concat(ofFailovers, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
 	return slices.DeleteFunc(all, func(open *OpenRead) bool { return open == nil })
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -76,11 +77,8 @@ func findDisturbances(tenures []*instanceTenure) {
 	// has a span that covers a time (Throughout), touches it (During), or lies inside it (Within).
 	surelyLed := newActivityIndex(tenures, (*instanceTenure).surelyLed)
 	mayHaveLed := newActivityIndex(tenures, (*instanceTenure).mayHaveLed)
-	strayed := newActivityIndex(tenures, func(t *instanceTenure) (all spans) {
-		for _, s := range t.strayWork() {
-			all = append(all, s.window())
-		}
-		return all
+	strayed := newActivityIndex(tenures, func(t *instanceTenure) spans {
+		return recorded.ConvertAll(t.strayWork(), instanceEvent.window)
 	})
 	for _, t := range tenures {
 		for i, s := range t.strayWork() {

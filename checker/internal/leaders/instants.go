@@ -51,12 +51,11 @@ type clock struct {
 }
 
 func hasAllTimes(h *histories.History, faults faultList, reports []histories.RoleReport) bool {
-	for i := range h.Operations {
-		if op := &h.Operations[i]; op.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
-			return false
-		}
+	lacksTime := func(op histories.Operation) bool {
+		return op.Call == histories.UnknownTime || op.Return == histories.UnknownTime
 	}
-	return !slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.From == histories.UnknownTime }) &&
+	return !slices.ContainsFunc(h.Operations, lacksTime) &&
+		!slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.From == histories.UnknownTime }) &&
 		!slices.ContainsFunc(reports, func(r histories.RoleReport) bool { return r.At.Latest == histories.UnknownTime })
 }
 

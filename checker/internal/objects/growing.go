@@ -3,7 +3,6 @@ package objects
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
@@ -12,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -243,7 +243,7 @@ func (e *earlyHistory) inOriginalHistory(f linear.Failure) linear.Failure {
 }
 
 // groupByClient groups the operations that happened and returned something by their clients.
-func (j *judgement) groupByClient(ops []int32) (clients [][]int32) {
+func (j *judgement) groupByClient(ops []int32) [][]int32 {
 	all := map[int32][]int32{}
 	acts := j.Spec.Actions(j.History)
 	for _, i := range ops {
@@ -251,8 +251,5 @@ func (j *judgement) groupByClient(ops []int32) (clients [][]int32) {
 			all[op.Process] = append(all[op.Process], i)
 		}
 	}
-	for _, process := range slices.Sorted(maps.Keys(all)) {
-		clients = append(clients, all[process])
-	}
-	return clients
+	return recorded.ValuesByKey(all)
 }

@@ -64,10 +64,8 @@ func Answered(c *prepare.Input) []string {
 }
 
 // Names returns the sorted names of paths.
-func Names(c *prepare.Input, paths []int16) (names []string) {
-	for _, p := range paths {
-		names = append(names, recorded.PathName(c.History.Paths[p]))
-	}
+func Names(c *prepare.Input, paths []int16) []string {
+	names := recorded.ConvertAll(paths, func(p int16) string { return recorded.PathName(c.History.Paths[p]) })
 	slices.Sort(names)
 	return names
 }

@@ -1,6 +1,12 @@
 package recorded
 
-// This file has the functions on slices that several checks need, and that package slices lacks.
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// This file has the functions on slices and maps that several checks need, and that the standard library lacks.
 
 // Count returns how many elements of a slice match.
 func Count[E any](all []E, matches func(E) bool) (count int) {
@@ -31,4 +37,12 @@ func LookUpAll[E any](indexes []int32, table []E) []E {
 		elements[n] = table[i]
 	}
 	return elements
+}
+
+// ValuesByKey returns the values of a map in the order of their keys.
+func ValuesByKey[K cmp.Ordered, V any](m map[K]V) (values []V) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		values = append(values, m[key])
+	}
+	return values
 }
