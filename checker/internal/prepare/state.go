@@ -27,13 +27,14 @@ type State struct {
 	// order. These writes count as failed, and explanations call them lost.
 	LostInvocations []int32
 
-	indexCache    *indexCache
-	timelineCache *timelineCache
+	// The index of the writes takes a pass over the history to build, and both episodes and failovers need the timeline.
+	indexCache    *cache[written.Index]
+	timelineCache *cache[leaders.Timeline]
 }
 
 // NewState returns the state for a check of h, with empty caches.
 func NewState(h *histories.History) State {
-	return State{indexCache: &indexCache{h: h}, timelineCache: &timelineCache{h: h}}
+	return State{indexCache: &cache[written.Index]{h: h}, timelineCache: &cache[leaders.Timeline]{h: h}}
 }
 
 // ForHint returns the state for a repeated check with other options. It needs its own index and
@@ -44,29 +45,36 @@ func (s State) ForHint() State {
 	return s
 }
 
-// indexCache keeps the index of a history's writes, which takes a pass over the history to build.
-type indexCache struct {
+// cache keeps something that was derived from the history h with one model.
+type cache[T any] struct {
 	mu    sync.Mutex
 	h     *histories.History
 	model *catalog.Descriptor
-	index *written.Index
+	value *T
+}
+
+// get returns the value for a model, and calls build if the cache does not have it.
+func (c *cache[T]) get(m *catalog.Descriptor, build func() *T) *T {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.value == nil || c.model != m {
+		c.value = build()
+		c.model = m
+	}
+	return c.value
 }
 
 // IndexOf returns the index that tells which writes each read of h may have returned or missed. o
 // gives the initial values. The index is cached only for the history that the check began with.
 func (s State) IndexOf(h *histories.History, m *catalog.Descriptor, o *Options) *written.Index {
-	cache := s.indexCache
-	if cache == nil || !haveSameOperations(h, cache.h) {
-		cache = &indexCache{}
-	}
-	cache.mu.Lock()
-	defer cache.mu.Unlock()
-	if cache.index == nil || cache.model != m {
+	build := func() *written.Index {
 		fork := h.Fork()
-		cache.index = written.NewIndex(fork, m.RolesIn(h), m.ValueKind(), SpecOf(fork, cmp.Or(m.Object, model.Register), o))
-		cache.model = m
+		return written.NewIndex(fork, m.RolesIn(h), m.ValueKind(), SpecOf(fork, cmp.Or(m.Object, model.Register), o))
 	}
-	return cache.index
+	if s.indexCache == nil || !haveSameOperations(h, s.indexCache.h) {
+		return build()
+	}
+	return s.indexCache.get(m, build)
 }
 
 // haveSameOperations reports whether two histories share one slice of operations, as a history and
@@ -75,26 +83,14 @@ func haveSameOperations(a, b *histories.History) bool {
 	return len(a.Operations) == len(b.Operations) && len(a.Operations) > 0 && &a.Operations[0] == &b.Operations[0]
 }
 
-// timelineCache keeps the leaders.Timeline of a history, which both episodes and failovers need.
-type timelineCache struct {
-	mu       sync.Mutex
-	h        *histories.History
-	model    *catalog.Descriptor
-	timeline *leaders.Timeline
-}
-
 // TimelineOf returns which node acted as leader at which time in h. o gives the initial values. The
 // timeline is cached only for the history that the check began with.
 func (s State) TimelineOf(h *histories.History, m *catalog.Descriptor, o *Options) *leaders.Timeline {
-	cache := s.timelineCache
-	if cache == nil || h != cache.h {
-		cache = &timelineCache{}
+	build := func() *leaders.Timeline {
+		return leaders.NewTimeline(h, m.RolesIn(h), s.IndexOf(h, m, o), m.ValuesAreLeaders)
 	}
-	cache.mu.Lock()
-	defer cache.mu.Unlock()
-	if cache.timeline == nil || cache.model != m {
-		cache.timeline = leaders.NewTimeline(h, m.RolesIn(h), s.IndexOf(h, m, o), m.ValuesAreLeaders)
-		cache.model = m
+	if s.timelineCache == nil || h != s.timelineCache.h {
+		return build()
 	}
-	return cache.timeline
+	return s.timelineCache.get(m, build)
 }
