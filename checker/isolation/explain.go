@@ -230,9 +230,7 @@ const mostTold = 64
 func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 	a := Anomaly{Kind: kind}
 	told := c[:min(len(c), mostTold)]
-	for _, r := range told {
-		a.Ops = append(a.Ops, r.Op)
-	}
+	a.Ops = recorded.ConvertAll(told, func(r Reason) int32 { return r.Op })
 	shownBy := make([]olderWrite, len(told))
 	for n, r := range told {
 		if r.edge == older {

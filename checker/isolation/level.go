@@ -129,10 +129,9 @@ var levels = []struct {
 // Levels lists every level, the strongest first.
 func Levels() []Level {
 	var all []Level
-	for i := range levels {
-		all = append(all, levels[i].level)
+	for _, l := range slices.Backward(levels) {
+		all = append(all, l.level)
 	}
-	slices.Reverse(all)
 	return all
 }
 

@@ -214,9 +214,6 @@ func (f *Finder) resultsOfFunction(ops []histories.Operation, function histories
 	return results
 }
 
-func (f *Finder) argumentsOf(ops []histories.Operation) (arguments []histories.Value) {
-	for _, op := range ops {
-		arguments = append(arguments, f.history.Data.Unpack(op.Argument))
-	}
-	return arguments
+func (f *Finder) argumentsOf(ops []histories.Operation) []histories.Value {
+	return recorded.ConvertAll(ops, func(op histories.Operation) histories.Value { return f.history.Data.Unpack(op.Argument) })
 }

@@ -71,10 +71,8 @@ func (pair *leaderPair) takeoverClause() string {
 }
 
 // describeCauses returns the steps about the faults that led to an overlap.
-func (pair *leaderPair) describeCauses() (steps []words.Step) {
-	for _, f := range pair.faults {
-		steps = append(steps, f.Step(nil))
-	}
+func (pair *leaderPair) describeCauses() []words.Step {
+	steps := recorded.ConvertAll(pair.faults, func(f *recorded.Fault) words.Step { return f.Step(nil) })
 	if partition := pair.next.partitionAtElection(); partition != nil {
 		steps = append(steps, partition.Step(nil))
 	}

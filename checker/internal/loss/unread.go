@@ -3,6 +3,7 @@ package loss
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -45,19 +46,13 @@ func (s Finder) describeUnreadFailover() string {
 	if whole.firstAck > 0 && first < len(failovers) && whole.lastAnswer < failovers[first] {
 		return "no read succeeded after a node was killed or replaced, so no loss could have shown"
 	}
+	x := explain.Explainer{History: s.h}
 	for n, key := range keys {
 		if key.hasFinalRead && key.firstAck > 0 && max(key.firstAck, key.lastAnswer) < failovers[len(failovers)-1] {
-			return "no read" + words.Prefixed(" of ", s.keyLabel(n)) + " succeeded after a node was killed or replaced, so no loss could have shown"
+			return "no read" + words.Prefixed(" of ", x.Key(int32(n))) + " succeeded after a node was killed or replaced, so no loss could have shown"
 		}
 	}
 	return ""
-}
-
-func (s Finder) keyLabel(key int) string {
-	if s.h.Keys[key].IsNil() {
-		return ""
-	}
-	return s.h.KeyLabel(s.h.Keys[key])
 }
 
 // failoverPositions returns the sorted positions of all kills and changes of leader.

@@ -39,10 +39,7 @@ func (s *Sequence) Exists() bool {
 		last    int32
 	}
 	const untold = int64(-1) // the first change makes version 0
-	state := make([]register, len(s.History.Keys))
-	for k := range state {
-		state[k] = register{s.initial, untold, 0, model.NoOp}
-	}
+	state := slices.Repeat([]register{{s.initial, untold, 0, model.NoOp}}, len(s.History.Keys))
 	placed := make([]bool, len(s.History.Operations))
 	var try func(left int) bool
 	try = func(left int) bool {

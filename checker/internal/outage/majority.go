@@ -85,7 +85,7 @@ func newMembership(h *histories.History, hasBrokers bool) *membership {
 		if s.Traits.Any(histories.Removes) || slices.ContainsFunc(s.Targets, stranger) {
 			c.settled = min(c.settled, s.From) // the members change
 		}
-		if end := eventsFrom(h.Faults, s.Stop); end != nil && end[0].Error != "" {
+		if end := eventsFrom(h.Faults, s.Stop); len(end) > 0 && end[0].Error != "" {
 			c.settled = min(c.settled, s.To-s.Healing) // it may not have ended
 		}
 	}
@@ -134,12 +134,9 @@ func (c *membership) isMember(node string) bool {
 	return slices.ContainsFunc(c.groups, func(group []string) bool { return slices.Contains(group, node) })
 }
 
-// eventsFrom returns the events from a position on, or nil if there are none.
+// eventsFrom returns the events from a position on.
 func eventsFrom(events []histories.Event, position int32) []histories.Event {
 	i, _ := slices.BinarySearchFunc(events, int(position), func(e histories.Event, index int) int { return cmp.Compare(e.Index, index) })
-	if i == len(events) {
-		return nil
-	}
 	return events[i:]
 }
 
