@@ -58,7 +58,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	c, _ := prepare.NewInput(h, &prepare.Options{}, prepare.State{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, _ *prepare.Input, p int16, promise level.Level) (*Verdict, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
@@ -67,7 +67,9 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
+	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, *prepare.Input, int16, level.Level) (*Verdict, error) {
+		return nil, ErrNothingChecked
+	}); err == nil {
 		t.Error("the error of a path is dropped")
 	}
 	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all, &Verdict{}).Kept != Violated ||

@@ -15,9 +15,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-// recorded returns the files of an archive in testdata whose names begin with a pattern. It removes that beginning,
+// recordedRun returns the files of an archive in testdata whose names begin with a pattern. It removes that beginning,
 // and joins the files that then have one name.
-func recorded(t *testing.T, archive, pattern string) (logs []*log) {
+func recordedRun(t *testing.T, archive, pattern string) (logs []*log) {
 	t.Helper()
 	packed, err := os.ReadFile("testdata/" + archive + ".txt.gz")
 	if err != nil {
@@ -76,7 +76,7 @@ func cuts(logs []*log, greps ...string) map[string][]*log {
 func TestOrdinaryEventsAccuseNobody(t *testing.T) {
 	for _, kafka := range recordedKafkas {
 		for _, numbers := range []string{"2", "1-4", "1-5", "3-5"} {
-			for cut, logs := range cuts(recorded(t, kafka, phases(numbers)), "orders-0", "moved-0", "risky", "eader", "poch", "Fetcher", "starts at|runcat") {
+			for cut, logs := range cuts(recordedRun(t, kafka, phases(numbers)), "orders-0", "moved-0", "risky", "eader", "poch", "Fetcher", "starts at|runcat") {
 				for _, f := range judge(t, logs...).Findings {
 					if f.Kind != DroppedRecords {
 						t.Errorf("%s, phases %s, %s: %s", kafka, numbers, cut, f.Text)
@@ -98,7 +98,7 @@ func TestARealFaultIsNamedOrWhatHidesIt(t *testing.T) {
 				"without broker-" + fault.broker: "the roles of broker " + fault.broker, "without state-change.log": "from state-change.log",
 				"without server.log": "which are in server.log", "tail": "before and after these lines",
 			}
-			for cut, logs := range cuts(recorded(t, kafka, phases(fault.phases)), fault.partition) {
+			for cut, logs := range cuts(recordedRun(t, kafka, phases(fault.phases)), fault.partition) {
 				r := judge(t, logs...)
 				if !strings.Contains(r.Reason, fault.reason) && (hiddenBy[cut] == "" || !strings.Contains(fmt.Sprint(r.NotChecked), hiddenBy[cut])) {
 					t.Errorf("%s, phases %s, %s: %s\n%q", kafka, fault.phases, cut, r.Reason, r.NotChecked)
@@ -122,7 +122,7 @@ func TestRealEnsembles(t *testing.T) {
 	for _, version := range []string{"3.5.10", "3.9.5", "3.9.5-prometheus"} {
 		for state, reason := range reasonsOfEnsembles {
 			for _, word := range []string{"srvr", "mntr"} {
-				logs := recorded(t, "zookeeper", version+"/"+state+"/"+word)
+				logs := recordedRun(t, "zookeeper", version+"/"+state+"/"+word)
 				r := judge(t, logs...)
 				if (r.Verdict == OneOrder) != (reason == "") || !regexp.MustCompile(reason).MatchString(r.Reason) {
 					t.Errorf("%s, %s, %s: %s: %s", version, state, word, r.Verdict, r.Reason)
@@ -130,7 +130,7 @@ func TestRealEnsembles(t *testing.T) {
 			}
 		}
 	}
-	if r := judge(t, recorded(t, "zookeeper", "3.5.10/multi/srvr")...); r.Verdict != Undecided || r.Counts[Differ] == 0 {
+	if r := judge(t, recordedRun(t, "zookeeper", "3.5.10/multi/srvr")...); r.Verdict != Undecided || r.Counts[Differ] == 0 {
 		t.Errorf("during a multi: %s: %s", r.Verdict, r.Reason)
 	}
 }
@@ -141,11 +141,11 @@ func TestTwoSystemsGetTheWorseAnswer(t *testing.T) {
 	}
 	ensembles := [][]*log{texts(srvr("0x1", 5)), texts(mntr(5, 1)), texts("Ncat: Connection refused.")}
 	for state := range reasonsOfEnsembles {
-		ensembles = append(ensembles, recorded(t, "zookeeper", "3.9.5/"+state+"/srvr"))
+		ensembles = append(ensembles, recordedRun(t, "zookeeper", "3.9.5/"+state+"/srvr"))
 	}
 	kafkas := [][]*log{one(leaderFrom(1, 3, 0)), one(truncates(1, 5))}
 	for _, numbers := range []string{"4", "56", "9"} {
-		kafkas = append(kafkas, recorded(t, recordedKafkas[0], phases(numbers)))
+		kafkas = append(kafkas, recordedRun(t, recordedKafkas[0], phases(numbers)))
 	}
 	for i, kafka := range kafkas {
 		alone := rank(kafka)
@@ -182,8 +182,8 @@ func TestADamagedNumberIsADoubt(t *testing.T) {
 	number := regexp.MustCompile(`(Zxid: 0x|Node count: |Outstanding: |znode_count\t|mismatches_count\t|starts at leader epoch |State\(offset=|` +
 		`with state LeaderAndIsr\(leader=|from offset |(,|and) high watermark |Current leader is )\d`)
 	for _, logs := range [][]*log{
-		recorded(t, "zookeeper", "3.5.10/healthy/srvr"), recorded(t, "zookeeper", "3.9.5-prometheus/healthy/mntr"),
-		recorded(t, recordedKafkas[0], phases("4")), recorded(t, recordedKafkas[1], phases("4")),
+		recordedRun(t, "zookeeper", "3.5.10/healthy/srvr"), recordedRun(t, "zookeeper", "3.9.5-prometheus/healthy/mntr"),
+		recordedRun(t, recordedKafkas[0], phases("4")), recordedRun(t, recordedKafkas[1], phases("4")),
 	} {
 		damaged := 0
 		for _, l := range logs {

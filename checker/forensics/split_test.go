@@ -120,7 +120,7 @@ func TestHowLinesAreSplitIntoFilesChangesNoAnswer(t *testing.T) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		recording := recordings[seed%len(recordings)]
 		numbers := fmt.Sprint("1-", 2+random.IntN(8))
-		logs := recorded(t, recording, phases(numbers))
+		logs := recordedRun(t, recording, phases(numbers))
 		how, split := randomSplit(random, logs)
 		if got, want := answerOf(judge(t, split...)), answerOf(judge(t, logs...)); got != want {
 			t.Errorf("seed %d: %s, phases %s, %s:\n%s\nwant %s", seed, recording, numbers, how, got, want)
@@ -131,7 +131,7 @@ func TestHowLinesAreSplitIntoFilesChangesNoAnswer(t *testing.T) {
 func TestALossIsToldIfLinesDoNotShowWhoseTheyAre(t *testing.T) {
 	for _, recording := range allRecordings() {
 		for _, numbers := range []string{"1-4", "1-9"} {
-			logs := recorded(t, recording, phases(numbers))
+			logs := recordedRun(t, recording, phases(numbers))
 			want := judge(t, logs...)
 			for _, byTime := range []bool{false, true} {
 				got := judge(t, merged("all.log", logs, byTime, unlabelled))

@@ -17,7 +17,7 @@ var cutOffLeaders = map[string]struct {
 
 func TestACutOffLeaderInEachVersion(t *testing.T) {
 	for version, truth := range cutOffLeaders {
-		of := func(numbers string) *Report { return judge(t, recorded(t, "kafka-"+version, phases(numbers))...) }
+		of := func(numbers string) *Report { return judge(t, recordedRun(t, "kafka-"+version, phases(numbers))...) }
 		for numbers, want := range map[string]string{
 			"1": "one-order: one order of changes", "4": "one-order: one order of changes",
 			"12":  "ordered-lag: by its last lines, broker 2 still leads " + truth.partition,
@@ -35,7 +35,7 @@ func TestACutOffLeaderInEachVersion(t *testing.T) {
 
 func TestIncompleteLogsOfEachVersionAccuseOnlyTheCutOffLeader(t *testing.T) {
 	for version := range cutOffLeaders {
-		for cut, logs := range cuts(recorded(t, "kafka-"+version, phases("1-4")), "orders-0|orders,0", "eader", "poch", "Fetcher", "starts at|runcat") {
+		for cut, logs := range cuts(recordedRun(t, "kafka-"+version, phases("1-4")), "orders-0|orders,0", "eader", "poch", "Fetcher", "starts at|runcat") {
 			for _, f := range judge(t, logs...).Findings {
 				if f.Kind.Divergence() || f.Kind == UncleanElection || (f.Kind == Deposed && f.node != "broker 2") || (f.Kind == Behind && f.successor != "") {
 					t.Errorf("%s, %s: %s", version, cut, f.Text)
