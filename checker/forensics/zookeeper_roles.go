@@ -127,7 +127,7 @@ func (a *analysis) checkServerRoles(answers []*kafkalogs.Fact, troubles []fourle
 		a.reserve("only two servers answered, and most ensembles have three or more")
 	}
 	a.doubtUntoldRoles(roles)
-	if roles != nil {
+	if len(roles) > 0 {
 		a.notChecked("any server but %s; one that was left out may lead too", some(fourletter.Servers(roles)))
 	}
 }
