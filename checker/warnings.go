@@ -3,7 +3,6 @@ package checker
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -55,15 +55,7 @@ func (v *Verdict) forHints() hints.Result {
 // hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
 // client wrote.
 func hasPhantomValue(v *Verdict) bool {
-	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
-		return true
-	}
-	for _, p := range v.Paths {
-		if hasPhantomValue(p) {
-			return true
-		}
-	}
-	return false
+	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 || v.hasPath(hasPhantomValue)
 }
 
 // warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
@@ -136,13 +128,10 @@ func warnOfNilReads(c *prepare.Input, v *Verdict) {
 	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != level.OfObjects {
 		return
 	}
-	ignored := 0
 	actions := c.Spec.Actions(c.History)
-	for i := range c.History.Operations {
-		if op := &c.History.Operations[i]; op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, op, actions[op.F]) {
-			ignored++
-		}
-	}
+	ignored := recorded.Count(c.History.Operations, func(op histories.Operation) bool {
+		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
+	})
 	if ignored > 0 {
 		v.Warn(CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
 	}
@@ -198,10 +187,10 @@ func reportIgnoredVersions(c *prepare.Input, v *Verdict) error {
 // lags: it keeps ordered lag, but is not known to be linearizable.
 func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 	knowsClientOrder := c.Clients.IsShown // some client has two operations
-	lags := false
-	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
-		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
+	isLagging := func(part *Verdict) bool {
+		return part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds
 	}
+	lags := isLagging(v) || v.hasPath(isLagging)
 	if c.Model.Subject == level.OfMessages {
 		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
 		// of steps, such as sends and polls, whereas a queue's operations have none.
@@ -230,14 +219,10 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 
 // hasReadWithoutNode reports whether something was read from a node that the history does not name.
 func hasReadWithoutNode(c *prepare.Input) bool {
-	for i := range c.History.Operations {
-		op := &c.History.Operations[i]
+	return slices.ContainsFunc(c.History.Operations, func(op histories.Operation) bool {
 		// Node 0 is the unnamed node.
-		if op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.History, op)) {
-			return true
-		}
-	}
-	return false
+		return op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.History, &op))
+	})
 }
 
 // warnOfUnknownNodes warns if faults and leaders seem to name nodes differently than operations do,

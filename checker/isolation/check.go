@@ -1,10 +1,12 @@
 package isolation
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -40,16 +42,10 @@ func newResult() *Result {
 // finish answers what is still open.
 func (r *Result) finish(b *bounds) {
 	for _, l := range Levels() {
-		if r.Levels[l] == "" {
-			r.Levels[l] = Undecided
-		}
+		r.Levels[l] = cmp.Or(r.Levels[l], Undecided)
 	}
-	if r.Lag == "" {
-		r.Lag = Undecided
-	}
-	if b.reason != "" {
-		r.Reason = b.reason
-	}
+	r.Lag = cmp.Or(r.Lag, Undecided)
+	r.Reason = cmp.Or(b.reason, r.Reason)
 }
 
 // errUnsorted reports a bug. Only a replayed order proves strict serializability.
@@ -91,13 +87,8 @@ func (h *history) result(r *Result) error {
 }
 
 // count returns how many transactions take part.
-func (h *history) count() (n int) {
-	for _, taken := range h.taken {
-		if taken {
-			n++
-		}
-	}
-	return n
+func (h *history) count() int {
+	return recorded.Count(h.taken, func(taken bool) bool { return taken })
 }
 
 // record sets the answer for a level, and for all that follow from it.

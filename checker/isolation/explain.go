@@ -1,11 +1,13 @@
 package isolation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -107,10 +109,7 @@ func (j *judgement) tellCircles(all []Cycle, t *teller, name Kind) {
 		if j.Counts[VersionConflict] > 0 && j.registers.hasTie && cycle.count(ww)+cycle.count(rw) > 0 {
 			continue // it may rest on the tie, which already breaks every level
 		}
-		kind := name
-		if kind == "" {
-			kind = cycle.kind()
-		}
+		kind := cmp.Or(name, cycle.kind())
 		a := t.cycle(kind, cycle)
 		known := func(b Anomaly) bool { return b.Cycle != nil && slices.Equal(a.Ops, b.Ops) }
 		if !slices.ContainsFunc(j.Anomalies, known) {
@@ -217,10 +216,7 @@ func (t *teller) finding(f finding) Anomaly {
 func (t *teller) tell(kind Kind, text string, named ...int32) Anomaly {
 	named = slices.DeleteFunc(named, func(i int32) bool { return i == nobody })
 	ops := slices.Compact(slices.Sorted(slices.Values(named)))
-	var names []any
-	for _, i := range named {
-		names = append(names, fmt.Sprintf("T%d", slices.Index(ops, i)+1))
-	}
+	names := recorded.ConvertAll(named, func(i int32) any { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) })
 	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, names...)}
 }
 
@@ -234,9 +230,7 @@ const mostTold = 64
 func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 	a := Anomaly{Kind: kind}
 	told := c[:min(len(c), mostTold)]
-	for _, r := range told {
-		a.Ops = append(a.Ops, r.Op)
-	}
+	a.Ops = recorded.ConvertAll(told, func(r Reason) int32 { return r.Op })
 	shownBy := make([]olderWrite, len(told))
 	for n, r := range told {
 		if r.edge == older {

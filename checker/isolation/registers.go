@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -293,12 +294,10 @@ const (
 
 // prepare makes room for the writes among the steps of a key.
 func (j *registerJoiner) prepare(steps []place) {
-	writes := 0
-	for _, p := range steps {
-		if _, changes := j.Data.StepKey(p.step); changes {
-			writes++
-		}
-	}
+	writes := recorded.Count(steps, func(p place) bool {
+		_, changes := j.Data.StepKey(p.step)
+		return changes
+	})
 	j.need(writeBytes*int64(writes) + 8*int64(cap(j.reads)))
 	j.values.reset(writes / 4) // at most half full
 	j.writes, j.versions = slices.Grow(j.writes[:0], writes), slices.Grow(j.versions[:0], writes)
@@ -448,10 +447,7 @@ func (j *registerJoiner) inOrder(known []int32, last int32) []int {
 		when[last] = histories.Open
 	}
 	// Transactions with versions swap places among themselves.
-	places := make([]int32, len(versioned))
-	for i, op := range versioned {
-		places[i] = when[op]
-	}
+	places := recorded.ConvertAll(versioned, func(op int32) int32 { return when[op] })
 	slices.Sort(places)
 	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(version[a], version[b]) })
 	for i, op := range versioned {

@@ -3,7 +3,9 @@ package logs
 import (
 	"fmt"
 	"iter"
+	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -69,12 +71,7 @@ const (
 
 // steps returns the steps of an operation: those of its answer, if it has one.
 func (h *history) steps(i int32) (from, to uint32) {
-	op := &h.Operations[i]
-	from, to, ok := h.Data.Steps(op.Result)
-	if !ok {
-		from, to, _ = h.Data.Steps(op.Argument)
-	}
-	return from, to
+	return recorded.StepsOf(h.History, &h.Operations[i])
 }
 
 // at returns the sighting of a step that sent or polled.
@@ -243,10 +240,7 @@ func (h *history) order(l *log, p *places) {
 		}
 		p.offsets = append(p.offsets, offset)
 	}
-	l.places = make([]spot, p.number())
-	for i := range l.places {
-		l.places[i] = spot{polled: nobody, sent: nobody}
-	}
+	l.places = slices.Repeat([]spot{{polled: nobody, sent: nobody}}, p.number())
 	for i, at := range h.in(l) {
 		if at.place = p.of(p.offsets[i-l.from]); at.place == nowhere {
 			continue

@@ -2,7 +2,6 @@ package findings
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -26,12 +26,13 @@ func (v *Path) BoundStaleness(c *prepare.Input, certain, inOrder []order.StaleRe
 		v.MaxStaleness = c.Options.MaxStaleness
 	}
 	v.StalenessBounds = StalenessBounds{AtLeast: longestLag(certain)}
-	isUntimed := func(s order.StaleRead) bool { return s.Lag < 0 }
 	if hasOrder && !slices.ContainsFunc(inOrder, isUntimed) {
 		v.StalenessBounds.AtMost = longestLag(inOrder)
 		v.StalenessBounds.HasAtMost = true
 	}
 }
+
+func isUntimed(s order.StaleRead) bool { return s.Lag < 0 }
 
 func longestLag(stale []order.StaleRead) (longest time.Duration) {
 	for i := range stale {
@@ -68,10 +69,7 @@ func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRea
 			worst[id] = s
 		}
 	}
-	var out []order.StaleRead
-	for _, id := range slices.Sorted(maps.Keys(worst)) {
-		out = append(out, worst[id])
-	}
+	out := recorded.ValuesByKey(worst)
 	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
 	return out
 }

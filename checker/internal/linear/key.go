@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -43,9 +44,8 @@ func (k *keyCheck) decideKey() keyOutcome {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: whyContextEnded(k.ctx.Err())}}
 	}
 	if mayUseRules := k.engine == EngineAuto || k.engine == EngineFast; mayUseRules && k.spec.Model.Narrow != nil {
-		all := len(k.ops)
 		if k.ops = k.spec.Model.Narrow(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
-			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}, operations: all}
+			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}}
 		}
 	} else if k.engine == EngineAuto && k.spec.Model.Rewrite != nil {
 		if out, done := k.asRegister(); done {
@@ -63,7 +63,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 	if out, done := k.beforeSearch(&p); done {
 		return out
 	}
-	out := keyOutcome{operations: len(p.Calls)}
+	var out keyOutcome
 	usePorcupine := k.engine == EnginePorcupine
 	if !usePorcupine {
 		b := k.newBudget(windowedSteps / k.share)
@@ -135,7 +135,6 @@ func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 	if err != nil {
 		return k.uncheckedOutcome(err), true
 	}
-	out.operations = k.zones.Counted
 	if violation == nil {
 		out.answer = Holds
 		return out, true
@@ -189,14 +188,12 @@ func (k *keyCheck) applyRule() (out keyOutcome, done bool) {
 	if err != nil {
 		return k.uncheckedOutcome(err), true
 	}
-	return k.outcomeOfRule(&r, len(calls)), true
+	return k.outcomeOfRule(&r), true
 }
 
 // outcomeOfRule turns the result of a rule into the answer for a key.
-func (k *keyCheck) outcomeOfRule(r *model.Ruling, operations int) keyOutcome {
-	out := keyOutcome{operations: operations}
-	out.engine = EngineFast
-	out.answer = Holds
+func (k *keyCheck) outcomeOfRule(r *model.Ruling) keyOutcome {
+	out := keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}}
 	if r.Kind != "" {
 		out.answer = Violated
 		out.kind = r.Kind
@@ -240,7 +237,7 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 // means a bug in the engine.
 func (k *keyCheck) confirmOrder(engine Engine, order []int32) error {
 	if k.original != nil {
-		return k.original.confirmOrder(engine, lookUpAll(order, k.source))
+		return k.original.confirmOrder(engine, recorded.LookUpAll(order, k.source))
 	}
 	if err := model.Certify(k.h, k.ops, k.spec, k.key, order); err != nil {
 		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, k.spec.Model, err)
@@ -260,7 +257,7 @@ func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 		return out, false
 	}
 	if r == nil {
-		return k.outcomeOfRule(&ruling, len(calls)), true
+		return k.outcomeOfRule(&ruling), true
 	}
 	register := *k
 	register.h = r.History
@@ -273,24 +270,15 @@ func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 	}
 	out = register.decideKey()
 	f := &out.failure
-	seen := slices.DeleteFunc(lookUpAll(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
+	seen := slices.DeleteFunc(recorded.LookUpAll(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
 	if len(seen) > 0 && model.NeedsCAS(f.Kind) {
 		f.Kind = model.ViolationOrder
 	}
-	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(lookUpAll(f.Witness, r.Source), seen...))))
-	f.Loose = slices.DeleteFunc(lookUpAll(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
-	f.AsWrite = lookUpAll(f.AsWrite, r.Source)
+	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(recorded.LookUpAll(f.Witness, r.Source), seen...))))
+	f.Loose = slices.DeleteFunc(recorded.LookUpAll(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
+	f.AsWrite = recorded.LookUpAll(f.AsWrite, r.Source)
 	if out.answer == Violated && f.Anchor != noAnchor {
 		f.Anchor = r.Source[f.Anchor]
 	}
 	return out, true
-}
-
-// lookUpAll looks up each index in a table.
-func lookUpAll(indexes, table []int32) []int32 {
-	out := make([]int32, len(indexes))
-	for n, i := range indexes {
-		out[n] = table[i]
-	}
-	return out
 }

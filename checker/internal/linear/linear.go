@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
@@ -29,9 +30,7 @@ const (
 )
 
 // requestableEngines lists the engines that can be requested.
-func requestableEngines() []Engine {
-	return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine}
-}
+var requestableEngines = []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine}
 
 // EnginesDisagree is the reason for an undecided key if two engines contradict each
 // other, which is a bug in one of them.
@@ -68,9 +67,8 @@ type Result struct {
 	Engine Engine
 	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable, up to enoughProofs at least.
 	ConfirmedBy Engine
-	// Keys, Operations count what was checked. Operations excludes the operations that constrain
-	// nothing: failed operations and unknown reads.
-	Keys, Operations int
+	// Keys counts the keys that were checked.
+	Keys int
 	// Failures holds one entry for each key that is not linearizable, ordered by key.
 	Failures []Failure
 	// Err is set if the answer must not be used at all.
@@ -132,6 +130,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	outcomes := make([]keyOutcome, len(byKey))
+	isViolated := func(key int) bool { return outcomes[key].answer == Violated }
 	var keys []int // to check
 	for key := range byKey {
 		if len(byKey[key]) > 0 {
@@ -149,13 +148,9 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 				skipsProofs: violations >= enoughProofs,
 			}
 			template.decideKeys(batch, byKey, min(o.Workers, share), outcomes)
-			for _, key := range batch {
-				if outcomes[key].answer == Violated {
-					violations++
-				}
-			}
+			violations += recorded.Count(batch, isViolated)
 		}
-		if ctx.Err() != nil || slices.ContainsFunc(keys, func(key int) bool { return outcomes[key].answer == Violated }) {
+		if ctx.Err() != nil || slices.ContainsFunc(keys, isViolated) {
 			break
 		}
 		keys = slices.DeleteFunc(keys, func(key int) bool { return !outcomes[key].starved })
@@ -225,8 +220,8 @@ func (o Options) Exceeded(ctx context.Context, held int64) string {
 
 // validate returns an error for options that no engine supports.
 func (o Options) validate() error {
-	if !slices.Contains(requestableEngines(), o.Engine) {
-		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), requestableEngines()))
+	if !slices.Contains(requestableEngines, o.Engine) {
+		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), requestableEngines))
 	}
 	return nil
 }
@@ -235,9 +230,8 @@ func (o Options) validate() error {
 // no operations.
 type keyOutcome struct {
 	keyResult
-	failure    Failure
-	confirmed  bool
-	operations int
+	failure   Failure
+	confirmed bool
 	// proofSkipped is set if the witness was left as the zones found it; see enoughProofs.
 	proofSkipped bool
 }
@@ -269,7 +263,6 @@ func Summarize(keys []keyOutcome) Result {
 			continue
 		}
 		r.Keys++
-		r.Operations += k.operations
 		if k.engine != "" {
 			engines[k.engine] = true
 		}

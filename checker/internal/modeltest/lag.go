@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -38,10 +39,7 @@ func (s *Sequence) Exists() bool {
 		last    int32
 	}
 	const untold = int64(-1) // the first change makes version 0
-	state := make([]register, len(s.History.Keys))
-	for k := range state {
-		state[k] = register{s.initial, untold, 0, model.NoOp}
-	}
+	state := slices.Repeat([]register{{s.initial, untold, 0, model.NoOp}}, len(s.History.Keys))
 	placed := make([]bool, len(s.History.Operations))
 	var try func(left int) bool
 	try = func(left int) bool {
@@ -322,12 +320,7 @@ func EveryLaggingOrder(h *histories.History, p *model.Program) bool {
 		}
 		return false
 	}
-	known := 0
-	for i := range p.Calls {
-		if p.Calls[i].Known {
-			known++
-		}
-	}
+	known := recorded.Count(p.Calls, func(c model.Call) bool { return c.Known })
 	return try(p.Machine.Start(), known)
 }
 

@@ -59,8 +59,7 @@ func (j *judgement) searchInClientOrder(ctx context.Context) (result linear.Resu
 
 // searchAllKeysInClientOrder is the exact search.
 func (j *judgement) searchAllKeysInClientOrder(ctx context.Context) {
-	limits := j.SearchOptions()
-	j.exact = order.FindLinearization(j.view, &j.Spec, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	j.exact = order.FindLinearization(j.view, &j.Spec, j.exceedsLimits(ctx))
 	if j.exact.Answer == linear.Holds {
 		j.valuesFitTurns = true
 		j.lacksClientOrder = j.History.Revisions // only addSequentialOrder compares the versions of different keys
@@ -70,8 +69,7 @@ func (j *judgement) searchAllKeysInClientOrder(ctx context.Context) {
 // withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends
 // before the later one begins. Positions are renumbered to make room for the moved completions.
 func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histories.History {
-	ordered := *h
-	ordered.Operations = slices.Clone(h.Operations)
+	ordered := recorded.CopyOperations(h)
 	ops := ordered.Operations
 	// inserted counts, for each position, the completions that move to before it.
 	inserted := make([]int32, h.Events)
@@ -94,7 +92,7 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 			earlier.Return = min(earlier.Return, ops[t.Later].Call)
 		}
 	}
-	return &ordered
+	return ordered
 }
 
 // undisturbedTurns returns the overlapping turns that can be enforced without adding a false order.

@@ -74,10 +74,7 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise level.Leve
 		if level.Kind(a.Kind).Divergent() {
 			contradictory = append(contradictory, incident.LastRead(c.History, a.Ops)...)
 		}
-		told := explain.Anomaly{Kind: level.Kind(a.Kind), Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...)}
-		for _, l := range a.Cycle {
-			told.Cycle = append(told.Cycle, explain.Link(l))
-		}
+		told := explain.Anomaly{Kind: level.Kind(a.Kind), Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...), Cycle: a.Cycle}
 		v.Anomalies = append(v.Anomalies, told)
 	}
 	for kind, n := range found.Counts {
@@ -144,7 +141,8 @@ func measureTransactions(c *prepare.Input, x *explain.Explainer, v *findings.Pat
 		}
 	}
 	all := order.NewView(c.History, order.EveryPath)
-	v.Measured, v.StaleReads, v.Nodes = true, len(stale), findings.ByNode(&all, stale)
+	v.Measured = true
+	v.Nodes = findings.ByNode(&all, stale)
 	v.MeasureStaleness(stale)
 	v.Convergence = findings.ConvergenceAfterFaults(c.History, c.Faults, stale)
 	return stale
@@ -191,9 +189,7 @@ func allowedForTransactions(c *prepare.Input, promise level.Level) isolation.Apa
 	case level.OrderedLag:
 		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
-	for _, k := range c.Options.Allowed {
-		a.Allowed = append(a.Allowed, isolation.Kind(k))
-	}
+	a.Allowed = recorded.ConvertAll(c.Options.Allowed, func(k level.Kind) isolation.Kind { return isolation.Kind(k) })
 	return a
 }
 
