@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
@@ -87,7 +86,7 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 		return found
 	}
 	s.record = s.newRecord(order, log)
-	s.stale = &foundStale{h: s.h, lists: checked.Stale}
+	s.stale = newFoundStale(s.h, checked.Stale)
 	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
 	if (order.Linearizable != level.Holds || checked.Orders != nil) && s.model.Subject != level.OfMessages {
 		found.Misses = s.accountForMisses(ctx, checked.Orders)
@@ -121,14 +120,23 @@ func (s Finder) accountForMisses(ctx context.Context, orders [][]int32) *missed.
 type foundStale struct {
 	h     *histories.History
 	lists []StaleReads
+	// positions has the invocation of each read in each list, since a search in the operations is much slower.
+	positions [][]int32
+}
+
+func newFoundStale(h *histories.History, lists []StaleReads) *foundStale {
+	positionsIn := func(list StaleReads) []int32 {
+		return recorded.ConvertAll(list.Reads, func(s order.StaleRead) int32 { return list.History.Operations[s.Op].Invoked })
+	}
+	return &foundStale{h: h, lists: lists, positions: recorded.ConvertAll(lists, positionsIn)}
 }
 
 // missedBy is missed.Input.FoundStale. A list may be about a part of the history, so reads are matched by position.
 func (f *foundStale) missedBy(key written.Key, read *histories.Operation) (first *histories.Operation) {
-	for _, list := range f.lists {
+	for i, list := range f.lists {
 		ops := list.History.Operations
-		n := sort.Search(len(list.Reads), func(n int) bool { return ops[list.Reads[n].Op].Invoked >= read.Invoked })
-		for ; n < len(list.Reads) && ops[list.Reads[n].Op].Invoked == read.Invoked; n++ {
+		positions := f.positions[i]
+		for n, _ := slices.BinarySearch(positions, read.Invoked); n < len(positions) && positions[n] == read.Invoked; n++ {
 			if s := list.Reads[n]; key >= 0 || written.Key(^s.StepKey) == key {
 				first = written.FirstToComplete(first, &f.h.Operations[recorded.IndexOf(f.h, &ops[s.Missed])])
 			}

@@ -23,8 +23,12 @@ import (
 func FreshestByKey(h *histories.History, sequence []int32, final int32) [][]int32 {
 	v := View{History: h, Keys: make([][]int32, len(h.Keys))}
 	keys := make([]int32, len(h.Operations)) // read in one sweep, since the sequence jumps about
+	writes := make([]int, len(h.Keys))
 	for i := range h.Operations {
 		keys[i] = h.Operations[i].Key
+		if h.Operations[i].F != histories.Read {
+			writes[keys[i]]++
+		}
 	}
 	counts := make([]int, len(h.Keys))
 	for _, i := range sequence {
@@ -42,7 +46,7 @@ func FreshestByKey(h *histories.History, sequence []int32, final int32) [][]int3
 			return
 		}
 		k.postponeReads()
-		k.postponeWrites()
+		k.postponeWrites(writes[key])
 	})
 	return v.Keys
 }
@@ -178,8 +182,8 @@ func (k *keySequence) mayFollow(b, next *block) bool {
 }
 
 // postponeWrites moves each block after the blocks that are needed for a shorter time, where the history allows that.
-func (k *keySequence) postponeWrites() {
-	blocks := make([]block, 0, recorded.Count(k.ops, k.beginsBlock))
+func (k *keySequence) postponeWrites(maxBlocks int) {
+	blocks := make([]block, 0, maxBlocks)
 	from := slices.IndexFunc(k.ops, k.beginsBlock)
 	isMoved := false
 	for start := from; start >= 0 && start < len(k.ops); {

@@ -3,6 +3,7 @@ package verify
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -58,6 +59,8 @@ type walk struct {
 	// mayGoBack is set if observers need not move forward. staleness is the greatest so far.
 	mayGoBack bool
 	staleness time.Duration
+	// preloaded means nothing. It keeps the compiler from removing the loads in preloading.
+	preloaded int64
 }
 
 type walkedKey struct {
@@ -120,6 +123,25 @@ func (w *walk) place(i int32) (isChange bool, err error) {
 		return false, fmt.Errorf("in the order, the operation of event %d %w", op.Invoked, err)
 	}
 	return isChange, nil
+}
+
+// preloading yields the order of one key, and brings its next operations into the processor's cache. They are scattered
+// over the history, and a tight loop waits for many of them at once, while place would wait for each in turn.
+func (w *walk) preloading(order []int32) iter.Seq[int32] {
+	return func(yield func(int32) bool) {
+		for batch := range slices.Chunk(order, 256) {
+			for _, i := range batch {
+				if i >= 0 && int(i) < len(w.h.Operations) {
+					w.preloaded += w.h.Operations[i].Call + int64(w.h.Operations[i].F) // which may be in two lines of the cache
+				}
+			}
+			for _, i := range batch {
+				if !yield(i) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // placeOnKey is place for the order of one key.

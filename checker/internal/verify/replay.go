@@ -66,7 +66,7 @@ func (r *Replay) addKey(w *walk, key int32, order []int32) error {
 	first := len(r.states)
 	r.states = append(r.states, state{write: none, ack: never, shown: never})
 	stateOfElement := map[histories.Datum]int32{}
-	for _, i := range order {
+	for i := range w.preloading(order) {
 		isChange, err := w.placeOnKey(i, key)
 		if err != nil {
 			return err

@@ -53,7 +53,7 @@ func StalenessWithin(h *histories.History, objects Objects, orders [][]int32, li
 	w.mayGoBack = true
 	for key, order := range orders {
 		w.restart()
-		for _, i := range order {
+		for i := range w.preloading(order) {
 			if _, err := w.placeOnKey(i, int32(key)); err != nil {
 				return err
 			}
