@@ -151,7 +151,12 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 		isReplaced := func(step words.Step) bool {
 			return step.Rank == words.Detail || (step.Rank == words.Behaviour && !e.DeposedLeader)
 		}
-		e.setStory(builder, slices.DeleteFunc(slices.Clone(e.known.Steps), isReplaced))
+		context := slices.DeleteFunc(slices.Clone(e.known.Steps), isReplaced)
+		if builder.Story.Kind == divergence.TwoValues && len(e.Faults()) == 0 {
+			// The episode may have only the later of two answers, long after the node that gave the first was cut off.
+			context = append(context, incident.StepsOfCauses(s.History, incident.CutsDuring(s.History, recorded.Faults(s.History), builder.Evidence()))...)
+		}
+		e.setStory(builder, context)
 	default:
 		// No story fits, so the placeholder stays. The table still needs a builder.
 		builder = s.BuildWithoutStory(proofWithRead, firstWrongRead)
@@ -445,7 +450,7 @@ func (s storyWriter) causesOfProof(proof *Anomaly) []*recorded.Fault {
 	ops := convertAll(proof.Witness, func(w Witness) int32 {
 		return recorded.IndexOf(s.History, &recorded.InvokedAfter(s.History, int32(w.Index-1))[0])
 	})
-	if cuts := incident.CutsDuring(s.History, faults, ops); len(cuts) > 0 {
+	if cuts := incident.CutsDuringWrites(s.History, faults, ops); len(cuts) > 0 {
 		return cuts
 	}
 	onset := incident.OnsetOfProof(s.History, ops)

@@ -33,7 +33,7 @@ func (x *Explainer) CauseClause(last int32, proof ...int32) string {
 // whatever happened to the node that returned the other value.
 func (x *Explainer) causeClauseOfFlaw(kind level.Kind, last int32, proof []int32) string {
 	if kind == level.KindConflict || kind == level.KindDualLeader {
-		if partitions := incident.CutsDuring(x.History, x.Faults, proof); len(partitions) > 0 {
+		if partitions := incident.CutsDuringWrites(x.History, x.Faults, proof); len(partitions) > 0 {
 			return incident.CauseClause(partitions, &x.History.Operations[last])
 		}
 	}

@@ -196,12 +196,18 @@ func partitionsDuring(h *histories.History, faults []recorded.Fault, op *histori
 	})
 }
 
-// CutsDuring looks at the acknowledged writes among ops, which are indexes into h.Operations. It
-// returns the partitions that had cut off the nodes of these writes while the writes ran.
+// CutsDuringWrites is like CutsDuring, but leaves out reads.
+func CutsDuringWrites(h *histories.History, faults []recorded.Fault, ops []int32) []*recorded.Fault {
+	isRead := func(i int32) bool { return h.Operations[i].F == histories.Read }
+	return CutsDuring(h, faults, slices.DeleteFunc(slices.Clone(ops), isRead))
+}
+
+// CutsDuring looks at the successful operations among ops, which are indexes into h.Operations. It
+// returns the partitions that had cut off the nodes of these operations while they ran.
 func CutsDuring(h *histories.History, faults []recorded.Fault, ops []int32) (cuts []*recorded.Fault) {
 	for _, i := range ops {
 		op := &h.Operations[i]
-		if op.F == histories.Read || op.Outcome != histories.Happened {
+		if op.Outcome != histories.Happened {
 			continue
 		}
 		for _, cut := range partitionsDuring(h, faults, op) {
