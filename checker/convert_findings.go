@@ -38,8 +38,10 @@ func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 	for _, found := range f.Episodes {
 		e := episodeOf(found.Period, found.Description)
 		e.KeyName = found.KeyName
-		e.Divergence = found.Story
-		e.tell(*e.known) // again, for the sentences of that story
+		if found.Story != nil {
+			e.Divergence = new(*found.Story)
+			e.fillSentences(e.Divergence, *e.known)
+		}
 		if found.Proof != nil {
 			e.Proof = new(anomalyOf(*found.Proof))
 		}

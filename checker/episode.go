@@ -168,12 +168,14 @@ func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
 // tell sets the steps and the text of an episode.
 func (e *Episode) tell(story words.Story) {
 	var steps []Step
+	var sentences []string
 	for _, line := range story.Lines() {
+		sentences = append(sentences, line.Sentence)
 		steps = append(steps, Step{When: line.When, AtMS: words.KnownMS(line.At.Time), Event: int(line.At.Position), Text: line.Text})
 	}
 	e.known = &story
 	e.Steps = &steps
-	e.Text = strings.Join(story.Sentences(), " ")
+	e.Text = strings.Join(sentences, " ")
 	if e.Divergence != nil {
 		told := *e.Divergence
 		e.fillSentences(&told, story)

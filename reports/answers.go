@@ -33,7 +33,7 @@ func (j *Judged) Episodes() []checker.Episode {
 	return slices.Concat(all[n:min(n+1, len(all))], all[:n], all[min(n+1, len(all)):])
 }
 
-// WithCopies returns the episodes whose copies the reports show: that of their finding, and those of the other findings.
+// WithCopies returns the episode of each finding that has a table of copies, beginning with the main finding.
 func (j *Judged) WithCopies() (shown []checker.Episode) {
 	found := j.findings()
 	for _, f := range slices.Insert(found.Others, 0, found.Finding) {

@@ -64,7 +64,7 @@ func (x storyExplainer) explain(e *checker.Episode) {
 	readAt := durationFromMS(*read.CallMS)
 	e.Proof.Cause = explainRead(x.system, node.ID(read.Node), read.Key, x.truth[n], readAt, x.trace, x.kills)
 	details := strings.TrimPrefix(e.Proof.Cause, CauseOf(e.Proof)+": ")
-	// The step follows those of the fault and of the change, which is at the time of the acknowledgement.
+	// The new step must come after the fault, and after the change, which the story dates by its acknowledgement.
 	at := durationFromMS(*write.ReturnMS)
 	if e.Fault != nil && e.Fault.FromMS != nil {
 		at = max(at, durationFromMS(*e.Fault.FromMS))

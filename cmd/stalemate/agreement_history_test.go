@@ -54,7 +54,7 @@ type plainOp struct {
 	key, node, path string
 	// value is what the operation wrote or returned, as JSON.
 	value string
-	// functions and keys have those of a transaction's steps, or else the operation's own.
+	// For a transaction, functions and keys describe its steps. Otherwise they describe the operation itself.
 	functions, keys []string
 }
 
@@ -222,7 +222,7 @@ func (h *plainHistory) leaderChanges() (changes int) {
 	return changes
 }
 
-// writeOrder gives each acknowledged write and each successful read the place of its value among those of its key.
+// writeOrder gives each acknowledged write and each successful read the place of its value in the order of its key's writes.
 // It returns nil unless the history is of registers, and their versions or real time leave only one order. A write that the
 // system's log lacks has no place in it.
 func (h *plainHistory) writeOrder() map[*plainOp]int64 {

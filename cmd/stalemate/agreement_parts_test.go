@@ -77,7 +77,7 @@ func (o *oracle) evidence() map[string]string {
 	return parts
 }
 
-// checkNames requires that the nodes and keys of the headline and the advice are those of the other parts.
+// checkNames requires that the headline and the advice name the same nodes and keys as the other parts.
 func (o *oracle) checkNames() {
 	nodes := namesIn(o.headline, o.history.nodes, "node")
 	keys := namesIn(o.headline, o.history.keys, "key")

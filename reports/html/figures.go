@@ -82,7 +82,7 @@ func openingProof(in Input, o *reports.Opening) *checker.Anomaly {
 	return nil
 }
 
-// drawFigures returns the pictures of a page, beginning with that of its finding, which is on the first screen.
+// drawFigures returns the pictures of a page. The first picture shows the finding, and is on the first screen.
 func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 	o := in.judged().Opening()
 	if proof := openingProof(in, &o); proof != nil {

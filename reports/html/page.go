@@ -94,7 +94,7 @@ func (p *pageView) FindingSentence() string { return strings.TrimPrefix(p.FirstL
 // IncidentDiverges reports whether the incident comes before the differences in the metadata. Mere lag comes after them.
 func (p *pageView) IncidentDiverges() bool { return p.Incident != nil && p.Incident.Diverges() }
 
-// addAnomalies adds the proofs, and tells that of the finding if it has no story.
+// addAnomalies adds the proofs. If the finding has no story, the text of its proof takes the story's place.
 func (p *pageView) addAnomalies(all []*anomaly) {
 	p.Anomalies = all
 	p.Causes = byCause(all)

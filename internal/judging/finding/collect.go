@@ -48,7 +48,7 @@ func collect(v *checker.Verdict, r *policy.Ruling) (all []Finding) {
 	return all
 }
 
-// lossWithoutStory is for a loss that only a count shows, such as that of a counter whose final reads are too low.
+// lossWithoutStory is for a loss that only a count shows, as when the final reads of a counter are too low.
 func lossWithoutStory(all []Finding) Finding {
 	for _, f := range all {
 		if proofKind(f) == checker.KindUnconverged || proofKind(f) == checker.KindStuck {

@@ -39,7 +39,7 @@ func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
 const choiceDirectory = "internal/mutantchoice"
 
 // compileTests builds the tests of each package that uses a file of the mutants, and lists the tests that
-// match a pattern, except those of the corpus. The files are replaced through -overlay, so nothing changes outside dir.
+// match a pattern, except the corpus tests. The files are replaced through -overlay, so nothing changes outside dir.
 func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages, pattern string) ([]*test, error) {
 	replace := map[string]string{choiceDirectory + "/choice.go": "cmd/internal/dev/mutants/choice/choice.go"}
 	mutated := map[string]bool{}
