@@ -35,6 +35,9 @@ var (
 	guards  = subjectGroup{name: "toy", title: "Our models of Kafka without a guard, as processes"}
 	correct = subjectGroup{name: "correct", title: "Correct systems as processes", correct: true}
 
+	recovery        = subjectGroup{name: "recovery", title: "Bugs of recovery as processes"}
+	recoveryHeldOut = subjectGroup{name: "recovery-held-out", title: "Bugs of recovery as processes, held out"}
+
 	virtualRaft    = subjectGroup{name: "virtual-raft", title: "Raft store in virtual time", virtual: true}
 	virtualInSync  = subjectGroup{name: "virtual-isr", title: "Store of Kafka's design in virtual time", virtual: true}
 	virtualPaxos   = subjectGroup{name: "virtual-paxos", title: "Multi-Paxos store in virtual time", virtual: true}
@@ -43,7 +46,7 @@ var (
 	virtualCorrect = subjectGroup{name: "virtual-correct", title: "Correct systems in virtual time", virtual: true, correct: true}
 	virtualPlays   = subjectGroup{name: "virtual-plays", virtual: true} // see samePlays
 
-	groups = []subjectGroup{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
+	groups = []subjectGroup{given, known, heldOut, recovery, recoveryHeldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
 )
 
 // plantedStore names a store with planted bugs. The zero value is the store on Raft.
@@ -120,6 +123,8 @@ func allSubjects() []subject {
 	addBugs(given, raftStore, planted.Given)
 	addBugs(known, raftStore, planted.Known)
 	addBugs(heldOut, raftStore, planted.HeldOut)
+	addBugs(recovery, raftStore, planted.Recovery)
+	addBugs(recoveryHeldOut, raftStore, planted.RecoveryHeldOut)
 	addBugs(inSync, isrStore, planted.ISR)
 	addBugs(virtualRaft, raftStore, planted.OfRaft())
 	addBugs(virtualInSync, isrStore, planted.ISR)

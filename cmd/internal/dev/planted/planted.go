@@ -54,5 +54,5 @@ func install(ctx context.Context, folder, program, file string, experiment []byt
 	return file, os.WriteFile(file, experiment, 0o644)
 }
 
-// OfRaft lists all bugs of the Raft store.
+// OfRaft lists the bugs of the Raft store, except those of recovery, which are hunted only as processes.
 func OfRaft() []Bug { return slices.Concat(Given, Known, HeldOut, Young) }

@@ -124,7 +124,8 @@ func (d *disk) read(name string) (content []byte, exists bool) {
 }
 
 // load returns the snapshot, and one record with the log that follows it. All of it is durable afterwards.
-func (d *disk) load() (s snapshot, all record) {
+// It calls beforeRewrite when it has read the files, and has not yet changed them.
+func (d *disk) load(beforeRewrite func()) (s snapshot, all record) {
 	d.checkIdentity()
 	d.syncFolder()
 	s.Data = map[string]string{}
@@ -163,6 +164,7 @@ func (d *disk) load() (s snapshot, all record) {
 		all.Entries = all.Entries[covered:]
 	}
 	all.After = s.Index
+	beforeRewrite()
 	d.finishRecovery(oldest, all)
 	return s, all
 }

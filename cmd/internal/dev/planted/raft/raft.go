@@ -112,7 +112,8 @@ func newNode(h *host.Host) *node {
 	for _, name := range h.Peers {
 		n.peers = append(n.peers, &peer{name: name})
 	}
-	s, r := n.disk.load()
+	n.reach(starting, 0)
+	s, r := n.disk.load(func() { n.reach(logRead, 0) })
 	n.snap = s
 	n.term = r.Term
 	n.vote = r.Vote
@@ -123,6 +124,7 @@ func newNode(h *host.Host) *node {
 		n.vote = ""
 	}
 	n.restore()
+	n.reach(started, n.last())
 	n.resetTimer()
 	return n
 }
@@ -167,6 +169,7 @@ func (n *node) termAt(i int) int {
 
 // store cuts the log after an index, appends entries, and writes this with term and vote. It does not sync.
 func (n *node) store(after int, entries ...entry) {
+	n.reach(storing, after)
 	n.log = append(n.log[:after-n.snap.Index], entries...)
 	n.disk.append(record{n.term, n.vote, after, entries})
 }
@@ -282,6 +285,7 @@ func (n *node) lead() {
 		p.ackSeq = p.sentSeq
 		p.heard = time.Now()
 	}
+	n.reach(elected, n.last()+1)
 	n.propose(entry{})
 }
 
@@ -370,6 +374,7 @@ func (n *node) onAppend(q request) reply {
 		return reply{Term: n.term, Index: i}
 	}
 	n.accept(q)
+	n.reach(accepted, min(q.Commit, match))
 	if n.Bug != planted.AckBeforeFsync {
 		n.disk.sync()
 	} else if n.disk.dirty {
@@ -399,9 +404,11 @@ func (n *node) compact(s snapshot) {
 	if n.termAt(s.Index) == s.Term {
 		rest = slices.Clone(n.log[s.Index-n.snap.Index:])
 	}
+	n.reach(compacting, s.Index)
 	n.snap = s
 	n.log = rest
 	n.disk.checkpoint(s, record{n.term, n.vote, s.Index, rest})
+	n.reach(compacted, s.Index)
 }
 
 // onRequest answers another node.

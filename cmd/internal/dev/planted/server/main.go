@@ -23,7 +23,7 @@ func main() {
 		log.Fatal("usage: zoo NAME PORT FOLDER PEER=PORT PEER=PORT...")
 	}
 	h, listener := host.OfProcess(os.Args[1:], "ZOO_TRACE")
-	if bugs := planted.OfRaft(); h.Bug != planted.None && !slices.Contains(bugs, h.Bug) {
+	if bugs := slices.Concat(planted.OfRaft(), planted.Recovery, planted.RecoveryHeldOut); h.Bug != planted.None && !slices.Contains(bugs, h.Bug) {
 		log.Fatalf("unknown BUG %q; there are %v", h.Bug, bugs)
 	}
 	store, methods := raft.Start(h)
