@@ -38,6 +38,8 @@ type Watch struct {
 	Started func(io.Closer)
 	// Awaiting receives what a schedule has begun to wait for, such as "a new leader (at most 20s)", and "" when it goes on.
 	Awaiting func(what string)
+	// Reached receives the crash points that the nodes pass during a schedule. If it is set, they get simulated disks.
+	Reached func(nemesis.PointReached)
 }
 
 // Result is the result of an experiment.

@@ -31,13 +31,16 @@ const (
 	// FailedOver is reached when a successor of the current leader has acknowledged a write. After
 	// a fault at the leader of a key, such as a Kafka partition, it refers to that leader.
 	FailedOver State = "failover"
+	// Triggered is reached when the last line before it that has an event has begun its fault. If it is not
+	// reached, the script skips the lines up to the next Recovered, since they were meant for what that fault leaves behind.
+	Triggered State = "event"
 	// Recovered is reached when the faults so far have healed, and a write was acknowledged since.
 	// If it is not reached in time, the script ends.
 	Recovered State = "recovery"
 )
 
 // States lists the states.
-func States() []State { return []State{Written, Writing, Elected, FailedOver, Recovered} }
+func States() []State { return []State{Written, Writing, Elected, FailedOver, Triggered, Recovered} }
 
 const (
 	awaitWord = "await"
@@ -114,9 +117,9 @@ func (s State) isObservableIn(shape systems.Shape) bool {
 	return true
 }
 
-// awaitState runs an await line. If the state is not reached in time, the script just goes on. The
-// exception is Recovered: the line is then reported as missed, and the script ends.
-func (p *injector) awaitState(ctx context.Context, step Step) {
+// awaitState runs an await line, and reports whether the state was reached in time. If Recovered
+// was not, the line is reported as missed, and the script ends.
+func (p *injector) awaitState(ctx context.Context, step Step) (reached bool) {
 	// Report the line to the caller's callback Played, which collects the lines for a replay.
 	p.mu.Lock()
 	if p.Played != nil {
@@ -135,6 +138,7 @@ func (p *injector) awaitState(ctx context.Context, step Step) {
 		p.reportMissedStep(step, ErrNotRecovered)
 		p.stop()
 	}
+	return !expired
 }
 
 // waitForState blocks until the state is reached, the limit has passed or the run is over. It
@@ -148,6 +152,8 @@ func (p *injector) waitForState(run context.Context, state State, limit time.Dur
 	switch {
 	case state == Elected:
 		_, _ = p.Elections.awaitElection(ctx, p.Cluster.Nodes(), 1)
+	case state == Triggered:
+		return !p.awaitLastEvent(ctx) && run.Err() == nil
 	case p.Writes == nil:
 		// The other states depend on writes. If these cannot be observed, do not wait.
 	case state == FailedOver:
@@ -161,6 +167,20 @@ func (p *injector) waitForState(run context.Context, state State, limit time.Dur
 		}
 	}
 	return ctx.Err() != nil && run.Err() == nil
+}
+
+// awaitLastEvent reports whether Triggered is reached before ctx is done. It is if no line waits for an event.
+func (p *injector) awaitLastEvent(ctx context.Context) (reached bool) {
+	began := p.lastEvent
+	p.lastEvent = nil
+	if began == nil {
+		return true
+	}
+	select {
+	case reached = <-began:
+	case <-ctx.Done():
+	}
+	return reached
 }
 
 // awaitReplacement polls until a successor of oldLeader has acknowledged a write, or ctx is done.

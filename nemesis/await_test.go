@@ -93,7 +93,7 @@ func TestAScriptTellsWhatItAwaits(t *testing.T) {
 
 func TestBadLinesThatAwait(t *testing.T) {
 	for line, want := range map[string]string{
-		"at 1s await":          `s:1: expected only write, pending-write, election, failover or recovery after "await"`,
+		"at 1s await":          `s:1: expected only write, pending-write, election, failover, event or recovery after "await"`,
 		"at 1s await write n1": "s:1: expected only write",
 		"at 1s for 1s kill-node on * election within 0": `s:1: expected a time such as 3s or 500ms after "within"`,
 	} {

@@ -134,26 +134,25 @@ func (b brokenDisks) affectedNodes() (nodes []string) {
 	return nodes
 }
 
-// fsyncEvent is the event that a node is about to sync a file.
-const fsyncEvent = "fsync"
-
 // awaitSync waits until one of the nodes reaches its nth sync of a file that matches pattern. That
 // sync blocks until release is called.
 func awaitSync(ctx context.Context, c systems.Cluster, nodes []string, pattern string, nth int) (node string, release func(), err error) {
-	return holdFirstNode(ctx, c, nodes, func(ctx context.Context, m systems.Machine) (func(), error) { return m.AwaitSync(ctx, pattern, nth) })
+	return holdFirstNode(ctx, c, nodes, func(ctx context.Context, _ string, m systems.Machine) (func(), error) {
+		return m.AwaitSync(ctx, pattern, nth)
+	})
 }
 
 // holdFirstNode calls await for all nodes in parallel. await returns when its node has reached some
 // point, such as a sync, and keeps the node blocked there until the returned function is called.
 // holdFirstNode returns the first node to get there, with that function. It releases any other node
 // at once. The first call of await that returns, even with an error, cancels the others.
-func holdFirstNode(ctx context.Context, c systems.Cluster, nodes []string, await func(context.Context, systems.Machine) (func(), error)) (node string, release func(), err error) {
+func holdFirstNode(ctx context.Context, c systems.Cluster, nodes []string, await func(context.Context, string, systems.Machine) (func(), error)) (node string, release func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var mu sync.Mutex
 	err = forEachMachine(c, nodes, func(i int, m systems.Machine) error {
 		defer cancel()
-		releaseNode, err := await(ctx, m)
+		releaseNode, err := await(ctx, nodes[i], m)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -59,6 +60,10 @@ type injector struct {
 	// beginLock is held while a fault chooses its targets and begins. It is a channel because that
 	// takes time, and waiting for a mutex would stop the clock of testing/synctest.
 	beginLock chan struct{}
+	// lastEvent tells whether the fault of the last line with an event has begun. It is nil once that has been awaited.
+	// Only runScript's goroutine uses the field.
+	lastEvent  chan bool
+	lastChange atomic.Pointer[scriptMoment] // see PointReached
 
 	mu              sync.Mutex
 	unhealed        []*activeFault
@@ -95,6 +100,11 @@ type activeFault struct {
 }
 
 var errRunEnded = errors.New("the run ended before it")
+
+// nodesStoppedError says that other faults have stopped all the nodes that a step names, or the leader at which it aims.
+type nodesStoppedError struct{ nodes []string }
+
+func (*nodesStoppedError) Error() string { return errNoTarget.Error() }
 
 // beginStep plans a step and injects its fault. If the step waited for an event, eventNode is the
 // node at which that occurred, and otherwise "". An error means that nothing was injected. If the
@@ -158,7 +168,17 @@ func (p *injector) planStep(ctx context.Context, step Step, eventNode string) (_
 	if a.nodes, err = step.resolveNamedNodes(ctx, p.Cluster, a.leader); err != nil {
 		return nil, err
 	}
+	if _, ok := step.CrashPoint(); ok && a.nodes == nil && step.fault.PlainTarget() == AtNode && slices.Contains(unavailable, eventNode) {
+		return nil, errNoTarget // any other node is not at the point
+	}
 	d, err := step.fault.plan(ctx, p.Cluster, a)
+	meant := a.nodes
+	if step.fault.target == AtLeader {
+		meant = []string{leaderName}
+	}
+	if errors.Is(err, errNoTarget) && step.fault.action.stopsNodes && meant != nil && len(without(meant, unavailable...)) == 0 {
+		return nil, &nodesStoppedError{meant}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -166,11 +186,11 @@ func (p *injector) planStep(ctx context.Context, step Step, eventNode string) (_
 	d.Deposes = d.Deposes || (d.DeposesKeys && p.anyLeadsKey(d.Targets))
 
 	// Write the choices into the step, so that a replay repeats them. The nodes get names such as
-	// follower-1, since a replay may elect another leader. A step with an event keeps its nodes as
+	// follower-1, since a replay may elect another leader. A step that has waited keeps its nodes as
 	// they were written.
 	step.amount = cmp.Or(d.amount, a.amount)
 	acceptsNodeNames := step.fault.takes != nil
-	if step.event == nil && acceptsNodeNames {
+	if step.event == nil && step.resolvedNodes == nil && acceptsNodeNames {
 		step.nodes = relativeNames(leaderAndFollowers(p.Cluster), d.Targets, leaderName)
 	}
 	step.description = d.What

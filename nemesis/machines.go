@@ -19,7 +19,7 @@ func HardwareFor(names []string) (h systems.Hardware) {
 			h |= a.hardware
 		}
 	}
-	if slices.Contains(names, fsyncEvent) {
+	if slices.ContainsFunc(names, isFileOpEvent) {
 		h |= systems.Disks
 	}
 	return h

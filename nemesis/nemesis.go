@@ -65,6 +65,9 @@ type Nemesis struct {
 	Missed func(why string)
 	// Skipped, if not nil, is told the same as values.
 	Skipped func(Step, error)
+	// Reached, if not nil, is told of each crash point that a node passes during a script. It is called from
+	// several goroutines, and the node's disk waits for it.
+	Reached func(PointReached)
 	// ShutdownTimedOut, if not nil, is told about each node that a fault had to kill, since it did not exit after SIGTERM.
 	ShutdownTimedOut func(fault string, timeout *systems.ShutdownTimeoutError)
 	// AwaitingSync, if not nil, is called when a rolling restart begins to wait for nodes to catch up, and done when it goes on.

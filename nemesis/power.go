@@ -63,7 +63,7 @@ func tornPowerLoss(c systems.Cluster, args actionArgs) Disruption {
 var errOnlyPlainPowerLoss = errors.New("its disk has only the plain power-loss")
 
 // awaitTear waits for a write that can be torn, and blocks the node until release is called.
-func awaitTear(ctx context.Context, m systems.Machine) (release func(), err error) {
+func awaitTear(ctx context.Context, _ string, m systems.Machine) (release func(), err error) {
 	if await := systems.MachineAbilitiesOf(m).AwaitTear; await != nil {
 		return await(ctx)
 	}

@@ -61,7 +61,7 @@ func (p *injector) faultActivity() (begun int, healed <-chan struct{}) {
 	defer p.mu.Unlock()
 	for _, f := range p.unhealed {
 		isHealing := !f.endedAt.IsZero()
-		hasOwnTimer := f.step.event != nil && f.step.length > 0 // an event has triggered it
+		hasOwnTimer := (f.step.event != nil || f.step.resolvedNodes != nil) && f.step.length > 0 // see runInBackground
 		if isHealing || hasOwnTimer {
 			return p.begunCount, f.healed
 		}

@@ -117,6 +117,9 @@ func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader
 // resolveNamedNodes returns the nodes that a step names. It fails if the step's fault cannot hit
 // these nodes, or not that many.
 func (s Step) resolveNamedNodes(ctx context.Context, c systems.Cluster, leader func(context.Context) (string, error)) ([]string, error) {
+	if s.resolvedNodes != nil {
+		return s.resolvedNodes, nil
+	}
 	nodes, err := resolveNodes(ctx, c, s.nodes, leader)
 	if err != nil {
 		return nil, err

@@ -27,6 +27,8 @@ type Step struct {
 	amount string
 	// nodes has real names, or relative ones such as follower-1. If it is empty, the fault chooses.
 	nodes []string
+	// resolvedNodes has the real names of nodes while the step waits for them to run again, since the leader may change.
+	resolvedNodes []string
 	// event is the line's "on" clause, or nil.
 	event *eventCondition
 	// awaits is set in place of fault on an "await" line. length is then the time limit.
@@ -61,7 +63,11 @@ func (s Step) What() string {
 	}
 	words = append(words, s.nodes...)
 	if s.event != nil {
-		words = append(words, "on", s.event.node, s.event.kind, s.event.key, fmt.Sprint("#", s.event.nth))
+		words = append(words, "on", s.event.node, s.event.kind, s.event.key)
+		if previous := s.event.previous; previous.Kind != "" {
+			words = append(words, afterWord, strings.TrimSpace(string(previous.Kind)+" "+previous.Name))
+		}
+		words = append(words, fmt.Sprint("#", s.event.nth))
 		if s.event.timeout > 0 {
 			words = append(words, withinWord, s.event.timeout.String())
 		}

@@ -17,7 +17,7 @@ import (
 //   - A step with "on" begins when an event occurs, such as an election.
 //   - A step with "await" injects nothing, and waits until the cluster reaches a state.
 //
-// The times are on the script's own clock, which stands still during an "await" and while a timed
+// The times are on the script's own clock, which stands still during an "await" and while a
 // fault is being injected. If the kill above takes 1 s, the leader is still dead for 5 s, and every
 // later step comes 1 s later in real time. injector.go starts and heals the individual faults.
 
@@ -27,6 +27,12 @@ type stepBoundary struct {
 	// step is an index into the script.
 	step  int
 	isEnd bool
+}
+
+// scriptMoment is a moment by the script's clock and by the real one.
+type scriptMoment struct {
+	scriptTime time.Duration
+	realTime   time.Time
 }
 
 // boundaries returns the starts of all steps, and the ends of the faults that have a fixed time, in
@@ -55,14 +61,30 @@ func (p *injector) runScript(ctx context.Context) {
 		background sync.WaitGroup           // healing, and steps that wait for events
 		origin     = p.start                // the real time of the script's time 0
 		inForce    = map[int]*activeFault{} // by the index of the step
+		isSkipping bool                     // after an "await event" in vain, until the next "await recovery"
 	)
 	// resumeClockAt delays the rest of the script, so that its clock now shows the time at.
 	resumeClockAt := func(at time.Duration) { origin = time.Now().Add(-at) }
 	eventsCtx, stopAwaitingEvents := context.WithCancel(context.Background())
 	defer stopAwaitingEvents()
+	noteChange := func(at time.Duration) { p.lastChange.Store(&scriptMoment{at, time.Now()}) }
+	noteChange(0)
+	if p.Reached != nil {
+		var reporter sync.WaitGroup
+		reporting, stopReporting := context.WithCancel(ctx)
+		defer reporter.Wait()
+		defer stopReporting()
+		reporter.Go(func() { p.reportCrashPoints(reporting) })
+	}
 	boundaries := p.Script.boundaries()
 	for i, boundary := range boundaries {
 		step := p.Script[boundary.step]
+		if isSkipping {
+			resumeClockAt(boundary.at)
+			if isSkipping = step.awaits != Recovered; isSkipping && !boundary.isEnd {
+				continue
+			}
+		}
 		isRunning := sleepUntil(ctx, origin.Add(boundary.at)) // false if the run has ended first
 		switch {
 		case boundary.isEnd:
@@ -73,6 +95,10 @@ func (p *injector) runScript(ctx context.Context) {
 				continue
 			}
 			delete(inForce, boundary.step)
+			if p.awaitBeginningFault() {
+				resumeClockAt(boundary.at)
+			}
+			noteChange(boundary.at)
 			if !isRunning && !f.rolls { // a rolling restart reports its own progress
 				p.reportMissedStep(step, errors.New("the run ended while it was in force"))
 			}
@@ -88,18 +114,28 @@ func (p *injector) runScript(ctx context.Context) {
 		case step.awaits != "":
 			// An "await" line stops the clock until the cluster reaches the state.
 			if isRunning {
-				p.awaitState(ctx, step)
+				isSkipping = !p.awaitState(ctx, step) && step.awaits == Triggered
 				resumeClockAt(boundary.at)
+			}
+			if step.awaits == Triggered {
+				noteChange(boundary.at)
 			}
 		case step.event != nil:
 			// A step with "on" starts to wait for its event.
-			background.Go(func() { p.runTriggeredStep(ctx, eventsCtx, step) })
+			began := make(chan bool, 1)
+			p.lastEvent = began
+			background.Go(func() { p.runInBackground(ctx, eventsCtx, step, began) })
 		default:
 			// A timed fault begins.
 			p.awaitEarlierHealing(ctx, step)
+			noteChange(boundary.at)
 			f, err := p.beginStep(ctx, step, "")
 			resumeClockAt(boundary.at)
-			if err != nil {
+			if stopped, ok := errors.AsType[*nodesStoppedError](err); ok {
+				// The clock must go on, since it ends the fault for which this step waits.
+				step.resolvedNodes = stopped.nodes
+				background.Go(func() { p.runInBackground(ctx, eventsCtx, step, nil) })
+			} else if err != nil {
 				p.reportMissedStep(step, err)
 			} else {
 				inForce[boundary.step] = f
@@ -124,35 +160,66 @@ func (p *injector) runScript(ctx context.Context) {
 	background.Wait()
 }
 
-// runTriggeredStep runs a step that waits for an event. It is called in its own goroutine, so it
-// delays no other step. The step is silently left out if its "within" limit passes, or eventsCtx is
-// done, before the event occurs.
-func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
+// awaitBeginningFault waits while a fault whose event has come is being injected, and reports whether there was
+// one. A kill can take seconds on a busy machine, and a fault that ends later in the script must not overtake it.
+func (p *injector) awaitBeginningFault() (waited bool) {
+	select {
+	case p.beginLock <- struct{}{}:
+	default:
+		p.beginLock <- struct{}{}
+		waited = true
+	}
+	<-p.beginLock
+	return waited
+}
+
+// runInBackground runs a step that waits for an event, or for its nodes to run again. It is called in its own
+// goroutine, so it delays no other step. began is told whether the fault has begun at its event.
+func (p *injector) runInBackground(ctx, eventsCtx context.Context, step Step, began chan<- bool) {
+	var f *activeFault
+	var err error = &nodesStoppedError{step.resolvedNodes}
+	if step.event != nil {
+		f, err = p.beginAtEvent(ctx, eventsCtx, step)
+		began <- f != nil
+	}
+	for {
+		stopped, ok := errors.AsType[*nodesStoppedError](err)
+		if !ok || !sleepUntil(ctx, time.Now().Add(leaderPoll)) {
+			break
+		}
+		step.resolvedNodes = stopped.nodes
+		f, err = p.beginStep(ctx, step, "")
+	}
+	if err != nil {
+		p.reportMissedStep(step, err)
+	}
+	if f != nil {
+		sleepUntil(ctx, time.Now().Add(cmp.Or(step.length, maxScriptTime)))
+		heal := p.endFault(ctx, f)
+		heal()
+	}
+}
+
+// beginAtEvent waits for a step's event, and begins its fault. It returns neither a fault nor an error if the
+// step's "within" limit passes, or eventsCtx is done, before the event occurs.
+func (p *injector) beginAtEvent(ctx, eventsCtx context.Context, step Step) (*activeFault, error) {
 	waiting, cancel := context.WithTimeout(ctx, cmp.Or(step.event.timeout, maxScriptTime))
 	defer cancel()
 	defer context.AfterFunc(eventsCtx, cancel)()
 	node, release, err := p.awaitEvent(waiting, step.event)
-	hasStoppedWaiting := waiting.Err() != nil && ctx.Err() == nil // while the run goes on
-	if err != nil && hasStoppedWaiting {
-		return
-	}
-	var f *activeFault
-	if err == nil {
-		f, err = p.beginStep(ctx, step, node)
-	} else if ctx.Err() != nil {
-		err = errors.New("its event did not occur")
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil, errors.New("its event did not occur")
+	case err != nil && waiting.Err() != nil:
+		return nil, nil
+	case err != nil:
+		return nil, err
 	}
 	// An event such as fsync keeps its node blocked, so that the fault hits at exactly that point.
 	if release != nil {
-		release()
+		defer release()
 	}
-	if err != nil {
-		p.reportMissedStep(step, err)
-		return
-	}
-	sleepUntil(ctx, time.Now().Add(cmp.Or(step.length, maxScriptTime)))
-	heal := p.endFault(ctx, f)
-	heal()
+	return p.beginStep(ctx, step, node)
 }
 
 // awaitEarlierHealing delays a step for as long as mustWaitForHealing says, or until ctx is done.

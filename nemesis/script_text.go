@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -34,7 +35,7 @@ var commentPattern = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
 // ParseScript reads a script. Errors begin with name and the line number. Each line has one of two
 // forms:
 //
-//	at TIME [for TIME] FAULT [AMOUNT] [NODE...] [on NODE EVENT [KEY] [#N] [within TIME]]  # comment
+//	at TIME [for TIME] FAULT [AMOUNT] [NODE...] [on NODE EVENT [KEY] [after EVENT [KEY]] [#N] [within TIME]]  # comment
 //	at TIME [for TIME] await STATE
 //
 // A node is a real name, "leader" or "follower-N". After "on" it may also be "*", "follower" or a
@@ -214,9 +215,9 @@ func (s Step) checkShape(shape systems.Shape) error {
 	return s.fault.checkCount(len(s.nodes), shape)
 }
 
-// parseEventClause parses the words after "on": NODE EVENT [KEY] [#N] [within TIME].
+// parseEventClause parses the words after "on": NODE EVENT [KEY] [after EVENT [KEY]] [#N] [within TIME].
 func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
-	on := &eventCondition{node: w.next(), kind: w.next(), key: wildcard, nth: 1}
+	on := &eventCondition{node: w.next(), kind: w.next(), nth: 1}
 	// Take "within TIME" off the end first, so that it is not mistaken for the key.
 	if n := len(w) - 2; n >= 0 && w[n] == withinWord {
 		limit := w[n:]
@@ -225,8 +226,13 @@ func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 		}
 		w = w[:n]
 	}
-	if len(w) > 0 && w.peek()[0] != '#' {
-		on.key = w.next()
+	on.key = w.parseKey()
+	if w.isAtPreviousOp() {
+		w.next()
+		on.previous.Kind = systems.FileOpKind(w.next())
+		if on.previous.Kind != systems.ProcessStart {
+			on.previous.Name = w.parseKey()
+		}
 	}
 	if count, ok := strings.CutPrefix(w.peek(), "#"); ok {
 		on.nth, err = strconv.Atoi(count)
@@ -241,23 +247,54 @@ func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 	return on, nil
 }
 
+// isAtPreviousOp reports whether "after EVENT" comes next. The word "after" alone is a key.
+func (w lineWords) isAtPreviousOp() bool {
+	return len(w) > 1 && w[0] == afterWord && w[1][0] != '#' && w[1] != afterWord
+}
+
+// parseKey consumes the optional key of an event.
+func (w *lineWords) parseKey() string {
+	if len(*w) == 0 || w.peek()[0] == '#' || w.isAtPreviousOp() {
+		return wildcard
+	}
+	return w.next()
+}
+
+// checkFileOps returns an error if an event on a file has a malformed pattern, or an unknown operation before it.
+func (on *eventCondition) checkFileOps() error {
+	if kinds := append(slices.Clip(fileOpKinds), systems.ProcessStart); on.previous.Kind != "" && !slices.Contains(kinds, on.previous.Kind) {
+		return fmt.Errorf("no operation %.40q after %q; %s", on.previous.Kind, afterWord, suggest.Among(string(on.previous.Kind), kinds))
+	}
+	for _, pattern := range []string{on.key, on.previous.Name} {
+		if _, err := path.Match(pattern, ""); err != nil {
+			return fmt.Errorf("expected a pattern such as *.wal, found %.40q", pattern)
+		}
+	}
+	return nil
+}
+
 // resolveEvent checks that the event can be observed in this cluster, and fills in how. There are
 // four kinds of event:
 //
-//   - "fsync", which a node's disk reports.
+//   - An operation on a file, such as "fsync", which a node's disk reports.
 //   - "election", which the run notices in its own history.
 //   - "log", whose key is a regular expression for a line in a node's log.
 //   - A name from s.Signs, such as "snapshot", for which the system provides that regular
 //     expression.
 func (s Settings) resolveEvent(on *eventCondition) (err error) {
-	known := slices.Concat([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs)), []string{fsyncEvent})
+	known := slices.Concat([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs)))
+	for _, kind := range fileOpKinds {
+		known = append(known, string(kind))
+	}
 	switch {
-	case on.kind == fsyncEvent:
-		if s.Shape != nil {
+	case isFileOpEvent(on.kind) && s.Signs[on.kind] == "":
+		if err = on.checkFileOps(); err == nil && s.Shape != nil {
 			err = hardwareNeeded(systems.Disks)(*s.Shape)
 		}
 	case !slices.Contains(known, on.kind):
 		return errors.New(suggest.Among(on.kind, known))
+	case on.previous.Kind != "":
+		return fmt.Errorf("%q can follow only %s", afterWord, systems.Either(fileOpKinds))
 	case on.kind == logLineEvent && on.key == wildcard:
 		return errors.New("expected a regular expression without spaces after it")
 	case on.kind != logLineEvent && on.key != wildcard:

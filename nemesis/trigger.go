@@ -13,11 +13,12 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // A line of a fault script can wait for an event, as in "kill-node on * election #2". This file
-// waits for the three kinds of events: elections, lines in a node's log, and syncs, which its
-// disk reports.
+// waits for the three kinds of events: elections, lines in a node's log, and operations on files,
+// which its disk reports.
 
 // The events that the nemesis observes itself. A system can also give names to log patterns, in
 // systems.Signs.
@@ -29,12 +30,20 @@ const (
 // eventPollInterval is how often elections and logs are checked while a fault waits for them.
 const eventPollInterval = 2 * time.Millisecond
 
-// eventCondition is the clause "on NODE EVENT [KEY] [#N] [within TIME]" of a script's line.
+// eventCondition is the clause "on NODE EVENT [KEY] [after EVENT [KEY]] [#N] [within TIME]" of a script's line.
 type eventCondition struct {
 	node, kind, key string
 	nth             int
 	timeout         time.Duration  // the step is skipped after this long; 0 for never
 	logPattern      *regexp.Regexp // set if the event is a line in a log
+	previous        systems.FileOp // the operation that must come just before it, if it has a Kind
+}
+
+func isFileOpEvent(kind string) bool { return slices.Contains(fileOpKinds, systems.FileOpKind(kind)) }
+
+// isPlainSync reports whether the event is one that every systems.Machine can await.
+func (on *eventCondition) isPlainSync() bool {
+	return on.kind == string(systems.FileSync) && on.previous.Kind == ""
 }
 
 // awaitEvent waits for an event of any kind. It returns the node at which that occurred. It may
@@ -49,8 +58,10 @@ func (p *injector) awaitEvent(ctx context.Context, on *eventCondition) (node str
 		node, err = awaitLogLine(ctx, nodes, p.Log, on.logPattern, on.nth)
 	case on.kind == electionEvent:
 		node, err = p.Elections.awaitElection(ctx, nodes, on.nth)
-	default:
+	case on.isPlainSync():
 		return awaitSync(ctx, p.Cluster, nodes, on.key, on.nth)
+	default:
+		return p.awaitFileOp(ctx, nodes, on)
 	}
 	return node, nil, err
 }

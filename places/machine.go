@@ -201,6 +201,13 @@ func (m *machine) AwaitSync(ctx context.Context, pattern string, n int) (func(),
 	return m.disk.AwaitSync(ctx, pattern, n)
 }
 
+func (m *machine) AwaitFileOp(ctx context.Context, matches func(op, previous systems.FileOp) bool) (func(), error) {
+	if !m.hasDisk() {
+		return nil, errNoDisk
+	}
+	return m.disk.AwaitFileOp(ctx, matches)
+}
+
 func (m *machine) Flush() {
 	if m.hasDisk() {
 		m.disk.Flush()

@@ -173,4 +173,6 @@ type HostAbilities struct {
 type MachineAbilities struct {
 	AwaitTear func(context.Context) (release func(), err error)           // Powered
 	LosePower func(context.Context, PowerCut) (histories.DiskLoss, error) // Powered
+
+	AwaitFileOp func(context.Context, func(op, previous FileOp) bool) (release func(), err error) // FileOpWatcher
 }

@@ -775,6 +775,9 @@ func MachineAbilitiesOf(m Machine) (can MachineAbilities) {
 		can.AwaitTear = has.AwaitTear
 		can.LosePower = has.LosePower
 	}
+	if has, ok := m.(FileOpWatcher); ok {
+		can.AwaitFileOp = has.AwaitFileOp
+	}
 	return can
 }
 

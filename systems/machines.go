@@ -80,6 +80,34 @@ type Machine interface {
 	SkewClock(offset time.Duration, rate float64) (heal func() error, err error)
 }
 
+// FileOpKind is a way in which a node changes what a crash would leave on its disk.
+type FileOpKind string
+
+// The kinds, by their names in a schedule.
+const (
+	FileSync     FileOpKind = "fsync"
+	FileRename   FileOpKind = "rename"
+	FileTruncate FileOpKind = "truncate" // which shortens a file, also when the file is opened
+	FileRemove   FileOpKind = "remove"
+	// ProcessStart stands for the operation before the first one of a process. It has no file.
+	ProcessStart FileOpKind = "start"
+)
+
+// FileOp is an operation on a file or folder.
+type FileOp struct {
+	Kind FileOpKind `json:"kind"`
+	// Name has no folder. Of a rename, it is the old name.
+	Name string `json:"name,omitempty"`
+}
+
+// FileOpWatcher is a Machine that sees all kinds of FileOp.
+type FileOpWatcher interface {
+	// AwaitFileOp waits for the first operation that matches, and stops the disk there until release is
+	// called. A sync is held before it takes effect. Any other operation takes effect, and the later ones are
+	// held. matches also gets the node's previous operation, and must not block.
+	AwaitFileOp(ctx context.Context, matches func(op, previous FileOp) bool) (release func(), err error)
+}
+
 // PowerCut is what a power loss does besides dropping unsynced writes.
 type PowerCut struct {
 	Tear  bool   // files keep the first part of their last unsynced write of several sectors

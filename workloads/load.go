@@ -47,6 +47,8 @@ func (l *Load) Run(ctx context.Context, stop <-chan struct{}, agents []Agent) {
 	for _, a := range agents {
 		weights += a.Weight
 	}
+	l.Tally.isRunning.Store(true)
+	defer l.Tally.isRunning.Store(false)
 	start := time.Now()
 	var wait sync.WaitGroup
 	for _, a := range agents {
@@ -55,13 +57,12 @@ func (l *Load) Run(ctx context.Context, stop <-chan struct{}, agents []Agent) {
 		wait.Go(func() { l.drive(ctx, stop, start, a, due) })
 	}
 	wait.Wait()
-	l.Tally.over.Store(true)
 }
 
-// Patience returns how long to wait for an operation. That is Timeout, but at least a second once
-// Run has returned: a Timeout that makes clients give up during faults must not fail the last reads.
+// Patience returns how long to wait for an operation. That is Timeout, but at least a second before and after
+// Run: a Timeout that makes clients give up during faults must fail neither the first reads nor the last.
 func (l *Load) Patience() time.Duration {
-	if l.Tally.over.Load() {
+	if !l.Tally.isRunning.Load() {
 		return max(l.Timeout, time.Second)
 	}
 	return l.Timeout

@@ -259,7 +259,7 @@ func TestEagerAgentsAreAllHeardInAShortRun(t *testing.T) {
 	})
 }
 
-func TestOperationsAfterTheLoadGetASecond(t *testing.T) {
+func TestOperationsBeforeAndAfterTheLoadGetASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := newLoad(10)
 		l.Timeout = 100 * time.Millisecond
@@ -272,9 +272,15 @@ func TestOperationsAfterTheLoadGetASecond(t *testing.T) {
 			}
 		}}
 		sender, read := l.Sender(slow, "n1"), systems.Op{F: "read", Key: "k"}
-		if o := sender.Send(t.Context(), read); o.Type != histories.Fail {
-			t.Errorf("before the end of the load: %v", o)
+		if o := sender.Send(t.Context(), read); o.Type != histories.OK {
+			t.Errorf("before the load: %v", o)
 		}
+		go func() {
+			time.Sleep(time.Millisecond)
+			if o := sender.Send(t.Context(), read); o.Type != histories.Fail {
+				t.Errorf("during the load: %v", o)
+			}
+		}()
 		drive(t, l, time.Second, &played{invoke: prompt})
 		if o := sender.Send(t.Context(), read); o.Type != histories.OK {
 			t.Errorf("after the load: %v", o)

@@ -20,7 +20,7 @@ import (
 type Tally struct {
 	ok, failed, unknown, shed, unsent atomic.Int64
 	conflicts                         atomic.Int64
-	over                              atomic.Bool // the load has ended
+	isRunning                         atomic.Bool // the load has begun, and not ended
 
 	mu     sync.Mutex
 	newest map[string]int64 // version

@@ -1,6 +1,9 @@
 package hunt
 
 import (
+	"cmp"
+	"context"
+	"os"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -99,6 +102,19 @@ type Variant struct {
 // f itself if it is new, or worse than what was seen so far.
 func (s *State) add(f *Finding) *Finding {
 	old := s.findingFor(f.Symptom)
+	f.Number = 0
+	if old != nil && f.CrashAt != nil {
+		alike := s.findingsLike(f)
+		if i := slices.IndexFunc(alike, f.hasPointOf); i >= 0 {
+			old = alike[i]
+		} else if len(alike) < maxFindingsOfSymptom {
+			for _, g := range alike {
+				f.Number = max(f.Number, g.Number+1, 2)
+			}
+			s.Findings = append(s.Findings, f)
+			return f
+		}
+	}
 	if old != nil && old.sameCulprit(f.Symptom) {
 		old.Seen += f.Seen
 		old.addVariants(f.Variants...)
@@ -120,6 +136,40 @@ func (s *State) add(f *Finding) *Finding {
 	}
 	old.mergeVariants(f)
 	return old
+}
+
+// maxFindingsOfSymptom limits the findings that differ only in their crash points. A server that does not sync at all
+// would otherwise have one for each point.
+const maxFindingsOfSymptom = 4
+
+// mayNeedCrashPoint reports whether a symptom is one of damaged or lost data, unlike a stale read.
+func (s Symptom) mayNeedCrashPoint() bool {
+	return s.isUnproven() || s.What == lostWrites || s.Diverged()
+}
+
+// findingsLike returns the other findings whose symptom a finding repeats.
+func (s *State) findingsLike(f *Finding) []*Finding {
+	return slices.DeleteFunc(slices.Clone(s.Findings), func(g *Finding) bool { return g == f || !g.isRepeatedBy(f.Symptom) || g.Cause != f.Cause })
+}
+
+// hasPointOf reports whether two findings have the same crash point, or both have none.
+func (f *Finding) hasPointOf(g *Finding) bool {
+	if f.CrashAt == nil || g.CrashAt == nil {
+		return f.CrashAt == g.CrashAt
+	}
+	return f.CrashAt.CrashPoint == g.CrashAt.CrashPoint
+}
+
+// mergeIfSamePoint makes a finding a variant of an earlier one, if shrinking has shown that its crash point was only a coincidence.
+func (s *State) mergeIfSamePoint(_ context.Context, f *Finding) error {
+	alike := s.findingsLike(f)
+	i := slices.IndexFunc(alike, f.hasPointOf)
+	if f.Number == 0 || i < 0 || alike[i].Number > f.Number {
+		return nil
+	}
+	alike[i].mergeVariants(f)
+	s.Findings = slices.DeleteFunc(s.Findings, func(g *Finding) bool { return g == f })
+	return cmp.Or(s.save(), os.RemoveAll(s.findingDir(f)))
 }
 
 // shouldReplace reports whether a finding is a worse degree of another, on which no work would be lost.

@@ -45,15 +45,10 @@ type openFault struct {
 	absent    bool // its node takes no part meanwhile
 }
 
-func (d *scheduleGenerator) newChain() *faultChain {
+func (d *scheduleGenerator) chainMove() []Fault {
 	c := &faultChain{scheduleGenerator: *d, lines: []Fault{d.openingLine()}}
 	c.possible = filterFaults(d.possible, d.canOverlap)
 	c.writeTimeout = 3 * d.failover // an event that comes later belongs to another move
-	return c
-}
-
-func (d *scheduleGenerator) chainMove() []Fault {
-	c := d.newChain()
 	served := true
 	for left := pickRandom(d.rng, []int{1, 2, 2, 3}); left > 0; left-- {
 		if left > 1 && d.rng.IntN(2) == 0 {
@@ -62,10 +57,6 @@ func (d *scheduleGenerator) chainMove() []Fault {
 		c.removeLeader(served)
 		served = c.awaitSuccessor()
 	}
-	return c.finishMove()
-}
-
-func (c *faultChain) finishMove() []Fault {
 	c.at += c.randomDuration(0, 0.5)
 	c.healFaults(func(f openFault) bool { return f.span != outlasting })
 	c.at += c.randomDuration(0.3, 1)

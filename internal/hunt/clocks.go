@@ -10,7 +10,7 @@ func onClock(f nemesis.Fault) bool { return f.Family() == nemesis.Clocks }
 
 // survivedDeposers returns the faults after which an old leader may still believe in its lease.
 func (d *scheduleGenerator) survivedDeposers() []nemesis.Fault {
-	return d.deposersFor(interruption{restarts: false})
+	return filterFaults(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && d.canOverlap(f) && !causesCrashRecovery(f) })
 }
 
 // skewedFailover deposes the leader while some clocks are wrong, which tests its lease. A drift matters if it

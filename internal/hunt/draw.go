@@ -76,6 +76,11 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 		if len(h.blamed) > 0 && rng.IntN(2) == 0 {
 			d.avoidBlamedSort(h.blamed)
 		}
+		t.reportsPoints = d.canVisitPoints()
+		if limit.crashMoves > 0 && t.reportsPoints {
+			h.generateCrashTrial(&d, &t, limit.crashMoves)
+			return t, nil
+		}
 		if len(d.possible) > 0 {
 			t.Faults = d.generateSchedule(limit)
 			if limit.isYoung && anyLoad {

@@ -72,7 +72,9 @@ func Read(dir string) (*State, error) {
 
 func (s *State) runDir(name string) string { return filepath.Join(s.dir, runsDir, name) }
 
-func (s *State) findingDir(f *Finding) string { return filepath.Join(s.dir, findingsDir, f.name()) }
+func (s *State) findingDir(f *Finding) string {
+	return filepath.Join(s.dir, findingsDir, f.folderName())
+}
 
 // saveWithRun saves the state, and before it the run of an outcome if the state names it. The nodes' data
 // is left out: etcd alone reserves 128 MB for each.
@@ -204,8 +206,9 @@ func (s *State) mergeShard(shard *State, rename func(string) string) {
 		if better == (old.Failures > 0) {
 			better = f.Trial.faultCount() < old.Trial.faultCount()
 		}
-		if better && old.isRepeatedBy(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) {
+		if better && old.isRepeatedBy(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) && f.hasPointOf(old) {
 			f.Seen = old.Seen
+			f.Number = old.Number
 			f.Variants = old.Variants
 			*old = *f
 		}

@@ -13,9 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A hunt first covers each kind of fault against the leaders and against all nodes, and then each
-// interruption. After that each trial explores a few kinds, so that they meet each other often, and
-// prefers moves that are new.
+// A hunt first covers each kind of fault against the leaders and against all nodes. After that each trial
+// explores a few kinds, so that they meet each other often, and prefers moves that are new.
 
 // candidates is of how many moves the one is taken that was tried least.
 const candidates = 3
@@ -81,7 +80,6 @@ func (d *scheduleGenerator) findFaults(x lab.Experiment, shape systems.Shape, li
 // generateSchedule draws moves up to a size. It ends when writes succeed again.
 func (d *scheduleGenerator) generateSchedule(limit scheduleSize) (lines []Fault) {
 	uncovered := d.uncoveredFaults()
-	interruptions := d.untriedInterruptions()
 	var kinds []func() []Fault
 	crashes := filterFaults(d.possible, crashesMost)
 	for n, last := 0, limit.moves == 0; !last; n++ {
@@ -95,8 +93,6 @@ func (d *scheduleGenerator) generateSchedule(limit scheduleSize) (lines []Fault)
 			move = d.lastReplicaPowerLossMove()
 		case n < len(uncovered):
 			move = d.coverFault(uncovered[n])
-		case n < len(uncovered)+len(interruptions):
-			move = d.shortChain(interruptions[n-len(uncovered)])
 		case n == 0 && limit.isYoung && d.canInterruptRestart() && d.rng.IntN(6) == 0:
 			move = d.interruptedRestartMove()
 		case last && !limit.isYoung && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
@@ -104,12 +100,21 @@ func (d *scheduleGenerator) generateSchedule(limit scheduleSize) (lines []Fault)
 		default:
 			move = d.leastTriedMove(pickRandom(d.rng, kinds))
 		}
-		at := scheduleEnd(lines) + d.randomDuration(0.1, 0.8)
-		if n > 0 {
-			lines = append(lines, d.awaitLine(at, nemesis.Recovered))
-		}
-		lines = append(lines, shiftLines(d.withAmounts(move), at)...)
+		lines = d.appendMove(lines, d.withAmounts(move))
 	}
+	return d.endSchedule(lines)
+}
+
+// appendMove adds a move that begins when the cluster has recovered from the moves before it.
+func (d *scheduleGenerator) appendMove(lines, move []Fault) []Fault {
+	at := scheduleEnd(lines) + d.randomDuration(0.1, 0.8)
+	if len(lines) > 0 {
+		lines = append(lines, d.awaitLine(at, nemesis.Recovered))
+	}
+	return append(lines, shiftLines(move, at)...)
+}
+
+func (d *scheduleGenerator) endSchedule(lines []Fault) []Fault {
 	return append(lines, d.awaitLine(scheduleEnd(lines)+timeStep, nemesis.Recovered))
 }
 

@@ -63,6 +63,7 @@ type Hunt struct {
 	// useful and spoilt count the trials with each flag that had a result, and that had none.
 	useful, spoilt counts
 	blamed         counts // see blameLastFaults
+	points         []*knownPoint
 	// Tests replace these.
 	play func(ctx context.Context, t Trial, patient bool) (trialOutcome, error)
 	now  func() time.Time
@@ -111,9 +112,9 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	if err = h.clearScratch(); err == nil {
 		err = h.runSearch(ctx)
 	}
-	for _, f := range s.Findings {
-		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrinkFinding, h.playTwice, h.measureFailureRate} {
-			if err == nil && !f.Known {
+	for _, f := range slices.Clone(s.Findings) {
+		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrinkFinding, s.mergeIfSamePoint, h.playTwice, h.measureFailureRate} {
+			if err == nil && !f.Known && slices.Contains(s.Findings, f) {
 				err = step(ctx, f)
 			}
 		}

@@ -28,6 +28,7 @@ type trialOutcome struct {
 	symptoms  []Symptom
 	ignored   []Symptom
 	played    []Fault
+	reached   []nemesis.PointReached
 	mistaken  bool   // the description of the system has a mistake
 	stalled   bool   // it ended because no write succeeded after the last move that it played
 	stuck     bool   // if it did not recover, neither a busy machine nor impatient clients are to blame

@@ -27,6 +27,8 @@ type measuredPace struct {
 	stretches []float64
 	// overheads are the seconds that a trial took without faults.
 	overheads []float64
+	// crashMoves are the seconds that a move of a crash trial took. It mostly waits, so its written times say little.
+	crashMoves []float64
 	// These are the sums of the same fields in the outcomes of all trials.
 	leaderChanges, missedFailovers int
 }
@@ -65,9 +67,15 @@ func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) 
 	p.leaderChanges += o.leaderChanges
 	p.missedFailovers += o.missedFailovers
 	p.failovers = appendRecent(p.failovers, o.failovers...)
-	if o.faulty > 0 {
+	if o.faulty == 0 {
+		return
+	}
+	p.overheads = appendRecent(p.overheads, (took - o.faulty).Seconds())
+	if t.isCrashTrial {
+		moves := len(slices.DeleteFunc(slices.Clone(o.played), func(f Fault) bool { return !f.awaitsRecovery() }))
+		p.crashMoves = appendRecent(p.crashMoves, o.faulty.Seconds()/float64(max(1, moves)))
+	} else {
 		p.stretches = appendRecent(p.stretches, o.faulty.Seconds()/max(timeStep, scheduleEnd(t.Faults)).Seconds())
-		p.overheads = appendRecent(p.overheads, (took - o.faulty).Seconds())
 	}
 }
 
@@ -75,6 +83,8 @@ func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) 
 type scheduleSize struct {
 	moves  int
 	length time.Duration // as written; 0 for any
+	// crashMoves is the number of moves if the trial is to be a crash trial, where that is possible, and otherwise 0.
+	crashMoves int
 	// isYoung is set for a trial that is kept short, so that all its faults meet a young cluster.
 	isYoung bool
 }
@@ -85,13 +95,21 @@ func (s scheduleSize) isNearlyFull(moves int, lines []Fault) bool {
 }
 
 // sizeOfTrial returns the size of the next trial, if so much time is left.
-func (p *measuredPace) sizeOfTrial(left time.Duration) scheduleSize {
-	if p.stretches == nil {
-		return scheduleSize{moves: firstMoves}
+func (p *measuredPace) sizeOfTrial(left time.Duration, isCrashTrial bool) scheduleSize {
+	size := scheduleSize{moves: firstMoves}
+	overhead := median.Of(p.overheads)
+	longest := min(maxFaultPeriod.Seconds(), left.Seconds()-overhead)
+	if p.stretches != nil {
+		length := min(max(worthStarting*overhead, minFaultPeriod.Seconds()), longest)
+		size = scheduleSize{moves: maxMoves, length: max(timeStep, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
 	}
-	length := min(max(worthStarting*median.Of(p.overheads), minFaultPeriod.Seconds()), maxFaultPeriod.Seconds())
-	length = min(length, left.Seconds()-median.Of(p.overheads))
-	return scheduleSize{moves: maxMoves, length: max(timeStep, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
+	// A crash trial has no minimum length, since what it learns helps the next ones only when it has ended.
+	if isCrashTrial && p.crashMoves == nil {
+		size.crashMoves = minMoves + 1
+	} else if isCrashTrial {
+		size.crashMoves = min(max(int(min(worthStarting*overhead, longest)/median.Of(p.crashMoves)), firstMoves), maxMoves)
+	}
+	return size
 }
 
 // expectedFailover returns how long a system with these defaults is expected to have no leader or no writes

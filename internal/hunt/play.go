@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -36,6 +37,10 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 		Store: o.store, Load: runTimeMargin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout, Ignore: h.Ignore,
 		Fault: stall.faultsChanged, Overdue: stall.shouldKeepWaiting, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
 	}
+	points := &pointCollector{seen: map[nemesis.PointReached]bool{}}
+	if t.reportsPoints {
+		job.Reached = points.add
+	}
 	if patient {
 		t = Trial{Faults: endingInRecovery(t, writeTimeoutFor(usual))}
 		job.Settle *= doubtfulWaitFactor
@@ -60,6 +65,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 	}
 	o.dir = r.Run.Dir
 	o.stalled = r.Stalled
+	o.reached = points.reached
 	schedule, _ := os.ReadFile(r.Run.Path(runs.ScheduleFile)) // a run without faults has none
 	o.played = t.playedFaults(schedule, settingsOf(x))
 	x.Timeout = job.Timeout

@@ -85,6 +85,9 @@ func (s *State) replayCommand(f *Finding, dir string) string {
 // Standing says how far a finding was shrunk, and how often it repeats.
 func (f *Finding) Standing() string {
 	text := fmt.Sprintf("Seen in %s, first after %v. ", english.Count(f.Seen, "trial"), f.After.Round(time.Second))
+	if f.CrashAt != nil {
+		text = fmt.Sprintf("Before it, %v. ", f.CrashAt) + text
+	}
 	if f.Known {
 		return text + "This is known behaviour, so it was not shrunk."
 	}
@@ -233,6 +236,7 @@ func (s *State) Summary(style reports.TextOptions) string {
 	}
 	say("Events: %v.", c.Events)
 	say("Settings drawn: %v.", c.Settings)
+	b.WriteString(c.crashPointTable())
 	for _, line := range s.Troubled() {
 		b.WriteString(line + "\n")
 	}

@@ -32,20 +32,21 @@ type trialJob struct {
 // searcher runs trials side by side, and notes their results one at a time.
 type searcher struct {
 	*Hunt
-	throttle  *throttle
-	running   []*trialJob
-	doubted   []*trialJob // that wait for the others to end
-	done      chan *trialJob
-	failures  int       // in a row
-	unchecked int       // trials in a row whose crash left nothing to check
-	earlier   int       // findings from before a resume
-	saved     time.Time // when the state last was
+	throttle   *throttle
+	running    []*trialJob
+	doubted    []*trialJob // that wait for the others to end
+	done       chan *trialJob
+	failures   int       // in a row
+	unchecked  int       // trials in a row whose crash left nothing to check
+	earlier    int       // findings from before a resume
+	firstTrial int       // State.Begun at the start or the resume
+	saved      time.Time // when the state last was
 }
 
 func (h *Hunt) runSearch(ctx context.Context) (err error) {
 	trials, stop := context.WithCancel(ctx)
 	defer stop()
-	r := &searcher{Hunt: h, throttle: newThrottle(h.sideBySide()), done: make(chan *trialJob), earlier: len(h.state.Findings)}
+	r := &searcher{Hunt: h, throttle: newThrottle(h.sideBySide()), done: make(chan *trialJob), earlier: len(h.state.Findings), firstTrial: h.state.Begun}
 	var look <-chan time.Time
 	if r.throttle.read != nil {
 		ticker := time.NewTicker(loadSampleInterval)
@@ -146,7 +147,9 @@ func (r *searcher) sizeOfTrial() scheduleSize {
 	if r.traits.Cheap && r.pace.stretches != nil {
 		return sizeOfCheapTrial(r.state.Begun, r.Parallel)
 	}
-	return r.pace.sizeOfTrial(r.For - r.state.Spent)
+	// The first trial explores. If it has seen no crash point, the nodes do not use their disks.
+	isCrashTrial := r.state.Begun == r.firstTrial || (r.state.Begun%2 == 0 && len(r.points) > 0)
+	return r.pace.sizeOfTrial(r.For-r.state.Spent, isCrashTrial)
 }
 
 func (r *searcher) start(ctx context.Context, j *trialJob) {
@@ -204,6 +207,7 @@ func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 			r.useful[f.String()]++
 		}
 	}
+	r.learnPoints(j.Trial, &j.trialOutcome)
 	s.Covered.add(j.covered)
 	r.noteIgnored(j)
 	if err := r.recordOutcome(j); err != nil {

@@ -205,7 +205,7 @@ func keepOnlyFaults(lines, kept []Fault) (rest []Fault) {
 		if line.What == nemesis.Elected.Await() || line.What == nemesis.FailedOver.Await() {
 			return inForce
 		}
-		if line.awaitsRecovery() { // the first one after a fault
+		if line.awaitsRecovery() || line.awaitsEvent() { // if its move has a fault
 			return slices.ContainsFunc(lastMove(rest[:i+1]), func(f Fault) bool { return !f.isAwait() })
 		}
 		return !line.isAwait() || (i+1 == len(rest) && len(kept) > 0) || (i+1 < len(rest) && !rest[i+1].isAwait())

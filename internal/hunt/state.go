@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -59,6 +60,10 @@ type Finding struct {
 	Seen  int           `json:"seen"`
 	After time.Duration `json:"after_ns"`
 	Drawn int           `json:"drawn"`
+	// CrashAt is the crash at a point that probably led to it, if there is one. Findings with the same symptom differ in its
+	// point, and all but the first have a Number from 2 on.
+	CrashAt *Crash `json:"crash_at,omitempty"`
+	Number  int    `json:"number,omitempty"`
 	// Variants are other symptoms that probably have the same cause.
 	Variants []Variant `json:"variants,omitempty"`
 
@@ -92,11 +97,23 @@ func (f *Finding) setExample(t Trial, o trialOutcome) {
 	f.Required = o.required
 	f.Unchecked = o.unchecked
 	f.Evidence, f.Moment, f.Suspects = o.evidence(f.Symptom)
+	f.CrashAt = nil
+	if f.mayNeedCrashPoint() {
+		f.CrashAt = suspectCrash(o.played, f.Suspects)
+	}
 }
 
 var notInName = regexp.MustCompile(`[^\pL\pN]+`)
 
 func (s Symptom) name() string { return notInName.ReplaceAllString(s.shortLabel(), "-") }
+
+// folderName returns the name of a finding's folder.
+func (f *Finding) folderName() string {
+	if f.Number > 0 {
+		return fmt.Sprint(f.name(), "-", f.Number)
+	}
+	return f.name()
+}
 
 // withoutKnownPaths returns the symptom without the paths that findings have.
 func (s *State) withoutKnownPaths(symptom Symptom) Symptom {
@@ -166,7 +183,8 @@ type Coverage struct {
 	// Untested has what the trials say that they could not test.
 	Untested Gaps `json:"untested,omitempty"`
 	// StaleLeaderTrials counts the trials that tested stale-leader reads.
-	StaleLeaderTrials int `json:"stale_leader_trials,omitempty"`
+	StaleLeaderTrials int             `json:"stale_leader_trials,omitempty"`
+	CrashPoints       []PointCoverage `json:"crash_points,omitempty"`
 }
 
 // Kind counts the faults of one kind that took effect, and the faults that did not. Why explains the
@@ -200,6 +218,9 @@ func (c *Coverage) add(o Coverage) {
 	c.Settings.add(o.Settings)
 	c.LeftOut.add(o.LeftOut)
 	c.Untested.add(o.Untested)
+	for _, p := range o.CrashPoints {
+		c.addPoint(p)
+	}
 	for name, k := range o.Kinds {
 		c.addKind(name, k)
 	}

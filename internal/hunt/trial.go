@@ -54,6 +54,11 @@ type Trial struct {
 
 	// enough, if not nil, is asked after each move whether to leave out the others.
 	enough func() bool
+	// reportsPoints gives the nodes simulated disks, which report their crash points.
+	reportsPoints bool
+	// isCrashTrial is set for the trials of crash_moves.go, and visits has their lines that wait for a point.
+	isCrashTrial bool
+	visits       []Fault
 }
 
 // allLines returns the lines of all rounds.
@@ -83,6 +88,19 @@ func (t Trial) faultCount() int { return len(slices.DeleteFunc(slices.Clone(t.Fa
 func (f Fault) isAwait() bool {
 	return slices.ContainsFunc(nemesis.States(), func(s nemesis.State) bool { return s.Await() == f.What })
 }
+
+func (f Fault) awaitsEvent() bool { return f.What == nemesis.Triggered.Await() }
+
+// step parses a line. It returns the zero Step for a fault or an event that only some system has.
+func (f Fault) step() nemesis.Step {
+	if steps, _ := nemesis.ParseSteps([]byte("at 0s "+f.What), "", nemesis.Settings{}); len(steps) > 0 {
+		return steps[0]
+	}
+	return nemesis.Step{}
+}
+
+// hasEvent reports whether a fault waits for an event.
+func (f Fault) hasEvent() bool { return slices.Contains(strings.Fields(f.What), "on") }
 
 func shiftLines(lines []Fault, by time.Duration) []Fault {
 	lines = slices.Clone(lines)

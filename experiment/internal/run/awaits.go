@@ -15,6 +15,7 @@ var awaitedStates = map[nemesis.State]string{
 	nemesis.Writing:    "a write to be under way",
 	nemesis.Elected:    "a new leader",
 	nemesis.FailedOver: "a new leader and its first write",
+	nemesis.Triggered:  "the event of a fault",
 	nemesis.Recovered:  "the faults to heal and a write to succeed",
 }
 
@@ -26,7 +27,7 @@ func (r *activeRun) followAwait(state nemesis.State, limit time.Duration) (done 
 	before := r.failovers.WriteCounts()
 	return func(expired bool) {
 		r.watch.reportAwaiting("")
-		if !expired || state.OfLeader() || r.writesTimedOut != "" {
+		if !expired || state.OfLeader() || state == nemesis.Triggered || r.writesTimedOut != "" {
 			return
 		}
 		after := r.failovers.WriteCounts()

@@ -35,7 +35,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.awaitRecovery, ShutdownTimedOut: shutdowns.noteTimeout,
 		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
-		Rolled: shutdowns.noteRoll,
+		Rolled: shutdowns.noteRoll, Reached: r.watch.Reached,
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true

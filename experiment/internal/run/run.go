@@ -107,6 +107,9 @@ type activeRun struct {
 // created if the place lacks something, and none is left if the cluster turns out not to allow the experiment.
 func Record(ctx context.Context, job Job) (Result, error) {
 	needs := place.NeedsOf(job.Plan)
+	if job.Watch.Reached != nil {
+		needs.Hardware |= systems.Disks
+	}
 	if err := job.Place.Find(ctx, needs); err != nil {
 		return Result{}, err
 	}

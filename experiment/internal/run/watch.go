@@ -20,6 +20,7 @@ type Watch struct {
 	Enough   func() bool
 	Started  func(io.Closer)
 	Awaiting func(what string)
+	Reached  func(nemesis.PointReached)
 }
 
 func (w *Watch) printProgress(format string, a ...any) {

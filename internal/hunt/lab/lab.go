@@ -128,6 +128,7 @@ type Job struct {
 	Fault   func(what string)
 	Overdue func() (again bool)
 	Enough  func() bool
+	Reached func(nemesis.PointReached)
 }
 
 // Ended is a run that is over. Run, Verdict and Failure are what experiment.Run returns.

@@ -77,7 +77,7 @@ func (l *Lab) run(ctx context.Context, x experiment.Experiment, job lab.Job) (en
 	}
 	release := func() {}
 	r, err := experiment.Run(ctx, x, experiment.Watch{
-		Fault: job.Fault, Overdue: job.Overdue, Enough: job.Enough, Load: ended.Loaded, Skipped: ended.Skipped,
+		Fault: job.Fault, Overdue: job.Overdue, Enough: job.Enough, Reached: job.Reached, Load: ended.Loaded, Skipped: ended.Skipped,
 		Started: func(c io.Closer) {
 			release = l.Hold(c)
 			ended.Started = true

@@ -44,6 +44,7 @@ func (k *pageCacheModel) trackCall(c *heldCall) {
 		k.log.saveOldContent(c, k.now())
 	case c.kind == mapsFile:
 		k.mapped.add(c, k.log.spared)
+	case c.kind == truncates: // the undo log notices the new size by itself
 	default:
 		k.followRename(c)
 		if k.config.Names {

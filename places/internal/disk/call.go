@@ -63,7 +63,8 @@ func (c *heldCall) inspectEffect(disk *Config) error {
 		return c.inspectFileSystem(disk)
 	case syncsMemory:
 		return c.inspectMemory(disk)
-	case creates, removes, renames:
+	}
+	if c.paths != nil {
 		c.inspectNames(disk)
 		return nil
 	}

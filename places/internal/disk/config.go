@@ -22,7 +22,7 @@ type Config struct {
 const wrapFlag = "--stalemate-disk"
 
 // The letters that tell the wrapper which calls its filter holds.
-const holdFiles, holdNames, holdDials = "f", "n", "d"
+const holdFiles, holdDials = "f", "d"
 
 // Wrap returns the arguments with which this program runs the command that follows them on the
 // Disk. control is Control as the command sees it.
@@ -30,9 +30,6 @@ func (c *Config) Wrap(control string) []string {
 	held := ""
 	if len(c.Folders) > 0 {
 		held += holdFiles
-	}
-	if c.Names {
-		held += holdNames
 	}
 	if c.Dialled != nil {
 		held += holdDials

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,8 +28,9 @@ type Disk struct {
 	listeners map[*listener]bool
 	cache     pageCacheModel
 	faults    map[*fault]bool
-	watches   map[*syncWatch]bool
+	watches   map[*watch]bool
 	waiting   []*heldCall // until a fault or a watch ends
+	lastOp    systems.FileOp
 	used      bool
 	blind     error // why a call could not be inspected
 }
@@ -41,17 +40,9 @@ type fault struct {
 	hits int
 }
 
-// syncWatch is a call of AwaitSync or AwaitTear.
-type syncWatch struct {
-	matches func(*heldCall) bool
-	left    int
-	holds   *heldCall
-	reached chan struct{}
-}
-
 // New returns a healthy disk.
 func New(c Config) *Disk {
-	d := &Disk{config: c, listeners: map[*listener]bool{}, faults: map[*fault]bool{}, watches: map[*syncWatch]bool{}}
+	d := &Disk{config: c, listeners: map[*listener]bool{}, faults: map[*fault]bool{}, watches: map[*watch]bool{}}
 	d.cache = newCache(&d.config)
 	return d
 }
@@ -66,6 +57,7 @@ func (d *Disk) Start(start, died func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.listeners[l] = true
+	d.lastOp = systems.FileOp{Kind: systems.ProcessStart}
 	d.erred.Store(false)
 	go d.serve(l)
 	return nil
@@ -112,18 +104,6 @@ func (d *Disk) receive(c *heldCall) {
 	}
 }
 
-// notifyWatches shows a new call to the watches.
-func (d *Disk) notifyWatches(c *heldCall) {
-	for w := range d.watches {
-		if c.durable && w.left > 0 && w.matches(c) {
-			if w.left--; w.left == 0 {
-				w.holds = c
-				close(w.reached)
-			}
-		}
-	}
-}
-
 // answerOrDefer answers a call on the disk, or arranges to be called again. mu must be held.
 func (d *Disk) answerOrDefer(c *heldCall) {
 	if !c.from.isCallWaiting(c.id) {
@@ -135,7 +115,7 @@ func (d *Disk) answerOrDefer(c *heldCall) {
 		errno unix.Errno
 	)
 	for w := range d.watches {
-		wait = wait || w.holds == c
+		wait = wait || w.holds(c)
 	}
 	for f := range d.faults {
 		switch {
@@ -206,45 +186,6 @@ func (d *Disk) Used() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.used
-}
-
-// AwaitSync waits for a sync and holds it.
-func (d *Disk) AwaitSync(ctx context.Context, pattern string, n int) (release func(), err error) {
-	if _, err := path.Match(pattern, ""); err != nil || n < 1 {
-		return nil, fmt.Errorf("sync %d of %q: expected a positive number and a pattern such as *.wal", n, pattern)
-	}
-	return d.holdNthSync(ctx, n, func(c *heldCall) bool {
-		match, _ := path.Match(pattern, path.Base(c.path))
-		return match
-	})
-}
-
-// AwaitTear waits for the sync of a write that can be torn, and holds it. If a sync is held
-// already, the moment has been chosen, and it returns at once.
-func (d *Disk) AwaitTear(ctx context.Context) (release func(), err error) {
-	d.mu.Lock()
-	held := slices.ContainsFunc(d.waiting, func(c *heldCall) bool { return c.durable && c.from.isCallWaiting(c.id) })
-	d.mu.Unlock()
-	if held {
-		return func() {}, nil
-	}
-	return d.holdNthSync(ctx, 1, d.cache.syncsTearableWrite)
-}
-
-// holdNthSync holds the n-th sync that matches.
-func (d *Disk) holdNthSync(ctx context.Context, n int, matches func(*heldCall) bool) (release func(), err error) {
-	w := &syncWatch{matches: matches, left: n, reached: make(chan struct{})}
-	d.mu.Lock()
-	d.watches[w] = true
-	d.mu.Unlock()
-	release = d.removalFunc(func() { delete(d.watches, w) })
-	select {
-	case <-w.reached:
-		return release, nil
-	case <-ctx.Done():
-		release()
-		return nil, context.Cause(ctx)
-	}
 }
 
 // Flush makes all writes so far count as synced.

@@ -29,7 +29,7 @@ var (
 
 // seccompFilter returns the code that holds the calls which some letters stand for.
 func seccompFilter(held string) []unix.SockFilter {
-	files, names, dials := strings.Contains(held, holdFiles), strings.Contains(held, holdNames), strings.Contains(held, holdDials)
+	files := strings.Contains(held, holdFiles)
 	const x32 = 1 << 30
 	arch := uint32(unix.AUDIT_ARCH_X86_64)
 	if runtime.GOARCH == "arm64" {
@@ -53,9 +53,8 @@ func seccompFilter(held string) []unix.SockFilter {
 		argument := func(i int) unix.SockFilter { return unix.SockFilter{Code: load, K: atArguments + 8*uint32(i)} }
 		for number, s := range signatures {
 			switch {
-			case s.kind == creates && !names:
 			case s.flags != 0:
-				on(number, argument(s.flags), unix.SockFilter{Code: ifAny, K: unix.O_CREAT, Jf: 1}, hold, allow)
+				on(number, argument(s.flags), unix.SockFilter{Code: ifAny, K: changingOpenFlags, Jf: 1}, hold, allow)
 			case s.kind == mapsFile: // if it is writable and shared, and has a file
 				on(number, argument(2), unix.SockFilter{Code: ifAny, K: unix.PROT_WRITE, Jf: 4},
 					argument(3), unix.SockFilter{Code: ifAny, K: unix.MAP_SHARED, Jf: 2},
@@ -65,7 +64,7 @@ func seccompFilter(held string) []unix.SockFilter {
 			}
 		}
 	}
-	if dials {
+	if strings.Contains(held, holdDials) {
 		on(unix.SYS_SENDMSG, unix.SockFilter{Code: load, K: atArguments + 8*2}, unix.SockFilter{Code: ifAny, K: unheldFlag, Jf: 1}, allow, hold)
 		for number, arg := range addressArguments { // unless both halves of the pointer are 0
 			at := atArguments + 8*uint32(arg)

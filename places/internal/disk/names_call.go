@@ -13,13 +13,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inspectNames finds the names that a call may create, remove or rename.
+// inspectNames finds the names that a call may create, remove, rename or truncate.
 func (c *heldCall) inspectNames(disk *Config) {
 	if c.number == unix.SYS_OPENAT2 { // which has its flags in memory
-		var flags [8]byte
-		if n, _ := c.read(c.args[2], flags[:]); n == len(flags) && binary.NativeEndian.Uint64(flags[:])&unix.O_CREAT == 0 {
+		var memory [8]byte
+		n, _ := c.read(c.args[2], memory[:])
+		flags := binary.NativeEndian.Uint64(memory[:])
+		if n == len(memory) && flags&changingOpenFlags == 0 {
 			return
 		}
+		c.empties = flags&unix.O_TRUNC != 0
+	} else if c.flags != 0 {
+		c.empties = c.args[c.flags]&unix.O_TRUNC != 0
 	}
 	var names []string
 	for _, args := range c.paths {

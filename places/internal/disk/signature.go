@@ -18,20 +18,25 @@ const (
 	syncsFileSystem
 	syncsAll
 	mapsFile
-	creates // a name, unless it exists
+	creates // a name, unless it exists; an open may empty the file instead
 	removes
 	renames
+	truncates
 )
+
+// changingOpenFlags are the flags with which an open can change the disk.
+const changingOpenFlags = unix.O_CREAT | unix.O_TRUNC
 
 // signature says what a system call does, and where its arguments are.
 type signature struct {
-	kind   callKind
-	fd     int  // the argument with the file
-	at     bool // argument 3 is the offset
-	vector bool // arguments 1 and 2 are a list of buffers
-	copies bool // the data is not from the caller's memory
-	paths  []pathArguments
-	flags  int // if not 0, the argument that must have O_CREAT
+	kind    callKind
+	fd      int  // the argument with the file
+	at      bool // argument 3 is the offset
+	vector  bool // arguments 1 and 2 are a list of buffers
+	copies  bool // the data is not from the caller's memory
+	paths   []pathArguments
+	empties bool // as if it had O_TRUNC
+	flags   int  // if not 0, the argument that must have one of changingOpenFlags
 }
 
 // pathArguments are the argument with a path, and that with its folder or else cwd.
@@ -63,6 +68,8 @@ var signatures = func() map[uint32]signature {
 		unix.SYS_MKNODAT:         {kind: creates, paths: []pathArguments{{0, 1}}},
 		unix.SYS_SYMLINKAT:       {kind: creates, paths: []pathArguments{{1, 2}}},
 		unix.SYS_LINKAT:          {kind: creates, paths: []pathArguments{{2, 3}}},
+		unix.SYS_FTRUNCATE:       {kind: truncates},
+		unix.SYS_TRUNCATE:        {kind: truncates, paths: []pathArguments{{cwd, 0}}},
 		unix.SYS_UNLINKAT:        {kind: removes, paths: []pathArguments{{0, 1}}},
 		unix.SYS_RENAMEAT:        {kind: renames, paths: []pathArguments{{0, 1}, {2, 3}}},
 		unix.SYS_RENAMEAT2:       {kind: renames, paths: []pathArguments{{0, 1}, {2, 3}}},

@@ -5,7 +5,7 @@ import "golang.org/x/sys/unix"
 // olderSignatures are the calls that newer architectures lack.
 var olderSignatures = map[uint32]signature{
 	unix.SYS_OPEN:    {kind: creates, paths: []pathArguments{{cwd, 0}}, flags: 1},
-	unix.SYS_CREAT:   {kind: creates, paths: []pathArguments{{cwd, 0}}},
+	unix.SYS_CREAT:   {kind: creates, paths: []pathArguments{{cwd, 0}}, empties: true},
 	unix.SYS_MKDIR:   {kind: creates, paths: []pathArguments{{cwd, 0}}},
 	unix.SYS_MKNOD:   {kind: creates, paths: []pathArguments{{cwd, 0}}},
 	unix.SYS_SYMLINK: {kind: creates, paths: []pathArguments{{cwd, 1}}},

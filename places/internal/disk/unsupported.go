@@ -33,3 +33,7 @@ func (*Disk) Used() bool                                             { return fa
 func (*Disk) LosePower(context.Context, systems.PowerCut) (histories.DiskLoss, error) {
 	return histories.DiskLoss{}, errPlatform
 }
+
+func (*Disk) AwaitFileOp(context.Context, func(op, previous systems.FileOp) bool) (func(), error) {
+	return nil, errPlatform
+}

@@ -24,7 +24,7 @@ func init() {
 	var err error
 	if len(os.Args) < 5 { // see Find
 		var listener int
-		if listener, err = installFilter(holdFiles + holdNames + holdDials); err == nil {
+		if listener, err = installFilter(holdFiles + holdDials); err == nil {
 			unix.Close(listener)
 			unix.Exit(0)
 		}

@@ -1,0 +1,194 @@
+package hunt
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Every other trial on real servers is a crash trial. Its moves are visits: each repeats a route to a crash point,
+// crashes the node there, and gives the damage a chance to show. The other trials keep all kinds of faults, and also
+// report the points that they pass.
+
+// aftermath is what follows a crash at a point. A healthy leader would repair most damage before any client sees it.
+type aftermath int
+
+const (
+	onlyRestart aftermath = iota
+	// letLead makes the node the leader after it has caught up, so that clients see what it has in memory.
+	letLead
+	// removeRepairers takes away all nodes that were up at the crash. The node then forms a majority with those that
+	// were away, and must not have forgotten what it had promised.
+	removeRepairers
+)
+
+// The visits of a point go through both lists in turn. Their lengths have no common divisor, so all pairs come.
+var (
+	aftermaths     = []aftermath{removeRepairers, letLead, removeRepairers, onlyRestart}
+	visitCutsPower = []bool{true, false, true}
+)
+
+// visitsPerExploration is how many moves of a crash trial are visits, for each one that looks for new points and routes.
+const visitsPerExploration = 7
+
+// explored is the name under which scheduleGenerator.tried counts the moves that explore.
+const explored = "exploration"
+
+// canVisitPoints reports whether the hunt can see crash points, and crash a node there.
+func (d *scheduleGenerator) canVisitPoints() bool {
+	return d.disks && !d.traits.Cheap && d.settings.Shape.Equipment.Lacks(systems.Disks) == nil && len(d.crashFaults(nemesis.AtNode)) > 0
+}
+
+// generateCrashTrial gives a trial the schedule of a crash trial. Visits begin once each way to explore has been tried.
+func (h *Hunt) generateCrashTrial(d *scheduleGenerator, t *Trial, moves int) {
+	isUsable := func(r route) bool { return h.isUsableRoute(d, r, t.Flags) }
+	explorations := d.explorations()
+	for range moves - 1 {
+		var point *knownPoint
+		var to route
+		if d.tried[explored] >= len(explorations) && d.rng.IntN(1+visitsPerExploration) > 0 {
+			point, to = h.nextPoint(d.rng, isUsable)
+		}
+		if point == nil {
+			t.Faults = d.appendMove(t.Faults, explorations[d.tried[explored]%len(explorations)]())
+			d.tried[explored]++
+			continue
+		}
+		t.Faults = d.appendMove(t.Faults, d.visitMove(to, h.visitsOf(point)))
+		for _, line := range slices.Backward(t.Faults) {
+			if crashOf(line) != nil {
+				t.visits = append(t.visits, line)
+				break
+			}
+		}
+		point.pending++
+	}
+	if crashes := d.crashFaults(nemesis.AtAll); len(crashes) > 0 { // which shows what the visits have left on the disks
+		t.Faults = d.appendMove(t.Faults, d.singleFaultMove(d.pickCrash(crashes, true)))
+	}
+	t.Faults = d.endSchedule(t.Faults)
+	t.isCrashTrial = true
+}
+
+// isUsableRoute reports whether a trial with some flags can repeat a route, without a crash that has led to a finding.
+func (h *Hunt) isUsableRoute(d *scheduleGenerator, r route, flags []Flag) bool {
+	lacksSetting := slices.ContainsFunc(r.serverSettings, func(f Flag) bool { return !slices.Contains(flags, f) })
+	steps, err := nemesis.ParseSteps([]byte(Trial{Faults: r.lines}.scheduleText()), "", d.settings)
+	return !lacksSetting && err == nil && !slices.ContainsFunc(steps, func(step nemesis.Step) bool {
+		point, hasPoint := step.CrashPoint()
+		isPossible := slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Name() == step.Fault().Name() && d.canOverlap(f) })
+		return (step.Awaits() == "" && !isPossible) || (hasPoint && h.state.hasFindingAt(point))
+	})
+}
+
+// explorations returns moves that make nodes recover, vote, repair their logs and catch up.
+func (d *scheduleGenerator) explorations() []func() []Fault {
+	moves := []func() []Fault{func() []Fault {
+		return []Fault{d.openingLine(), {0, timeStep, d.pickWeighted(d.crashFaults(nemesis.AtNode)).Name()}}
+	}}
+	deposers := filterFaults(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && d.canOverlap(f) })
+	for _, some := range [][]nemesis.Fault{filterFaults(deposers, onNetwork), filterFaults(deposers, causesCrashRecovery)} {
+		if len(some) > 0 && d.failsOver() {
+			moves = append(moves, func() []Fault { return d.deposeMove(d.pickWeighted(some)) })
+		}
+	}
+	stoppers := d.followerStoppingFaults()
+	for i, some := range [][]nemesis.Fault{stoppers, filterFaults(stoppers, causesCrashRecovery), filterFaults(stoppers, onNetwork)} {
+		if len(some) > 0 {
+			moves = append(moves, func() []Fault { return d.absenceMove(d.pickWeighted(some), i == 0) })
+		}
+	}
+	return moves
+}
+
+// absenceMove takes a follower away for long enough to fall far behind. With inNewTerm, the leader restarts meanwhile.
+func (d *scheduleGenerator) absenceMove(f nemesis.Fault, inNewTerm bool) []Fault {
+	back := min(d.randomDuration(2, 4)*pickRandom(d.rng, []time.Duration{1, 1, 2}), maxAbsence)
+	move := []Fault{d.openingLine(), {0, back, f.Name() + " " + d.shuffledFollowers()[0]}}
+	if killers := d.crashFaults(nemesis.AtLeader); inNewTerm && len(killers) > 0 {
+		at := back / 2 / timeStep * timeStep
+		move = append(move, Fault{at, timeStep, d.pickWeighted(killers).Name()}, d.awaitWrite(at+2*timeStep))
+	}
+	return move
+}
+
+// pickCrash picks a power loss or a kill, or else the other.
+func (d *scheduleGenerator) pickCrash(crashes []nemesis.Fault, powerLoss bool) nemesis.Fault {
+	if some := filterFaults(crashes, func(f nemesis.Fault) bool { return f.Traits().Any(histories.CutsPower) == powerLoss }); len(some) > 0 {
+		crashes = some
+	}
+	return d.pickWeighted(crashes)
+}
+
+// awaitWrite returns a line that waits for a write, but not for long, since too few nodes may be up.
+func (d *scheduleGenerator) awaitWrite(at time.Duration) Fault {
+	return Fault{at, min(d.writeTimeout, 8*d.failover), nemesis.Written.Await()}
+}
+
+// visitMove returns the nth visit of the point at the end of a route.
+func (d *scheduleGenerator) visitMove(r route, nth int) []Fault {
+	then := aftermaths[nth%len(aftermaths)]
+	lead := d.randomDuration(0.1, 0.4) // for which other followers miss writes before the crash
+	move := shiftLines(r.lines, lead)
+	at := r.ScriptTime + lead
+	isInForce := func(line Fault) bool { return !line.isAwait() && !line.hasEvent() && line.At+line.For > at }
+	if then != onlyRestart && !slices.ContainsFunc(move, isInForce) {
+		move = append(move, d.otherFollowersAway(r.Node, at-lead, lead+timeStep)...)
+	}
+
+	// The wait begins just before the route's last change, which the node may answer at once. The clock then
+	// stops until the crash, so the faults in force last until then.
+	armed := at - timeStep
+	if slices.ContainsFunc(move, func(line Fault) bool { return line.isAwait() && line.At >= armed }) {
+		armed = at
+	}
+	crash := d.pickCrash(d.crashFaults(nemesis.AtNode), visitCutsPower[nth%len(visitCutsPower)])
+	limit := min(2*r.Delay+3*d.failover, d.writeTimeout).Round(timeStep)
+	crashed := at + timeStep
+	after, othersBack := d.aftermathLines(then, r.Role, crashed+timeStep)
+	for i, line := range move {
+		if isInForce(line) {
+			move[i].For = othersBack - line.At
+		}
+	}
+	return inOrder(slices.Concat(move, []Fault{
+		{armed, 5 * timeStep, fmt.Sprintf("%s on %v #1 within %v", crash.Name(), r.CrashPoint, limit)},
+		{crashed, limit + d.writeTimeout, nemesis.Triggered.Await()},
+	}, after))
+}
+
+// otherFollowersAway kills as many followers besides a node as leave a majority, so that every write needs that node.
+func (d *scheduleGenerator) otherFollowersAway(node string, at, length time.Duration) []Fault {
+	if len(d.followerStoppingFaults()) == 0 || d.settings.Shape.Roles != (systems.RoleSizes{}) {
+		return nil
+	}
+	others := slices.DeleteFunc(d.shuffledFollowers(), func(name string) bool { return name == node })
+	kill := d.pickCrash(d.crashFaults(nemesis.AtNode), false)
+	return []Fault{{at, length, kill.Name() + " " + strings.Join(others[:(d.replicaCount()-1)/2], " ")}}
+}
+
+// aftermathLines returns the lines that follow the crash of a node with some role, from a time on. othersBack is when
+// the faults end that were in force at the crash.
+func (d *scheduleGenerator) aftermathLines(then aftermath, role string, at time.Duration) (lines []Fault, othersBack time.Duration) {
+	removers := d.crashFaults(nemesis.AtAll)
+	if then == letLead && role != string(nemesis.AtLeader) || len(removers) == 0 || d.settings.Shape.Roles != (systems.RoleSizes{}) {
+		removers = d.stoppingFaults(nemesis.AtLeader)
+		if role == string(nemesis.AtLeader) {
+			removers = nil
+		}
+	}
+	if then == onlyRestart || len(removers) == 0 || len(d.followerStoppingFaults()) == 0 || !d.failsOver() {
+		return []Fault{d.awaitWrite(at + 5*timeStep)}, at + 6*timeStep
+	}
+	if then == letLead && role != string(nemesis.AtLeader) {
+		lines = append(lines, d.awaitWrite(at+5*timeStep))
+		at += 5*timeStep + d.randomDuration(0.05, 0.3)
+	}
+	reads := d.randomDuration(0.3, 0.8) // for clients to see the state of the new leader
+	return append(lines, Fault{at, 6*timeStep + reads, d.pickCrash(removers, false).Name()}, d.awaitWrite(at+6*timeStep)), at + timeStep
+}

@@ -1,0 +1,140 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// CrashPoint is a step in a node's work on its files, at which a script can stop it. In a line of a script it follows "on":
+//
+//	at 1s for 1s power-loss-node on follower fsync log.* after rename currentEpoch.tmp
+//
+// The previous operation tells the steps apart that are on the same file, such as the first sync of a log after a catch-up
+// and all the later ones.
+type CrashPoint struct {
+	// Role is "leader", "follower", a systems.NodeRole, or "*" if the run knows no role.
+	Role string `json:"role"`
+	// The names of both operations are patterns of path.Match.
+	Op       systems.FileOp `json:"op"`
+	Previous systems.FileOp `json:"previous"`
+}
+
+const afterWord = "after"
+
+// fileOpKinds are the events that a node's disk reports.
+var fileOpKinds = []systems.FileOpKind{systems.FileSync, systems.FileRename, systems.FileTruncate, systems.FileRemove}
+
+// String returns the point as a script has it.
+func (p CrashPoint) String() string {
+	return strings.TrimSpace(strings.Join([]string{p.Role, string(p.Op.Kind), p.Op.Name, afterWord, string(p.Previous.Kind), p.Previous.Name}, " "))
+}
+
+// CrashPoint returns the point that the step waits for, if its event names both operations.
+func (s Step) CrashPoint() (p CrashPoint, ok bool) {
+	if s.event == nil || s.event.previous.Kind == "" {
+		return p, false
+	}
+	return CrashPoint{s.event.node, systems.FileOp{Kind: systems.FileOpKind(s.event.kind), Name: s.event.key}, s.event.previous}, true
+}
+
+// PointReached says that a node has passed a crash point during a script.
+type PointReached struct {
+	CrashPoint
+	// Node is the node's name relative to the leader, such as follower-1.
+	Node string
+	// ScriptTime is when the script last began or ended a fault, or saw an awaited event. That was Delay ago in real time.
+	ScriptTime, Delay time.Duration
+}
+
+var (
+	// numberInName matches a word that is a hexadecimal number, as in log.10000003e, and any other digits.
+	numberInName = regexp.MustCompile(`\b[[:xdigit:]]*\d[[:xdigit:]]*\b|\d+`)
+	// specialInName matches what a pattern or a line of a script cannot have literally.
+	specialInName = regexp.MustCompile(`[^\pL\pN._+,:=@~-]`)
+)
+
+// asPattern returns a node's operation with a pattern that matches the same file at any node and in any run.
+func asPattern(op systems.FileOp, node string) systems.FileOp {
+	rest, isNamedAfterNode := strings.CutPrefix(op.Name, node+".") // as its folder is
+	op.Name = numberInName.ReplaceAllString(specialInName.ReplaceAllString(rest, "?"), wildcard)
+	if isNamedAfterNode {
+		op.Name = wildcard + "." + op.Name
+	}
+	return op
+}
+
+func matchesFileOp(pattern, op systems.FileOp) bool {
+	matches, _ := path.Match(pattern.Name, op.Name) // the parser has checked the pattern
+	return matches && pattern.Kind == op.Kind
+}
+
+// roleOf returns the CrashPoint.Role of a node. The leader is the last one that the run has noticed. So a node that
+// has just been elected is still a follower, and a leader that restarts stays the leader until a successor is seen.
+func (p *injector) roleOf(node string) string {
+	leader := p.Elections.lastLeader()
+	if node == leader {
+		return leaderWord
+	}
+	for _, role := range systems.NodeRoles() {
+		if slices.Contains(systems.NodesOf(p.Cluster, role), node) {
+			return string(role)
+		}
+	}
+	if leader == "" {
+		return wildcard
+	}
+	return string(AtFollower)
+}
+
+// awaitFileOp waits until one of the nodes reaches the operation of an event, and stops its disk there until release
+// is called. For "leader" and "follower" it watches all nodes, since roles may change during the wait.
+func (p *injector) awaitFileOp(ctx context.Context, nodes []string, on *eventCondition) (node string, release func(), err error) {
+	isByRole := (on.node == leaderWord || on.node == string(AtFollower)) && !slices.Contains(systems.Breakable(p.Cluster), on.node)
+	if isByRole {
+		nodes = leaderAndFollowers(p.Cluster)
+	}
+	awaited := systems.FileOp{Kind: systems.FileOpKind(on.kind), Name: on.key}
+	return holdFirstNode(ctx, p.Cluster, nodes, func(ctx context.Context, node string, m systems.Machine) (func(), error) {
+		await := systems.MachineAbilitiesOf(m).AwaitFileOp
+		if await == nil {
+			return nil, errors.New("its disk reports only plain syncs")
+		}
+		left := on.nth
+		return await(ctx, func(op, previous systems.FileOp) bool {
+			hasRole := !isByRole || (node == p.Elections.lastLeader()) == (on.node == leaderWord)
+			if hasRole && matchesFileOp(awaited, op) && (on.previous.Kind == "" || matchesFileOp(on.previous, previous)) {
+				left--
+			}
+			return left == 0
+		})
+	})
+}
+
+// reportCrashPoints passes the points of all nodes to Nemesis.Reached, until ctx is done. Nodes without a
+// simulated disk have none.
+func (p *injector) reportCrashPoints(ctx context.Context) {
+	peers := leaderAndFollowers(p.Cluster)
+	_ = forEachNode(p.Cluster.Nodes(), func(node string) error {
+		await := systems.MachineAbilitiesOf(systems.MachineOf(p.Cluster, node)).AwaitFileOp
+		if await == nil {
+			return nil
+		}
+		_, err := await(ctx, func(op, previous systems.FileOp) bool {
+			change := p.lastChange.Load()
+			p.Reached(PointReached{
+				CrashPoint: CrashPoint{p.roleOf(node), asPattern(op, node), asPattern(previous, node)},
+				Node:       relativeNames(peers, []string{node}, p.Elections.lastLeader())[0],
+				ScriptTime: change.scriptTime, Delay: time.Since(change.realTime),
+			})
+			return false
+		})
+		return err
+	})
+}
