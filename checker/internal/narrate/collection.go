@@ -3,6 +3,7 @@ package narrate
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -96,7 +97,7 @@ func (c *collection) firstLackedWrite(read *access, fits func(*access) bool) *ac
 func (c *collection) newestWriteIn(read *access) *access {
 	k := c.key
 	present := c.elementsOf(read)
-	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, read.Completed)) {
+	for _, entry := range slices.Backward(written.InvokedBetween(k.writes, 0, read.Completed)) {
 		if present[k.History.Data.Unpack(entry.Datum)] && read.has(k.writeAccess(entry)) {
 			return k.writeAccess(entry)
 		}
@@ -109,7 +110,7 @@ func (c *collection) newestWriteIn(read *access) *access {
 func (c *collection) findUnwrittenValue(read *access) (histories.Value, bool) {
 	k := c.key
 	added := elementSet{}
-	for _, entry := range invokedBetween(k.writes, 0, read.Completed) {
+	for _, entry := range written.InvokedBetween(k.writes, 0, read.Completed) {
 		added[k.History.Data.Unpack(entry.Datum)] = true
 	}
 	elements, _ := read.value().Elements()

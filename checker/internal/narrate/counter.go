@@ -58,7 +58,7 @@ func (c *counter) toInt(x histories.Datum) int64 {
 // the zero value if there are too many.
 func (c *counter) explainSum(read *access) sumExplanation {
 	explanation, isCached := c.explanations[read]
-	begun := invokedBetween(c.additions, 0, read.Completed)
+	begun := written.InvokedBetween(c.additions, 0, read.Completed)
 	if isCached || len(begun) > maxCombinedAdditions {
 		return explanation
 	}
@@ -85,7 +85,7 @@ func (c *counter) explainSum(read *access) sumExplanation {
 
 // bitOf returns the bit that stands for an addition in a sumExplanation.
 func (c *counter) bitOf(write *access) uint {
-	return 1 << countInvokedBefore(c.additions, write.Invoked)
+	return 1 << written.CountInvokedBefore(c.additions, write.Invoked)
 }
 
 // has reports whether every combination that makes a read's sum includes an addition.
@@ -149,7 +149,7 @@ func (c *counter) mayFallAfter(position int32) bool {
 // sumSentBy returns the initial value plus all additions that began before a position.
 func (c *counter) sumSentBy(position int32) int64 {
 	sum := c.toInt(c.key.initial)
-	for _, entry := range invokedBetween(c.additions, 0, position) {
+	for _, entry := range written.InvokedBetween(c.additions, 0, position) {
 		sum += c.toInt(entry.Datum)
 	}
 	return sum
@@ -159,7 +159,7 @@ func (c *counter) sumSentBy(position int32) int64 {
 // position. last is the addition that was acknowledged last, or nil.
 func (c *counter) sumAcknowledgedBy(position int32) (sum int64, last *access) {
 	sum = c.toInt(c.key.initial)
-	for _, entry := range slices.Backward(invokedBetween(c.additions, 0, position)) {
+	for _, entry := range slices.Backward(written.InvokedBetween(c.additions, 0, position)) {
 		if entry.Outcome != histories.Happened || entry.Completed > position {
 			continue
 		}

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -184,17 +183,6 @@ func (k *keyView) accessAt(op *histories.Operation, step int32, source written.A
 	return a
 }
 
-// countInvokedBefore counts the entries that began before a position.
-func countInvokedBefore(all []written.Entry, position int32) int {
-	return sort.Search(len(all), func(i int) bool { return all[i].Invoked >= position })
-}
-
-// invokedBetween returns the entries that began at or after the position from, and before to.
-func invokedBetween(all []written.Entry, from, to int32) []written.Entry {
-	all = all[countInvokedBefore(all, from):]
-	return all[:countInvokedBefore(all, to)]
-}
-
 // readsOf returns the reads of one copy of the key. A copy, or order.Observer, is one node as seen
 // through one read path.
 func (k *keyView) readsOf(o order.Observer) []written.Entry { return k.readsByObserver()[o] }
@@ -216,14 +204,14 @@ func (k *keyView) readsByObserver() map[order.Observer][]written.Entry {
 // readsAfter returns the reads of one copy that began at or after a position.
 func (k *keyView) readsAfter(o order.Observer, position int32) []written.Entry {
 	all := k.readsOf(o)
-	return all[countInvokedBefore(all, position):]
+	return all[written.CountInvokedBefore(all, position):]
 }
 
 // readAround tries a copy's last read before a position, and then its next read. It returns the
 // first of the two for which fits returns true, or nil.
 func (k *keyView) readAround(o order.Observer, position int32, fits func(*access) bool) *access {
 	all := k.readsOf(o)
-	next := countInvokedBefore(all, position)
+	next := written.CountInvokedBefore(all, position)
 	for _, entry := range all[max(0, next-1):min(next+1, len(all))] {
 		if read := k.readAccess(entry); fits(read) {
 			return read

@@ -3,6 +3,7 @@ package narrate
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -146,7 +147,7 @@ func (r register) firstLackedWrite(read *access, fits func(*access) bool) *acces
 	if writes, _ := r.possibleWrites(read); len(writes) > 0 {
 		from = writes[len(writes)-1].Invoked
 	}
-	later := invokedBetween(k.writes, from, histories.Open)
+	later := written.InvokedBetween(k.writes, from, histories.Open)
 	for _, entry := range later[:min(len(later), maxWritesSearched)] {
 		if write := k.writeAccess(entry); read.lacks(write) && write.proofOfEffect() != nil && fits(write) {
 			return write

@@ -131,7 +131,7 @@ func (a *access) searchOtherSide(fault *recorded.Fault, end int32) (wasRead, may
 		if fault.Hits(k.History.Nodes[all[0].Node]) {
 			continue
 		}
-		all = all[:countInvokedBefore(all, end)]
+		all = all[:written.CountInvokedBefore(all, end)]
 		if len(all) == 0 || all[len(all)-1].Completed < a.Invoked {
 			continue // this node was not read after the write was sent
 		}

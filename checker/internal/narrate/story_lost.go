@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -72,7 +73,7 @@ func firstLostInSeries(write *access) *access {
 	if !k.holdsOneValue() || write.F.HasSteps() {
 		return write
 	}
-	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, write.Invoked)) {
+	for _, entry := range slices.Backward(written.InvokedBetween(k.writes, 0, write.Invoked)) {
 		if entry.Node != write.Node || entry.Outcome != histories.Happened {
 			continue
 		}
@@ -127,7 +128,7 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 // be nil. It looks at the reads soon after the write, the final reads and the reads of the witness.
 func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *access) {
 	k := write.key
-	later := invokedBetween(k.reads, write.Completed, histories.Open)
+	later := written.InvokedBetween(k.reads, write.Completed, histories.Open)
 	// The limit only bounds the cost. It is lower for sets, whose reads are costly to examine, and
 	// whose final reads show the loss anyway.
 	maxReads := 10

@@ -128,5 +128,5 @@ func (s *storyFinder) findLowFinalSum() *StoryBuilder {
 
 // anyFinalRead reports whether fits returns true for some final read of the key.
 func (k *keyView) anyFinalRead(fits func(*access) bool) bool {
-	return slices.ContainsFunc(invokedBetween(k.reads, k.finalReadsFrom+1, histories.Open), func(entry written.Entry) bool { return fits(k.readAccess(entry)) })
+	return slices.ContainsFunc(written.InvokedBetween(k.reads, k.finalReadsFrom+1, histories.Open), func(entry written.Entry) bool { return fits(k.readAccess(entry)) })
 }

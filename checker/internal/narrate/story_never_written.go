@@ -89,7 +89,7 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 
 // lastWriteBefore returns the last write that was acknowledged before a read began, or nil.
 func (k *keyView) lastWriteBefore(read *access) *access {
-	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, read.Invoked)) {
+	for _, entry := range slices.Backward(written.InvokedBetween(k.writes, 0, read.Invoked)) {
 		if entry.Outcome == histories.Happened && entry.Precedes(read.Operation) {
 			return k.writeAccess(entry)
 		}

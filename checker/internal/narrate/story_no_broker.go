@@ -86,7 +86,7 @@ func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 		if s.isControllerRead(first) {
 			continue
 		}
-		next := countInvokedBefore(all, later.Completed)
+		next := written.CountInvokedBefore(all, later.Completed)
 		wasReadAfterwards := next < len(all)
 		if first.Node == 0 || !wasReadAfterwards || k.anyMayHave(all[:next+1], missed) {
 			return false

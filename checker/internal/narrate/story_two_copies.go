@@ -253,7 +253,7 @@ func (s *storyFinder) firstReadOfVersion(a *access) *access {
 	if !a.isWrite {
 		return a
 	}
-	for _, e := range invokedBetween(a.key.reads, a.Invoked, histories.Open) {
+	for _, e := range written.InvokedBetween(a.key.reads, a.Invoked, histories.Open) {
 		if e.Datum != a.datum {
 			continue
 		}

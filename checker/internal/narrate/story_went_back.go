@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -59,7 +60,7 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 // returns true. It returns nil if it finds none. It does not examine every read (see gallopingSearch).
 func (a *access) earlierRead(fits func(*access) bool) *access {
 	k := a.key
-	earlier := invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
+	earlier := written.InvokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
 	stepsBack := gallopingSearch(len(earlier), func(i int) bool {
 		read := k.readAccess(earlier[len(earlier)-1-i])
 		return read.Precedes(a.Operation) && fits(read)

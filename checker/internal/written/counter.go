@@ -140,7 +140,7 @@ func (c *counter) firstReads() (all []FirstRead) {
 		}
 		isDuringAdd := add.Invoked < read.Completed && read.Completed < add.Completed
 		if isDuringAdd && c.intOf(add.Datum) > 0 {
-			all = append(all, FirstRead{Read: read, Writes: c.adds[n:invokedBefore(c.adds, read.Completed)]})
+			all = append(all, FirstRead{Read: read, Writes: c.adds[n:CountInvokedBefore(c.adds, read.Completed)]})
 		}
 	}
 	return all

@@ -297,19 +297,19 @@ func (o opaqueObject) firstReads() []FirstRead {
 	return o.overwrites.firstReadsOfNewValues()
 }
 
-// invokedBefore counts the entries that were sent before a position. The entries must be in order of
+// CountInvokedBefore counts the entries that were sent before a position. The entries must be in order of
 // invocation.
-func invokedBefore(entries []Entry, position int32) int {
+func CountInvokedBefore(entries []Entry, position int32) int {
 	return sort.Search(len(entries), func(i int) bool { return entries[i].Invoked >= position })
 }
 
-// invokedBeforeNearStart is like invokedBefore, and faster if the count is small.
+// invokedBeforeNearStart is like CountInvokedBefore, and faster if the count is small.
 func invokedBeforeNearStart(entries []Entry, position int32) int {
 	limit := 1
 	for limit < len(entries) && entries[limit].Invoked < position {
 		limit *= 2
 	}
-	return invokedBefore(entries[:min(limit, len(entries))], position)
+	return CountInvokedBefore(entries[:min(limit, len(entries))], position)
 }
 
 // acknowledgement returns the operation of a write if it succeeded, and otherwise nil.

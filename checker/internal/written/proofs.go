@@ -47,7 +47,7 @@ func (x *Index) Sources(key Key, read Entry, limit int) (writes []Entry) {
 	switch object := x.objectOf(key).(type) {
 	case *set:
 		if e := object.elements[x.h.Data.Unpack(read.Datum)]; e != nil {
-			return e.adds[:min(limit, invokedBefore(e.adds, read.Completed))]
+			return e.adds[:min(limit, CountInvokedBefore(e.adds, read.Completed))]
 		}
 	case *Register:
 		candidates := object.candidates(read)
@@ -92,7 +92,7 @@ func (s *set) firstProofOf(add Entry) *histories.Operation {
 	if e == nil || e.shownBy == nil {
 		return nil
 	}
-	isOnlyAddSoFar := e.adds[0] == add && invokedBefore(e.adds, e.shownBy.Completed) == 1
+	isOnlyAddSoFar := e.adds[0] == add && CountInvokedBefore(e.adds, e.shownBy.Completed) == 1
 	if !isOnlyAddSoFar {
 		return nil
 	}

@@ -314,6 +314,6 @@ func (r *Register) mayHideMiss(read Entry) bool {
 // InvokedBetween returns the entries that were sent at or after the position from, and before the
 // position to.
 func InvokedBetween(all []Entry, from, to int32) []Entry {
-	all = all[invokedBefore(all, from):]
-	return all[:invokedBefore(all, to)]
+	all = all[CountInvokedBefore(all, from):]
+	return all[:CountInvokedBefore(all, to)]
 }

@@ -135,7 +135,7 @@ func (r *Register) WriteOf(op *histories.Operation) *Write {
 
 // indexOfWrite is like WriteOf, but returns an index into writes, or -1. It does not need the table.
 func (r *Register) indexOfWrite(op *histories.Operation) int32 {
-	n := invokedBefore(r.writes, op.Invoked+1) - 1 // the last write that began no later than op
+	n := CountInvokedBefore(r.writes, op.Invoked+1) - 1 // the last write that began no later than op
 	if n < 0 || r.writes[n].Invoked != op.Invoked {
 		return -1
 	}

@@ -94,7 +94,7 @@ func (*set) mayHideMiss(Entry) bool { return false }
 // firstReads returns the reads that showed an element before any addition of it was acknowledged.
 func (s *set) firstReads() (all []FirstRead) {
 	for _, e := range s.shown {
-		adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)] // the additions sent by then
+		adds := e.adds[:CountInvokedBefore(e.adds, e.shownBy.Completed)] // the additions sent by then
 		if e.shownBy.F == histories.Read && len(adds) > 0 {
 			all = append(all, FirstRead{Read: e.shownBy, Writes: adds})
 		}
