@@ -83,7 +83,7 @@ func CompareMarkdown(w io.Writer, c *Comparison) error {
 	o := c.Opening()
 	m.part("## stalemate" + cmp.Or(prefixed(" compare: ", inline(o.Answer)), ": troubles by systems") + "\n\n")
 	m.reservations(o.Reasons)
-	m.writeParagraphs(o.Gaps...)
+	m.paragraphs(o.Gaps...)
 	g := grid.Of(c.Troubles)
 	m.troubleTable(g)
 	for _, r := range g.Rows {

@@ -81,16 +81,16 @@ func (m *markdown) troubleTable(g grid.Grid) {
 		b.WriteString("|\n")
 	}
 	m.part(b.String() + "\n")
-	m.writeParagraphs(g.Legend(), grid.Moral)
+	m.paragraphs(g.Legend(), grid.Moral)
 	m.reservations(g.Glossary())
 }
 
 func (m *markdown) troubleStories(r grid.Row) {
 	m.part("### " + inline(r.Trouble) + " (" + r.Where() + ")\n\n")
-	m.writeParagraphs(strings.Join(r.Sentences(), " "))
+	m.paragraphs(strings.Join(r.Sentences(), " "))
 	for _, s := range append(r.Stories(), r.FurtherStories()...) {
 		m.part("#### " + inline(s.Subject+": "+s.Word) + "\n\n")
-		m.writeParagraphs(s.Text, s.Cause, s.MomentText)
+		m.paragraphs(s.Text, s.Cause, s.MomentText)
 		if s.Copies != nil && s.Verdict == checker.ClassDivergent {
 			m.writeCopies(s.Episode)
 		}
@@ -98,11 +98,5 @@ func (m *markdown) troubleStories(r grid.Row) {
 		if s.Dir != "" {
 			m.part("The run is in " + code(s.Dir) + ".\n\n")
 		}
-	}
-}
-
-func (m *markdown) writeParagraphs(texts ...string) {
-	for _, text := range withoutEmpty(texts...) {
-		m.part(inline(text) + "\n\n")
 	}
 }

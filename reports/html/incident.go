@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
-	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
 // The measures of the picture, in pixels.
@@ -47,7 +46,7 @@ type incidentFigure struct {
 func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
 	title := incident.Summary()
 	if incident.DeposedLeader || incident.Node == "" { // otherwise it begins with a name
-		title = capital.Always(title)
+		title = english.Capitalized(title)
 	}
 	if incident.Path != "" {
 		title += " on path " + incident.Path

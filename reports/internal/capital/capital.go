@@ -9,9 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Always capitalizes a text that is known not to begin with a name.
-func Always(text string) string { return english.Capitalized(text) }
-
 // UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
 // and levels, whose case matters, and anything else that is not a plain word, such as n1.
 func UnlessName(text string, v *checker.Verdict) string {
@@ -20,7 +17,7 @@ func UnlessName(text string, v *checker.Verdict) string {
 	if !isWord || isName(first, v) {
 		return text
 	}
-	return Always(text)
+	return english.Capitalized(text)
 }
 
 // isName reports whether a verdict knows a word as the name of something.
