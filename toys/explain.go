@@ -39,7 +39,7 @@ func CauseOf(a *checker.Anomaly) string {
 // and follows the way of that change to the node in the trace.
 func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change) {
 	kills := killsIn(trace, v.Tested)
-	explainPaths(system, v, trace, truth, kills)
+	setCauses(v, func(a *checker.Anomaly) string { return cause(system, a, trace, truth, kills) })
 	x := storyExplainer{system: system, trace: trace, truth: truth, kills: kills}
 	for i := range v.Episodes {
 		x.explain(&v.Episodes[i])
@@ -52,12 +52,13 @@ func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []proto
 	}
 }
 
-func explainPaths(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change, kills []kill) {
+// setCauses sets the cause of each anomaly of a verdict and of its paths.
+func setCauses(v *checker.Verdict, causeOf func(*checker.Anomaly) string) {
 	for i := range v.Anomalies {
-		v.Anomalies[i].Cause = cause(system, &v.Anomalies[i], trace, truth, kills)
+		v.Anomalies[i].Cause = causeOf(&v.Anomalies[i])
 	}
 	for _, p := range v.Paths {
-		explainPaths(system, p, trace, truth, kills)
+		setCauses(p, causeOf)
 	}
 }
 
@@ -228,12 +229,7 @@ func (p *latePush) cause() string {
 // ExplainTopics sets the causes of the anomalies of a verdict on topics: why a node did not
 // know that a topic was deleted.
 func ExplainTopics(system string, v *checker.Verdict, trace []sim.Entry) {
-	for i := range v.Anomalies {
-		v.Anomalies[i].Cause = topicCause(system, &v.Anomalies[i], trace)
-	}
-	for _, p := range v.Paths {
-		ExplainTopics(system, p, trace)
-	}
+	setCauses(v, func(a *checker.Anomaly) string { return topicCause(system, a, trace) })
 }
 
 func topicCause(system string, a *checker.Anomaly, trace []sim.Entry) string {
@@ -280,12 +276,7 @@ const CauseDeposed = "answered by a deposed leader"
 // ExplainData sets the causes of the anomalies of a verdict on data. It checks whether the
 // broker that answered a read still led the partition.
 func ExplainData(v *checker.Verdict, truth []protocol.Change) {
-	for i := range v.Anomalies {
-		v.Anomalies[i].Cause = dataCause(&v.Anomalies[i], truth)
-	}
-	for _, p := range v.Paths {
-		ExplainData(p, truth)
-	}
+	setCauses(v, func(a *checker.Anomaly) string { return dataCause(a, truth) })
 }
 
 func dataCause(a *checker.Anomaly, truth []protocol.Change) string {

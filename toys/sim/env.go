@@ -25,7 +25,6 @@ func (e *env) effect() bool {
 		return false
 	}
 	h := e.host
-	h.effects++
 	if h.fuse > 0 {
 		if h.fuse--; h.fuse == 0 {
 			if h.blow == nil {

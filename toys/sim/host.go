@@ -36,9 +36,8 @@ type host struct {
 	disk  *disk
 	clock clock
 
-	effects uint64 // counts calls to the Env
-	fuse    uint64 // effects left until blow is called; 0 means never
-	blow    func() // nil means a crash
+	fuse uint64 // effects left until blow is called; 0 means never
+	blow func() // nil means a crash
 }
 
 // start boots the node, unless it is up or a fault keeps it down.
@@ -54,7 +53,7 @@ func (h *host) start() {
 		h.server.catchUp()
 		return
 	}
-	h.effects, h.fuse = 0, 0
+	h.fuse = 0
 	h.env = &env{host: h, rand: w.stream("node "+string(h.id), uint64(h.life))}
 	if w.store != nil && !h.client {
 		h.env.session = newSession(h.env, w.store)

@@ -3,7 +3,6 @@ package sim
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -44,7 +43,6 @@ type Store struct {
 	servers  []*storeServer
 	sessions map[int64]*ensembleSession
 	lastID   int64
-	random   *rand.Rand
 }
 
 // Txn is one committed write.
@@ -92,7 +90,6 @@ func newStore(w *World, config StoreConfig) *Store {
 		config:   config,
 		tree:     tree{},
 		sessions: map[int64]*ensembleSession{},
-		random:   w.stream("store", 0),
 	}
 	s.tree.node("/").revisions = []revision{{exists: true}}
 	for i := range config.Servers {
