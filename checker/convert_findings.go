@@ -5,7 +5,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file copies the findings of the internal packages into the public types. It decides nothing.
@@ -25,11 +25,11 @@ func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 		Format: Format, Model: model, Promise: Level(f.Promise), Levels: convertAnswers[Level, Answer](f.Levels),
 		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy),
 		Operations: f.Operations, Reads: f.Reads, Unknown: f.Unknown,
-		Anomalies: convertAll(f.Anomalies, anomalyOf), AnomalyCounts: countsOf(f.AnomalyCounts), MayHide: f.MayHide,
+		Anomalies: xslices.ConvertAll(f.Anomalies, anomalyOf), AnomalyCounts: countsOf(f.AnomalyCounts), MayHide: f.MayHide,
 		Measured: f.Measured, LowerBounds: f.LowerBounds, StaleReads: f.StaleReads, Untimed: f.Untimed,
 		StalenessMS: Spread(f.StalenessMS), VersionsBehind: Spread(f.VersionsBehind), StalenessMostMS: (*Spread)(f.StalenessMostMS),
-		Nodes: convertAll(f.Nodes, shareOf), Keys: convertAll(f.Keys, shareOf),
-		Convergence:  convertAll(f.Convergence, func(c findings.Convergence) Convergence { return Convergence(c) }),
+		Nodes: xslices.ConvertAll(f.Nodes, shareOf), Keys: xslices.ConvertAll(f.Keys, shareOf),
+		Convergence:  xslices.ConvertAll(f.Convergence, func(c findings.Convergence) Convergence { return Convergence(c) }),
 		MoreEpisodes: len(f.OmittedPeriods), Warnings: []string{}, hasInternalError: f.HasInternalError,
 	}
 	if e := f.Elements; e != nil {
@@ -60,7 +60,7 @@ func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 func anomalyOf(a explain.Anomaly) Anomaly {
 	return Anomaly{
 		Kind: Kind(a.Kind), Key: a.Key, Node: a.Node, Text: a.Text, Claim: a.Claim,
-		Witness: convertAll(a.Witness, witnessOf), Cycle: convertAll(a.Cycle, func(l explain.Link) Link { return Link(l) }),
+		Witness: xslices.ConvertAll(a.Witness, witnessOf), Cycle: xslices.ConvertAll(a.Cycle, func(l explain.Link) Link { return Link(l) }),
 	}
 }
 
@@ -97,10 +97,5 @@ func convertAnswers[ToLevel, ToAnswer, FromLevel, FromAnswer ~string](answers ma
 
 // convertNames converts between the names of package level and the public types for them.
 func convertNames[To, From ~string](names []From) []To {
-	return convertAll(names, func(name From) To { return To(name) })
-}
-
-// convertAll converts each element of a slice. A nil slice stays nil.
-func convertAll[From, To any](all []From, convert func(From) To) []To {
-	return recorded.ConvertAll(all, convert)
+	return xslices.ConvertAll(names, func(name From) To { return To(name) })
 }

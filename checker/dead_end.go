@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
@@ -67,7 +68,7 @@ func (v *Verdict) addDeadEnds(ctx context.Context, h *histories.History, d *cata
 		if a == nil || (promise != Linearizable && a.Kind != KindStale && a.Kind != KindNotLinearizable) {
 			return
 		}
-		proof := convertAll(a.Witness, func(w Witness) int32 { return int32(w.Index) })
+		proof := xslices.ConvertAll(a.Witness, func(w Witness) int32 { return int32(w.Index) })
 		if found := finder.Find(ctx, proof); found != nil {
 			a.DeadEnd = deadEndOf(h, found)
 		}
@@ -92,9 +93,9 @@ func (v *Verdict) addDeadEnds(ctx context.Context, h *histories.History, d *cata
 
 func deadEndOf(h *histories.History, found *deadend.DeadEnd) *DeadEnd {
 	firstFew := func(ops []int32) []int {
-		return convertAll(ops[:min(len(ops), maxDeadEndOperations)], func(op int32) int { return int(op) })
+		return xslices.ConvertAll(ops[:min(len(ops), maxDeadEndOperations)], func(op int32) int { return int(op) })
 	}
-	states := shorten.Among(append(convertAll(found.Order, func(s deadend.Step) string { return s.State }), found.State), maxStateWidth)
+	states := shorten.Among(append(xslices.ConvertAll(found.Order, func(s deadend.Step) string { return s.State }), found.State), maxStateWidth)
 	d := &DeadEnd{
 		Operation: int(found.Stuck), Order: []OrderStep{}, Earlier: max(0, len(found.Order)-maxDeadEndOperations), State: states.Of(found.State),
 		Possible: found.Possible, Skipped: firstFew(found.Skipped), Unplaced: firstFew(found.Unplaced),
@@ -125,7 +126,7 @@ func (d *DeadEnd) describeEnd(h *histories.History) string {
 		text = fmt.Sprintf("The longest valid order has %s, and ends in the state %s.", english.Count(steps, "operation"), d.State)
 	}
 	stuck := operationAt(h, d.Operation)
-	possible := strings.Join(convertAll(d.Possible, func(result histories.Value) string { return describeResult(h, stuck, result) }), " or ")
+	possible := strings.Join(xslices.ConvertAll(d.Possible, func(result histories.Value) string { return describeResult(h, stuck, result) }), " or ")
 	switch {
 	case possible == "":
 		return text

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A check finds the facts first, and applies requirements last:
@@ -89,7 +90,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 		own := recorded.IndexOf(h, e.OwnWrite)
 		read := recorded.IndexOf(h, e.Read)
 		proof := Anomaly{
-			Kind: KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: convertAll(x.Witness(write, own, read), witnessOf),
+			Kind: KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: xslices.ConvertAll(x.Witness(write, own, read), witnessOf),
 			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
 		}
 		v.limitOrderedLag(path, Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)

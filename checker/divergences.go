@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
@@ -447,7 +448,7 @@ func (s storyWriter) causesOfProof(proof *Anomaly) []*recorded.Fault {
 	if len(faults) == 0 || len(proof.Witness) == 0 {
 		return nil
 	}
-	ops := convertAll(proof.Witness, func(w Witness) int32 {
+	ops := xslices.ConvertAll(proof.Witness, func(w Witness) int32 {
 		return recorded.IndexOf(s.History, &recorded.InvokedAfter(s.History, int32(w.Index-1))[0])
 	})
 	if cuts := incident.CutsDuringWrites(s.History, faults, ops); len(cuts) > 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Facts is what the conditions of a policy are decided from, besides the levels, the failovers and the
@@ -85,8 +86,8 @@ func (f *Facts) addEpisodes(v *Verdict) {
 
 // addTo passes the deposed leaders and the open reads on to package leaders.
 func (f *Facts) addTo(findings *leaders.Findings) {
-	findings.Deposed = convertAll(f.DeposedLeaders, func(d DeposedLeader) leaders.Answer { return leaders.Violated(d.Text, d.Assumes) })
-	findings.Open = convertAll(f.OpenReads, func(open *OpenRead) *leaders.OpenRead { return (*leaders.OpenRead)(open) })
+	findings.Deposed = xslices.ConvertAll(f.DeposedLeaders, func(d DeposedLeader) leaders.Answer { return leaders.Violated(d.Text, d.Assumes) })
+	findings.Open = xslices.ConvertAll(f.OpenReads, func(open *OpenRead) *leaders.OpenRead { return (*leaders.OpenRead)(open) })
 }
 
 // IsInDoubt reports whether the history shows less than it seems to, so that nothing may pass. See Doubt.

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Failover measures one change of leader, from the node Old to the node New. It shows whether Old
@@ -101,7 +102,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 		return
 	}
 	// measured says for each path whether all its stale reads are known.
-	measured := convertAll(h.Paths, func(path string) bool { return v.verdictOfPath(path).hasAllStaleReads(d) })
+	measured := xslices.ConvertAll(h.Paths, func(path string) bool { return v.verdictOfPath(path).hasAllStaleReads(d) })
 	// wrongReads has the episodes of deposed leaders, by the position of their last read. It also has
 	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
 	// zero value, so that their stale reads are not counted against a deposed leader.
@@ -123,7 +124,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 	v.Facts.ReadsOnlyUnchangedKeys = hasReads && test == nil
 	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
-	v.Failovers = convertAll(overlaps.Failovers, failoverOf)
+	v.Failovers = xslices.ConvertAll(overlaps.Failovers, failoverOf)
 	v.LeaderBasis = &LeaderBasis{
 		Cleared: v.leaderBasis().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
 		Unmeasured: unmeasured, UnaskedMS: overlaps.UnaskedMS, UnknownNodes: timeline.HasUnknownNodes(),

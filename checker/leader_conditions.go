@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file answers the requirements about leaders, such as --fail-on stale-leader and
@@ -84,7 +85,7 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	facts := v.KnownFacts()
 	f := &leaders.Findings{
 		Basis:         v.leaderBasis(),
-		Failovers:     convertAll(v.Failovers, Failover.forConditions),
+		Failovers:     xslices.ConvertAll(v.Failovers, Failover.forConditions),
 		LateAnswer:    (*leaders.OpenRead)(v.LateAnswer),
 		NamesLeaders:  v.NamesLeaders(),
 		HasTimes:      operationsHaveTimes && termsHaveTimes,

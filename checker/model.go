@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -81,7 +82,7 @@ var (
 
 // Models lists the built-in models.
 func Models() []Model {
-	return convertAll(catalog.All, func(d *catalog.Descriptor) Model { return Model{d} })
+	return xslices.ConvertAll(catalog.All, func(d *catalog.Descriptor) Model { return Model{d} })
 }
 
 // ParseModel returns the model with the given name; "" means the zero Model.
@@ -90,7 +91,7 @@ func ParseModel(name string) (Model, error) {
 	if n := slices.IndexFunc(all, func(m Model) bool { return m.String() == name }); n >= 0 {
 		return all[n], nil
 	}
-	known := convertAll(Models(), Model.String)
+	known := xslices.ConvertAll(Models(), Model.String)
 	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, catalog.ModelsCommand))
 }
 

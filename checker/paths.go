@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/transactions"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file checks each read path of a history, and then the reads of all paths together. Package readpath says which
@@ -243,7 +244,7 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 	// Paths that each keep their promise may still contradict each other, so check them together.
 	// The user may name the level for this check in Promises[Together]. The default is the
 	// strongest level that every path promises.
-	promises := convertAll(paths, promiseOf)
+	promises := xslices.ConvertAll(paths, promiseOf)
 	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[Together], readpath.CommonPromise(c, promises)))
 	if err != nil {
 		return nil, err
@@ -302,7 +303,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict
 	if group := paths[Together]; group != nil && group != allPaths {
 		out.allPaths = allPaths
 	}
-	out.Within = convertAll(findings.ComparePathsOfNodes(c.History), withinOf)
+	out.Within = xslices.ConvertAll(findings.ComparePathsOfNodes(c.History), withinOf)
 	out.warnOfAll(warningsOfHistory(c.History))
 	engines := map[linear.Engine]bool{}
 	for _, name := range names {

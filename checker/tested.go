@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Tested summarizes what a history put to the test: its operations, faults and changes of leader.
@@ -158,7 +159,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
 	timeline := prepare.State{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &prepare.Options{})
 	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: (*Stall)(writes.TimeAfterLastSuccess(faults))}
-	t.LeaderChanges = convertAll(timeline.Failovers.Changes(), func(c leaders.LeaderChange) LeaderChange { return LeaderChange(c) })
+	t.LeaderChanges = xslices.ConvertAll(timeline.Failovers.Changes(), func(c leaders.LeaderChange) LeaderChange { return LeaderChange(c) })
 	t.LedKeys = timeline.Scopes.LedKeys()
 	for i := range faults {
 		f := &faults[i]

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -80,5 +81,5 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 }
 
 func (v *Verdict) namesOf(set Assumptions) []string {
-	return convertAll(v.Explain(set), func(a Assumption) string { return a.Name })
+	return xslices.ConvertAll(v.Explain(set), func(a Assumption) string { return a.Name })
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -129,7 +129,7 @@ func warnOfNilReads(c *prepare.Input, v *Verdict) {
 		return
 	}
 	actions := c.Spec.Actions(c.History)
-	ignored := recorded.Count(c.History.Operations, func(op histories.Operation) bool {
+	ignored := xslices.Count(c.History.Operations, func(op histories.Operation) bool {
 		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
 	})
 	if ignored > 0 {

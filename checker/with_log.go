@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // WithLog is the result of checking the history a second time, with the outcomes from the system's own log. The log may
@@ -75,7 +76,7 @@ func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, l
 	contradictions, counts := r.Contradictions(h)
 	v.WithLog = &WithLog{
 		Complete: log.Complete, Writes: len(log.Writes), Happened: r.Happened, Never: r.Never, Open: r.Open,
-		Anomalies: append([]Anomaly{}, convertAll(contradictions, anomalyOf)...), AnomalyCounts: countsOf(counts),
+		Anomalies: append([]Anomaly{}, xslices.ConvertAll(contradictions, anomalyOf)...), AnomalyCounts: countsOf(counts),
 	}
 	if r.Changed() {
 		j, err := checkSeen(ctx, r.History, o, state)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // contactLine is a copy of a line about a broker's registration or start.
@@ -58,7 +58,7 @@ func (c missedChangeCause) String() string {
 	if c == nil {
 		return ""
 	}
-	reasons := recorded.ConvertAll(c, func(f *kafkalogs.Fact) string { return f.Why })
+	reasons := xslices.ConvertAll(c, func(f *kafkalogs.Fact) string { return f.Why })
 	return "; the likely cause is that " + strings.Join(reasons, ", and ")
 }
 

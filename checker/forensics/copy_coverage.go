@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -212,7 +212,7 @@ func (a *analysis) reserveUnknownBrokers(c *copyComparison) {
 			return
 		}
 	}
-	answers := recorded.Count(c.copies, isFromAnyBroker)
+	answers := xslices.Count(c.copies, isFromAnyBroker)
 	if answers > 1 && len(c.Differences) == 0 {
 		a.report.hasUncomparedCopies = true
 		a.reserve(anyBroker + "So one broker may have given all of its answers. `kcat -L` names the broker that answered")

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -102,7 +102,7 @@ func partitionOf(item kafkameta.Item) string {
 
 // copiesWithItem returns the copies that have a value for the item of a difference.
 func (c *copyComparison) copiesWithItem(d *kafkameta.Difference) []*metadataCopy {
-	return recorded.ConvertAll(d.Cells, func(cell kafkameta.Cell) *metadataCopy { return c.bySource[cell.Source] })
+	return xslices.ConvertAll(d.Cells, func(cell kafkameta.Cell) *metadataCopy { return c.bySource[cell.Source] })
 }
 
 // reclassifyDifference corrects the class of a difference with what only saved files show, or fail to show.

@@ -3,7 +3,7 @@ package forensics
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -58,7 +58,7 @@ func answersByListener(copies []*metadataCopy) [][]*metadataCopy {
 			byNumber[c.listener] = append(byNumber[c.listener], c)
 		}
 	}
-	return recorded.ValuesByKey(byNumber)
+	return xslices.ValuesByKey(byNumber)
 }
 
 // brokerDifferences compares the brokers in copies whose answers came through several listeners.

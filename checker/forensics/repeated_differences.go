@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -62,7 +62,7 @@ func (c *copyComparison) historyOf(d *kafkameta.Difference) itemHistory {
 
 // differenceAmong compares one item in some copies, and returns nil if they agree.
 func differenceAmong(item kafkameta.Item, readings []itemReading) *kafkameta.Difference {
-	parts := recorded.ConvertAll(readings, func(r itemReading) *metadataCopy { return r.held.partAround(item) })
+	parts := xslices.ConvertAll(readings, func(r itemReading) *metadataCopy { return r.held.partAround(item) })
 	differences := compareCopies(parts).Differences
 	position := slices.IndexFunc(differences, func(d kafkameta.Difference) bool { return d.Item == item })
 	if position < 0 {

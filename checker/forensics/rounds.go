@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -145,7 +145,7 @@ func (s readingSeries) last() itemReading { return s.readings[len(s.readings)-1]
 
 // lastAtEachAddress is like current, but takes every address for one server.
 func (h itemHistory) lastAtEachAddress() []itemReading {
-	return recorded.ConvertAll(h.series, readingSeries.last)
+	return xslices.ConvertAll(h.series, readingSeries.last)
 }
 
 // lagging returns the readings of one server that disagreed with another's in the same round, and then its last reading. It returns

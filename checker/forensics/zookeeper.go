@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -83,7 +83,7 @@ func byServer(facts []*kafkalogs.Fact) [][]*kafkalogs.Fact {
 		name := withoutCommands.Replace(serverName(f))
 		of[name] = append(of[name], f)
 	}
-	return recorded.ValuesByKey(of)
+	return xslices.ValuesByKey(of)
 }
 
 func (a *analysis) digestMismatches(facts []*kafkalogs.Fact) {

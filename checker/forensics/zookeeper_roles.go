@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -67,7 +67,7 @@ func (a *analysis) markObservers(rounds []statusRound) {
 }
 
 func (a *analysis) rolesOf(answers []*kafkalogs.Fact) []fourletter.Role {
-	return recorded.ConvertAll(answers, func(f *kafkalogs.Fact) fourletter.Role { return fourletter.RoleOf(a.servers[f.Server], statusOf(f)) })
+	return xslices.ConvertAll(answers, func(f *kafkalogs.Fact) fourletter.Role { return fourletter.RoleOf(a.servers[f.Server], statusOf(f)) })
 }
 
 // troublesOf returns what is wrong in any round, each once and the worst first.

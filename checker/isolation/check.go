@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Result is the result of checking a history of transactions.
@@ -88,7 +88,7 @@ func (h *history) result(r *Result) error {
 
 // count returns how many transactions take part.
 func (h *history) count() int {
-	return recorded.Count(h.taken, func(taken bool) bool { return taken })
+	return xslices.Count(h.taken, func(taken bool) bool { return taken })
 }
 
 // record sets the answer for a level, and for all that follow from it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/cycle"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A point is a node and one of its two sides: snapshot or commit. Helpers have only one
@@ -97,7 +97,7 @@ func (g *graph) shortest(r *rule, c *components) (found []Cycle) {
 }
 
 func (c Cycle) count(e edge) int {
-	return recorded.Count(c, func(r Reason) bool { return r.edge == e })
+	return xslices.Count(c, func(r Reason) bool { return r.edge == e })
 }
 
 // breadth is a breadth-first search. Helpers cost nothing, so distances count only

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Anomaly is one violation, with the transactions that prove it.
@@ -216,7 +216,7 @@ func (t *teller) finding(f finding) Anomaly {
 func (t *teller) tell(kind Kind, text string, named ...int32) Anomaly {
 	named = slices.DeleteFunc(named, func(i int32) bool { return i == nobody })
 	ops := slices.Compact(slices.Sorted(slices.Values(named)))
-	names := recorded.ConvertAll(named, func(i int32) any { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) })
+	names := xslices.ConvertAll(named, func(i int32) any { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) })
 	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, names...)}
 }
 
@@ -230,7 +230,7 @@ const mostTold = 64
 func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 	a := Anomaly{Kind: kind}
 	told := c[:min(len(c), mostTold)]
-	a.Ops = recorded.ConvertAll(told, func(r Reason) int32 { return r.Op })
+	a.Ops = xslices.ConvertAll(told, func(r Reason) int32 { return r.Op })
 	shownBy := make([]olderWrite, len(told))
 	for n, r := range told {
 		if r.edge == older {

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Registers hold one value, which a write replaces. A value that was read shows who wrote
@@ -294,7 +294,7 @@ const (
 
 // prepare makes room for the writes among the steps of a key.
 func (j *registerJoiner) prepare(steps []place) {
-	writes := recorded.Count(steps, func(p place) bool {
+	writes := xslices.Count(steps, func(p place) bool {
 		_, changes := j.Data.StepKey(p.step)
 		return changes
 	})
@@ -447,7 +447,7 @@ func (j *registerJoiner) inOrder(known []int32, last int32) []int {
 		when[last] = histories.Open
 	}
 	// Transactions with versions swap places among themselves.
-	places := recorded.ConvertAll(versioned, func(op int32) int32 { return when[op] })
+	places := xslices.ConvertAll(versioned, func(op int32) int32 { return when[op] })
 	slices.Sort(places)
 	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(version[a], version[b]) })
 	for i, op := range versioned {

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
@@ -127,7 +128,7 @@ func (d *Descriptor) RolesIn(h *histories.History) *recorded.Roles {
 
 // LevelNames lists levels for an error message.
 func LevelNames(all []level.Level) string {
-	names := recorded.ConvertAll(all, func(l level.Level) string { return string(l) })
+	names := xslices.ConvertAll(all, func(l level.Level) string { return string(l) })
 	return strings.Join(names, ", ")
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // LeaderVerifier asks the verifier about the leaders of a history, whatever the checker answers. Its forged claims name
@@ -57,7 +58,7 @@ func (l *LeaderVerifier) ConfirmNoStaleLeader(v *checker.Verdict) error {
 	if answer != checker.Holds || v.Levels[checker.Linearizable] == checker.Holds {
 		return nil
 	}
-	named := recorded.ConvertAll(v.Explain(assumes), func(a checker.Assumption) string { return a.Name })
+	named := xslices.ConvertAll(v.Explain(assumes), func(a checker.Assumption) string { return a.Name })
 	return l.Replaced(l.stale, l.upToDate).NoStaleLeader(named)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -146,7 +147,7 @@ func hasStaleNodeWithoutFinalRead(c *prepare.Input, stale []order.StaleRead) boo
 // the one that shows the anomaly.
 func coordinationAnomaly(x *explain.Explainer, found Anomaly) explain.Anomaly {
 	last := found.Ops[len(found.Ops)-1]
-	steps := recorded.ConvertAll(found.Ops, x.Text)
+	steps := xslices.ConvertAll(found.Ops, x.Text)
 	op := &x.History.Operations[last]
 	return explain.Anomaly{
 		Kind: found.Kind, Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 const (
@@ -215,5 +216,5 @@ func (f *Finder) resultsOfFunction(ops []histories.Operation, function histories
 }
 
 func (f *Finder) argumentsOf(ops []histories.Operation) []histories.Value {
-	return recorded.ConvertAll(ops, func(op histories.Operation) histories.Value { return f.history.Data.Unpack(op.Argument) })
+	return xslices.ConvertAll(ops, func(op histories.Operation) histories.Value { return f.history.Data.Unpack(op.Argument) })
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // object creates the object of a key anew for each replay, since objects cannot be copied.
@@ -161,5 +161,5 @@ func (s *search) stuckAt(p partialOrder) int64 {
 }
 
 func (s *search) countHappened(order []int) int {
-	return recorded.Count(order, func(n int) bool { return s.ops[n].Outcome == histories.Happened })
+	return xslices.Count(order, func(n int) bool { return s.ops[n].Outcome == histories.Happened })
 }

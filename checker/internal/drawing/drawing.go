@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // MaxOperations is the most operations that a drawing by porcupine can have: its verbose
@@ -146,7 +147,7 @@ func (d *drawing) model() porcupine.Model {
 			for _, op := range all {
 				byKey[op.Input.(*drawn).key] = append(byKey[op.Input.(*drawn).key], op)
 			}
-			return recorded.ValuesByKey(byKey)
+			return xslices.ValuesByKey(byKey)
 		},
 		Step: func(state, input, _ any) (bool, any) {
 			c, at := input.(*drawn), state.(drawnState)

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
@@ -113,7 +113,7 @@ func (x *Explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 func describeStates(states []string) string {
 	if len(states) <= maxStatesInText {
 		labels := shorten.Among(states, maxStateWidth)
-		shown := recorded.ConvertAll(states, labels.Of)
+		shown := xslices.ConvertAll(states, labels.Of)
 		return "the state " + strings.Join(shown, " or ")
 	}
 	// In a sorted list, a prefix of both the first and the last state is common to all.

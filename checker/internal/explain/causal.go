@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -111,7 +112,7 @@ func (x *Explainer) describeOpsByClient(ops []int32) string {
 		}
 		last[op.Process] = op
 	}
-	parts := recorded.ConvertAll(clients, func(client int32) string { return textByClient[client] })
+	parts := xslices.ConvertAll(clients, func(client int32) string { return textByClient[client] })
 	if len(ops) > maxOpsInText {
 		parts = append(parts, english.Count(len(ops)-maxOpsInText, "more operation")+" follow")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
@@ -355,7 +356,7 @@ func (x *Explainer) Flaw(f *order.Flaw, kind level.Kind) Anomaly {
 // whoWentBack returns the node that a regress is certain of, if any, and what it claims. If n1 returns 1 and then 2, and
 // n2 returns 2 and then 1, the history may not show which of them is wrong.
 func (x *Explainer) whoWentBack(f *order.Flaw) (node, claim string) {
-	names := recorded.ConvertAll(f.Observers(x.History), func(o order.Observer) string { return o.Name(x.History) })
+	names := xslices.ConvertAll(f.Observers(x.History), func(o order.Observer) string { return o.Name(x.History) })
 	slices.Sort(names)
 	names = slices.Compact(names) // a node is one observer on each path
 	if len(names) > 1 {

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Convergence is how long reads stayed stale after a fault ended.
@@ -19,7 +20,7 @@ type Convergence struct {
 // ConvergenceAfterFaults measures the time for every healed fault, in a history with times.
 func ConvergenceAfterFaults(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
 	var out []Convergence
-	reads := recorded.ConvertAll(stale, func(s order.StaleRead) int32 { return s.Op })
+	reads := xslices.ConvertAll(stale, func(s order.StaleRead) int32 { return s.Op })
 	slices.Sort(reads) // operations are in order of invocation
 	for k := range faults {
 		f := &faults[k]

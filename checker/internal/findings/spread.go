@@ -6,9 +6,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // maxShares is how many keys a verdict lists.
@@ -59,7 +59,7 @@ func (v *Path) MeasureStaleness(stale []order.StaleRead) {
 	v.Stale = stale
 	v.StaleReads = len(stale)
 	v.StalenessMS, v.VersionsBehind = Summary(stale)
-	v.Untimed += recorded.Count(stale, isUntimed)
+	v.Untimed += xslices.Count(stale, isUntimed)
 }
 
 // shares divides stale reads among groups.

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // StalenessBounds says how stale the stalest read was, as checker.StalenessBounds defines it.
@@ -69,7 +69,7 @@ func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRea
 			worst[id] = s
 		}
 	}
-	out := recorded.ValuesByKey(worst)
+	out := xslices.ValuesByKey(worst)
 	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
 	return out
 }

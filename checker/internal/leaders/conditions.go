@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -285,7 +285,7 @@ func (f *Failover) firstWriter() string {
 // AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
 // Unmeasured.
 func (f *Findings) AllOpen() []*OpenRead {
-	ofFailovers := recorded.ConvertAll(f.Failovers, func(failover Failover) *OpenRead { return failover.Open })
+	ofFailovers := xslices.ConvertAll(f.Failovers, func(failover Failover) *OpenRead { return failover.Open })
 	all := slices.Concat(ofFailovers, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
 	return slices.DeleteFunc(all, func(open *OpenRead) bool { return open == nil })
 }

@@ -1,6 +1,6 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/checker/internal/recorded"
+import "github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 
 // In an application's election, work is a recorded job that only the leader should do. An overlap
 // of two leaders may be harmless if the old leader did no work in it. This file measures the double
@@ -15,7 +15,7 @@ import "github.com/stalemate-io/stalemate/checker/internal/recorded"
 // countOldWorkBesideNext counts the pieces of work that the old leader surely did during the tenure
 // of the next.
 func (p tenurePair) countOldWorkBesideNext() int {
-	return recorded.Count(p.oldWorkBesideNext(), p.isSurelyBesideNext)
+	return xslices.Count(p.oldWorkBesideNext(), p.isSurelyBesideNext)
 }
 
 func (p tenurePair) reversed() tenurePair { return tenurePair{p.next, p.old} }

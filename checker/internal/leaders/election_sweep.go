@@ -5,7 +5,7 @@ import (
 	"container/list"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file finds the times in which two or more instances of an election acted as leader. It is a
@@ -121,7 +121,7 @@ func (s *sweeper) briefOverlapsOf(act *activeSpan) (briefOverlaps []*overlapPeri
 // addSpan makes a span active, and returns the pairs that its tenure forms with the other active
 // tenures.
 func (s *sweeper) addSpan(a *activeSpan) []tenurePair {
-	newPairs := recorded.ConvertAll(s.rivalsOf(a.tenure), func(rival *activeSpan) tenurePair { return pairOf(rival.tenure, a.tenure) })
+	newPairs := xslices.ConvertAll(s.rivalsOf(a.tenure), func(rival *activeSpan) tenurePair { return pairOf(rival.tenure, a.tenure) })
 	s.elements[a.tenure] = s.active.PushBack(a)
 	s.counts[a.tenure.instance]++
 	return newPairs

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -72,7 +73,7 @@ func (pair *leaderPair) takeoverClause() string {
 
 // describeCauses returns the steps about the faults that led to an overlap.
 func (pair *leaderPair) describeCauses() []words.Step {
-	steps := recorded.ConvertAll(pair.faults, func(f *recorded.Fault) words.Step { return f.Step(nil) })
+	steps := xslices.ConvertAll(pair.faults, func(f *recorded.Fault) words.Step { return f.Step(nil) })
 	if partition := pair.next.partitionAtElection(); partition != nil {
 		steps = append(steps, partition.Step(nil))
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // An instance (a process) of an application may go on doing a leader's work after it has resigned.
@@ -78,7 +78,7 @@ func findDisturbances(tenures []*instanceTenure) {
 	surelyLed := newActivityIndex(tenures, (*instanceTenure).surelyLed)
 	mayHaveLed := newActivityIndex(tenures, (*instanceTenure).mayHaveLed)
 	strayed := newActivityIndex(tenures, func(t *instanceTenure) spans {
-		return recorded.ConvertAll(t.strayWork(), instanceEvent.window)
+		return xslices.ConvertAll(t.strayWork(), instanceEvent.window)
 	})
 	for _, t := range tenures {
 		for i, s := range t.strayWork() {

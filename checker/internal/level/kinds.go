@@ -3,9 +3,9 @@ package level
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Kind is the kind of an anomaly. Its row in the table below holds everything about it
@@ -164,7 +164,7 @@ func stronger(end Kind, level Level, title, text string) []kindRow {
 
 // Kinds lists every kind of anomaly that a verdict may contain, the most serious first.
 func Kinds() []Kind {
-	return recorded.ConvertAll(kinds, func(r kindRow) Kind { return r.kind })
+	return xslices.ConvertAll(kinds, func(r kindRow) Kind { return r.kind })
 }
 
 // row returns a kind's index in the table, which starts with the most serious, or -1.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Level is a consistency level that a history can be checked against. Levels are
@@ -77,7 +77,7 @@ func (f Subject) Levels() []Level {
 	case OfMessages:
 		return []Level{ExactlyOnce, AtLeastOnce, AtMostOnce, OrderedLag, None}
 	}
-	return recorded.ConvertAll(isolation.Levels(), func(l isolation.Level) Level { return Level(l) })
+	return xslices.ConvertAll(isolation.Levels(), func(l isolation.Level) Level { return Level(l) })
 }
 
 // All lists every level: those of objects, strongest first, then those of transactions

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // keyCheck decides one key: it selects the engine, and builds a witness for a violation.
@@ -237,7 +237,7 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 // means a bug in the engine.
 func (k *keyCheck) confirmOrder(engine Engine, order []int32) error {
 	if k.original != nil {
-		return k.original.confirmOrder(engine, recorded.LookUpAll(order, k.source))
+		return k.original.confirmOrder(engine, xslices.LookUpAll(order, k.source))
 	}
 	if err := model.Certify(k.h, k.ops, k.spec, k.key, order); err != nil {
 		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, k.spec.Model, err)
@@ -270,13 +270,13 @@ func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 	}
 	out = register.decideKey()
 	f := &out.failure
-	seen := slices.DeleteFunc(recorded.LookUpAll(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
+	seen := slices.DeleteFunc(xslices.LookUpAll(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
 	if len(seen) > 0 && model.NeedsCAS(f.Kind) {
 		f.Kind = model.ViolationOrder
 	}
-	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(recorded.LookUpAll(f.Witness, r.Source), seen...))))
-	f.Loose = slices.DeleteFunc(recorded.LookUpAll(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
-	f.AsWrite = recorded.LookUpAll(f.AsWrite, r.Source)
+	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(xslices.LookUpAll(f.Witness, r.Source), seen...))))
+	f.Loose = slices.DeleteFunc(xslices.LookUpAll(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
+	f.AsWrite = xslices.LookUpAll(f.AsWrite, r.Source)
 	if out.answer == Violated && f.Anchor != noAnchor {
 		f.Anchor = r.Source[f.Anchor]
 	}

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -148,7 +148,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 				skipsProofs: violations >= enoughProofs,
 			}
 			template.decideKeys(batch, byKey, min(o.Workers, share), outcomes)
-			violations += recorded.Count(batch, isViolated)
+			violations += xslices.Count(batch, isViolated)
 		}
 		if ctx.Err() != nil || slices.ContainsFunc(keys, isViolated) {
 			break

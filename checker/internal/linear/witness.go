@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A witness is a proof of a violation that people can follow: a few operations that
@@ -313,7 +313,7 @@ func (m *proofMinimizer) markCertainCAS(calls []model.Call) []model.Call {
 
 // countUncertainCalls counts the calls that may or may not have happened.
 func (m *proofMinimizer) countUncertainCalls(calls []model.Call) int {
-	return recorded.Count(m.markCertainCAS(calls), func(c model.Call) bool { return !c.Known })
+	return xslices.Count(m.markCertainCAS(calls), func(c model.Call) bool { return !c.Known })
 }
 
 // nameViolation describes in a few words what a witness shows.

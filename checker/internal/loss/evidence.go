@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Count says how many of the acknowledged writes are lost.
@@ -62,7 +63,7 @@ func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
 
 func (s Finder) countAcknowledged() int {
 	roles := s.model.RolesIn(s.h)
-	return recorded.Count(s.h.Operations, func(op histories.Operation) bool { return op.Outcome == histories.Happened && roles.Writes(&op) })
+	return xslices.Count(s.h.Operations, func(op histories.Operation) bool { return op.Outcome == histories.Happened && roles.Writes(&op) })
 }
 
 // Evidence is what a history shows about lost writes, short of a proof.

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Finder looks for lost writes in a history. It knows the model and the initial values, but no promise.
@@ -126,9 +127,9 @@ type foundStale struct {
 
 func newFoundStale(h *histories.History, lists []StaleReads) *foundStale {
 	positionsIn := func(list StaleReads) []int32 {
-		return recorded.ConvertAll(list.Reads, func(s order.StaleRead) int32 { return list.History.Operations[s.Op].Invoked })
+		return xslices.ConvertAll(list.Reads, func(s order.StaleRead) int32 { return list.History.Operations[s.Op].Invoked })
 	}
-	return &foundStale{h: h, lists: lists, positions: recorded.ConvertAll(lists, positionsIn)}
+	return &foundStale{h: h, lists: lists, positions: xslices.ConvertAll(lists, positionsIn)}
 }
 
 // missedBy is missed.Input.FoundStale. A list may be about a part of the history, so reads are matched by position.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file helps rollbackFinder (rolled_back.go) to rule out that a node merely lags:
@@ -34,7 +35,7 @@ func (r *rollbackFinder) findDisruptions() {
 	faults := recorded.Faults(r.h)
 	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
-		all := recorded.ConvertAll(terms, func(t histories.Term) histories.Moment { return t.Began })
+		all := xslices.ConvertAll(terms, func(t histories.Term) histories.Moment { return t.Began })
 		for _, f := range faults {
 			if !f.MayHit(node) {
 				continue

@@ -11,9 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A message queue delivers each message to one consumer, in any order. This file follows
@@ -148,7 +148,7 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 		if a.counts[kind]++; a.counts[kind] > explain.MaxAnomalies {
 			return
 		}
-		texts := recorded.ConvertAll(ops, func(i int32) any { return x.Text(i) })
+		texts := xslices.ConvertAll(ops, func(i int32) any { return x.Text(i) })
 		last := &h.Operations[ops[len(ops)-1]]
 		a.anomalies = append(a.anomalies, explain.Anomaly{
 			Kind: kind, Key: x.Key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + queueCause(x, kind, ops), Witness: x.Witness(ops...),
@@ -159,7 +159,7 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 	for _, value := range q.order {
 		m := q.messages[value]
 		from, left := m.match(h)
-		a.sent += recorded.Count(m.puts, func(i int32) bool { return h.Operations[i].Outcome == histories.Happened })
+		a.sent += xslices.Count(m.puts, func(i int32) bool { return h.Operations[i].Outcome == histories.Happened })
 		for _, i := range left {
 			missing = append(missing, absent{i, model.NoOp})
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Sequence says whether the operations of a history that constrain something
@@ -320,7 +320,7 @@ func EveryLaggingOrder(h *histories.History, p *model.Program) bool {
 		}
 		return false
 	}
-	known := recorded.Count(p.Calls, func(c model.Call) bool { return c.Known })
+	known := xslices.Count(p.Calls, func(c model.Call) bool { return c.Known })
 	return try(p.Machine.Start(), known)
 }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file decides ordered lag for sets and counters that are not linearizable. Ordered lag means
@@ -251,5 +251,5 @@ func (j *judgement) groupByClient(ops []int32) [][]int32 {
 			all[op.Process] = append(all[op.Process], i)
 		}
 	}
-	return recorded.ValuesByKey(all)
+	return xslices.ValuesByKey(all)
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Final reads are the reads that begin after the system has settled. Ordered lag needs an order in
@@ -36,7 +36,7 @@ func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *
 		return reg
 	}
 	ops := r.v.Keys[reg.key]
-	seen := recorded.LookUpAll(ops, r.seen)
+	seen := xslices.LookUpAll(ops, r.seen)
 	retry := *r
 	retry.final = final
 	retry.forgetStates(reg.key)

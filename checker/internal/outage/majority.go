@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Majority says whether more than half of the nodes were running, and reached each other.
@@ -195,6 +196,6 @@ func (c *membership) majorityAt(faults []*faultInForce, at int64) Majority {
 
 // leavesMajority reports whether more than half of a group is not among some nodes.
 func leavesMajority(group []string, gone map[string]bool) bool {
-	left := recorded.Count(group, func(node string) bool { return !gone[node] })
+	left := xslices.Count(group, func(node string) bool { return !gone[node] })
 	return 2*left > len(group)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Service is what an outage denies to clients.
@@ -126,7 +127,7 @@ func (a *attemptLog) countLost(lost map[int32]bool, s unavailablePeriod) int {
 	if len(lost) == 0 {
 		return 0
 	}
-	return recorded.Count(a.calledBetween(s.from, s.to), func(op histories.Operation) bool { return lost[op.Invoked] })
+	return xslices.Count(a.calledBetween(s.from, s.to), func(op histories.Operation) bool { return lost[op.Invoked] })
 }
 
 // withUnknownOutcomes returns a history in which the outcome of some operations is unknown.

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -226,7 +227,7 @@ func (x *logIndex) compareRepeated(r *Resolution, i int32, at recorded.KeyedDatu
 			acknowledged++
 		}
 	}
-	certain := recorded.Count(x.byValue[at], func(n int32) bool { return !x.log.Writes[n].Uncertain })
+	certain := xslices.Count(x.byValue[at], func(n int32) bool { return !x.log.Writes[n].Uncertain })
 	switch {
 	case certain > len(writers):
 		r.flaw(level.KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Together names the result for the reads of several paths as one history.
@@ -65,7 +66,7 @@ func Answered(c *prepare.Input) []string {
 
 // Names returns the sorted names of paths.
 func Names(c *prepare.Input, paths []int16) []string {
-	names := recorded.ConvertAll(paths, func(p int16) string { return recorded.PathName(c.History.Paths[p]) })
+	names := xslices.ConvertAll(paths, func(p int16) string { return recorded.PathName(c.History.Paths[p]) })
 	slices.Sort(names)
 	return names
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
@@ -28,7 +29,7 @@ func StepsOf(h *histories.History, op *histories.Operation) (from, to uint32) {
 // StepKeys returns the keys in the steps of transactions. A step is one read or write within a
 // transaction. A history lists these keys apart from History.Keys, the keys of plain operations.
 func StepKeys(h *histories.History) []histories.Value {
-	return ConvertAll(h.Data.StepKeys(), h.Data.Unpack)
+	return xslices.ConvertAll(h.Data.StepKeys(), h.Data.Unpack)
 }
 
 func IsDelete(h *histories.History, op *histories.Operation) bool {

@@ -21,6 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // transactional is what differs between the objects that transactions change.
@@ -189,7 +190,7 @@ func allowedForTransactions(c *prepare.Input, promise level.Level) isolation.Apa
 	case level.OrderedLag:
 		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
-	a.Allowed = recorded.ConvertAll(c.Options.Allowed, func(k level.Kind) isolation.Kind { return isolation.Kind(k) })
+	a.Allowed = xslices.ConvertAll(c.Options.Allowed, func(k level.Kind) isolation.Kind { return isolation.Kind(k) })
 	return a
 }
 

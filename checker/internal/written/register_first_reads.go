@@ -3,8 +3,8 @@ package written
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A read may prove that a write took effect before any acknowledgement does. The earliest such read
@@ -34,7 +34,7 @@ func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
 		if read == nil {
 			continue
 		}
-		attempts := recorded.LookUpAll(r.candidates(Entry{read, r.writes[n].Datum}), r.writes)
+		attempts := xslices.LookUpAll(r.candidates(Entry{read, r.writes[n].Datum}), r.writes)
 		wasAcknowledged := func(attempt Entry) bool { return attempt.Completed < read.Completed }
 		if !slices.ContainsFunc(attempts, wasAcknowledged) {
 			all = append(all, FirstRead{Read: read, Writes: attempts})
@@ -61,7 +61,7 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 		// The read may have returned write n, or any retry of it. So keep the candidates from n on.
 		first, _ := slices.BinarySearch(candidates, int32(n))
 		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfFirstRead)]
-		all = append(all, FirstRead{Read: read, Writes: recorded.LookUpAll(attempts, r.writes), IsAmbiguous: true})
+		all = append(all, FirstRead{Read: read, Writes: xslices.LookUpAll(attempts, r.writes), IsAmbiguous: true})
 	}
 	return all
 }

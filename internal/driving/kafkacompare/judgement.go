@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -27,7 +28,7 @@ type judgement struct {
 // judge judges a status. It overlooks a difference that was last seen less than minAge ago.
 func (s *passStatus) judge(o Options, minAge time.Duration) judgement {
 	j := judgement{claims: s.claimableFields(func(kafkameta.Source) bool { return true })}
-	j.gaps = slices.Concat(errorTexts(s.failures), s.describeFailedChecks(0), sortedValues(s.unreadBrokers))
+	j.gaps = slices.Concat(errorTexts(s.failures), s.describeFailedChecks(0), xslices.ValuesByKey(s.unreadBrokers))
 	j.reservations = s.describeUnknown(kafkameta.NeedsReservation, 0)
 	for _, note := range s.describeUnknown(kafkameta.NeedsNote, 0) {
 		j.notes = append(j.notes, note.subject+", because "+note.reason)

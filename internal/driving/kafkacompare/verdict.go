@@ -145,13 +145,6 @@ func (w *Watch) Progress() string {
 	return fmt.Sprintf("%s; waiting to see whether that lasts for %s (--page-after)", finding, w.options.MaxDelay)
 }
 
-func sortedValues(texts map[int32]string) (sorted []string) {
-	for _, id := range slices.Sorted(maps.Keys(texts)) {
-		sorted = append(sorted, texts[id])
-	}
-	return sorted
-}
-
 // describeAgreement names only the fields of which every check was made, with the copies that had them.
 func describeAgreement(s *passStatus, claims []kafkameta.Field) (sentences []string) {
 	var common, settings, behaviour []string

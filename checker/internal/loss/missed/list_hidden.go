@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A later read of a set usually shows that its node has caught up. It does not if the element was added again:
@@ -61,7 +61,7 @@ func (g *growingReads) entriesBeforeAddedAgain(reads []written.Entry) (entries [
 func (g *growingReads) showingBeforeAddedAgain(add written.Entry) []*histories.Operation {
 	again := g.addedAgain[add.Operation]
 	entries := written.InvokedBetween(g.Index.Reads(g.key), add.Invoked, again)
-	reads := recorded.ConvertAll(entries, func(read written.Entry) *histories.Operation { return read.Operation })
+	reads := xslices.ConvertAll(entries, func(read written.Entry) *histories.Operation { return read.Operation })
 	return slices.DeleteFunc(reads, func(read *histories.Operation) bool { return read.Completed > again || g.certainlyLacks(read, add) })
 }
 

@@ -1,12 +1,11 @@
-package recorded
+// Package xslices has the functions on slices that several packages need, and that the standard library lacks.
+package xslices
 
 import (
 	"cmp"
 	"maps"
 	"slices"
 )
-
-// This file has the functions on slices and maps that several checks need, and that the standard library lacks.
 
 // Count returns how many elements of a slice match.
 func Count[E any](all []E, matches func(E) bool) (count int) {
@@ -16,6 +15,32 @@ func Count[E any](all []E, matches func(E) bool) (count int) {
 		}
 	}
 	return count
+}
+
+// Find returns the first element that matches, or the zero value if none does.
+func Find[E any](all []E, matches func(E) bool) (found E) {
+	if i := slices.IndexFunc(all, matches); i >= 0 {
+		return all[i]
+	}
+	return found
+}
+
+// Filter returns the elements that match in a new slice, or nil if none does.
+func Filter[E any](all []E, matches func(E) bool) (some []E) {
+	for _, element := range all {
+		if matches(element) {
+			some = append(some, element)
+		}
+	}
+	return some
+}
+
+// AppendNew appends an element to a slice, unless the slice already contains it.
+func AppendNew[E comparable](all []E, element E) []E {
+	if slices.Contains(all, element) {
+		return all
+	}
+	return append(all, element)
 }
 
 // ConvertAll converts each element of a slice. A nil slice stays nil, since JSON tells it from an empty one.
