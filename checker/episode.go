@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -236,10 +237,7 @@ func episodeOf(p *incident.Period, description incident.Description) Episode {
 
 // setCause sets Fault if there is one candidate, and Candidates if there are several.
 func (e *Episode) setCause(candidates []*recorded.Fault) {
-	var faults []Fault
-	for _, f := range candidates {
-		faults = append(faults, faultOf(&f.FaultSpan))
-	}
+	faults := xslices.ConvertAll(candidates, func(f *recorded.Fault) Fault { return faultOf(&f.FaultSpan) })
 	if len(faults) == 1 {
 		e.Fault = &faults[0]
 	} else if len(faults) > 1 {

@@ -1,5 +1,7 @@
 package histories
 
+import "github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+
 // Fault is something that is done to a system to break it, such as killing a node. The nemesis (the
 // process that injects faults) records each fault as four events, because injecting and healing
 // both take time:
@@ -111,11 +113,7 @@ func (f Fault) Event(function string, err error) Event {
 }
 
 func stringList(texts []string) Value {
-	values := make([]Value, len(texts))
-	for i, text := range texts {
-		values[i] = String(text)
-	}
-	return List(values...)
+	return List(xslices.ConvertAll(texts, String)...)
 }
 
 // parseFault is the inverse of Fault.Event. It also understands the events of other tools, such as
@@ -150,10 +148,5 @@ func parseFault(name string, e *Event, guessed traitGuessCache) Fault {
 
 // extraField returns the field of e.Extra with the given name, or Nil if there is none.
 func (e *Event) extraField(name string) Value {
-	for _, f := range e.Extra {
-		if f.Name == name {
-			return f.Value
-		}
-	}
-	return Nil
+	return xslices.Find(e.Extra, func(f Field) bool { return f.Name == name }).Value
 }

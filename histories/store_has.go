@@ -1,5 +1,7 @@
 package histories
 
+import "github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+
 const (
 	fStoreHas   = "store-has"
 	fieldExcept = "except"
@@ -21,10 +23,7 @@ func (s StoreHas) Event() Event {
 	if len(s.Except) == 0 {
 		return e
 	}
-	writes := make([]Value, len(s.Except))
-	for i, write := range s.Except {
-		writes[i] = List(write.Key, write.Value)
-	}
+	writes := xslices.ConvertAll(s.Except, func(write Pair) Value { return List(write.Key, write.Value) })
 	e.Extra = []Field{{fieldExcept, List(writes...)}}
 	return e
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file applies a policy's allowances. An Allowance accepts one kind of anomaly until a date,
@@ -149,9 +150,7 @@ func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (cau
 		if canRecheck && !isAllowed(k) && specialCase >= 0 {
 			k = narrowerKinds[k][specialCase]
 		}
-		if !slices.Contains(causes, k) {
-			causes = append(causes, k)
-		}
+		causes = xslices.AppendNew(causes, k)
 	}
 	return causes
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -187,9 +188,7 @@ func (j *judge) add(findings ...Finding) { j.ruling.Findings = append(j.ruling.F
 
 // note adds a note, unless the ruling has it.
 func (j *judge) note(text string) {
-	if !slices.Contains(j.ruling.Notes, text) {
-		j.ruling.Notes = append(j.ruling.Notes, text)
-	}
+	j.ruling.Notes = xslices.AppendNew(j.ruling.Notes, text)
 }
 
 // settle derives the answer from the findings: the worst that counts.
@@ -275,10 +274,7 @@ func (j *judge) log(v *checker.Verdict) {
 
 // Names joins the names of some kinds.
 func Names(kinds []checker.Kind, separator string) string {
-	names := make([]string, len(kinds))
-	for i, k := range kinds {
-		names[i] = string(k)
-	}
+	names := xslices.ConvertAll(kinds, func(k checker.Kind) string { return string(k) })
 	return strings.Join(names, separator)
 }
 

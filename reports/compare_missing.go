@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
@@ -30,9 +31,7 @@ func (m CompareMissing) name() string {
 // describeMissing returns a sentence for each run that failed and each system that was skipped,
 // and the notes.
 func (c *Comparison) describeMissing() (lines []string) {
-	for _, m := range c.Failed {
-		lines = append(lines, "ERROR "+m.name()+": "+m.Error)
-	}
+	lines = xslices.ConvertAll(c.Failed, func(m CompareMissing) string { return "ERROR " + m.name() + ": " + m.Error })
 	for _, m := range c.Skipped {
 		lines = append(lines, "skipped "+m.name()+": "+m.Error)
 	}

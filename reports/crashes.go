@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Crashed is the result of an undecided run in which a server ended by itself.
@@ -38,11 +39,7 @@ func crashText(v *checker.Verdict) string {
 
 // crashClause names the crashes within a sentence, without their lines.
 func crashClause(v *checker.Verdict) string {
-	var all []string
-	for _, c := range Crashes(v) {
-		all = append(all, c.String())
-	}
-	return strings.Join(all, ", and ")
+	return strings.Join(xslices.ConvertAll(Crashes(v), checker.Crash.String), ", and ")
 }
 
 // fatalLines writes the line of each crash unbroken, so that it can be searched for.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
@@ -85,9 +86,7 @@ func kindCell(e *checker.Episode) string {
 func faultNames(e *checker.Episode) string {
 	var names []string
 	for _, f := range e.Faults() {
-		if !slices.Contains(names, f.Name) {
-			names = append(names, f.Name)
-		}
+		names = xslices.AppendNew(names, f.Name)
 	}
 	return strings.Join(names, " or ")
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -66,9 +67,7 @@ func logsHeadline(r *forensics.Report, final checker.Final) (summary string, res
 			clauses = append(clauses, introduction+text)
 		}
 	}
-	for _, clause := range slices.Concat(clauses, others, r.Reservations) {
-		reservations = append(reservations, asSentence(clause))
-	}
+	reservations = xslices.ConvertAll(slices.Concat(clauses, others, r.Reservations), asSentence)
 	return sentenceEnd(summary), reservations
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -65,11 +66,8 @@ func askedOfLogs(k forensics.Kind) bool { return k.Divergence() || k == forensic
 func ofRoles(k forensics.Kind) bool { return k == forensics.StaleLeader || k == forensics.Roles }
 
 // blindSpots returns a clause for each thing that the files cannot show.
-func (j *JudgedLogs) blindSpots() (clauses []string) {
-	for _, text := range j.Report.NotChecked {
-		clauses = append(clauses, notChecked+text)
-	}
-	return clauses
+func (j *JudgedLogs) blindSpots() []string {
+	return xslices.ConvertAll(j.Report.NotChecked, func(text string) string { return notChecked + text })
 }
 
 // word returns the result for a kind, in a word or a few.

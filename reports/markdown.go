@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/policy"
@@ -116,10 +117,7 @@ func subject(j *Judged) string {
 	if note := troubleNote(j.Verdict); note != "" {
 		return name + note
 	}
-	var faults []string
-	for _, f := range j.Verdict.Tested.Faults {
-		faults = append(faults, f.Name)
-	}
+	faults := xslices.ConvertAll(j.Verdict.Tested.Faults, func(f checker.TestedFault) string { return f.Name })
 	switch faults = unique(faults); {
 	case len(faults) == 0:
 		return name + " without faults"

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -46,10 +47,7 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 			paths[r] = append(paths[r], f.Path)
 		}
 	}
-	for _, r := range inOrder {
-		names = append(names, r.asked+j.onPaths(paths[r])+inBrackets(r.source))
-	}
-	return names
+	return xslices.ConvertAll(inOrder, func(r requirement) string { return r.asked + j.onPaths(paths[r]) + inBrackets(r.source) })
 }
 
 // divergentPaths says where a history that passes is divergent, since the requirements of other paths forbid that.

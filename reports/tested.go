@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Tested says in a line what a run tested.
@@ -16,12 +17,7 @@ func Tested(t *checker.Tested) string {
 		return fmt.Sprintf("%d ok, %d failed%s, %d unknown", o.OK, o.Failed, inBrackets(harmlessFailuresText(o)), o.Unknown) + prefixed(", and ", acceptedMoves(o))
 	}
 	faults := "no faults"
-	effective := 0
-	for _, f := range t.Faults {
-		if f.TookEffect {
-			effective++
-		}
-	}
+	effective := xslices.Count(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect })
 	if len(t.Faults) > 0 {
 		faults = fmt.Sprintf("%d of %s took effect", effective, counted(len(t.Faults), "fault"))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
@@ -249,10 +250,7 @@ func levelNames(levels []checker.Level) string {
 	if len(levels) == 0 {
 		return "-"
 	}
-	names := make([]string, len(levels))
-	for n, l := range levels {
-		names[n] = string(l)
-	}
+	names := xslices.ConvertAll(levels, func(l checker.Level) string { return string(l) })
 	return strings.Join(names, ", ")
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 )
@@ -125,9 +126,7 @@ func (r *WatchResult) unplacedRemedies() (remedies []string) {
 	if len(r.Causes) > 0 || r.Answer != checker.Violated {
 		return nil
 	}
-	for _, hazard := range r.Hazards {
-		remedies = append(remedies, hazard.Remedy)
-	}
+	remedies = xslices.ConvertAll(r.Hazards, func(hazard WatchHazard) string { return hazard.Remedy })
 	return append(remedies, kafkameta.Remedies(r.Differences)...)
 }
 

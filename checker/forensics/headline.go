@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 func (r *Report) setSummaryAndReason() {
@@ -28,9 +29,7 @@ func (r *Report) setSummaryAndReason() {
 		r.Summary = "one order of changes explains what these nodes wrote"
 		found = []string{r.Summary}
 	}
-	if !slices.Contains(found, r.Because) {
-		found = append(found, r.Because)
-	}
+	found = xslices.AppendNew(found, r.Because)
 	r.Reason = joinClauses(append(found, r.Reservations...)...)
 }
 

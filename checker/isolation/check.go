@@ -230,14 +230,9 @@ const ofLag Level = ""
 
 // weakest returns the broken levels that no weaker broken one explains, the strongest
 // first.
-func (r *Result) weakest() (all []Level) {
+func (r *Result) weakest() []Level {
 	broken := func(l Level) bool { return r.Levels[l] == Violated }
-	for _, l := range Levels() {
-		if broken(l) && !slices.ContainsFunc(l.Next(), broken) {
-			all = append(all, l)
-		}
-	}
-	return all
+	return xslices.Filter(Levels(), func(l Level) bool { return broken(l) && !slices.ContainsFunc(l.Next(), broken) })
 }
 
 // moreCircles looks for cycles if something else broke a level first.

@@ -21,6 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/hunt"
@@ -277,12 +278,7 @@ func (c Cluster[S]) huntedFaults() string {
 // workloadModel returns the name of the workload's model, or "" for a workload that the plan of a run will refuse.
 func (c Cluster[S]) workloadModel() string {
 	name := cmp.Or(c.Settings["workload"], c.Workload)
-	for _, w := range keyops.Workloads() {
-		if w.Name == name {
-			return w.Model
-		}
-	}
-	return ""
+	return xslices.Find(keyops.Workloads(), func(w keyops.Workload) bool { return w.Name == name }).Model
 }
 
 // givenSettings returns the settings that the user has given.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -147,13 +148,8 @@ func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed 
 }
 
 // changesBetween returns the changes that became known between from and to, inclusive.
-func (tl *timeline) changesBetween(from, to time.Duration) (found []change) {
-	for _, c := range tl.changes {
-		if from <= c.knownAt && c.knownAt <= to {
-			found = append(found, c)
-		}
-	}
-	return found
+func (tl *timeline) changesBetween(from, to time.Duration) []change {
+	return xslices.Filter(tl.changes, func(c change) bool { return from <= c.knownAt && c.knownAt <= to })
 }
 
 // leaderAt returns the broker that was known to lead the partition at the time t, or 0.

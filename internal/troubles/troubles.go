@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Trouble describes one scenario.
@@ -140,11 +141,8 @@ var lastReplica = Trouble{
 func OfMetadata() []Trouble { return slices.Clone(ofMetadata) }
 
 // NamesOfMetadata returns the names of the troubles of OfMetadata.
-func NamesOfMetadata() (names []string) {
-	for _, t := range ofMetadata {
-		names = append(names, t.Name)
-	}
-	return names
+func NamesOfMetadata() []string {
+	return xslices.ConvertAll(ofMetadata, func(t Trouble) string { return t.Name })
 }
 
 // Named returns the trouble with the given name.

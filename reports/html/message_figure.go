@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
@@ -186,10 +187,7 @@ func (f *messagesFigure) drawMessage(m *messagelog.Message, isFirst bool) {
 }
 
 func (f *messagesFigure) drawPath(look messageLook, points ...figurePoint) {
-	var path []string
-	for _, p := range points {
-		path = append(path, fmt.Sprintf("%.1f %.1f", p.x, p.y))
-	}
+	path := xslices.ConvertAll(points, func(p figurePoint) string { return fmt.Sprintf("%.1f %.1f", p.x, p.y) })
 	fmt.Fprintf(f, `<path d="M%s" stroke-dasharray="%s"/>`, strings.Join(path, "L"), look.dashes)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
@@ -84,9 +85,7 @@ func isLost(v *checker.Verdict, write *histories.Operation) bool {
 // positionsAround returns the operations of the witness, then the write that was missed, and then the others of a
 // dead end. Of these, the nearest to the operation that cannot be placed come first, and the earlier before the later.
 func positionsAround(a *checker.Anomaly) (positions []int) {
-	for _, w := range a.Witness {
-		positions = append(positions, w.Index)
-	}
+	positions = xslices.ConvertAll(a.Witness, func(w checker.Witness) int { return w.Index })
 	end := a.DeadEnd
 	if end == nil {
 		return positions
@@ -100,9 +99,7 @@ func positionsAround(a *checker.Anomaly) (positions []int) {
 		near = slices.Insert(near, 0, *end.Missed)
 	}
 	for _, position := range append(near, end.Unplaced...) {
-		if !slices.Contains(positions, position) {
-			positions = append(positions, position)
-		}
+		positions = xslices.AppendNew(positions, position)
 	}
 	return positions
 }
@@ -161,10 +158,7 @@ func versionOf(w *checker.Witness) string {
 }
 
 func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
-	var states []string
-	for _, step := range end.Order {
-		states = append(states, step.State)
-	}
+	states := xslices.ConvertAll(end.Order, func(step checker.OrderStep) string { return step.State })
 	shortStates := shorten.Among(states, barStateWidth)
 	for _, b := range bars {
 		position := int(b.op.Invoked)

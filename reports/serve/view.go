@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -130,11 +131,8 @@ type pathRow struct {
 	Behind  string
 }
 
-func pathRows(x *run) (rows []pathRow) {
-	for _, p := range x.paths() {
-		rows = append(rows, newPathRow(p.Name, p.Verdict))
-	}
-	return rows
+func pathRows(x *run) []pathRow {
+	return xslices.ConvertAll(x.paths(), func(p reports.PathVerdict) pathRow { return newPathRow(p.Name, p.Verdict) })
 }
 
 func newPathRow(name string, v *checker.Verdict) pathRow {

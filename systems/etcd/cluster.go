@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/places"
@@ -65,10 +66,7 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cl
 }
 
 func (s *System) install(ctx context.Context, g *places.Group, reached map[string]string, command places.Command) error {
-	var peers []string
-	for _, name := range g.Nodes() {
-		peers = append(peers, name+"=http://"+reached[name])
-	}
+	peers := xslices.ConvertAll(g.Nodes(), func(name string) string { return name + "=http://" + reached[name] })
 	for _, name := range g.Nodes() {
 		n := g.Members[name]
 		own := command

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -50,9 +51,7 @@ func (c *cluster) AddMember(ctx context.Context, node string) error {
 	const joining = "--initial-cluster-state=existing"
 	n := c.servers.Members[node]
 	err := n.Change(ctx, func(command *places.Command) {
-		if !slices.Contains(command.Args, joining) {
-			command.Args = append(command.Args, joining)
-		}
+		command.Args = xslices.AppendNew(command.Args, joining)
 	})
 	if err != nil {
 		return err

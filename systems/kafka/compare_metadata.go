@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems"
@@ -39,10 +40,7 @@ func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 		addControllers(&copies, controllers, nil)
 		copies.VoterCount = len(controllers)
 	} else {
-		var servers []string
-		for _, server := range c.store.Nodes() {
-			servers = append(servers, c.store.ClientAddr(server))
-		}
+		servers := xslices.ConvertAll(c.store.Nodes(), c.store.ClientAddr)
 		addZooKeeper(&copies, servers)
 	}
 	settled := kafkacompare.CompareSettled(ctx, copies, o)

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
@@ -164,10 +165,7 @@ func (k *Existing) access() (*Access, error) {
 	if slices.Equal(from, k.readFrom) {
 		return k.read, nil
 	}
-	var properties []string
-	for _, p := range k.properties {
-		properties = append(properties, secrets.Expand(p))
-	}
+	properties := xslices.ConvertAll(k.properties, secrets.Expand)
 	access, err := ReadAccess(k.commandConfig, properties)
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -92,9 +93,7 @@ type brokerView struct {
 
 // liveBrokers returns the sorted ids of the brokers that this broker lists as up.
 func (v brokerView) liveBrokers() (ids []int32) {
-	for _, b := range v.Brokers {
-		ids = append(ids, b.NodeID)
-	}
+	ids = xslices.ConvertAll(v.Brokers, func(b kmsg.MetadataResponseBroker) int32 { return b.NodeID })
 	slices.Sort(ids)
 	return ids
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -62,10 +63,7 @@ func (s *System) install(ctx context.Context, g *places.Group, command places.Co
 	if err != nil {
 		return err
 	}
-	var routes []string
-	for _, name := range g.Nodes() {
-		routes = append(routes, `"nats://`+reached[name]+`"`)
-	}
+	routes := xslices.ConvertAll(g.Nodes(), func(name string) string { return `"nats://` + reached[name] + `"` })
 	for _, name := range g.Nodes() {
 		n := g.Members[name]
 		settings := fmt.Sprintf("server_name=%s\nlisten=%q\njetstream.store_dir=%q\n", name, n.Listen(clientPort), n.Home+"/data")

@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -46,12 +47,7 @@ func (s *System) IsElection() bool { return s.isElection() }
 
 // firstKey returns the first of some keys that the file has, or "".
 func (f *file) firstKey(keys ...string) string {
-	for _, key := range keys {
-		if f.line[key] > 0 {
-			return key
-		}
-	}
-	return ""
+	return xslices.Find(keys, func(key string) bool { return f.line[key] > 0 })
 }
 
 // readInstances reads their names, or their number.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -306,9 +306,7 @@ func sentFunctions() []string {
 	for _, w := range keyops.Workloads() {
 		words := wordsOf(w.Model)
 		for _, name := range []string{words.Write, words.Read} {
-			if !slices.Contains(sent, name) {
-				sent = append(sent, name)
-			}
+			sent = xslices.AppendNew(sent, name)
 		}
 	}
 	return sent

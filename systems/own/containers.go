@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -121,10 +122,7 @@ func (s *System) Delegate(to systems.Description) (workload string, reads []syst
 		if named >= 0 && s.given[named].Value != w.Name {
 			continue
 		}
-		var names []string
-		for _, path := range w.Paths {
-			names = append(names, path.Name)
-		}
+		names := xslices.ConvertAll(w.Paths, func(path systems.Path) string { return path.Name })
 		if !slices.ContainsFunc(s.reads, func(read systems.Path) bool { return !slices.Contains(names, read.Name) }) {
 			return w.Name, s.reads, nil
 		}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/systems"
@@ -16,10 +17,7 @@ import (
 
 // checkLeaderOnly returns what is wrong with the setting leader-only.
 func (f *file) checkLeaderOnly() error {
-	var paths []string
-	for _, p := range f.reads {
-		paths = append(paths, p.Name)
-	}
+	paths := xslices.ConvertAll(f.reads, func(p systems.Path) string { return p.Name })
 	line := f.line["leader-only"]
 	for _, path := range f.leaderOnly {
 		if !slices.Contains(paths, path) {

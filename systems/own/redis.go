@@ -10,6 +10,7 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 )
 
@@ -218,11 +219,7 @@ func replied(reply any) histories.Value {
 	case []byte:
 		return keyops.Number(string(r))
 	case []any:
-		var all []histories.Value
-		for _, v := range r {
-			all = append(all, replied(v))
-		}
-		return histories.List(all...)
+		return histories.List(xslices.ConvertAll(r, replied)...)
 	}
 	return histories.Nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -271,11 +272,8 @@ func (f *file) leaderless() bool {
 }
 
 // names lists the names of the nodes.
-func (f *file) names() (names []string) {
-	for _, n := range f.nodes {
-		names = append(names, n.name)
-	}
-	return names
+func (f *file) names() []string {
+	return xslices.ConvertAll(f.nodes, func(n node) string { return n.name })
 }
 
 // folder returns the folder of the file, in which its commands run.

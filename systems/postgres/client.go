@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -41,10 +42,7 @@ func (r rows) number(row, column int) (int64, error) {
 
 // query sends a statement with its parameters.
 func query(ctx context.Context, conn *pgconn.PgConn, statement string, parameters ...string) (rows, error) {
-	values := make([][]byte, len(parameters))
-	for i, p := range parameters {
-		values[i] = []byte(p)
-	}
+	values := xslices.ConvertAll(parameters, func(p string) []byte { return []byte(p) })
 	result := conn.ExecParams(ctx, statement, values, nil, nil, nil).Read()
 	return result.Rows, result.Err
 }

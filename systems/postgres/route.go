@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -136,11 +137,8 @@ func (d *directory) route(path, node string) (place, error) {
 }
 
 // names lists the servers.
-func (d *directory) names() (names []string) {
-	for _, s := range d.servers {
-		names = append(names, s.name)
-	}
-	return names
+func (d *directory) names() []string {
+	return xslices.ConvertAll(d.servers, func(s server) string { return s.name })
 }
 
 func (d *directory) server(name string) (server, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
@@ -199,9 +200,7 @@ func (f *foreign) find(ctx context.Context, addresses []string) error {
 		}
 		named = named || !slices.Equal(servers, []string{address})
 		for _, name := range servers {
-			if !slices.Contains(f.Foreign, name) {
-				f.Foreign = append(f.Foreign, name)
-			}
+			f.Foreign = xslices.AppendNew(f.Foreign, name)
 		}
 	}
 	if len(f.Foreign) == 0 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
@@ -73,10 +74,7 @@ func (r Roles) AllServe() bool {
 
 // String lists the servers, sorted by name.
 func (r Roles) String() string {
-	var all []string
-	for _, name := range slices.Sorted(maps.Keys(r)) {
-		all = append(all, name+": "+r[name].String())
-	}
+	all := xslices.ConvertAll(slices.Sorted(maps.Keys(r)), func(name string) string { return name + ": " + r[name].String() })
 	return strings.Join(all, "; ")
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/tree"
 )
 
@@ -62,10 +63,7 @@ var errNotConnected = fmt.Errorf("%w: the session is not connected", tree.ErrRef
 func (z *znodeTree) openSession(servers []Server, timeout time.Duration) (tree.Session, error) {
 	t := &treeSession{owner: z, servers: servers, watches: map[string]childWatch{}}
 	t.attachment.Store(&serverAttachment{server: servers[0].Name})
-	var addresses []string
-	for _, s := range servers {
-		addresses = append(addresses, s.Address)
-	}
+	addresses := xslices.ConvertAll(servers, func(s Server) string { return s.Address })
 	t.session = newSession(addresses, login{})
 	t.session.wrapper = t
 	if err := t.session.connect(timeout, t.handleEvent); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Write is one change of a znode's data, according to the servers' transaction logs.
@@ -131,11 +132,7 @@ func DataDirs(dir string) ([]string, error) {
 
 // DataDirs lists the folders in which the servers keep their data.
 func (e *Ensemble) DataDirs() []string {
-	var dirs []string
-	for _, name := range e.Nodes() {
-		dirs = append(dirs, filepath.Join(e.Members[name].Dir, dataDir))
-	}
-	return dirs
+	return xslices.ConvertAll(e.Nodes(), func(name string) string { return filepath.Join(e.Members[name].Dir, dataDir) })
 }
 
 // Log reads from the transaction logs of all servers what was written to the

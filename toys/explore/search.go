@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
@@ -178,12 +179,7 @@ func worth(all []seedResult) []uint64 {
 }
 
 func firstError(all []seedResult) error {
-	for _, o := range all {
-		if o.err != nil {
-			return o.err
-		}
-	}
-	return nil
+	return xslices.Find(all, func(o seedResult) bool { return o.err != nil }).err
 }
 
 // each runs n seeds on all workers, and returns the results in the order of the seeds.

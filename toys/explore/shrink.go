@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
@@ -291,10 +292,7 @@ func (s *shrinker) ending() {
 
 // moments lists the times of all events, in order.
 func (p *Plan) moments() []time.Duration {
-	var out []time.Duration
-	for _, op := range p.Ops {
-		out = append(out, op.At)
-	}
+	out := xslices.ConvertAll(p.Ops, func(op leadership.Op) time.Duration { return op.At })
 	for _, f := range p.Faults {
 		out = append(out, f.At)
 	}

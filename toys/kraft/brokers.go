@@ -3,6 +3,7 @@ package kraft
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft/metadata"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -150,12 +151,7 @@ func (a *active) createTopics() {
 	if len(a.image.Topics()) >= len(a.c.cfg.Topics) {
 		return
 	}
-	var alive []int32
-	for _, id := range a.c.cfg.Brokers {
-		if a.image.Active(id) {
-			alive = append(alive, id)
-		}
-	}
+	alive := xslices.Filter(a.c.cfg.Brokers, a.image.Active)
 	all := len(alive) == len(a.c.cfg.Brokers)
 	if !all && a.c.env.Now()-a.since < a.c.cfg.TopicWait {
 		return

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft/epochlog"
 	"github.com/stalemate-io/stalemate/toys/kraft/metadata"
@@ -96,12 +97,7 @@ func (p *partition) stopLeading() {
 }
 
 func (p *partition) follower(id int32) *follower {
-	for _, f := range p.followers {
-		if f.id == id {
-			return f
-		}
-	}
-	return nil
+	return xslices.Find(p.followers, func(f *follower) bool { return f.id == id })
 }
 
 // end returns the offset up to which this replica counts as having the records.

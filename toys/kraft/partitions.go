@@ -3,6 +3,7 @@ package kraft
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft/metadata"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -126,9 +127,7 @@ func (a *active) reassign(m *protocol.AlterReassignmentRequest, reply func(node.
 	}
 	c := &metadata.PartitionChange{Replicas: slices.Clone(s.Replicas), Target: slices.Clone(m.Replicas)}
 	for _, r := range m.Replicas {
-		if !slices.Contains(c.Replicas, r) {
-			c.Replicas = append(c.Replicas, r)
-		}
+		c.Replicas = xslices.AppendNew(c.Replicas, r)
 	}
 	a.complete(s, c, s.ISR)
 	a.change(s, c, reply)

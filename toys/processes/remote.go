@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -77,13 +78,8 @@ func (r *Remote) ControllerIDs() []node.ID { return r.named('c') }
 // BrokerIDs lists the known brokers.
 func (r *Remote) BrokerIDs() []node.ID { return r.named('b') }
 
-func (r *Remote) named(letter byte) (ids []node.ID) {
-	for _, id := range r.ids {
-		if id[0] == letter {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+func (r *Remote) named(letter byte) []node.ID {
+	return xslices.Filter(r.ids, func(id node.ID) bool { return id[0] == letter })
 }
 
 // Client returns a client of the cluster.

@@ -3,6 +3,7 @@ package push
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -60,13 +61,7 @@ func (k *cluster) serving(broker int32) bool {
 }
 
 func (k *cluster) liveOf(brokers []int32) []int32 {
-	var out []int32
-	for _, b := range brokers {
-		if k.isLive(b) {
-			out = append(out, b)
-		}
-	}
-	return out
+	return xslices.Filter(brokers, k.isLive)
 }
 
 func (k *cluster) addLive(broker int32, epoch int64) {
@@ -85,12 +80,7 @@ func (k *cluster) removeLive(broker int32) {
 }
 
 func (k *cluster) topic(name string) *topic {
-	for _, t := range k.topics {
-		if t.name == name {
-			return t
-		}
-	}
-	return nil
+	return xslices.Find(k.topics, func(t *topic) bool { return t.name == name })
 }
 
 // addTopic adds a topic, given the content of its node.
@@ -143,13 +133,7 @@ func (t *topic) node() topicNode {
 
 // knownPartitions lists the partitions that have a state in the store, and that match.
 func (k *cluster) knownPartitions(matches func(*partition) bool) []*partition {
-	var out []*partition
-	for _, p := range k.partitions {
-		if p.known && matches(p) {
-			out = append(out, p)
-		}
-	}
-	return out
+	return xslices.Filter(k.partitions, func(p *partition) bool { return p.known && matches(p) })
 }
 
 // leaderless lists the partitions whose leader is not live.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
 
@@ -150,9 +151,6 @@ func (f *Fault) Validate() error {
 }
 
 func kindNames() string {
-	var names []string
-	for _, k := range kinds {
-		names = append(names, k.Name)
-	}
+	names := xslices.ConvertAll(kinds, func(k Kind) string { return k.Name })
 	return strings.Join(names, ", ")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
 
@@ -64,13 +65,7 @@ func (t tree) childrenAt(path string, zxid int64) []string {
 	if n == nil {
 		return nil
 	}
-	var names []string
-	for _, name := range n.children {
-		if t.at(join(path, name), zxid).exists {
-			names = append(names, name)
-		}
-	}
-	return names
+	return xslices.Filter(n.children, func(name string) bool { return t.at(join(path, name), zxid).exists })
 }
 
 // childrenChanged returns the last write up to zxid that created or deleted a child of a

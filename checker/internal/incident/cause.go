@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file decides which injected faults may have caused a problem. We call them its candidates.
@@ -211,9 +212,7 @@ func CutsDuring(h *histories.History, faults []recorded.Fault, ops []int32) (cut
 			continue
 		}
 		for _, cut := range partitionsDuring(h, faults, op) {
-			if !slices.Contains(cuts, cut) {
-				cuts = append(cuts, cut)
-			}
+			cuts = xslices.AppendNew(cuts, cut)
 		}
 	}
 	return cuts

@@ -292,12 +292,7 @@ func (f *Findings) AllOpen() []*OpenRead {
 
 // openBeyond returns an open operation that may break a limit on overlaps, or nil.
 func (f *Findings) openBeyond(limitMS float64) *OpenRead {
-	for _, open := range f.AllOpen() {
-		if open.OverlapMS != nil && *open.OverlapMS > limitMS {
-			return open
-		}
-	}
-	return nil
+	return xslices.Find(f.AllOpen(), func(open *OpenRead) bool { return open.OverlapMS != nil && *open.OverlapMS > limitMS })
 }
 
 // neededToExceed returns the fewest assumptions under which some overlap exceeds a limit.

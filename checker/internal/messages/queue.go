@@ -52,11 +52,7 @@ func (m *queued) match(h *histories.History) (from, left []int32) {
 		}
 		from, free = append(from, free[0]), free[1:]
 	}
-	for _, i := range slices.Concat(free, puts) {
-		if ops[i].Outcome == histories.Happened {
-			left = append(left, i)
-		}
-	}
+	left = xslices.Filter(slices.Concat(free, puts), func(i int32) bool { return ops[i].Outcome == histories.Happened })
 	return from, left
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // The kinds of violations of a queue.
@@ -36,12 +37,7 @@ func (q *queueRule) violationOf(kind string, positions ...int32) Ruling {
 			alike[q.value[i]] = true
 		}
 	}
-	count := 0
-	for _, v := range q.value {
-		if alike[v] {
-			count++
-		}
-	}
+	count := xslices.Count(q.value, func(v int32) bool { return alike[v] })
 	if q.takes == oldestFirst && count > 2*MaxLoose {
 		clear(alike) // too many to follow
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Set only grows: add, and a read that returns all elements.
@@ -61,10 +62,7 @@ type setMachine struct {
 func newSetMachine(h *histories.History, initial []histories.Value, calls []Call, only ...histories.Value) (*setMachine, error) {
 	m := &setMachine{element: valueNumbering[histories.Value]{}, nodes: make([][2]uint32, 2)}
 	members := make([][]uint32, len(calls))
-	var start []uint32
-	for _, v := range initial {
-		start = append(start, m.element.numberOf(v))
-	}
+	start := xslices.ConvertAll(initial, m.element.numberOf)
 	for i := range calls {
 		c := &calls[i]
 		if c.Action == actAdd {

@@ -31,6 +31,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
@@ -317,10 +318,5 @@ func (s *storyFinder) writesIncludedIn(read *access) []*access {
 
 // writeMissedBy returns a write that a read lacks although it was known before the read began, or nil.
 func (s *storyFinder) writeMissedBy(read *access) *access {
-	for _, write := range s.writesLackedBy(read) {
-		if write.knownAt() < read.Invoked {
-			return write
-		}
-	}
-	return nil
+	return xslices.Find(s.writesLackedBy(read), func(write *access) bool { return write.knownAt() < read.Invoked })
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file explains to the user how an acknowledged write, or message, was lost. It changes no verdict.
@@ -135,10 +136,7 @@ func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *ac
 	if s.holdsOneValue() {
 		maxReads = 1000
 	}
-	var reads []*access
-	for _, entry := range later[:min(len(later), maxReads)] {
-		reads = append(reads, k.readAccess(entry))
-	}
+	reads := xslices.ConvertAll(later[:min(len(later), maxReads)], k.readAccess)
 	for _, read := range slices.Concat(reads, k.finalReads(), s.reads) {
 		if read.key != k || !s.isOnPath(read) {
 			continue

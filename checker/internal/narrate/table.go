@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file builds the table that accompanies a story, a divergence.Copies. It shows what was
@@ -118,12 +119,8 @@ func (b *tableBuilder) citationOf(a *access) citation {
 // accesses of the proof.
 func (b *tableBuilder) chooseAccesses() {
 	show := func(a *access) {
-		if !slices.Contains(b.shown, a) {
-			b.shown = append(b.shown, a)
-		}
-		if !slices.Contains(b.shownKeys, a.key) {
-			b.shownKeys = append(b.shownKeys, a.key)
-		}
+		b.shown = xslices.AppendNew(b.shown, a)
+		b.shownKeys = xslices.AppendNew(b.shownKeys, a.key)
 	}
 	for _, c := range b.cited {
 		show(c.access)

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
@@ -236,11 +237,8 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, convert.Option
 // firstRead means that the initial value comes from the history itself.
 const firstRead = "first-read"
 
-func ModelNames() (names []string) {
-	for _, m := range checker.Models() {
-		names = append(names, m.String())
-	}
-	return names
+func ModelNames() []string {
+	return xslices.ConvertAll(checker.Models(), checker.Model.String)
 }
 
 // printDetails prints the full text for each history that did not pass. It is only needed after the

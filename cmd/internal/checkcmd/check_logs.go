@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
@@ -74,9 +75,7 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 
 // unreadFilesIn returns the files of a folder that count although they were not read: each may be a server's lack of an answer.
 func unreadFilesIn(found *folders.Found) (files []kafkalogs.Reading) {
-	for _, name := range found.Empty() {
-		files = append(files, kafkalogs.Reading{File: name})
-	}
+	files = xslices.ConvertAll(found.Empty(), func(name string) kafkalogs.Reading { return kafkalogs.Reading{File: name} })
 	for _, name := range found.Unrecognized() {
 		files = append(files, kafkalogs.Reading{File: name, Transcript: &logfact.Transcript{IsUnrecognized: true}})
 	}

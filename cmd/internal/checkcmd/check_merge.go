@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -96,19 +97,13 @@ func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 
 // findGroups fills groupsBySource. Groups of a single file are left out.
 func (g *fileGroups) findGroups() {
-	files := make([]judge.Part, len(g.sources))
-	for i, s := range g.sources {
-		files[i] = g.partOf(s)
-	}
+	files := xslices.ConvertAll(g.sources, g.partOf)
 	g.groupsBySource = map[int][]*fileGroup{}
 	for _, group := range judge.Groups(files) {
 		if len(group.Files) < 2 {
 			continue
 		}
-		var parts []source
-		for _, i := range group.Files {
-			parts = append(parts, g.sources[i])
-		}
+		parts := xslices.ConvertAll(group.Files, func(i int) source { return g.sources[i] })
 		mergedResult := sync.OnceValue(func() judge.Result { return g.judgeMerged(parts) })
 		for _, i := range group.Files {
 			g.groupsBySource[i] = append(g.groupsBySource[i], &fileGroup{group, mergedResult})

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -35,10 +36,7 @@ func AddConditionFlags(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(new(LimitValue), MaxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s; a run keeps each fault until that is decided")
 	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work; a run keeps each fault until that leader's next job was due, for up to 3m")
 	SetFlagGroup(f, GroupCheck, FailOnFlag, MaxOverlapFlag, byWorkFlag)
-	var names []string
-	for _, about := range policy.Conditions() {
-		names = append(names, string(about))
-	}
+	names := xslices.ConvertAll(policy.Conditions(), func(about checker.About) string { return string(about) })
 	_ = c.RegisterFlagCompletionFunc(FailOnFlag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 }
 
@@ -83,10 +81,7 @@ type ConditionsValue []checker.About
 func (v *ConditionsValue) Type() string { return "list" }
 
 func (v *ConditionsValue) String() string {
-	var names []string
-	for _, about := range *v {
-		names = append(names, string(about))
-	}
+	names := xslices.ConvertAll(*v, func(about checker.About) string { return string(about) })
 	return strings.Join(names, ",")
 }
 

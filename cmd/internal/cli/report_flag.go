@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
@@ -25,10 +26,7 @@ type ReportTargets []ReportTarget
 func (r *ReportTargets) Type() string { return "format=file" }
 
 func (r *ReportTargets) String() string {
-	var all []string
-	for _, t := range *r {
-		all = append(all, t.Format+"="+t.File)
-	}
+	all := xslices.ConvertAll(*r, func(t ReportTarget) string { return t.Format + "=" + t.File })
 	return strings.Join(all, ",")
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/reports"
@@ -82,10 +83,7 @@ func sarif(w io.Writer, all []reports.Judged) error {
 func several(write func(io.Writer, []reports.Judged) error) func([]*Reported) ([]byte, error) {
 	return func(all []*Reported) ([]byte, error) {
 		var out bytes.Buffer
-		var judged []reports.Judged
-		for _, r := range all {
-			judged = append(judged, r.judged())
-		}
+		judged := xslices.ConvertAll(all, (*Reported).judged)
 		err := write(&out, judged)
 		return out.Bytes(), err
 	}

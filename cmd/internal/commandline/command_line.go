@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -145,10 +146,7 @@ func (l commandLine) String() string {
 	// secrets.Of needs the whole line. To find "user:x@host", it needs the single word. So it gets
 	// both.
 	concealed := secrets.ConcealArguments(l.words)
-	var quoted []string
-	for _, word := range concealed {
-		quoted = append(quoted, shell.Word(word))
-	}
+	quoted := xslices.ConvertAll(concealed, shell.Word)
 	mask := secrets.Of(append([]string{strings.Join(quoted, " ")}, concealed...)...)
 
 	words := []string{"stalemate"}

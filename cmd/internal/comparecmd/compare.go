@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/systems"
@@ -129,11 +130,8 @@ not fit the terminal are left out. --json has them all.
 	return comparing(c)
 }
 
-func familyNames() (names []string) {
-	for _, f := range toys.Families() {
-		names = append(names, f.Name)
-	}
-	return names
+func familyNames() []string {
+	return xslices.ConvertAll(toys.Families(), func(f toys.Family) string { return f.Name })
 }
 
 func familiesNamed(names []string) ([]toys.Family, error) {

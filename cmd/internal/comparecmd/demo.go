@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/reports"
@@ -107,9 +108,7 @@ func (d *demo) miss(text string) {
 func (d *demo) note(text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !slices.Contains(d.notes, text) {
-		d.notes = append(d.notes, text)
-	}
+	d.notes = xslices.AppendNew(d.notes, text)
 }
 
 // keep records a run of the demo. It is nil if the run did not begin.
@@ -123,9 +122,7 @@ func (d *demo) keep(run *runs.Run) {
 
 // SceneNames lists the names of scenes, and then the default one.
 func SceneNames() (names []string) {
-	for _, s := range scenes() {
-		names = append(names, strings.TrimPrefix(s.name, "demo-"))
-	}
+	names = xslices.ConvertAll(scenes(), func(s scene) string { return strings.TrimPrefix(s.name, "demo-") })
 	return append(names, divergenceScene, kafkaScene, kraftScene, leadersScene)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // testCondition is something that a run may have put its system through, such as deposing a leader.
@@ -38,13 +39,8 @@ func isDecided(v *checker.Verdict) bool {
 	return v.Answer() != checker.Undecided && (v.Final == nil || v.Final.Answer != checker.Undecided)
 }
 
-func (o testCondition) countRuns(baseline []*checker.Verdict) (n int) {
-	for _, v := range baseline {
-		if o.in(v) {
-			n++
-		}
-	}
-	return n
+func (o testCondition) countRuns(baseline []*checker.Verdict) int {
+	return xslices.Count(baseline, o.in)
 }
 
 // changeIfMissing returns the change to report if the new run lacks the condition.

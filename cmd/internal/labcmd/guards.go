@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/toys"
@@ -78,10 +79,7 @@ func visibleGuards(names []string) ([]toys.VisibleGuard, error) {
 	if len(names) == 0 {
 		return all, nil
 	}
-	var known []string
-	for _, e := range all {
-		known = append(known, e.Guard)
-	}
+	known := xslices.ConvertAll(all, func(e toys.VisibleGuard) string { return e.Guard })
 	for _, n := range names {
 		if !slices.Contains(known, n) {
 			return nil, fmt.Errorf("guard %q does not exist or has no effect that clients see; %s", n, suggest.Among(n, known))

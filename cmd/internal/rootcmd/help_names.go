@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/toys/kraft"
@@ -139,11 +140,8 @@ func listGuards() string {
 }
 
 // linesWithMeanings returns a list entry for each name, with its description if meanings has one.
-func linesWithMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
-	for _, name := range names {
-		lines = append(lines, cli.ListItem(string(name), meanings[name], nameColumn))
-	}
-	return lines
+func linesWithMeanings[S ~string](names []S, meanings map[S]string) []string {
+	return xslices.ConvertAll(names, func(name S) string { return cli.ListItem(string(name), meanings[name], nameColumn) })
 }
 
 // listSettings lists the keys of an experiment file: the YAML file in which users describe their

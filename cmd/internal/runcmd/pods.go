@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/servers"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -80,9 +80,7 @@ func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x ex
 			if h.Faults == "" && f.Target() != "" {
 				kind = f.Action()
 			}
-			if !slices.Contains(kinds, kind) {
-				kinds = append(kinds, kind)
-			}
+			kinds = xslices.AppendNew(kinds, kind)
 		}
 		_, err := fmt.Fprintf(c.OutOrStdout(), "for %v, trials choose from these faults, as far as the cluster can have them: %s\n", h.For, strings.Join(kinds, ", "))
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 )
@@ -193,10 +194,7 @@ func (w *walker) recheckZnodes(ctx context.Context, first []pathSnapshot) (open 
 	if len(first) == 0 {
 		return nil, nil, nil
 	}
-	paths := make([]string, len(first))
-	for i, r := range first {
-		paths[i] = r.path
-	}
+	paths := xslices.ConvertAll(first, func(r pathSnapshot) string { return r.path })
 	var later [2][]pathSnapshot
 	for i := range later {
 		if err = w.catchUp(ctx); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -107,10 +108,7 @@ func (w *hazardWatcher) next(r *passData) (suspicions []suspicion) {
 	w.open = open
 	w.previousEnd = r.ended
 	w.outdatedLogEnd = r.outdatedLogEnd
-	for _, kind := range slices.Sorted(maps.Keys(open)) {
-		suspicions = append(suspicions, open[kind])
-	}
-	return suspicions
+	return xslices.ConvertAll(slices.Sorted(maps.Keys(open)), func(kind HazardKind) suspicion { return open[kind] })
 }
 
 func (r *passData) findSeveralLeaders() *suspicion {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -91,10 +92,7 @@ func countServed(roles map[kafkameta.PartitionName]Role, among map[kafkameta.Par
 // findDescribedBrokers returns the brokers whose configs a connection describes. A broker describes only its own. It logs each
 // request for another's, so the others are tried only if the expected one is refused.
 func findDescribedBrokers(ctx context.Context, broker kmsg.Requestor, expected int32, supported *kmsg.ApiVersionsResponse, metadata *kmsg.MetadataResponse) (ids []int32) {
-	var listed []int32
-	for _, b := range metadata.Brokers {
-		listed = append(listed, b.NodeID)
-	}
+	listed := xslices.ConvertAll(metadata.Brokers, func(b kmsg.MetadataResponseBroker) int32 { return b.NodeID })
 	for _, candidates := range [][]int32{{expected}, listed} {
 		var resources []kmsg.DescribeConfigsRequestResource
 		for _, id := range candidates {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -207,10 +208,7 @@ func (c *comparer) compare(r *passData) (*passStatus, kafkameta.Result) {
 	s.differences = result.Differences
 	s.unverified = result.Unverified
 	s.openItems = c.tracker.OpenItems()
-	var read []kafkameta.Source
-	for _, held := range observation.Copies {
-		read = append(read, held.Source)
-	}
+	read := xslices.ConvertAll(observation.Copies, func(held *kafkameta.Copy) kafkameta.Source { return held.Source })
 	s.unknown = c.last.unknown.after(r, read, result.Unknown)
 	// A copy that falls silent takes its unknown checks with it, so it needs a full pass when it is back.
 	s.fullyRead = slices.DeleteFunc(slices.Clone(s.fullyRead), func(source kafkameta.Source) bool {

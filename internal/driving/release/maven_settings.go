@@ -18,6 +18,8 @@ import (
 
 	"golang.org/x/net/http/httpproxy"
 	"golang.org/x/text/encoding/charmap"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // These variables have the address of a repository, and the login for it. Maven's wrapper script reads them too.
@@ -175,12 +177,7 @@ func (m mavenMirror) matchesCentral() bool {
 
 // credentialsFor returns the credentials with an id. They are empty if there are none.
 func (s *mavenSettings) credentialsFor(id expandedText) mavenServer {
-	for _, server := range s.Servers {
-		if server.ID == id {
-			return server
-		}
-	}
-	return mavenServer{}
+	return xslices.Find(s.Servers, func(server mavenServer) bool { return server.ID == id })
 }
 
 // newRepository returns the repository at an address. source says where the user has configured it.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -83,9 +84,7 @@ func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 		if err != nil {
 			return all, err
 		}
-		if !slices.Contains(all, about) {
-			all = append(all, about)
-		}
+		all = xslices.AppendNew(all, about)
 	}
 	return all, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -73,12 +74,7 @@ func Register(b BuiltIn) { builtIn = b }
 
 // Named returns the built-in system with the given name, or nil if there is none.
 func Named(name string) systems.System {
-	for _, s := range builtIn.Systems() {
-		if s.Describe().Name == name {
-			return s
-		}
-	}
-	return nil
+	return xslices.Find(builtIn.Systems(), func(s systems.System) bool { return s.Describe().Name == name })
 }
 
 // CauseOfDivergence calls the registered BuiltIn.CauseOfDivergence.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/runs"
@@ -154,9 +155,7 @@ func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note 
 		if *f.LeaderChanged {
 			what = "the leader changed only after the end of "
 		}
-		if !slices.Contains(faultNames, f.Name) {
-			faultNames = append(faultNames, f.Name)
-		}
+		faultNames = xslices.AppendNew(faultNames, f.Name)
 	}
 	if len(faultNames) == 0 {
 		return nil

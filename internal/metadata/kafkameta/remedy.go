@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -15,10 +16,7 @@ import (
 type remedy string
 
 func (r remedy) naming(brokers []Source) string {
-	var names []string
-	for _, broker := range brokers {
-		names = append(names, broker.Name)
-	}
+	names := xslices.ConvertAll(brokers, func(broker Source) string { return broker.Name })
 	return strings.ReplaceAll(string(r), "{brokers}", english.List(names))
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -16,10 +17,7 @@ const (
 )
 
 func nameSources(sources []Source) string {
-	var names []string
-	for _, s := range sources {
-		names = append(names, s.Name)
-	}
+	names := xslices.ConvertAll(sources, func(s Source) string { return s.Name })
 	if len(names) > maxSourcesInText {
 		names = []string{names[0], english.Count(len(names)-1, "other")}
 	}
@@ -154,9 +152,7 @@ func (s Source) nameInSentence() string {
 func Reasons(differences []Difference) (reasons []string) {
 	for _, d := range bySeriousness(differences) {
 		reason := string(d.Class) + ": " + d.Reason
-		if !slices.Contains(reasons, reason) {
-			reasons = append(reasons, reason)
-		}
+		reasons = xslices.AppendNew(reasons, reason)
 	}
 	return reasons
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
@@ -35,12 +36,7 @@ func IsRoleWord(v histories.Value) bool {
 
 // AreRoles reports whether most of some values are roles. The others may be states such as "down".
 func AreRoles(values []histories.Value) bool {
-	count := 0
-	for _, v := range values {
-		if StateOfWord(v) != histories.UnknownRole {
-			count++
-		}
-	}
+	count := xslices.Count(values, func(v histories.Value) bool { return StateOfWord(v) != histories.UnknownRole })
 	return 2*count > len(values) && slices.ContainsFunc(values, IsRoleWord)
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
@@ -257,9 +258,7 @@ func (o *observer) sawFile(f *file) {
 		case field.Role == "":
 			field.Role = "ignored"
 		}
-		if !slices.Contains(o.fields, field) {
-			o.fields = append(o.fields, field)
-		}
+		o.fields = xslices.AppendNew(o.fields, field)
 	}
 	for r, uses := range c.Uses {
 		for _, u := range uses {

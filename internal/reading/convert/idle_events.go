@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
@@ -106,10 +107,7 @@ func idlePartsOf(e *histories.Event) (parts []idlePart) {
 }
 
 func (r *reading) noteIdleParts() {
-	var texts []string
-	for _, p := range r.idleParts {
-		texts = append(texts, p.String())
-	}
+	texts := xslices.ConvertAll(r.idleParts, idlePart.String)
 	if len(texts) > maxIdleParts {
 		texts[maxIdleParts] = "and more"
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
@@ -85,10 +86,7 @@ func (g *flatLog) doubtSharedTerms(changes []lockChange) {
 }
 
 func (g *flatLog) addElectionEvents(trace lockTrace) {
-	var members []histories.Value
-	for _, name := range trace.instances {
-		members = append(members, histories.String(name))
-	}
+	members := xslices.ConvertAll(trace.instances, histories.String)
 	markers := g.Records
 	g.Records = nil
 	g.addRecord(g.lines[0], append(eventRecord(histories.Cluster, vocab.MembersEvent, histories.List(members...)), textField("role", "instance"))...)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
@@ -285,10 +286,7 @@ func (g *flatLog) askAboutLockOutcome(name string, line Line, isOutcome bool, tr
 // askAboutLockColumns tries each free column as a part of the lock's name, and as a part of the instance's name.
 func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 	instance := g.fieldsOf(g.instanceRole())
-	var instances []string
-	for _, line := range lines {
-		instances = append(instances, cmp.Or(joinKey(line, instance), line.File))
-	}
+	instances := xslices.ConvertAll(lines, func(line Line) string { return cmp.Or(joinKey(line, instance), line.File) })
 	for _, c := range g.freeColumns(lines) {
 		isShared, splitsInstance := c.relateTo(instances)
 		var choices []mapping.Choice

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -73,10 +74,7 @@ func groupByTopicID(polls []*poll, field string) (incarnations [][]*poll) {
 		lastID[p.node] = id
 		byID[id] = append(byID[id], p)
 	}
-	for _, id := range order {
-		incarnations = append(incarnations, byID[id])
-	}
-	return incarnations
+	return xslices.ConvertAll(order, func(id string) []*poll { return byID[id] })
 }
 
 // groupByRestarts returns the polls before and after each return to epoch 0. It returns nil unless all nodes

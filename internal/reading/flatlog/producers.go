@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -194,10 +195,7 @@ func (g *flatLog) declareTopics(messages []message) {
 			g.addNote("partitions begin with the same value, so the answer assumes that %s identifies a message only within its partition", g.fieldOf("value"))
 			continue
 		}
-		var logs []histories.Value
-		for _, log := range slices.Sorted(maps.Keys(logsOf[topic])) {
-			logs = append(logs, histories.String(log))
-		}
+		logs := xslices.ConvertAll(slices.Sorted(maps.Keys(logsOf[topic])), histories.String)
 		g.addRecord(g.lines[0], eventRecord(histories.Cluster, lexicon.OneTopic, histories.List(logs...))...)
 	}
 }

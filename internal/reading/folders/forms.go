@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
@@ -34,10 +35,7 @@ func (s *search) takeForm(paths []string, test Test) {
 		s.takeRecorded(paths[0], test)
 		return
 	}
-	var forms []form
-	for _, path := range paths {
-		forms = append(forms, s.readForm(path, test))
-	}
+	forms := xslices.ConvertAll(paths, func(path string) form { return s.readForm(path, test) })
 	best := forms[0]
 	for _, f := range forms[1:] {
 		lacksEvents := len(best.events) == 0 && best.why != notRead // of the latter, the reader says what it needs

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
@@ -117,10 +118,7 @@ func (m Mapping) FlowYAML() (lines []string) {
 			lines = append(lines, part.name+": {"+strings.Join(entries, ", ")+"}")
 		}
 	}
-	var ignored []string
-	for _, name := range m.Ignore {
-		ignored = append(ignored, strconv.Quote(name))
-	}
+	ignored := xslices.ConvertAll(m.Ignore, strconv.Quote)
 	if len(ignored) > 0 {
 		lines = append(lines, "ignore: ["+strings.Join(ignored, ", ")+"]")
 	}

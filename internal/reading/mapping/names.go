@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -23,10 +24,7 @@ func (m Mapping) FindAll(role string, names []string) (all []string) {
 		return all
 	}
 	timed := role == "time" || role == "call" || role == "return" || role == "duration"
-	folded := make([]string, len(names))
-	for i, name := range names {
-		folded[i] = vocab.Fold(vocab.LastPart(name))
-	}
+	folded := xslices.ConvertAll(names, func(name string) string { return vocab.Fold(vocab.LastPart(name)) })
 	for _, usual := range vocab.Roles[role] {
 		var found []string
 		for i, name := range names {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 const (
@@ -157,10 +158,7 @@ func (g Log) Quotes(all []Focus) ([][]checker.Quote, error) {
 }
 
 func (g Log) selectQuotes(c *shapeCounts, all []Focus) ([][]checker.Quote, error) {
-	slots := make([][]*quoteSlot, len(all))
-	for i, x := range all {
-		slots[i] = c.quoteSlots(x)
-	}
+	slots := xslices.ConvertAll(all, c.quoteSlots)
 	err := g.Each(func(l Line) bool {
 		if !l.mayBeQuoted() {
 			return true

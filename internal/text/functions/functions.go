@@ -5,7 +5,11 @@
 // A name has one entry, even if several models have it. A trait is set if it applies in any of them.
 package functions
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+)
 
 // Function is what an operation does. The zero Function is one that no built-in model has, and all
 // of its methods that report something report false.
@@ -77,12 +81,7 @@ func All() []Function { return slices.Clone(all) }
 
 // Named returns the function that histories call by a name, or the zero Function.
 func Named(name string) Function {
-	for _, f := range all {
-		if f.name == name {
-			return f
-		}
-	}
-	return Function{}
+	return xslices.Find(all, func(f Function) bool { return f.name == name })
 }
 
 // Names returns the names of some functions.

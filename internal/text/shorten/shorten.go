@@ -16,6 +16,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Ellipsis stands for each part that a label leaves out.
@@ -172,10 +174,7 @@ func fitsWidth(text string, differences []int, context, width int) bool {
 }
 
 func joinSpans(text string, spans []span) string {
-	var parts []string
-	for _, s := range spans {
-		parts = append(parts, text[s.from:s.to])
-	}
+	parts := xslices.ConvertAll(spans, func(s span) string { return text[s.from:s.to] })
 	if spans[len(spans)-1].to < len(text) {
 		parts = append(parts, "")
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -25,10 +26,7 @@ func isName(word string, v *checker.Verdict) bool {
 	if v.Levels[checker.Level(word)] != "" {
 		return true
 	}
-	var names []string
-	for _, node := range v.Nodes {
-		names = append(names, node.Name)
-	}
+	names := xslices.ConvertAll(v.Nodes, func(node checker.Share) string { return node.Name })
 	for _, e := range v.Episodes {
 		names = append(names, e.Node)
 	}

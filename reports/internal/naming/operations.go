@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
@@ -60,9 +61,7 @@ func NodesWithReads(v *checker.Verdict) (nodes []string) {
 	if v == nil {
 		return nil
 	}
-	for _, node := range v.Nodes {
-		nodes = append(nodes, node.Name)
-	}
+	nodes = xslices.ConvertAll(v.Nodes, func(node checker.Share) string { return node.Name })
 	for _, path := range v.Paths {
 		nodes = append(nodes, NodesWithReads(path)...)
 	}

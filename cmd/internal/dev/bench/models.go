@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // modelRow is a history that is checked in memory.
@@ -31,10 +32,7 @@ var generated = []checker.Model{
 
 // modelRows returns an honest and a broken row for each of these, and some harder ones.
 func modelRows(operations int) (rows []modelRow) {
-	var stores []store
-	for _, m := range generated {
-		stores = append(stores, store{model: m, clients: 10})
-	}
+	stores := xslices.ConvertAll(generated, func(m checker.Model) store { return store{model: m, clients: 10} })
 	stores = append(stores,
 		store{model: checker.CASRegister, clients: 5, values: 5},
 		store{model: checker.CASRegister, clients: 20, values: 5, unknown: 5},

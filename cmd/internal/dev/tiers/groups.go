@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
@@ -35,12 +36,7 @@ var (
 
 // groupOf returns the first group that provides all of some needs, or nil.
 func groupOf(wanted []needs.Need) *group {
-	for _, g := range groups {
-		if !slices.ContainsFunc(wanted, g.lacks) {
-			return g
-		}
-	}
-	return nil
+	return xslices.Find(groups, func(g *group) bool { return !slices.ContainsFunc(wanted, g.lacks) })
 }
 
 // rarestNeed returns the need that only the latest group provides, such as Long among Long and Servers.

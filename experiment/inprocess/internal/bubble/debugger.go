@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -155,11 +156,7 @@ func (l *Lab) WriteDebugScript(ctx context.Context, file, crashed string) error 
 }
 
 func shellWords(words []string) string {
-	var quoted []string
-	for _, word := range words {
-		quoted = append(quoted, shell.Word(word))
-	}
-	return strings.Join(quoted, " ")
+	return strings.Join(xslices.ConvertAll(words, shell.Word), " ")
 }
 
 // withoutOptimizations builds the test and its programs for a debugger. It returns an error unless they do the same

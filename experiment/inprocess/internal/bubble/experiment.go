@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -54,10 +55,7 @@ func newExperiment(store virtual.System, flags []lab.Flag) (*experiment, error) 
 	settings := x.allSettings()
 	for _, f := range flags {
 		if _, ok := lab.Find(settings, f.Name); !ok {
-			var names []string
-			for _, s := range settings {
-				names = append(names, s.Name)
-			}
+			names := xslices.ConvertAll(settings, func(s systems.Setting) string { return s.Name })
 			return nil, fmt.Errorf("no setting %q; %s", f.Name, suggest.Among(f.Name, names))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
@@ -192,12 +193,7 @@ func (c *Columns) addUse(col *Column, r Role) {
 
 // SignalOf returns a signal, or nil.
 func (c *Columns) SignalOf(r Role, name string) *Signal {
-	for _, s := range c.Signals {
-		if s.Role == r && s.Name == name {
-			return s
-		}
-	}
-	return nil
+	return xslices.Find(c.Signals, func(s *Signal) bool { return s.Role == r && s.Name == name })
 }
 
 // HasRequestInUsualPlace reports whether a record has its key or value where the present record has that. It is a quick
@@ -327,12 +323,7 @@ func (c *Columns) ColumnOf(r Role) *Column {
 
 // ColumnWithFalse returns a column that has a role and is false or 0 in the record, or nil.
 func (c *Columns) ColumnWithFalse(r Role) *Column {
-	for _, u := range c.Uses[r] {
-		if u.Row == c.Row && cell.IsFalse(u.Value) {
-			return u.Column
-		}
-	}
-	return nil
+	return xslices.Find(c.Uses[r], func(u columnUse) bool { return u.Row == c.Row && cell.IsFalse(u.Value) }).Column
 }
 
 // HasRole reports whether some field has a role.

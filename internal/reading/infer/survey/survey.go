@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -87,12 +88,7 @@ func New() *Survey {
 
 // FindGroup returns a group, or nil if no record belongs to it.
 func (s *Survey) FindGroup(function string, calls bool) *Group {
-	for _, g := range s.Groups {
-		if g.Calls == calls && g.Function == function {
-			return g
-		}
-	}
-	return nil
+	return xslices.Find(s.Groups, func(g *Group) bool { return g.Calls == calls && g.Function == function })
 }
 
 // maxGroups is more than the builder accepts: it limits the number of functions.
