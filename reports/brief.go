@@ -54,7 +54,7 @@ func (p *printer) writeBrief(j *Judged, f *finding.Finding) {
 		first.Log = strings.Join(lines[from:], "")
 		p.notRestarted(first)
 	}
-	p.warn(foldUnplayed(j.WarningsAfterOpening()))
+	p.labelled("warning: ", foldUnplayed(j.WarningsAfterOpening()))
 }
 
 // briefProof writes the proof of a finding, without what its story has said.

@@ -137,7 +137,7 @@ func (p *printer) writeElection(j *Judged, f *finding.Finding) {
 		p.writeLabelled("outage", all[0].Text)
 	}
 	p.writeInput(v)
-	p.warn(foldUnplayed(j.WarningsAfterOpening()))
+	p.labelled("warning: ", foldUnplayed(j.WarningsAfterOpening()))
 }
 
 // ElectionTested counts the instances of an election, and what they did.

@@ -22,7 +22,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p.firstLine(logsLabel(r, final.Answer), summary)
 	p.writeReservations(reservations)
 	p.writeDifferences(r.Differences, r.Remedies)
-	p.input(r.Input)
+	p.labelled("input: ", r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {
 		if shown[f.Kind]++; shown[f.Kind] > p.each(f.Kind) {
@@ -141,13 +141,3 @@ func (p *printer) files(files []forensics.File) {
 const mostIgnored = 3
 
 var counted = english.Count
-
-// input writes what was detected about the input.
-func (p *printer) input(notes []string) {
-	if len(notes) > 0 {
-		p.WriteByte('\n')
-	}
-	for _, note := range notes {
-		p.wrap("input: ", len("input: "), note)
-	}
-}

@@ -57,8 +57,8 @@ func (p *printer) details(j *Judged, found *finding.Result) {
 	p.convergence(v)
 	p.elements(v)
 	p.anomalies(j, found)
-	p.input(v.Input)
-	p.warn(warnings(v))
+	p.labelled("input: ", v.Input)
+	p.labelled("warning: ", warnings(v))
 }
 
 // Wrap breaks a text into lines.
@@ -306,11 +306,12 @@ func warningNotes(v *checker.Verdict) []checker.Note {
 	return withoutRepeatedNotes(all)
 }
 
-func (p *printer) warn(all []string) {
-	if len(all) > 0 {
+// labelled writes an empty line, and then each text after a label. It writes nothing if there is no text.
+func (p *printer) labelled(label string, texts []string) {
+	if len(texts) > 0 {
 		p.WriteByte('\n')
 	}
-	for _, w := range all {
-		p.wrap("warning: ", len("warning: "), w)
+	for _, text := range texts {
+		p.wrap(label, len(label), text)
 	}
 }
