@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
@@ -56,8 +57,8 @@ func (p *printer) details(j *Judged, found *finding.Result) {
 	p.convergence(v)
 	p.elements(v)
 	p.anomalies(j, found)
-	p.input(v.Input)
-	p.warn(warnings(v))
+	p.labelled("input: ", v.Input)
+	p.labelled("warning: ", warnings(v))
 }
 
 // Wrap breaks a text into lines.
@@ -249,10 +250,7 @@ func levelNames(levels []checker.Level) string {
 	if len(levels) == 0 {
 		return "-"
 	}
-	names := make([]string, len(levels))
-	for n, l := range levels {
-		names[n] = string(l)
-	}
+	names := xslices.ConvertAll(levels, func(l checker.Level) string { return string(l) })
 	return strings.Join(names, ", ")
 }
 
@@ -308,11 +306,12 @@ func warningNotes(v *checker.Verdict) []checker.Note {
 	return withoutRepeatedNotes(all)
 }
 
-func (p *printer) warn(all []string) {
-	if len(all) > 0 {
+// labelled writes an empty line, and then each text after a label. It writes nothing if there is no text.
+func (p *printer) labelled(label string, texts []string) {
+	if len(texts) > 0 {
 		p.WriteByte('\n')
 	}
-	for _, w := range all {
-		p.wrap("warning: ", len("warning: "), w)
+	for _, text := range texts {
+		p.wrap(label, len(label), text)
 	}
 }

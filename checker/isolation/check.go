@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Result is the result of checking a history of transactions.
@@ -88,7 +88,7 @@ func (h *history) result(r *Result) error {
 
 // count returns how many transactions take part.
 func (h *history) count() int {
-	return recorded.Count(h.taken, func(taken bool) bool { return taken })
+	return xslices.Count(h.taken, func(taken bool) bool { return taken })
 }
 
 // record sets the answer for a level, and for all that follow from it.
@@ -230,14 +230,9 @@ const ofLag Level = ""
 
 // weakest returns the broken levels that no weaker broken one explains, the strongest
 // first.
-func (r *Result) weakest() (all []Level) {
+func (r *Result) weakest() []Level {
 	broken := func(l Level) bool { return r.Levels[l] == Violated }
-	for _, l := range Levels() {
-		if broken(l) && !slices.ContainsFunc(l.Next(), broken) {
-			all = append(all, l)
-		}
-	}
-	return all
+	return xslices.Filter(Levels(), func(l Level) bool { return broken(l) && !slices.ContainsFunc(l.Next(), broken) })
 }
 
 // moreCircles looks for cycles if something else broke a level first.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -285,19 +285,14 @@ func (f *Failover) firstWriter() string {
 // AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
 // Unmeasured.
 func (f *Findings) AllOpen() []*OpenRead {
-	ofFailovers := recorded.ConvertAll(f.Failovers, func(failover Failover) *OpenRead { return failover.Open })
+	ofFailovers := xslices.ConvertAll(f.Failovers, func(failover Failover) *OpenRead { return failover.Open })
 	all := slices.Concat(ofFailovers, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
 	return slices.DeleteFunc(all, func(open *OpenRead) bool { return open == nil })
 }
 
 // openBeyond returns an open operation that may break a limit on overlaps, or nil.
 func (f *Findings) openBeyond(limitMS float64) *OpenRead {
-	for _, open := range f.AllOpen() {
-		if open.OverlapMS != nil && *open.OverlapMS > limitMS {
-			return open
-		}
-	}
-	return nil
+	return xslices.Find(f.AllOpen(), func(open *OpenRead) bool { return open.OverlapMS != nil && *open.OverlapMS > limitMS })
 }
 
 // neededToExceed returns the fewest assumptions under which some overlap exceeds a limit.

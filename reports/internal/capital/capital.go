@@ -6,11 +6,9 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
-
-// Always capitalizes a text that is known not to begin with a name.
-func Always(text string) string { return english.Capitalized(text) }
 
 // UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
 // and levels, whose case matters, and anything else that is not a plain word, such as n1.
@@ -20,7 +18,7 @@ func UnlessName(text string, v *checker.Verdict) string {
 	if !isWord || isName(first, v) {
 		return text
 	}
-	return Always(text)
+	return english.Capitalized(text)
 }
 
 // isName reports whether a verdict knows a word as the name of something.
@@ -28,10 +26,7 @@ func isName(word string, v *checker.Verdict) bool {
 	if v.Levels[checker.Level(word)] != "" {
 		return true
 	}
-	var names []string
-	for _, node := range v.Nodes {
-		names = append(names, node.Name)
-	}
+	names := xslices.ConvertAll(v.Nodes, func(node checker.Share) string { return node.Name })
 	for _, e := range v.Episodes {
 		names = append(names, e.Node)
 	}
