@@ -1,13 +1,17 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // The planted store is a small Raft server. Its variable BUG switches a bug on.
@@ -34,5 +38,31 @@ func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
 	v = run(planted.None, "--time", "8s")
 	if v.Kept == checker.Violated || v.StaleReads > 0 || len(v.Tested.Faults) == 0 {
 		t.Errorf("without the bug: %s: %s; tested %+v", v.Kept, v.Reason, v.Tested)
+	}
+}
+
+// With the bug, a node that dies between the two operations of the crash point replays a stale segment of its log.
+func TestAScheduleCrashesANodeExactlyAtItsPoint(t *testing.T) {
+	needs.Declare(t, needs.Servers)
+	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
+		t.Skip(err)
+	}
+	dir := runtest.Store(t)
+	file, err := planted.Build(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("BUG", string(planted.StaleSegment))
+	for point, isFatal := range map[string]bool{"rename wal.tmp after fsync wal.tmp": true, "remove wal.* after fsync *.data": false} {
+		schedule := filepath.Join(dir, "schedule.txt")
+		text := "at 0s for 10ms kill-node on follower " + point + "\nat 0s for 2m await event\nat 10ms for 2m await recovery\n"
+		if err := os.WriteFile(schedule, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		out, _ := stalemate(t, "", "run", file, "--schedule", schedule, "--store", dir)
+		v := readVerdict(t, filepath.Join(dir, "latest"))
+		if len(v.Tested.Faults) != 1 || (len(v.Tested.NotRestarted) > 0) != isFatal || strings.HasPrefix(out, "FAIL") {
+			t.Errorf("%s: %s", point, out)
+		}
 	}
 }

@@ -89,6 +89,7 @@ func TestTheLoadVariesUnlessSomebodyHasSetIt(t *testing.T) {
 func TestFaultsWithoutEffectAreNamedAndGivenUp(t *testing.T) {
 	var paused []bool
 	h := fake(t.TempDir(), func(Trial) []Symptom { return nil })
+	h.findDisks.Do(func() {}) // without disks, the first trial is no crash trial
 	play := h.play
 	h.play = func(ctx context.Context, trial Trial, patient bool) (trialOutcome, error) {
 		o, err := play(ctx, trial, patient)
