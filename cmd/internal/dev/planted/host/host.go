@@ -77,6 +77,15 @@ func (h *Host) Runs() bool { return h.Context.Err() == nil }
 // Bit says that the faulty line changed what the server did, in a way that can matter.
 func (h *Host) Bit(format string, args ...any) { h.Trace(fmt.Sprintf("BUG BIT "+format, args...)) }
 
+// Bites reports whether a bug is on, and traces it if so. Call it only where the faulty line changes what the server does.
+func (h *Host) Bites(bug planted.Bug) bool {
+	if h.Bug != bug {
+		return false
+	}
+	h.Bit("%s", bug)
+	return true
+}
+
 // Harm says that this node saw an invariant broken. The node goes on, so that a finding comes from what
 // clients see and not from an assertion.
 func (h *Host) Harm(format string, args ...any) { h.Trace(fmt.Sprintf("BUG HARM "+format, args...)) }

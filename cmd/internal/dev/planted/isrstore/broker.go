@@ -51,7 +51,7 @@ type progress struct {
 type broker struct {
 	sync.Mutex
 	changed *sync.Cond
-	server
+	*host.Host
 	id      identity
 	disk    journal[record]
 	log     []entry
@@ -77,7 +77,7 @@ var refused = host.Answer{Status: http.StatusMisdirectedRequest, Body: "not the 
 
 // StartBroker starts a broker with the state on its disk. It returns what clients and peers may call.
 func StartBroker(h *host.Host) (host.Store, host.Methods) {
-	b := &broker{server: server{h}, state: map[string]string{}, waiting: map[int]chan host.Answer{}, endEpoch: func() {}}
+	b := &broker{Host: h, state: map[string]string{}, waiting: map[int]chan host.Answer{}, endEpoch: func() {}}
 	b.changed = sync.NewCond(b)
 	boots := openJournal(h.Files, "boots.log", func(id identity) { b.id = id })
 	b.id.Boot = max(b.id.Boot+1, time.Now().UnixNano())
@@ -177,7 +177,7 @@ func (b *broker) push(m metadata) (struct{}, bool) {
 	if m.Brokers[b.Name] != b.id { // meant for an earlier start
 		return struct{}{}, false
 	}
-	if m.Version > b.meta.Version || (m.Version < b.meta.Version && b.bug("old-push")) {
+	if m.Version > b.meta.Version || (m.Version < b.meta.Version && b.Bites("old-push")) {
 		b.adopt(m)
 	}
 	return struct{}{}, true
@@ -203,7 +203,7 @@ func (b *broker) adopt(m metadata) {
 			}
 			b.write(len(b.log), entry{Epoch: m.Epoch, Op: "start"})
 		} else if m.Leader != "" {
-			if old.Version == 0 && b.hw < len(b.log) && b.bug("hw-truncate") {
+			if old.Version == 0 && b.hw < len(b.log) && b.Bites("hw-truncate") {
 				b.write(b.hw)
 			}
 			var ctx context.Context
@@ -233,11 +233,8 @@ func (b *broker) follow(ctx context.Context, leader string, epoch int) {
 		switch {
 		case err != nil || ctx.Err() != nil:
 		case r.Diverged:
-			end := min(r.End, len(b.log))
-			if _, own := b.endOf(r.Epoch); own < end {
-				end = own
-			}
-			b.write(end)
+			_, ownEnd := b.endOf(r.Epoch)
+			b.write(min(r.End, ownEnd))
 		default:
 			if len(r.Entries) > 0 {
 				b.write(f.Offset, r.Entries...)
@@ -255,7 +252,7 @@ func (b *broker) fetch(f fetch) (fetched, bool) {
 	if !current() || b.followers[f.From] == nil {
 		return fetched{}, false
 	}
-	if epoch, end := b.endOf(f.LastEpoch); end < f.Offset || (epoch != f.LastEpoch && !b.bug("skipped-epoch")) {
+	if epoch, end := b.endOf(f.LastEpoch); end < f.Offset || (epoch != f.LastEpoch && !b.Bites("skipped-epoch")) {
 		return fetched{Diverged: true, Epoch: epoch, End: end}, true
 	}
 	p := b.followers[f.From]
@@ -265,7 +262,7 @@ func (b *broker) fetch(f fetch) (fetched, bool) {
 	} else if f.Offset >= p.sentTo && p.sentAt.After(p.caughtUp) {
 		p.caughtUp = p.sentAt
 	}
-	if b.proposal == nil && !slices.Contains(b.meta.ISR, f.From) && f.Offset >= b.hw && (f.Offset >= b.epochStart || b.bug("early-join")) {
+	if b.proposal == nil && !slices.Contains(b.meta.ISR, f.From) && f.Offset >= b.hw && (f.Offset >= b.epochStart || b.Bites("early-join")) {
 		isr := append(slices.Clone(b.meta.ISR), f.From)
 		slices.Sort(isr)
 		p.caughtUp = time.Now()
@@ -292,7 +289,7 @@ func (b *broker) advance() {
 	members, hw := b.meta.ISR, len(b.log)
 	if b.proposal != nil {
 		members = slices.Concat(members, b.proposal.ISR)
-		if len(b.proposal.ISR) < len(b.meta.ISR) && b.bug("early-shrink") {
+		if len(b.proposal.ISR) < len(b.meta.ISR) && b.Bites("early-shrink") {
 			members = b.proposal.ISR
 		}
 	}
@@ -374,7 +371,7 @@ func (b *broker) submit(e entry) chan host.Answer {
 	switch {
 	case !b.leads():
 		done <- refused
-	case e.Op == "get" && time.Now().Before(b.leaseUntil) && (b.hw > b.epochStart || b.bug("early-read")):
+	case e.Op == "get" && time.Now().Before(b.leaseUntil) && (b.hw > b.epochStart || b.Bites("early-read")):
 		done <- b.apply(e)
 	case len(b.meta.ISR) < minISR:
 		done <- refused

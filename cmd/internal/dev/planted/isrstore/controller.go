@@ -12,7 +12,7 @@ import (
 
 type controller struct {
 	sync.Mutex
-	server
+	*host.Host
 	changed *sync.Cond
 	disk    journal[metadata]
 	meta    metadata
@@ -22,7 +22,7 @@ type controller struct {
 
 // StartController starts the controller with the state on its disk. It returns what brokers may call.
 func StartController(h *host.Host) host.Methods {
-	c := &controller{server: server{h}, names: slices.Sorted(slices.Values(h.Peers)), heard: map[string]time.Time{}}
+	c := &controller{Host: h, names: slices.Sorted(slices.Values(h.Peers)), heard: map[string]time.Time{}}
 	c.changed = sync.NewCond(c)
 	c.meta = metadata{ISR: c.names, Brokers: map[string]identity{}}
 	c.disk = openJournal(h.Files, "metadata.log", func(m metadata) { c.meta = m })
@@ -31,7 +31,7 @@ func StartController(h *host.Host) host.Methods {
 		c.heard[name] = time.Now() // sessions of before the restart may still run
 	}
 	delivered := 0
-	if c.meta.Version > 0 && c.bug("no-repush") {
+	if c.meta.Version > 0 && c.Bites("no-repush") {
 		delivered = c.meta.Version
 	}
 	for _, name := range c.names {
@@ -71,7 +71,7 @@ func (c *controller) decide(m metadata, restarted string, changed bool) {
 			next = others[0]
 		} else if len(live) > 0 {
 			next = live[0]
-		} else if rest := keep(c.names, c.alive); len(rest) > 0 && c.bug("unclean") {
+		} else if rest := keep(c.names, c.alive); len(rest) > 0 && c.Bites("unclean") {
 			next, m.ISR = rest[0], rest[:1]
 		}
 		if next != "" || m.Leader != "" {
@@ -121,7 +121,7 @@ func (c *controller) heartbeat(h heartbeat) (int, bool) {
 func (c *controller) alter(a alterISR) (metadata, bool) {
 	c.Lock()
 	defer c.Unlock()
-	if m := c.meta; (a.Version == m.Version && a.From == m.Leader) || c.bug("old-proposal") {
+	if m := c.meta; (a.Version == m.Version && a.From == m.Leader) || c.Bites("old-proposal") {
 		m.ISR = keep(a.ISR, func(name string) bool {
 			return slices.Contains(c.meta.ISR, name) || (c.alive(name) && a.Boots[name] == m.Brokers[name].Boot)
 		})
