@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/toys/processes"
@@ -49,13 +51,11 @@ type task struct {
 }
 
 type finding struct {
-	outcome *Outcome
 	task
 	verdict   *checker.Verdict
 	broken    error
 	offsets   map[string]int64
 	simulated time.Duration
-	err       error
 }
 
 // Run runs the survey. The result is the same on every machine.
@@ -63,37 +63,42 @@ func (s Survey) Run(ctx context.Context) (*reports.Comparison, error) {
 	if s.Workers <= 0 {
 		s.Workers = runtime.GOMAXPROCS(0)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	tasks, found := make(chan task), make(chan finding)
-	var workers sync.WaitGroup
-	for range s.Workers {
-		workers.Go(func() {
-			for t := range tasks {
-				found <- s.one(ctx, t)
-			}
-		})
-	}
-	go func() {
-		defer close(found)
-		defer workers.Wait()
-		defer close(tasks)
-		for seed := range uint64(s.Seeds) {
-			for f := range s.Families {
-				for y := range s.Systems {
-					select {
-					case tasks <- task{f, y, s.First + seed}:
-					case <-ctx.Done():
-						return
+	workers, running := errgroup.WithContext(ctx)
+	workers.SetLimit(s.Workers)
+	var mu sync.Mutex
+	var all []finding
+	for seed := uint64(0); seed < uint64(s.Seeds) && running.Err() == nil; seed++ {
+		for family := range s.Families {
+			for system := range s.Systems {
+				workers.Go(func() error {
+					t := task{family, system, s.First + seed}
+					o, err := s.runTrial(running, t)
+					if err != nil {
+						return err
 					}
-				}
+					found := finding{t, counts(o.Verdict), o.Broken, leadership.OffsetsBehind(o.Events, o.Truth), o.Simulated}
+					mu.Lock()
+					defer mu.Unlock()
+					all = append(all, found)
+					s.report(t, o, len(all))
+					return nil
+				})
 			}
 		}
-	}()
-	return s.gather(ctx, found, cancel)
+	}
+	if err := cmp.Or(workers.Wait(), ctx.Err()); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, func(a, b finding) int {
+		return cmp.Or(cmp.Compare(a.family, b.family), cmp.Compare(a.system, b.system), cmp.Compare(a.seed, b.seed))
+	})
+	return s.result(all), nil
 }
 
-func (s Survey) one(ctx context.Context, t task) finding {
+func (s Survey) runTrial(ctx context.Context, t task) (*Outcome, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	family := s.Families[t.family]
 	r := Trial{
 		Config: Config{Settings: processes.Settings{System: s.Systems[t.system], Controllers: 3, Brokers: 5, Partitions: 12}, Seed: t.seed},
@@ -102,11 +107,7 @@ func (s Survey) one(ctx context.Context, t task) finding {
 	}
 	r.On = s.On[r.System]
 	r.Off = family.With(r.On).OffIn(r.System)
-	o, err := r.Run(ctx)
-	if err != nil {
-		return finding{task: t, err: err}
-	}
-	return finding{task: t, outcome: o, verdict: o.Verdict, broken: o.Broken, offsets: leadership.OffsetsBehind(o.Events, o.Truth), simulated: o.Simulated}
+	return r.Run(ctx)
 }
 
 // counts returns only the parts of a verdict that rows need. The anomalies of thousands of
@@ -122,36 +123,15 @@ func counts(v *checker.Verdict) *checker.Verdict {
 	return of
 }
 
-func (s Survey) gather(ctx context.Context, found <-chan finding, cancel func()) (*reports.Comparison, error) {
-	var all []finding
-	var failed error
-	for f := range found {
-		if f.err != nil && failed == nil {
-			failed = f.err
-			cancel()
-		}
-		if f.err == nil {
-			if s.Judged != nil {
-				s.Judged(s.Families[f.family].Name, s.Systems[f.system], f.seed, f.verdict)
-			}
-			if s.Recorded != nil {
-				s.Recorded(s.Families[f.family].Name, s.Systems[f.system], f.seed, f.outcome)
-			}
-			f.verdict, f.outcome = counts(f.verdict), nil
-		}
-		all = append(all, f)
-		if s.Progress != nil {
-			s.Progress(len(all), s.Seeds*len(s.Families)*len(s.Systems))
-		}
+// report passes a run to the survey's callbacks. done is the number of runs that have ended.
+func (s Survey) report(t task, o *Outcome, done int) {
+	if s.Judged != nil {
+		s.Judged(s.Families[t.family].Name, s.Systems[t.system], t.seed, o.Verdict)
 	}
-	if failed != nil {
-		return nil, failed
+	if s.Recorded != nil {
+		s.Recorded(s.Families[t.family].Name, s.Systems[t.system], t.seed, o)
 	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
+	if s.Progress != nil {
+		s.Progress(done, s.Seeds*len(s.Families)*len(s.Systems))
 	}
-	slices.SortFunc(all, func(a, b finding) int {
-		return cmp.Or(cmp.Compare(a.family, b.family), cmp.Compare(a.system, b.system), cmp.Compare(a.seed, b.seed))
-	})
-	return s.result(all), nil
 }

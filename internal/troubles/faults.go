@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -49,13 +50,7 @@ var effectsOfActions = map[string][]Effect{
 
 // Spans returns the faults that the nemesis recorded among the events, each with its start and end.
 func Spans(events []histories.Event) []histories.FaultSpan {
-	var nemesisEvents []histories.Event
-	for i := range events {
-		if events[i].Process == histories.Nemesis {
-			nemesisEvents = append(nemesisEvents, events[i])
-		}
-	}
-	return histories.FaultSpans(nemesisEvents)
+	return histories.FaultSpans(xslices.Filter(events, func(e histories.Event) bool { return e.Process == histories.Nemesis }))
 }
 
 // FaultsIn returns the effects of the recorded faults, one for each effect and target. It skips

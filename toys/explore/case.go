@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/stored/repeat"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/sim"
@@ -65,7 +66,6 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	d := &Difference{}
 	expected := slices.Clone(c.Failures)
 	for i, f := range expected {
 		// Earlier releases did not see every late push, and gave some another cause. In the same
@@ -75,15 +75,9 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 			expected[i] = late
 		}
 	}
-	for _, f := range expected {
-		if !slices.Contains(o.Failures, f) {
-			d.Missing = append(d.Missing, f)
-		}
-	}
-	for _, f := range o.Failures {
-		if !slices.Contains(expected, f) {
-			d.Unexpected = append(d.Unexpected, f)
-		}
+	d := &Difference{
+		Missing:    xslices.Filter(expected, func(f Failure) bool { return !slices.Contains(o.Failures, f) }),
+		Unexpected: xslices.Filter(o.Failures, func(f Failure) bool { return !slices.Contains(expected, f) }),
 	}
 	if !same {
 		d.Digest, err = o.Digest()
@@ -137,13 +131,11 @@ func (c *Case) String() string {
 	if c.Session > 0 {
 		line("session", c.Session)
 	}
-	for _, l := range []struct {
-		verb  string
-		names []string
-	}{{"off", c.Off}, {"on", c.On}} {
-		if len(l.names) > 0 {
-			line(l.verb, strings.Join(l.names, " "))
-		}
+	if len(c.Off) > 0 {
+		line("off", strings.Join(c.Off, " "))
+	}
+	if len(c.On) > 0 {
+		line("on", strings.Join(c.On, " "))
 	}
 	for _, path := range slices.Sorted(maps.Keys(c.Require)) {
 		line("require", path, c.Require[path])

@@ -128,7 +128,7 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 	mine := max(0, (d.Runs-d.Shard+d.Shards-1)/d.Shards)
 	seed := func(i int) uint64 { return d.First + uint64(i*d.Shards+d.Shard) }
 	r := &Result{Seen: map[Failure]int{}}
-	all := d.each(ctx, mine, seed, false, func(done int, o seedResult) {
+	all, err := d.each(ctx, mine, seed, false, func(done int, o seedResult) {
 		if len(o.failures) > 0 {
 			r.Failed++
 		}
@@ -139,14 +139,14 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 			d.Progress(Progress{Done: done, Of: mine, Failed: r.Failed})
 		}
 	})
-	if err := firstError(all); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	r.Runs = len(all)
 	// What was found is explained even if the search was interrupted.
 	seeds := worth(all)
-	explained := d.each(context.WithoutCancel(ctx), len(seeds), func(i int) uint64 { return seeds[i] }, true, nil)
-	if err := firstError(explained); err != nil {
+	explained, err := d.each(context.WithoutCancel(ctx), len(seeds), func(i int) uint64 { return seeds[i] }, true, nil)
+	if err != nil {
 		return nil, err
 	}
 	seen := map[Failure][]*Plan{}
@@ -178,13 +178,9 @@ func worth(all []seedResult) []uint64 {
 	return seeds
 }
 
-func firstError(all []seedResult) error {
-	return xslices.Find(all, func(o seedResult) bool { return o.err != nil }).err
-}
-
 // each runs n seeds on all workers, and returns the results in the order of the seeds.
-// done, if not nil, is called after each run.
-func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace bool, done func(int, seedResult)) []seedResult {
+// The error is the first in that order. done, if not nil, is called after each run.
+func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace bool, done func(int, seedResult)) ([]seedResult, error) {
 	var all []seedResult
 	var mu sync.Mutex
 	var workers errgroup.Group
@@ -210,5 +206,5 @@ func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace b
 	}
 	_ = workers.Wait() // the errors are in the results
 	slices.SortFunc(all, func(a, b seedResult) int { return cmp.Compare(a.seed, b.seed) })
-	return all
+	return all, xslices.Find(all, func(r seedResult) bool { return r.err != nil }).err
 }

@@ -96,10 +96,7 @@ func visible(ctx context.Context, seeds int) ([]row, error) {
 		})
 	}
 	all.Wait()
-	if err := cmp.Or(errs...); err != nil {
-		return nil, err
-	}
-	return rows, nil
+	return rows, cmp.Or(errs...)
 }
 
 // invisible returns the rows of all other guards. The tests of push and kraft report them

@@ -44,7 +44,7 @@ func NewBroker(cfg Config) node.New {
 	return func(env node.Env) node.Machine {
 		b := &Broker{env: env, cfg: cfg, image: metadata.NewImage(), incarnation: env.Rand().Uint64(), epoch: -1}
 		b.id, b.err = brokerOf(env.Self())
-		b.roles = newRoles(b)
+		b.roles = roles{b: b, byName: map[protocol.Partition]*partition{}, fetchers: map[int32]bool{}}
 		b.replica = raft.New(env, cfg.Raft, b)
 		return b
 	}
@@ -204,19 +204,23 @@ func traceState(env node.Env, what string, s *metadata.PartitionState) {
 	env.Trace(node.Trace{What: what, Key: s.Key, Leader: s.Leader, Epoch: s.LeaderEpoch, Version: s.Offset})
 }
 
+// callController sends a request to the active controller. If the broker knows none, done
+// gets an error at once.
+func (b *Broker) callController(request node.Message, timeout time.Duration, done func(node.Message, error)) {
+	if to := b.replica.Standing().Leader; to != "" {
+		b.env.Call(to, request, timeout, done)
+	} else {
+		done(nil, node.ErrUnreachable)
+	}
+}
+
 // register asks the active controller for a broker epoch, until it gets one.
 func (b *Broker) register() {
-	again := func() { b.env.After(b.cfg.retryInterval(), b.register) }
-	to := b.replica.Standing().Leader
-	if to == "" {
-		again()
-		return
-	}
 	request := &BrokerRegistrationRequest{Broker: b.id, Incarnation: b.incarnation}
-	b.env.Call(to, request, b.cfg.SessionTimeout/2, func(m node.Message, err error) {
+	b.callController(request, b.cfg.SessionTimeout/2, func(m node.Message, err error) {
 		a, ok := m.(*BrokerRegistrationResponse)
 		if err != nil || !ok || a.Error != protocol.None {
-			again()
+			b.env.After(b.cfg.retryInterval(), b.register)
 			return
 		}
 		b.epoch = a.Epoch
@@ -228,18 +232,12 @@ func (b *Broker) register() {
 // heartbeat keeps the session alive. As in Kafka, a running broker ignores errors in the
 // answer, since it acts only on the log.
 func (b *Broker) heartbeat() {
-	next := func(d time.Duration) { b.env.After(d, b.heartbeat) }
-	to := b.replica.Standing().Leader
-	if to == "" {
-		next(b.cfg.retryInterval())
-		return
-	}
 	sent := b.env.Now()
 	request := &BrokerHeartbeatRequest{Broker: b.id, Epoch: b.epoch, Applied: b.image.Offset, WantFence: !b.published}
-	b.env.Call(to, request, b.cfg.SessionTimeout/4, func(m node.Message, err error) {
+	b.callController(request, b.cfg.SessionTimeout/4, func(m node.Message, err error) {
 		a, ok := m.(*BrokerHeartbeatResponse)
 		if err != nil || !ok || a.Error != protocol.None || a.Fenced {
-			next(b.cfg.retryInterval())
+			b.env.After(b.cfg.retryInterval(), b.heartbeat)
 			return
 		}
 		b.confirmed = sent
@@ -247,6 +245,6 @@ func (b *Broker) heartbeat() {
 			b.running = true
 			b.env.Trace(node.Trace{What: "running", Version: b.epoch})
 		}
-		next(b.cfg.HeartbeatInterval)
+		b.env.After(b.cfg.HeartbeatInterval, b.heartbeat)
 	})
 }

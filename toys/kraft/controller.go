@@ -193,7 +193,9 @@ func (c *Controller) Lead(epoch int32) {
 func (c *Controller) Yield() {
 	a := c.active
 	c.active = nil
-	a.abandon()
+	for _, w := range a.waiting {
+		w.done(false)
+	}
 }
 
 // fail stops the controller, because the log cannot be applied.
@@ -289,12 +291,6 @@ func (a *active) committed() {
 		w := a.waiting[0]
 		a.waiting = a.waiting[1:]
 		w.done(true)
-	}
-}
-
-func (a *active) abandon() {
-	for _, w := range a.waiting {
-		w.done(false)
 	}
 }
 

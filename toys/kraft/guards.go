@@ -2,7 +2,9 @@ package kraft
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/toys/kraft/raft"
 )
@@ -70,21 +72,15 @@ func GuardNames() []string { return names(guards) }
 func ExtraGuardNames() []string { return names(extras) }
 
 func names(list []guard) []string {
-	out := make([]string, len(list))
-	for i, s := range list {
-		out[i] = s.name
-	}
-	return out
+	return xslices.ConvertAll(list, func(g guard) string { return g.name })
 }
 
 // Set switches a guard by name.
 func (g *Guards) Set(name string, on bool) error {
-	for _, list := range [][]guard{guards, extras} {
-		for _, s := range list {
-			if s.name == name {
-				*s.at(g) = on
-				return nil
-			}
+	for _, s := range slices.Concat(guards, extras) {
+		if s.name == name {
+			*s.at(g) = on
+			return nil
 		}
 	}
 	return fmt.Errorf("kraft has no guard %q; %s",

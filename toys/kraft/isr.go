@@ -81,26 +81,20 @@ func (p *partition) alter(isr []InSync) {
 	s := p.state
 	current := func() bool { return p.state == s && p.pending != nil && p.b.err == nil }
 	var ask func()
-	again := func() { p.b.env.After(p.b.cfg.retryInterval(), ask) }
 	ask = func() {
 		if !current() {
-			return
-		}
-		to := p.b.replica.Standing().Leader
-		if to == "" {
-			again()
 			return
 		}
 		request := &AlterPartitionRequest{
 			Broker: p.b.id, BrokerEpoch: p.b.epoch, Partition: s.Partition,
 			LeaderEpoch: s.LeaderEpoch, PartitionEpoch: s.PartitionEpoch, ISR: isr,
 		}
-		p.b.env.Call(to, request, p.b.cfg.SessionTimeout/2, func(m node.Message, err error) {
+		p.b.callController(request, p.b.cfg.SessionTimeout/2, func(m node.Message, err error) {
 			a, ok := m.(*AlterPartitionResponse)
 			switch {
 			case !current():
 			case err != nil || !ok || a.Error == protocol.NotController:
-				again()
+				p.b.env.After(p.b.cfg.retryInterval(), ask)
 			case a.Error == IneligibleReplica:
 				p.pending = nil // the request was certainly not granted
 				p.advance()

@@ -63,12 +63,10 @@ func (p *partition) leads() bool { return p.state.Leader == p.b.id }
 // become applies a new state. Only a new leader epoch changes the role.
 func (p *partition) become(s *metadata.PartitionState) {
 	old := p.state
-	if s.LeaderEpoch != old.LeaderEpoch {
-		p.stopLeading()
-	}
 	p.state = s
 	p.pending = nil
 	if s.LeaderEpoch != old.LeaderEpoch {
+		p.stopLeading()
 		traceState(p.b.env, "role", s)
 		p.start = p.log.End()
 		p.followers = nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft/epochlog"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -148,16 +149,8 @@ func (r *roles) wake(name protocol.Partition) {
 
 // unpark answers the waiting fetches for which due returns true.
 func (r *roles) unpark(due func(*parkedFetch) bool) {
-	var ready []*parkedFetch
-	waiting := r.parked[:0]
-	for _, w := range r.parked {
-		if due(w) {
-			ready = append(ready, w)
-		} else {
-			waiting = append(waiting, w)
-		}
-	}
-	r.parked = waiting
+	ready := xslices.Filter(r.parked, due)
+	r.parked = slices.DeleteFunc(r.parked, due)
 	for _, w := range ready {
 		w.timer.Stop()
 		w.reply(r.serve(w.request, false))

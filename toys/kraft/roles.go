@@ -20,10 +20,6 @@ type roles struct {
 	checking bool
 }
 
-func newRoles(b *Broker) roles {
-	return roles{b: b, byName: map[protocol.Partition]*partition{}, fetchers: map[int32]bool{}}
-}
-
 // apply applies a partition's new state.
 func (r *roles) apply(s *metadata.PartitionState) {
 	p := r.byName[s.Partition]

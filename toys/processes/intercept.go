@@ -3,7 +3,6 @@ package processes
 import (
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -25,10 +24,9 @@ func (e *Envelope) Kind() string {
 	return ""
 }
 
-// interceptors is a list of interceptors that can be read without a lock.
 type interceptors struct {
-	list atomic.Pointer[[]*interceptor] // replaced as a whole, never modified
-	mu   sync.Mutex                     // held while the list is replaced, and while judge is called
+	mu   sync.Mutex // held while the list changes, and while judge is called
+	list []*interceptor
 }
 
 type interceptor struct{ judge func(Envelope) links.Fate }
@@ -40,24 +38,16 @@ type interceptor struct{ judge func(Envelope) links.Fate }
 //
 // Deprecated: Use the faults of package nemesis, such as drop-updates, which need no proxies.
 func (c *Cluster) Intercept(judge func(Envelope) links.Fate) (remove func()) {
+	x := &c.intercept
 	i := &interceptor{judge}
-	c.intercept.replace(func(l []*interceptor) []*interceptor { return append(l, i) })
-	return func() {
-		c.intercept.replace(func(l []*interceptor) []*interceptor {
-			return slices.DeleteFunc(l, func(o *interceptor) bool { return o == i })
-		})
-	}
-}
-
-func (x *interceptors) replace(f func([]*interceptor) []*interceptor) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	var old []*interceptor
-	if l := x.list.Load(); l != nil {
-		old = slices.Clone(*l)
+	x.list = append(x.list, i)
+	return func() {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.list = slices.DeleteFunc(x.list, func(o *interceptor) bool { return o == i })
 	}
-	next := f(old)
-	x.list.Store(&next)
 }
 
 var protocolOfNodes = wire.New(wire.Cluster{})
@@ -66,17 +56,16 @@ var protocolOfNodes = wire.New(wire.Cluster{})
 // Frames that cannot be parsed pass, since the receiver reports them.
 func (x *interceptors) on(from, to node.ID) func(frame []byte) links.Fate {
 	return func(frame []byte) links.Fate {
-		l := x.list.Load()
-		if l == nil || len(*l) == 0 {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		if len(x.list) == 0 {
 			return links.Fate{}
 		}
 		r, err := protocolOfNodes.ParseRequest(frame)
 		if err != nil || r.Message == nil {
 			return links.Fate{}
 		}
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		for _, i := range *l {
+		for _, i := range x.list {
 			if f := i.judge(Envelope{from, to, r.Message}); f != (links.Fate{}) {
 				return f
 			}

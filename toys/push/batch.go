@@ -4,18 +4,18 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // batch collects what one step of the controller has to tell the brokers. It is sent in
 // Kafka's order: all LeaderAndIsr, then all UpdateMetadata, then all StopReplica.
 type batch struct {
-	c           *Controller
-	roles       map[int32][]PartitionState
-	metadata    []PartitionState
-	metadataTo  []int32
-	stops       map[int32][]StopReplicaPartition
-	liveLeaders []int32
+	c          *Controller
+	roles      map[int32][]PartitionState
+	metadata   []PartitionState
+	metadataTo []int32
+	stops      map[int32][]StopReplicaPartition
 }
 
 func (c *Controller) newBatch() *batch {
@@ -106,14 +106,9 @@ func (b *batch) enqueue(broker int32, kind string, states []PartitionState) {
 
 // leaders lists the live leaders of the states.
 func (b *batch) leaders(states []PartitionState) []int32 {
-	b.liveLeaders = b.liveLeaders[:0]
-	for i := range states {
-		if l := states[i].Leader; b.c.cluster.isLive(l) && !contains(b.liveLeaders, l) {
-			b.liveLeaders = append(b.liveLeaders, l)
-		}
-	}
-	slices.Sort(b.liveLeaders)
-	return slices.Clone(b.liveLeaders)
+	return xslices.Filter(b.c.cluster.live, func(broker int32) bool {
+		return slices.ContainsFunc(states, func(s PartitionState) bool { return s.Leader == broker })
+	})
 }
 
 // header is the header of the next push to a broker. Its ID is unique in a run: it consists

@@ -84,7 +84,7 @@ func (k *cluster) topic(name string) *topic {
 }
 
 // addTopic adds a topic, given the content of its node.
-func (k *cluster) addTopic(name string, n topicNode, version int32) *topic {
+func (k *cluster) addTopic(name string, n topicNode, version int32) {
 	t := &topic{name: name, version: version}
 	for index, replicas := range n.Partitions {
 		id := protocol.Partition{Topic: name, Index: atoi(index)}
@@ -99,7 +99,6 @@ func (k *cluster) addTopic(name string, n topicNode, version int32) *topic {
 		k.partitions = append(k.partitions, p)
 		k.byID[p.id] = p
 	}
-	return t
 }
 
 // removeTopic forgets a topic.
@@ -147,12 +146,7 @@ func (k *cluster) hosted(broker int32) []*partition {
 }
 
 // target returns the assignment without the replicas that a reassignment removes.
-func (p *partition) target() []int32 {
-	if len(p.removing) == 0 {
-		return p.replicas
-	}
-	return minus(p.replicas, p.removing)
-}
+func (p *partition) target() []int32 { return minus(p.replicas, p.removing) }
 
 func (p *partition) reassigning() bool { return len(p.adding)+len(p.removing) > 0 }
 

@@ -130,6 +130,13 @@ func (c *Controller) Receive(_ node.ID, request node.Message, reply func(node.Me
 	if reply == nil {
 		reply = func(node.Message) {}
 	}
+	// The event of a request lasts until its handler has replied.
+	replyAnd := func(done func()) func(node.Message) {
+		return func(m node.Message) {
+			reply(m)
+			done()
+		}
+	}
 	switch r := request.(type) {
 	case *protocol.MetadataRequest:
 		reply(c.metadata(r))
@@ -138,18 +145,18 @@ func (c *Controller) Receive(_ node.ID, request node.Message, reply func(node.Me
 	case *protocol.FetchRequest: // clients find the controller among the brokers
 		reply(&protocol.FetchResponse{Error: protocol.UnknownTopicOrPartition})
 	case *protocol.ElectLeadersRequest:
-		c.whenActive(func(done func()) { c.electLeader(r, reply, done) }, func() { reply(c.notController()) })
+		c.whenActive(func(done func()) { c.electLeader(r, replyAnd(done)) }, func() { reply(c.notController()) })
 	case *protocol.AlterReassignmentRequest:
-		c.whenActive(func(done func()) { c.reassign(r, reply, done) }, func() { reply(c.notController()) })
+		c.whenActive(func(done func()) { c.reassign(r, replyAnd(done)) }, func() { reply(c.notController()) })
 	case *protocol.CreateTopicRequest:
-		c.whenActive(func(done func()) { c.createTopic(r, reply, done) }, func() { reply(c.notController()) })
+		c.whenActive(func(done func()) { c.createTopic(r, replyAnd(done)) }, func() { reply(c.notController()) })
 	case *protocol.DeleteTopicRequest:
-		c.whenActive(func(done func()) { c.deleteTopic(r, reply, done) }, func() { reply(c.notController()) })
+		c.whenActive(func(done func()) { c.deleteTopic(r, replyAnd(done)) }, func() { reply(c.notController()) })
 	case *AlterPartitionRequest:
-		c.whenActive(func(done func()) { c.alterPartition(r, reply, done) },
+		c.whenActive(func(done func()) { c.alterPartition(r, replyAnd(done)) },
 			func() { reply(&AlterPartitionResponse{Error: protocol.NotController}) })
 	case *ControlledShutdownRequest:
-		c.whenActive(func(done func()) { c.controlledShutdown(r, reply, done) },
+		c.whenActive(func(done func()) { c.controlledShutdown(r, replyAnd(done)) },
 			func() { reply(&ControlledShutdownResponse{Error: protocol.NotController}) })
 	}
 }

@@ -8,11 +8,10 @@ import (
 )
 
 // electLeader makes a given replica, or the preferred one, the leader of a partition.
-func (c *Controller) electLeader(r *protocol.ElectLeadersRequest, reply func(node.Message), done func()) {
+func (c *Controller) electLeader(r *protocol.ElectLeadersRequest, reply func(node.Message)) {
 	p := c.cluster.byID[r.Partition]
 	if p == nil || !p.known {
 		reply(c.answer(outcome{code: protocol.UnknownTopicOrPartition}))
-		done()
 		return
 	}
 	choose := c.targetElection(r.Target)
@@ -21,7 +20,6 @@ func (c *Controller) electLeader(r *protocol.ElectLeadersRequest, reply func(nod
 	}
 	c.changeAndSend([]*partition{p}, "elect-leaders", choose, func(out []outcome) {
 		reply(c.answer(out[0]))
-		done()
 	})
 }
 

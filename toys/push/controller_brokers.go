@@ -7,7 +7,7 @@ import "github.com/stalemate-io/stalemate/systems/protocol"
 func (c *Controller) brokersChanged() {
 	c.put(func(done func()) {
 		c.session.children(brokerIDsPath, c.brokersChanged, func(names []string, _ error) {
-			c.brokerEpochs(names, func(ids []int32, epochs []int64) { c.brokerChange(ids, epochs, done) })
+			c.brokerEpochs(names, func(ids []int32, epochs map[int32]int64) { c.brokerChange(ids, epochs, done) })
 		})
 	})
 }
@@ -15,16 +15,14 @@ func (c *Controller) brokersChanged() {
 // brokerChange compares the registered brokers with those that the controller knows. It
 // handles brokers that are new, brokers that are gone, and brokers that restarted before
 // the controller noticed that they were gone (KIP-380).
-func (c *Controller) brokerChange(ids []int32, epochs []int64, done func()) {
+func (c *Controller) brokerChange(ids []int32, epochs map[int32]int64, done func()) {
 	k := c.cluster
 	var added, bounced []int32
-	epochOf := map[int32]int64{}
-	for i, id := range ids {
-		epochOf[id] = epochs[i]
+	for _, id := range ids {
 		switch {
 		case !k.isLive(id):
 			added = append(added, id)
-		case epochs[i] > k.epochs[id] && c.cfg.Guards.BrokerEpoch:
+		case epochs[id] > k.epochs[id] && c.cfg.Guards.BrokerEpoch:
 			bounced = append(bounced, id)
 		}
 	}
@@ -41,7 +39,7 @@ func (c *Controller) brokerChange(ids []int32, epochs []int64, done func()) {
 	}
 
 	for _, id := range added {
-		c.addBroker(id, epochOf[id])
+		c.addBroker(id, epochs[id])
 	}
 	c.startup(added, func() {
 		for _, id := range bounced {
@@ -49,7 +47,7 @@ func (c *Controller) brokerChange(ids []int32, epochs []int64, done func()) {
 		}
 		c.failure(bounced, func() {
 			for _, id := range bounced {
-				k.addLive(id, epochOf[id])
+				k.addLive(id, epochs[id])
 			}
 			c.startup(bounced, func() {
 				for _, id := range dead {
@@ -103,14 +101,11 @@ func (c *Controller) failure(ids []int32, next func()) {
 
 // replicasOffline removes brokers from the in-sync sets of their partitions, one broker
 // after the other.
-func (c *Controller) replicasOffline(ids []int32, next func()) {
-	if len(ids) == 0 {
-		next()
-		return
-	}
-	gone := ids[0]
-	affected := c.cluster.knownPartitions(func(p *partition) bool {
-		return contains(p.replicas, gone) && (contains(p.state.ISR, gone) || p.state.Leader == gone)
-	})
-	c.changeAndSend(affected, "replica-offline", c.withoutReplica(gone), func([]outcome) { c.replicasOffline(ids[1:], next) })
+func (c *Controller) replicasOffline(ids []int32, done func()) {
+	inTurn(ids, func(gone int32, next func()) {
+		affected := c.cluster.knownPartitions(func(p *partition) bool {
+			return contains(p.replicas, gone) && (contains(p.state.ISR, gone) || p.state.Leader == gone)
+		})
+		c.changeAndSend(affected, "replica-offline", c.withoutReplica(gone), func([]outcome) { next() })
+	}, done)
 }

@@ -21,19 +21,9 @@ func (c *Controller) elect(done func()) {
 			c.claim(done)
 			return
 		}
-		c.activeID = c.holder(data)
+		c.activeID = controllerIn(data)
 		done()
 	})
-}
-
-// holder returns the controller named in /controller, or noController if the content cannot
-// be decoded.
-func (c *Controller) holder(data []byte) int32 {
-	n, err := decodeController(data)
-	if err != nil {
-		return noController
-	}
-	return n.BrokerID
 }
 
 // controllerChanged is the watch on /controller.
@@ -44,7 +34,7 @@ func (c *Controller) controllerChanged() {
 			return
 		}
 		c.session.get(controllerPath, c.controllerChanged, func(_ node.Stat, data []byte, err error) {
-			if err == nil && c.holder(data) == c.id {
+			if err == nil && controllerIn(data) == c.id {
 				done()
 				return
 			}
@@ -96,7 +86,7 @@ func (c *Controller) whoWon(epoch int32, done func()) {
 			c.session.again(func() { c.elect(done) })
 			return
 		}
-		c.activeID = c.holder(data)
+		c.activeID = controllerIn(data)
 		c.session.get(controllerEpochPath, nil, func(stat node.Stat, data []byte, err error) {
 			now, decodeErr := decodeEpoch(data)
 			if err == nil && decodeErr == nil && c.activeID == c.id && now == epoch {

@@ -20,25 +20,17 @@ func (c *Controller) failover(done func()) {
 		c.resumeReassignments,
 		c.bootstrap,
 	}
-	var run func(i int)
-	run = func(i int) {
-		if i == len(steps) {
-			done()
-			return
-		}
-		steps[i](func() { run(i + 1) })
-	}
 	c.scheduleBootstrap()
 	c.schedulePreferredElection()
-	run(0)
+	inTurn(steps, func(step func(next func()), next func()) { step(next) }, done)
 }
 
 // readBrokers reads which brokers are registered, and opens a channel to each.
 func (c *Controller) readBrokers(next func()) {
 	c.session.children(brokerIDsPath, c.brokersChanged, func(names []string, _ error) {
-		c.brokerEpochs(names, func(ids []int32, epochs []int64) {
-			for i, id := range ids {
-				c.addBroker(id, epochs[i])
+		c.brokerEpochs(names, func(ids []int32, epochs map[int32]int64) {
+			for _, id := range ids {
+				c.addBroker(id, epochs[id])
 			}
 			next()
 		})
@@ -46,7 +38,7 @@ func (c *Controller) readBrokers(next func()) {
 }
 
 // brokerEpochs reads the registrations of brokers, and omits those that are gone by now.
-func (c *Controller) brokerEpochs(names []string, then func(ids []int32, epochs []int64)) {
+func (c *Controller) brokerEpochs(names []string, then func(ids []int32, epochs map[int32]int64)) {
 	found := make([]int64, len(names))
 	c.session.all(len(names), func(i int, one func()) {
 		c.session.get(brokerIDsPath+"/"+names[i], nil, func(stat node.Stat, _ []byte, err error) {
@@ -57,10 +49,11 @@ func (c *Controller) brokerEpochs(names []string, then func(ids []int32, epochs 
 		})
 	}, func() {
 		var ids []int32
-		var epochs []int64
+		epochs := map[int32]int64{}
 		for i, name := range names {
 			if id := atoi(name); id > 0 && found[i] != 0 {
-				ids, epochs = append(ids, id), append(epochs, found[i])
+				ids = append(ids, id)
+				epochs[id] = found[i]
 			}
 		}
 		then(ids, epochs)
@@ -74,12 +67,12 @@ func (c *Controller) addBroker(id int32, epoch int64) {
 
 func (c *Controller) readTopics(next func()) {
 	c.session.children(topicsPath, c.topicsChanged, func(names []string, _ error) {
-		c.readTopicNodes(names, func([]*topic) { next() })
+		c.readTopicNodes(names, next)
 	})
 }
 
 // readTopicNodes reads the assignments of topics and remembers them.
-func (c *Controller) readTopicNodes(names []string, then func([]*topic)) {
+func (c *Controller) readTopicNodes(names []string, then func()) {
 	nodes := make([]topicNode, len(names))
 	versions := make([]int32, len(names))
 	ok := make([]bool, len(names))
@@ -93,13 +86,12 @@ func (c *Controller) readTopicNodes(names []string, then func([]*topic)) {
 			one()
 		})
 	}, func() {
-		var topics []*topic
 		for i, name := range names {
 			if ok[i] && c.cluster.topic(name) == nil {
-				topics = append(topics, c.cluster.addTopic(name, nodes[i], versions[i]))
+				c.cluster.addTopic(name, nodes[i], versions[i])
 			}
 		}
-		then(topics)
+		then()
 	})
 }
 

@@ -11,10 +11,9 @@ const codeIneligibleReplica protocol.Code = "INELIGIBLE_REPLICA"
 // alterPartition commits in-sync sets that a leader requests. The leader epoch stays the
 // same. Brokers get the change only as metadata, since the leader learns it from the
 // answer.
-func (c *Controller) alterPartition(r *AlterPartitionRequest, reply func(node.Message), done func()) {
+func (c *Controller) alterPartition(r *AlterPartitionRequest, reply func(node.Message)) {
 	if c.cfg.Guards.BrokerEpoch && (!c.cluster.isLive(r.Broker) || r.BrokerEpoch != c.cluster.epochs[r.Broker]) {
 		reply(&AlterPartitionResponse{Error: protocol.StaleBrokerEpoch})
-		done()
 		return
 	}
 	answer := &AlterPartitionResponse{Partitions: make([]AlterPartitionResult, len(r.Partitions))}
@@ -50,11 +49,10 @@ func (c *Controller) alterPartition(r *AlterPartitionRequest, reply func(node.Me
 			}
 			answer.Partitions[asked[ps[i]]] = ps[i].result()
 		}
-		reply(answer)
 		for _, p := range ps {
 			c.caughtUp(p)
 		}
-		done()
+		reply(answer)
 	})
 }
 

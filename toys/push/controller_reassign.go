@@ -15,16 +15,14 @@ import (
 // The steps are named as in Kafka: U stores the plan, A adds the new replicas, and B
 // removes the old ones. Only the topic's node stores the plan durably, so it is updated
 // (B6) after everything else is done.
-func (c *Controller) reassign(r *protocol.AlterReassignmentRequest, reply func(node.Message), done func()) {
+func (c *Controller) reassign(r *protocol.AlterReassignmentRequest, reply func(node.Message)) {
 	p := c.cluster.byID[r.Partition]
 	switch {
 	case p == nil || !p.known:
 		reply(c.answer(outcome{code: protocol.UnknownTopicOrPartition}))
-		done()
 		return
 	case !c.eligible(r.Replicas):
 		reply(c.answer(outcome{code: protocol.EligibleLeadersNotAvail}))
-		done()
 		return
 	}
 	origin := minus(p.replicas, p.adding)
@@ -36,7 +34,6 @@ func (c *Controller) reassign(r *protocol.AlterReassignmentRequest, reply func(n
 		if err != nil {
 			p.replicas, p.adding, p.removing = before.replicas, before.adding, before.removing
 			reply(c.answer(outcome{code: protocol.RequestTimedOut}))
-			done()
 			return
 		}
 		c.dropReplicas(p, dropped, func() { // U3
@@ -45,7 +42,6 @@ func (c *Controller) reassign(r *protocol.AlterReassignmentRequest, reply func(n
 					o.code = protocol.RequestTimedOut // the plan is stored and will be continued
 				}
 				reply(c.answer(o))
-				done()
 			})
 		})
 	})
@@ -116,30 +112,22 @@ func (c *Controller) finishReassignment(p *partition, then func(outcome)) {
 
 // dropReplicas removes replicas from the in-sync set, and tells them to stop and to delete
 // their data.
-func (c *Controller) dropReplicas(p *partition, gone []int32, next func()) {
-	if len(gone) == 0 {
-		next()
-		return
-	}
-	b := c.newBatch()
-	c.change([]*partition{p}, "replica-dropped", c.withoutReplica(gone[0]), b, func([]outcome) {
-		b.stopReplica(gone[:1], p, true)
-		b.send()
-		c.dropReplicas(p, gone[1:], next)
-	})
+func (c *Controller) dropReplicas(p *partition, replicas []int32, done func()) {
+	inTurn(replicas, func(gone int32, next func()) {
+		b := c.newBatch()
+		c.change([]*partition{p}, "replica-dropped", c.withoutReplica(gone), b, func([]outcome) {
+			b.stopReplica([]int32{gone}, p, true)
+			b.send()
+			next()
+		})
+	}, done)
 }
 
 // resumeReassignments continues all reassignments that have begun.
-func (c *Controller) resumeReassignments(next func()) {
-	c.resume(c.cluster.knownPartitions((*partition).reassigning), next)
-}
-
-func (c *Controller) resume(ps []*partition, next func()) {
-	if len(ps) == 0 {
-		next()
-		return
-	}
-	c.advance(ps[0], func(outcome) { c.resume(ps[1:], next) })
+func (c *Controller) resumeReassignments(done func()) {
+	inTurn(c.cluster.knownPartitions((*partition).reassigning), func(p *partition, next func()) {
+		c.advance(p, func(outcome) { next() })
+	}, done)
 }
 
 // caughtUp finishes a partition's reassignment, if there is one and the new replicas are in

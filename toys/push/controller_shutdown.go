@@ -8,11 +8,10 @@ import (
 // controlledShutdown moves leadership away from a broker that is about to stop. Then it
 // stops the broker's other replicas and removes them from the in-sync sets. Partitions with
 // one replica stay where they are.
-func (c *Controller) controlledShutdown(r *ControlledShutdownRequest, reply func(node.Message), done func()) {
+func (c *Controller) controlledShutdown(r *ControlledShutdownRequest, reply func(node.Message)) {
 	k := c.cluster
 	if !k.isLive(r.Broker) || c.cfg.Guards.BrokerEpoch && r.BrokerEpoch < k.epochs[r.Broker] {
 		reply(&ControlledShutdownResponse{Error: protocol.StaleBrokerEpoch})
-		done()
 		return
 	}
 	k.shuttingDown = union(k.shuttingDown, []int32{r.Broker})
@@ -44,7 +43,6 @@ func (c *Controller) controlledShutdown(r *ControlledShutdownRequest, reply func
 				}
 			}
 			reply(answer)
-			done()
 		})
 	})
 }

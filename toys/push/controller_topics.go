@@ -3,6 +3,7 @@ package push
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -13,7 +14,7 @@ func (c *Controller) topicsChanged() {
 		c.session.children(topicsPath, c.topicsChanged, func(names []string, _ error) {
 			isKnown := func(name string) bool { return c.cluster.topic(name) != nil }
 			added := slices.DeleteFunc(slices.Clone(names), isKnown)
-			c.readTopicNodes(added, func([]*topic) { c.electLeaderless(done) })
+			c.readTopicNodes(added, func() { c.electLeaderless(done) })
 		})
 	})
 }
@@ -56,7 +57,7 @@ func (c *Controller) writeNewTopic(t Topic, then func()) {
 
 // createTopic creates a topic for a client. It answers when the leaders are elected and the
 // pushes to the brokers are queued.
-func (c *Controller) createTopic(r *protocol.CreateTopicRequest, reply func(node.Message), done func()) {
+func (c *Controller) createTopic(r *protocol.CreateTopicRequest, reply func(node.Message)) {
 	code := r.Check()
 	for _, replicas := range r.Replicas {
 		if !c.eligible(replicas) {
@@ -68,16 +69,14 @@ func (c *Controller) createTopic(r *protocol.CreateTopicRequest, reply func(node
 	}
 	if code != protocol.None {
 		reply(c.answerTopic(code))
-		done()
 		return
 	}
 	// If the topic exists now, an earlier attempt of this write created it, and its answer
 	// was lost.
 	c.writeNewTopic(Topic{r.Topic, r.Replicas}, func() {
-		c.readTopicNodes([]string{r.Topic}, func([]*topic) {
+		c.readTopicNodes([]string{r.Topic}, func() {
 			c.electLeaderless(func() {
 				reply(c.answerTopic(protocol.None))
-				done()
 			})
 		})
 	})
@@ -89,14 +88,10 @@ func (c *Controller) createTopic(r *protocol.CreateTopicRequest, reply func(node
 //
 // Kafka waits until all replicas are live and have answered. Here the request fails if a
 // replica is not live, and the client has to repeat it.
-func (c *Controller) deleteTopic(r *protocol.DeleteTopicRequest, reply func(node.Message), done func()) {
-	refuse := func(code protocol.Code) {
-		reply(c.answerTopic(code))
-		done()
-	}
+func (c *Controller) deleteTopic(r *protocol.DeleteTopicRequest, reply func(node.Message)) {
 	t := c.cluster.topic(r.Topic)
 	if t == nil {
-		refuse(protocol.UnknownTopicOrPartition)
+		reply(c.answerTopic(protocol.UnknownTopicOrPartition))
 		return
 	}
 	var removals []node.StoreOp
@@ -105,7 +100,7 @@ func (c *Controller) deleteTopic(r *protocol.DeleteTopicRequest, reply func(node
 	}
 	for _, p := range t.partitions {
 		if !p.known || !subset(p.replicas, c.cluster.live) {
-			refuse(protocol.ReplicaNotAvailable)
+			reply(c.answerTopic(protocol.ReplicaNotAvailable))
 			return
 		}
 		remove(p.statePath)
@@ -127,7 +122,6 @@ func (c *Controller) deleteTopic(r *protocol.DeleteTopicRequest, reply func(node
 		}
 		c.cluster.removeTopic(t)
 		reply(c.answerTopic(protocol.None))
-		done()
 	})
 }
 
@@ -143,14 +137,8 @@ func (c *Controller) createStates(next func()) {
 	for _, p := range c.cluster.partitions {
 		if !p.known && len(c.cluster.liveOf(p.replicas)) > 0 {
 			ps = append(ps, p)
-			if len(topics) == 0 || topics[len(topics)-1] != p.topic {
-				topics = append(topics, p.topic)
-			}
+			topics = xslices.AppendNew(topics, p.topic)
 		}
-	}
-	if len(ps) == 0 {
-		next()
-		return
 	}
 	b := c.newBatch()
 	create := func(path string, one func()) { // an error means that the node exists already

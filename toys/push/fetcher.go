@@ -34,9 +34,7 @@ func (b *Broker) follow(p *replica) {
 
 func (b *Broker) unfollow(p *replica) {
 	for _, f := range b.fetchers {
-		if i := slices.Index(f.replicas, p); i >= 0 {
-			f.replicas = slices.Delete(f.replicas, i, i+1)
-		}
+		f.replicas = slices.DeleteFunc(f.replicas, func(other *replica) bool { return other == p })
 	}
 }
 

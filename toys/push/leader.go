@@ -3,6 +3,7 @@ package push
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -128,10 +129,9 @@ type parkedFetch struct {
 // replicaFetch answers a follower. The offset of its fetch acknowledges all records before
 // it.
 func (b *Broker) replicaFetch(r *ReplicaFetchRequest, reply func(node.Message)) {
-	for i, held := range b.parked {
+	for _, held := range b.parked {
 		if held.request.Replica == r.Replica { // the follower has given up on this one
-			b.parked = append(b.parked[:i], b.parked[i+1:]...)
-			held.timer.Stop()
+			b.unpark(held)
 			held.reply(&ReplicaFetchResponse{})
 			break
 		}
@@ -220,16 +220,16 @@ func (b *Broker) fetchAnswer(r *ReplicaFetchRequest) *ReplicaFetchResponse {
 
 // wake answers the fetches of a partition that are held back.
 func (b *Broker) wake(p *replica) {
-	for i := 0; i < len(b.parked); {
-		held := b.parked[i]
-		if !held.asksFor(p.id) {
-			i++
-			continue
-		}
-		b.parked = append(b.parked[:i], b.parked[i+1:]...)
-		held.timer.Stop()
+	for _, held := range xslices.Filter(b.parked, func(h *parkedFetch) bool { return h.asksFor(p.id) }) {
+		b.unpark(held)
 		held.reply(b.fetchAnswer(held.request))
 	}
+}
+
+// unpark stops holding back a fetch. The caller has to answer it.
+func (b *Broker) unpark(held *parkedFetch) {
+	b.parked = slices.DeleteFunc(b.parked, func(other *parkedFetch) bool { return other == held })
+	held.timer.Stop()
 }
 
 func (h *parkedFetch) asksFor(id protocol.Partition) bool {
@@ -239,11 +239,7 @@ func (h *parkedFetch) asksFor(id protocol.Partition) bool {
 // release answers a fetch that has waited for FetchMaxWait. The answer contains only high
 // watermarks.
 func (b *Broker) release(held *parkedFetch) {
-	i := slices.Index(b.parked, held)
-	if i < 0 {
-		return
-	}
-	b.parked = slices.Delete(b.parked, i, i+1)
+	b.unpark(held)
 	a := &ReplicaFetchResponse{}
 	for j := range held.request.Partitions {
 		if p, code := b.leading(held.request.Partitions[j].Partition, -1); code == protocol.None {

@@ -16,12 +16,8 @@ type metadataCache struct {
 }
 
 type cached struct {
-	key         string
-	leader      int32
-	leaderEpoch int32
-	isr         []int32
-	replicas    []int32
-	version     int32
+	key string
+	PartitionState
 }
 
 func newMetadataCache() metadataCache {
@@ -45,8 +41,7 @@ func (b *Broker) updateMetadata(from node.ID, r *UpdateMetadataRequest) *UpdateM
 			e = &cached{key: s.Partition.String()}
 			b.cache.entries[s.Partition] = e
 		}
-		e.leader, e.leaderEpoch, e.isr, e.version = s.Leader, s.LeaderEpoch, s.ISR, s.Version
-		e.replicas = s.Replicas
+		e.PartitionState = *s
 		if s.Leader == protocol.Deleted {
 			delete(b.cache.entries, s.Partition)
 		}
@@ -70,7 +65,7 @@ func (b *Broker) metadata(r *protocol.MetadataRequest) *protocol.MetadataRespons
 		a.Error = protocol.UnknownTopicOrPartition
 		return a
 	}
-	a.ISR, a.LeaderEpoch = e.isr, e.leaderEpoch
+	a.ISR, a.LeaderEpoch = e.ISR, e.LeaderEpoch
 	a.Leader, a.Error = b.cache.leader(e)
 	return a
 }
@@ -78,10 +73,10 @@ func (b *Broker) metadata(r *protocol.MetadataRequest) *protocol.MetadataRespons
 // leader returns the leader that clients are told. That is none if the broker considers the
 // leader dead.
 func (m *metadataCache) leader(e *cached) (int32, protocol.Code) {
-	if !contains(m.alive, e.leader) {
+	if !contains(m.alive, e.Leader) {
 		return protocol.NoLeader, protocol.LeaderNotAvailable
 	}
-	return e.leader, protocol.None
+	return e.Leader, protocol.None
 }
 
 // describe answers with the whole cache.
@@ -91,7 +86,7 @@ func (b *Broker) describe(r *node.ClusterRequest) *node.ClusterResponse {
 	}
 	for id, e := range b.cache.entries {
 		if r.Wants(id.Topic) {
-			belief := node.Belief{Partition: id, LeaderEpoch: e.leaderEpoch, Replicas: e.replicas, ISR: e.isr}
+			belief := node.Belief{Partition: id, LeaderEpoch: e.LeaderEpoch, Replicas: e.Replicas, ISR: e.ISR}
 			belief.Leader, belief.Error = b.cache.leader(e)
 			a.Partitions = append(a.Partitions, belief)
 		}
@@ -107,5 +102,5 @@ func (b *Broker) Believes(p protocol.Partition) (leader, leaderEpoch int32, vers
 	if e == nil {
 		return protocol.NoLeader, -1, -1, false
 	}
-	return e.leader, e.leaderEpoch, int64(e.version), true
+	return e.Leader, e.LeaderEpoch, int64(e.Version), true
 }

@@ -137,6 +137,15 @@ func (s *session) all(n int, start func(i int, one func()), done func()) {
 	}
 }
 
+// inTurn is like session.all, but starts each step only when the one before has called next.
+func inTurn[T any](items []T, step func(item T, next func()), done func()) {
+	if len(items) == 0 {
+		done()
+		return
+	}
+	step(items[0], func() { inTurn(items[1:], step, done) })
+}
+
 // failedOp returns the index of the operation that made a multi fail, -1 if
 // none did.
 func failedOp(err error) int {

@@ -55,11 +55,7 @@ func ActiveController(w World, store Look) node.ID {
 	if !ok {
 		return ""
 	}
-	n, err := decodeController(data)
-	if err != nil {
-		return ""
-	}
-	id := protocol.Node(n.BrokerID)
+	id := protocol.Node(controllerIn(data))
 	if c, ok := w.Machine(id).(*Controller); !ok || !c.active {
 		return ""
 	}

@@ -110,37 +110,27 @@ func DecodeState(path string, data []byte) (State, error) {
 // reads states more often than anything else.
 func decodeOwnState(data []byte) (s State, ok bool) {
 	rest := string(data)
+	ok = true
 	integer := func(prefix string) int32 {
-		if rest, ok = strings.CutPrefix(rest, prefix); !ok {
-			return 0
-		}
+		text, found := strings.CutPrefix(rest, prefix)
 		n := 0
-		for n < len(rest) && (rest[n] == '-' || rest[n] >= '0' && rest[n] <= '9') {
+		for n < len(text) && (text[n] == '-' || text[n] >= '0' && text[n] <= '9') {
 			n++
 		}
-		v, err := strconv.ParseInt(rest[:n], 10, 32)
-		rest, ok = rest[n:], err == nil
+		v, err := strconv.ParseInt(text[:n], 10, 32)
+		rest = text[n:]
+		ok = ok && found && err == nil
 		return int32(v)
 	}
-	if s.ControllerEpoch = integer(`{"controller_epoch":`); !ok {
-		return s, false
-	}
-	if s.Leader = integer(`,"leader":`); !ok {
-		return s, false
-	}
-	if s.LeaderEpoch = integer(`,"version":1,"leader_epoch":`); !ok {
-		return s, false
-	}
+	s.ControllerEpoch = integer(`{"controller_epoch":`)
+	s.Leader = integer(`,"leader":`)
+	s.LeaderEpoch = integer(`,"version":1,"leader_epoch":`)
 	separator := `,"isr":[`
-	for rest != separator+"]}" && rest != "]}" {
-		r := integer(separator)
-		if !ok {
-			return s, false
-		}
-		s.ISR = append(s.ISR, r)
+	for ok && rest != separator+"]}" && rest != "]}" {
+		s.ISR = append(s.ISR, integer(separator))
 		separator = ","
 	}
-	return s, true
+	return s, ok
 }
 
 // topicNode is the payload of /brokers/topics/T. Partitions and the replicas
@@ -166,9 +156,9 @@ func (t topicNode) encode() []byte {
 }
 
 func decodeTopic(path string, data []byte) (topicNode, error) {
-	var t topicNode
-	if err := json.Unmarshal(data, &t); err != nil {
-		return t, badPayload(path, data, err)
+	t, err := decodeNode[topicNode](path, data)
+	if err != nil {
+		return t, err
 	}
 	for p, replicas := range t.Partitions {
 		if _, err := strconv.ParseUint(p, 10, 31); err != nil {
@@ -211,8 +201,14 @@ func (n controllerNode) encode() []byte {
 	return b
 }
 
-func decodeController(data []byte) (controllerNode, error) {
-	return decodeNode[controllerNode](controllerPath, data)
+// controllerIn returns the controller named in /controller, or noController if the content
+// cannot be decoded.
+func controllerIn(data []byte) int32 {
+	n, err := decodeNode[controllerNode](controllerPath, data)
+	if err != nil {
+		return noController
+	}
+	return n.BrokerID
 }
 
 func decodeEpoch(data []byte) (int32, error) {

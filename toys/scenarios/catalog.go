@@ -14,10 +14,7 @@ var files embed.FS
 
 // Names lists the names of the scenarios in alphabetical order.
 func Names() []string {
-	entries, err := files.ReadDir(".")
-	if err != nil {
-		return nil
-	}
+	entries, _ := files.ReadDir(".") // an embedded root can always be read
 	var names []string
 	for _, e := range entries {
 		names = append(names, strings.TrimSuffix(e.Name(), path.Ext(e.Name())))

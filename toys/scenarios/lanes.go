@@ -29,9 +29,9 @@ type pushID struct {
 
 const laneWidth = 11
 
-func newLanes(s stage) (lanes, error) {
+func newLanes(s stage, nodes []node.ID) (lanes, error) {
 	trace, err := s.trace()
-	return lanes{stage: s, from: len(trace), nodes: s.nodes(), failed: map[pushID]bool{}}, err
+	return lanes{stage: s, from: len(trace), nodes: nodes, failed: map[pushID]bool{}}, err
 }
 
 // flush draws what was traced since the last call.

@@ -162,13 +162,28 @@ const (
 
 var controllers = []string{"c1", "c2", "c3", roleActive, roleFirst}
 
+// argumentCounts says how many words may follow a verb. A fault has a syntax of its own.
+var argumentCounts = map[string]struct{ min, max int }{
+	"create":   {3, 2 + brokerCount},
+	"delete":   {1, 1},
+	"describe": {1, 1 + brokerCount},
+	"say":      {1, 1000},
+	"cause":    {1, 1000},
+	"run":      {1, 1},
+	"elect":    {2, 4},
+	"ask":      {1, 1 + brokerCount},
+	"produce":  {3, 3},
+	"fetch":    {2, 2},
+	"leader":   {2, 2},
+	"quorum":   {2, 2},
+	"final":    {1, partitionCount},
+	"expect":   {2, 10},
+}
+
 // complete parses the arguments of a verb.
 func (s *Step) complete() (err error) {
-	count := func(least, most int) error {
-		if n := len(s.Words); n < least || n > most {
-			return fmt.Errorf("%s has %d arguments; expected %d to %d", s.Verb, n, least, most)
-		}
-		return nil
+	if allowed, ok := argumentCounts[s.Verb]; ok && (len(s.Words) < allowed.min || len(s.Words) > allowed.max) {
+		return fmt.Errorf("%s has %d arguments; expected %d to %d", s.Verb, len(s.Words), allowed.min, allowed.max)
 	}
 	partitions := func(words ...string) error {
 		for _, w := range words {
@@ -198,38 +213,22 @@ func (s *Step) complete() (err error) {
 	}
 	switch s.Verb {
 	case "create":
-		if err := count(3, 2+brokerCount); err != nil {
-			return err
-		}
 		if s.Value, err = strconv.ParseInt(s.Words[1], 10, 64); err != nil || s.Value < 1 || s.Value > 9 {
 			return fmt.Errorf("%s partitions; expected 1 to 9", s.Words[1])
 		}
 		return errors.Join(topic(), brokers(s.Words[2:]...))
 	case "delete", "describe":
-		most := 1
-		if s.Verb == "describe" {
-			most += brokerCount
-		}
-		if err := count(1, most); err != nil {
-			return err
-		}
 		return errors.Join(topic(), brokers(s.Words[1:]...))
 	case "say", "cause":
-		return count(1, 1000)
+		return nil
 	case "fault":
 		return s.parseFault()
 	case "run":
-		if err := count(1, 1); err != nil {
-			return err
-		}
 		if s.Span, err = time.ParseDuration(s.Words[0]); err != nil || s.Span <= 0 {
 			return fmt.Errorf("run %s; expected a duration such as 500ms", s.Words[0])
 		}
 		return nil
 	case "elect":
-		if err := count(2, 4); err != nil {
-			return err
-		}
 		if len(s.Words) > 2 && (len(s.Words) != 4 || s.Words[2] != "at" || !slices.Contains(controllers, s.Words[3])) {
 			return fmt.Errorf("%s; expected elect P B at C, where C is one of %s", s.Text, strings.Join(controllers, ", "))
 		}
@@ -240,15 +239,8 @@ func (s *Step) complete() (err error) {
 		s.Broker = int32(n)
 		return partitions(s.Words[0])
 	case "ask":
-		if err := count(1, 1+brokerCount); err != nil {
-			return err
-		}
 		return errors.Join(partitions(s.Words[0]), brokers(s.Words[1:]...))
 	case "produce", "fetch":
-		n := map[string]int{"produce": 3, "fetch": 2}[s.Verb]
-		if err := count(n, n); err != nil {
-			return err
-		}
 		if err := brokers(s.Words[1]); err != nil {
 			return err
 		}
@@ -259,25 +251,16 @@ func (s *Step) complete() (err error) {
 		}
 		return partitions(s.Words[0])
 	case "leader", "quorum":
-		if err := count(2, 2); err != nil {
-			return err
-		}
 		if !slices.Contains(controllers, s.Words[1]) {
 			return fmt.Errorf("controller %q; expected one of %s", s.Words[1], strings.Join(controllers, ", "))
 		}
 		return partitions(s.Words[0])
 	case "final":
-		if err := count(1, partitionCount); err != nil {
-			return err
-		}
 		if len(s.Words) == 1 && !strings.Contains(s.Words[0], "-") {
 			return topic()
 		}
 		return partitions(s.Words...)
 	case "expect":
-		if err := count(2, 10); err != nil {
-			return err
-		}
 		if !slices.Contains([]string{"linearizable", "ordered-lag", "divergent"}, s.Words[1]) {
 			return fmt.Errorf("verdict %q; expected linearizable, ordered-lag or divergent", s.Words[1])
 		}

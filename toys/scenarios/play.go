@@ -54,7 +54,7 @@ func (p *player) play(ctx context.Context, on func() (stage, error)) (err error)
 	}
 	defer func() { err = errors.Join(err, p.stage.close()) }()
 	p.rec, p.first = p.stage.recording(), p.stage.active()
-	if p.lanes, err = newLanes(p.stage); err != nil {
+	if p.lanes, err = newLanes(p.stage, p.act.settings().IDs()); err != nil {
 		return err
 	}
 	for _, s := range p.act.Steps[1:] {
@@ -184,7 +184,7 @@ func (p *player) elect(s Step) error {
 // each asks the given brokers a question, or all of them, and writes their answers.
 func (p *player) each(of []int32, question string, read func(node.ID) (string, error)) error {
 	var answers []string
-	for _, b := range p.stage.brokers() {
+	for _, b := range p.act.settings().BrokerIDs() {
 		if len(of) > 0 && !slices.Contains(of, b.Number()) {
 			continue
 		}

@@ -12,9 +12,6 @@ import (
 
 // stage is a running cluster in which a scenario is replayed, with a client.
 type stage interface {
-	// nodes lists controllers and brokers, in the order of their columns.
-	nodes() []node.ID
-	brokers() []node.ID
 	// active returns the active controller, or an empty ID if there is none.
 	active() node.ID
 	wait(time.Duration) error

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
@@ -88,11 +89,6 @@ type real struct {
 	failure    error
 }
 
-func (s *real) nodes() (ids []node.ID) {
-	return append(s.system.Options().ControllerIDs(), s.brokers()...)
-}
-
-func (s *real) brokers() []node.ID { return s.system.Options().BrokerIDs() }
 func (s *real) now() time.Duration { return clock.Now() - s.started.Mono }
 
 func (s *real) active() node.ID {
@@ -102,12 +98,10 @@ func (s *real) active() node.ID {
 }
 
 func (s *real) wait(d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return errors.Join(s.failure, s.system.Died())
-	case <-s.ctx.Done():
+	if !sleep.For(s.ctx, d) {
 		return context.Cause(s.ctx)
 	}
+	return errors.Join(s.failure, s.system.Died())
 }
 
 func (s *real) call(to node.ID, m node.Message, timeout time.Duration, done func(node.Message, error)) error {

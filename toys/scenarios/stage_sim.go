@@ -40,8 +40,6 @@ func simulate(a *Act) (stage, error) {
 	return nil, fmt.Errorf("the cluster was not ready after 30 s")
 }
 
-func (s *simulated) nodes() []node.ID   { return s.cluster.Nodes() }
-func (s *simulated) brokers() []node.ID { return s.cluster.Brokers }
 func (s *simulated) active() node.ID    { return s.cluster.Active() }
 func (s *simulated) now() time.Duration { return s.cluster.Now() }
 

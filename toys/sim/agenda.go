@@ -60,14 +60,9 @@ func (a *agenda) cancel(it *item) {
 	it.state = cancelled
 	a.dead++
 	if a.dead > 256 && a.dead > len(a.heap)/2 {
-		a.sweep()
+		a.rebuild(func(e *entry) bool { return e.item.state != cancelled })
+		a.dead = 0
 	}
-}
-
-// sweep removes cancelled items.
-func (a *agenda) sweep() {
-	a.rebuild(func(e *entry) bool { return e.item.state != cancelled })
-	a.dead = 0
 }
 
 // rebuild removes the entries for which keep returns false, and restores the order. keep

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -8,51 +9,23 @@ import (
 
 // call is a request that waits for its answer.
 type call struct {
-	caller     *host
-	life       uint32
-	target     *host // nil if there is no such node
-	conn       *conn
-	done       func(node.Message, error)
-	over       bool
-	patience   item
-	prev, next *call // in the caller's list
-}
-
-// callList holds a host's open calls, oldest first.
-type callList struct{ first, last *call }
-
-func (l *callList) add(c *call) {
-	c.prev = l.last
-	if l.last != nil {
-		l.last.next = c
-	} else {
-		l.first = c
-	}
-	l.last = c
-}
-
-func (l *callList) remove(c *call) {
-	if c.prev != nil {
-		c.prev.next = c.next
-	} else {
-		l.first = c.next
-	}
-	if c.next != nil {
-		c.next.prev = c.prev
-	} else {
-		l.last = c.prev
-	}
-	c.prev, c.next = nil, nil
+	caller   *host
+	life     uint32
+	target   *host // nil if there is no such node
+	conn     *conn
+	done     func(node.Message, error)
+	over     bool
+	patience item
 }
 
 func (h *host) call(to node.ID, m node.Message, patience time.Duration, done func(node.Message, error)) {
 	w := h.world
 	c := &call{caller: h, life: h.life, target: w.byID[to], done: done}
-	h.calls.add(c)
+	h.calls = append(h.calls, c)
 	c.patience = item{kind: timeout, call: c}
 	h.schedule(&c.patience, patience)
 	if c.target == nil {
-		w.respond(c, nil, node.ErrUnreachable, w.now+loopback)
+		w.respond(c, node.ErrUnreachable, w.now+loopback)
 		return
 	}
 	l := h.link(c.target)
@@ -84,12 +57,12 @@ func (w *World) refuse(c *call, err error) {
 	if l.from != l.to {
 		at = w.now + w.config.Delay.draw(l.delays) + l.slow
 	}
-	w.respond(c, nil, err, at)
+	w.respond(c, err, at)
 }
 
-func (w *World) respond(c *call, m node.Message, err error, at time.Duration) {
+func (w *World) respond(c *call, err error, at time.Duration) {
 	it := w.agenda.take()
-	it.kind, it.message, it.err, it.call, it.boot = answer, m, err, c, c.life
+	it.kind, it.err, it.call, it.boot = answer, err, c, c.life
 	it.host, it.from = c.caller, c.target
 	w.agenda.add(at, it)
 }
@@ -113,9 +86,7 @@ func (c *call) finish(m node.Message, err error) {
 	if c.over {
 		return // answered twice
 	}
-	w := c.caller.world
-	w.agenda.cancel(&c.patience)
-	c.patience.state = cancelled
+	c.patience.Stop()
 	c.close()
 	c.done(m, err)
 }
@@ -136,7 +107,7 @@ func (c *call) expire() {
 
 func (c *call) close() {
 	c.over = true
-	c.caller.calls.remove(c)
+	c.caller.calls = slices.DeleteFunc(c.caller.calls, func(other *call) bool { return other == c })
 }
 
 // closeConnections does what a host's kernel does when a process dies. Callers that wait
@@ -144,11 +115,11 @@ func (c *call) close() {
 // the process has sent still arrives.
 func (h *host) closeConnections() {
 	w := h.world
-	for h.calls.first != nil {
-		c := h.calls.first
+	for _, c := range h.calls {
 		w.agenda.cancel(&c.patience)
-		c.close()
+		c.over = true
 	}
+	h.calls = nil
 	for _, l := range h.links {
 		if l != nil {
 			l.conn = nil
@@ -163,7 +134,7 @@ func (h *host) closeConnections() {
 			l.conn.broken = true
 			l.conn = nil
 		}
-		for c := other.calls.first; c != nil; c = c.next {
+		for _, c := range other.calls {
 			if c.target == h {
 				c.conn.broken = true
 				w.refuse(c, node.ErrReset)

@@ -28,57 +28,23 @@ type content struct {
 	files map[string][]byte
 }
 
+func newContent() content {
+	return content{logs: map[string][][]byte{}, files: map[string][]byte{}}
+}
+
 // write is one change to a disk.
-type write struct {
-	kind    writeKind
-	name    string
-	records [][]byte // of an append
-	data    []byte   // of a file
-	keep    int      // of a truncation
-}
-
-type writeKind uint8
-
-const (
-	appendLog writeKind = iota
-	truncateLog
-	replaceFile
-)
-
-func (c *content) apply(w write) {
-	switch w.kind {
-	case appendLog:
-		if c.logs == nil {
-			c.logs = map[string][][]byte{}
-		}
-		c.logs[w.name] = append(c.logs[w.name], w.records...)
-	case truncateLog:
-		// Limit the capacity, so that append does not change slices that were returned
-		// before.
-		if l := c.logs[w.name]; w.keep < len(l) {
-			c.logs[w.name] = l[:w.keep:w.keep]
-		}
-	case replaceFile:
-		if c.files == nil {
-			c.files = map[string][]byte{}
-		}
-		c.files[w.name] = w.data
-	}
-}
+type write func(*content)
 
 func (c *content) clone() content {
-	d := content{files: maps.Clone(c.files)}
-	if c.logs != nil {
-		d.logs = make(map[string][][]byte, len(c.logs))
-		for name, l := range c.logs {
-			d.logs[name] = l[:len(l):len(l)]
-		}
+	d := content{logs: maps.Clone(c.logs), files: maps.Clone(c.files)}
+	for name, l := range d.logs {
+		d.logs[name] = slices.Clip(l)
 	}
 	return d
 }
 
 func (d *disk) write(w write) {
-	d.seen.apply(w)
+	w(&d.seen)
 	d.unsafe = append(d.unsafe, w)
 }
 
@@ -114,7 +80,7 @@ func (d *disk) makeSafe(upTo int) {
 		return
 	}
 	for _, w := range d.unsafe[:n] {
-		d.safe.apply(w)
+		w(&d.safe)
 	}
 	d.unsafe = slices.Delete(d.unsafe, 0, n)
 	d.synced = upTo
@@ -142,20 +108,28 @@ func (v diskView) write(w write) {
 }
 
 func (v diskView) Append(log string, records ...[]byte) {
-	v.write(write{kind: appendLog, name: log, records: slices.Clone(records)})
+	records = slices.Clone(records)
+	v.write(func(c *content) { c.logs[log] = append(c.logs[log], records...) })
 }
 
 func (v diskView) Truncate(log string, n int) {
-	v.write(write{kind: truncateLog, name: log, keep: max(0, n)})
+	keep := max(0, n)
+	v.write(func(c *content) {
+		// Limit the capacity, so that append does not change slices that were returned
+		// before.
+		if l := c.logs[log]; keep < len(l) {
+			c.logs[log] = l[:keep:keep]
+		}
+	})
 }
 
 func (v diskView) Records(log string) [][]byte {
-	l := v.env.host.disk.seen.logs[log]
-	return l[:len(l):len(l)]
+	return slices.Clip(v.env.host.disk.seen.logs[log])
 }
 
 func (v diskView) Write(file string, data []byte) {
-	v.write(write{kind: replaceFile, name: file, data: slices.Clone(data)})
+	data = slices.Clone(data)
+	v.write(func(c *content) { c.files[file] = data })
 }
 
 func (v diskView) Read(file string) []byte { return v.env.host.disk.seen.files[file] }

@@ -15,7 +15,7 @@ func TestOnlyAPowerLossDropsUnsyncedWrites(t *testing.T) {
 		h.boot = func(node.Env) node.Machine { return idleMachine{} }
 		h.start()
 		for range 20 {
-			h.disk.write(write{kind: appendLog, name: "log", records: [][]byte{{1}}})
+			h.env.Disk().Append("log", []byte{1})
 		}
 		w.Inject(histories.Fault{Name: "fault", Traits: traits}, []Fault{{Kind: "kill-node", Nodes: []node.ID{"n"}}})()
 		if got := len(h.disk.seen.logs["log"]); got != want {

@@ -21,9 +21,6 @@ type active struct {
 // Role defines a role. who returns the nodes that currently have it. A fault can then
 // affect @controller, for example, whichever node that is.
 func (w *World) Role(name string, who func() []node.ID) {
-	if w.roles == nil {
-		w.roles = map[string]func() []node.ID{}
-	}
 	w.roles[name] = who
 }
 

@@ -32,7 +32,7 @@ func (f *Fault) String() string {
 		fmt.Fprintf(&b, " %v", f.Amount)
 	}
 	if f.PerMille != 0 {
-		b.WriteString(" " + percent(f.PerMille))
+		b.WriteString(" " + strconv.FormatFloat(float64(f.PerMille)/10, 'f', -1, 64) + "%")
 	}
 	if f.Message != "" {
 		fmt.Fprintf(&b, " %s #%d", f.Message, f.Nth)
@@ -61,17 +61,6 @@ func (f *Fault) String() string {
 		fmt.Fprintf(&b, " effect %d", f.Effect)
 	}
 	return b.String()
-}
-
-func percent(perMille int) string {
-	s := strconv.Itoa(perMille / 10)
-	if perMille < 0 && perMille > -10 {
-		s = "-0"
-	}
-	if tenth := perMille % 10; tenth != 0 {
-		s += "." + strconv.Itoa(max(tenth, -tenth))
-	}
-	return s + "%"
 }
 
 // ParseFault parses the text that String returns. Fields may be separated by any white
@@ -169,17 +158,16 @@ func (p *faultParser) fault() (f Fault) {
 		f.On = t
 	}
 	if p.take("effect") {
-		f.Effect = p.number("the number of an effect, from 1")
+		f.Effect = p.number("", "the number of an effect, from 1")
 	}
 	return f
 }
 
-func (p *faultParser) duration() (d time.Duration) {
-	if p.err != nil {
-		return 0
-	}
-	d, err := duration(p.peek())
-	if err != nil {
+// duration parses a duration from 0 to 24 hours. The limit prevents overflow when durations
+// are added.
+func (p *faultParser) duration() time.Duration {
+	d, err := time.ParseDuration(p.peek())
+	if err != nil || d < 0 || d > 24*time.Hour {
 		p.expect("a duration such as 1.5s, at most 24h")
 	}
 	p.next()
@@ -206,20 +194,13 @@ func (p *faultParser) share() int {
 	return int(10*w + t)
 }
 
-func (p *faultParser) nth() int {
-	number, found := strings.CutPrefix(p.peek(), "#")
-	n, err := strconv.Atoi(number)
-	if !found || err != nil || n < 1 {
-		p.expect("which one, such as #1")
-		return 0
-	}
-	p.next()
-	return n
-}
+func (p *faultParser) nth() int { return p.number("#", "which one, such as #1") }
 
-func (p *faultParser) number(what string) int {
-	n, err := strconv.Atoi(p.peek())
-	if err != nil || n < 1 {
+// number parses a positive number that follows a prefix in the same word.
+func (p *faultParser) number(prefix, what string) int {
+	digits, found := strings.CutPrefix(p.peek(), prefix)
+	n, err := strconv.Atoi(digits)
+	if !found || err != nil || n < 1 {
 		p.expect(what)
 		return 0
 	}
@@ -255,17 +236,4 @@ func (p *faultParser) nodes() []node.ID {
 		ids = append(ids, node.ID(p.name("the name of a node")))
 	}
 	return ids
-}
-
-// duration parses a duration from 0 to 24 hours. The limit prevents overflow when durations
-// are added.
-func duration(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(strings.TrimSpace(text))
-	if err != nil {
-		return 0, err
-	}
-	if d < 0 || d > 24*time.Hour {
-		return 0, fmt.Errorf("%v is not between 0 and 24h", d)
-	}
-	return d, nil
 }

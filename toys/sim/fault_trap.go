@@ -56,7 +56,7 @@ func (t *requestTrap) isDue(now time.Duration) bool {
 func (t *requestTrap) catchRequest(w *World, it *item) {
 	t.whole.fault.NoEffect = ""
 	if it.call != nil {
-		w.respond(it.call, nil, node.ErrReset, w.now+resetAfter)
+		w.respond(it.call, node.ErrReset, w.now+resetAfter)
 	}
 	if t.drops {
 		w.drop(it, "a fault selected it")

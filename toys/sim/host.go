@@ -32,7 +32,7 @@ type host struct {
 	busyUntil time.Duration
 
 	links []*link // to every other host, by index; made when first used
-	calls callList
+	calls []*call // that are open, oldest first
 	disk  *disk
 	clock clock
 

@@ -168,19 +168,17 @@ func (l *link) release() {
 
 // reaches reports whether a message that arrives at a host reaches the node.
 func (w *World) reaches(it *item) bool {
-	if it.from != it.host && it.from.link(it.host).cut > 0 {
+	switch {
+	case it.from != it.host && it.from.link(it.host).cut > 0:
 		w.message(Lost, it, "the link is cut")
-		return false
-	}
-	if it.conn != nil && it.conn.broken {
+	case it.conn != nil && it.conn.broken:
 		w.message(Lost, it, "the connection is closed")
-		return false
-	}
-	if !it.host.up {
+	case !it.host.up:
 		w.message(Lost, it, "the node is down")
-		return false
+	default:
+		return true
 	}
-	return true
+	return false
 }
 
 // arrive delivers a request to its node.

@@ -85,19 +85,19 @@ func (p Profile) fault(r *rand.Rand, k *Kind) Fault {
 	f := Fault{Kind: k.Name}
 	switch {
 	case k.Store:
-		f.Nodes = pick(r, p.Servers, 1)
+		f.Nodes = shuffled(r, p.Servers)[:1]
 	case k.Sides:
-		sides := pick(r, slices.Concat(p.Nodes, p.Servers), -1)
+		sides := shuffled(r, slices.Concat(p.Nodes, p.Servers))
 		n := 1 + r.IntN(len(sides)-1)
 		f.Nodes, f.Peers = sides[:n:n], sides[n:]
 	case k.Links:
-		f.Nodes = pick(r, p.Nodes, 1)
+		f.Nodes = shuffled(r, p.Nodes)[:1]
 		others := slices.DeleteFunc(slices.Concat(p.Nodes, p.Servers), func(id node.ID) bool { return id == f.Nodes[0] })
 		if len(others) > 0 && (k.Message || r.IntN(2) == 0) {
-			f.Peers = pick(r, others, 1)
+			f.Peers = shuffled(r, others)[:1]
 		}
 	default:
-		f.Nodes = pick(r, p.Nodes, 1)
+		f.Nodes = shuffled(r, p.Nodes)[:1]
 	}
 	if k.Amount {
 		f.Amount = amounts[k.Name].draw(r).Round(100 * time.Microsecond)
@@ -133,12 +133,9 @@ var amounts = map[string]Delay{
 	"store-lag":     LogNormal(500*time.Millisecond, 1),
 }
 
-// pick returns n of the nodes in random order, or all of them if n is negative.
-func pick(r *rand.Rand, nodes []node.ID, n int) []node.ID {
+// shuffled returns the nodes in random order.
+func shuffled(r *rand.Rand, nodes []node.ID) []node.ID {
 	nodes = slices.Clone(nodes)
 	r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	if n >= 0 {
-		nodes = nodes[:min(n, len(nodes))]
-	}
 	return nodes
 }

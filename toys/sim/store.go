@@ -63,8 +63,7 @@ type Change struct {
 	Data []byte
 	Stat node.Stat
 
-	owner   int64 // for ephemeral nodes, the session
-	deleted int64 // for deletions, the zxid
+	owner int64 // for ephemeral nodes, the session
 }
 
 // ensembleSession is what the ensemble knows of a session.
@@ -180,7 +179,7 @@ func (s *Store) commit(session *ensembleSession, ops []node.StoreOp) *commit {
 	s.log = append(s.log, txn)
 	oldest := s.oldestApplied()
 	for _, change := range c.changes {
-		s.tree.put(change, oldest)
+		s.tree.put(change, c.zxid, oldest)
 		owner := s.sessions[change.owner]
 		if owner == nil {
 			continue

@@ -231,9 +231,6 @@ func (s *storeServer) catchUp() {
 // trigger fires all watches with a key.
 func (s *storeServer) trigger(key watchKey) {
 	waiting := s.watches[key]
-	if len(waiting) == 0 {
-		return
-	}
 	delete(s.watches, key)
 	for _, w := range waiting {
 		s.tell(w)

@@ -148,7 +148,7 @@ func (t tree) multi(ops []node.StoreOp, zxid, session int64) ([]Change, []node.S
 				change.Stat.Mzxid = zxid
 				change.Stat.Version++
 			case op.Kind == node.Delete:
-				change.Data, change.deleted = nil, zxid
+				change.Data = nil
 				if _, alive := created(op.Path); alive > 0 {
 					err = node.ErrNotEmpty
 				}
@@ -167,17 +167,14 @@ func (t tree) multi(ops []node.StoreOp, zxid, session int64) ([]Change, []node.S
 	return changes, stats, nil
 }
 
-// put adds a change as the newest revision. It removes revisions that no server needs,
-// given that all have applied the write oldest.
-func (t tree) put(c Change, oldest int64) {
+// put adds a change of the write zxid as the newest revision. It removes revisions that no
+// server needs, given that all have applied the write oldest.
+func (t tree) put(c Change, zxid, oldest int64) {
 	n := t.node(c.Path)
-	zxid := c.Stat.Mzxid
-	r := revision{exists: c.Kind != node.Delete, data: c.Data, stat: c.Stat, owner: c.owner}
-	if !r.exists {
-		zxid = c.deleted
-		r = revision{}
+	r := revision{zxid: zxid}
+	if c.Kind != node.Delete {
+		r = revision{zxid: zxid, exists: true, data: c.Data, stat: c.Stat, owner: c.owner}
 	}
-	r.zxid = zxid
 	if last := len(n.revisions) - 1; last >= 0 && n.revisions[last].zxid == zxid {
 		n.revisions[last] = r // changed twice by one write
 	} else {
@@ -189,11 +186,9 @@ func (t tree) put(c Change, oldest int64) {
 	parent, name := split(c.Path)
 	p := t.node(parent)
 	p.changed = append(p.changed, zxid)
-	first := 0
-	for first+1 < len(p.changed) && p.changed[first+1] <= oldest {
-		first++
+	for len(p.changed) > 1 && p.changed[1] <= oldest {
+		p.changed = p.changed[1:]
 	}
-	p.changed = slices.Delete(p.changed, 0, first)
 	if c.Kind == node.Delete {
 		p.alive--
 		return
@@ -225,11 +220,10 @@ func (t tree) forget(parent string, p *znode, oldest int64) {
 
 // prune removes the revisions that are older than the one that a server at oldest sees.
 func prune(revisions []revision, oldest int64) []revision {
-	first := 0
-	for first+1 < len(revisions) && revisions[first+1].zxid <= oldest {
-		first++
+	for len(revisions) > 1 && revisions[1].zxid <= oldest {
+		revisions = revisions[1:]
 	}
-	return slices.Delete(revisions, 0, first)
+	return revisions
 }
 
 func validPath(path string) bool {

@@ -58,7 +58,7 @@ type World struct {
 func New(config Config) *World {
 	config.Delay = cmp.Or(config.Delay, LogNormal(400*time.Microsecond, 0.5))
 	config.Sync = cmp.Or(config.Sync, LogNormal(time.Millisecond, 0.5))
-	w := &World{config: config, byID: map[node.ID]*host{}}
+	w := &World{config: config, byID: map[node.ID]*host{}, roles: map[string]func() []node.ID{}}
 	if config.Store != nil {
 		w.store = newStore(w, *config.Store)
 	}
@@ -91,7 +91,7 @@ func (w *World) addHost(id node.ID) (*host, error) {
 		return nil, fmt.Errorf("there is a node %q already; give every node a name of its own", id)
 	}
 	h := &host{world: w, id: id, index: len(w.hosts)}
-	h.disk = &disk{host: h}
+	h.disk = &disk{host: h, seen: newContent(), safe: newContent()}
 	h.clock.local = time.Duration(w.stream("clock "+string(id), 0).Uint64N(uint64(time.Hour)))
 	w.hosts = append(w.hosts, h)
 	w.byID[id] = h

@@ -64,22 +64,17 @@ func (s *Store) open() (e *session, ok bool) {
 // the store is closed.
 func (e *session) serve() {
 	for {
-		for {
-			select {
-			case <-e.expired:
-				return
-			case <-e.store.quit:
-				return
-			default:
-			}
-			r, ok := e.store.next()
-			if !ok {
-				break
-			}
-			e.answer(r)
-		}
-		if !e.wait() {
+		select {
+		case <-e.expired:
 			return
+		case <-e.store.quit:
+			return
+		default:
+		}
+		if r, ok := e.store.next(); ok {
+			e.answer(r)
+		} else {
+			e.wait()
 		}
 	}
 }
@@ -115,19 +110,14 @@ func (e *session) answer(r request) {
 	}
 }
 
-// wait waits for a request, and reports watches that fire meanwhile. It returns false if
-// the session has expired or the store is closed.
-func (e *session) wait() bool {
-	for {
-		cases := []reflect.SelectCase{receive(e.store.wake), receive(e.expired), receive(e.store.quit)}
-		for _, w := range e.watches {
-			cases = append(cases, receive(w.event))
-		}
-		chosen, event, _ := reflect.Select(cases)
-		if chosen < 3 {
-			return chosen == 0
-		}
-		i := chosen - 3
+// wait waits for a request, the end of the session or the store, or a watch, which it reports.
+func (e *session) wait() {
+	var cases []reflect.SelectCase
+	for _, w := range e.watches {
+		cases = append(cases, receive(w.event))
+	}
+	cases = append(cases, receive(e.store.wake), receive(e.expired), receive(e.store.quit))
+	if i, event, _ := reflect.Select(cases); i < len(e.watches) {
 		e.fire(e.watches[i], event.Interface().(zk.Event))
 		e.watches = slices.Delete(e.watches, i, i+1)
 	}
@@ -144,13 +134,6 @@ func (e *session) fire(w watcher, event zk.Event) {
 	}
 }
 
-// keep remembers a watch, if the node wants one.
-func (e *session) keep(event <-chan zk.Event, watch func()) {
-	if watch != nil {
-		e.fresh = &watcher{event, watch}
-	}
-}
-
 func (e *session) get(path string, watch func()) (node.Stat, []byte, error) {
 	if watch == nil {
 		data, stat, err := e.Conn.Get(path)
@@ -159,7 +142,7 @@ func (e *session) get(path string, watch func()) (node.Stat, []byte, error) {
 	for {
 		data, stat, event, err := e.GetW(path)
 		if err == nil {
-			e.keep(event, watch)
+			e.fresh = &watcher{event, watch}
 			return statOf(stat, nil), data, nil
 		}
 		if !errors.Is(err, zk.ErrNoNode) {
@@ -170,7 +153,7 @@ func (e *session) get(path string, watch func()) (node.Stat, []byte, error) {
 			return node.Stat{}, nil, errorOf(err)
 		}
 		if !exists {
-			e.keep(event, watch)
+			e.fresh = &watcher{event, watch}
 			return node.Stat{}, nil, node.ErrNoNode
 		}
 		// The node was created in between. Read it again, and ignore this watch.
@@ -185,7 +168,7 @@ func (e *session) children(path string, watch func()) ([]string, error) {
 	}
 	names, _, event, err := e.ChildrenW(path)
 	if err == nil {
-		e.keep(event, watch)
+		e.fresh = &watcher{event, watch}
 	}
 	slices.Sort(names)
 	return names, errorOf(err)

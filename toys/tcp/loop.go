@@ -31,31 +31,24 @@ func (l *loop) post(f func()) {
 // run runs the posted functions until the loop is closed.
 func (l *loop) run() {
 	defer close(l.done)
-	var batch []func()
-	for {
-		l.mu.Lock()
-		for len(l.queue) == 0 && !l.closed {
-			l.wake.Wait()
-		}
-		if l.closed {
-			l.mu.Unlock()
-			return
-		}
-		batch, l.queue = l.queue, batch[:0]
-		l.mu.Unlock()
-		for i, f := range batch {
-			if batch[i] = nil; l.over() {
-				return
-			}
-			f()
-		}
+	for f := l.next(); f != nil; f = l.next() {
+		f()
 	}
 }
 
-func (l *loop) over() bool {
+// next waits for a posted function. It returns nil once the loop is closed.
+func (l *loop) next() func() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.closed
+	for len(l.queue) == 0 && !l.closed {
+		l.wake.Wait()
+	}
+	if l.closed {
+		return nil
+	}
+	f := l.queue[0]
+	l.queue = l.queue[1:]
+	return f
 }
 
 // stop drops all waiting functions. The current one continues to its end.

@@ -43,30 +43,29 @@ type Config struct {
 
 // Node is a running node.
 type Node struct {
-	config   Config
-	loop     *loop
-	machine  node.Machine // used only on the loop
-	disk     *disk
-	journal  *journal
-	store    node.Store
-	trace    tracer
-	peers    map[node.ID]*peer
-	listener net.Listener
-	tasks    sync.WaitGroup
+	config  Config
+	loop    *loop
+	machine node.Machine // used only on the loop
+	disk    *disk
+	journal *journal
+	store   node.Store
+	trace   tracer
+	peers   map[node.ID]*peer
+	tasks   sync.WaitGroup
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
-	closing sync.Once
-	closed  error
+	closeOnce func() error
 }
 
 // Start boots a node. It runs until Close, or until an error such as a full disk. Then Done
 // is closed, and Err returns the error.
 func Start(c Config) (*Node, error) {
 	c.MaxFrame = cmp.Or(c.MaxFrame, 16<<20)
-	n := &Node{config: c, loop: newLoop(), listener: c.Listener, peers: map[node.ID]*peer{}}
+	n := &Node{config: c, loop: newLoop(), peers: map[node.ID]*peer{}}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
+	n.closeOnce = sync.OnceValue(n.close)
 	n.trace = tracer{self: c.Self, to: c.Trace, fail: n.fail}
 	for id, address := range c.Peers {
 		n.peers[id] = newPeer(n, address)
@@ -76,7 +75,7 @@ func Start(c Config) (*Node, error) {
 		return nil, errors.Join(fmt.Errorf("node %s: %w", c.Self, err), n.Close())
 	}
 	n.loop.post(n.boot)
-	if n.listener != nil {
+	if n.config.Listener != nil {
 		n.tasks.Go(n.accept)
 	}
 	return n, nil
@@ -138,18 +137,15 @@ func (n *Node) fail(err error) {
 
 // Close stops the node and makes everything that it has written durable. It is safe to call
 // twice.
-func (n *Node) Close() error {
-	n.closing.Do(func() { n.closed = n.close() })
-	return n.closed
-}
+func (n *Node) Close() error { return n.closeOnce() }
 
 func (n *Node) close() error {
 	// Close the loop first. Later requests are dropped, as in a crash.
 	n.loop.close()
 	n.cancel(nil)
 	var errs []error
-	if n.listener != nil {
-		if err := n.listener.Close(); !errors.Is(err, net.ErrClosed) {
+	if n.config.Listener != nil {
+		if err := n.config.Listener.Close(); !errors.Is(err, net.ErrClosed) {
 			errs = append(errs, err)
 		}
 	}

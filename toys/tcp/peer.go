@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -116,47 +117,35 @@ func (p *peer) expire(c *call) {
 // run connects to the peer whenever there is something to send, until the node stops.
 func (p *peer) run() {
 	backoff := firstBackoff
+	dialer := net.Dialer{Timeout: dialTimeout}
 	for p.wait() {
-		conn, err := p.dial()
+		conn, err := dialer.DialContext(p.n.ctx, "tcp", p.address)
 		if err != nil {
 			p.refuse(err)
 		} else if p.serve(conn) {
 			backoff = firstBackoff
 			continue
 		}
-		pause := backoff/2 + rand.N(backoff/2)
+		sleep.For(p.n.ctx, backoff/2+rand.N(backoff/2))
 		backoff = min(2*backoff, maxBackoff)
-		select {
-		case <-time.After(pause):
-		case <-p.n.ctx.Done():
-			return
-		}
 	}
 }
 
 // wait waits until there is something to send. It returns false if the node stops first.
 func (p *peer) wait() bool {
-	for {
+	for p.n.ctx.Err() == nil {
 		p.mu.Lock()
 		ok := len(p.waiting) > 0
 		p.mu.Unlock()
-		if p.n.ctx.Err() != nil {
-			return false
-		}
 		if ok {
 			return true
 		}
 		select {
 		case <-p.wake:
 		case <-p.n.ctx.Done():
-			return false
 		}
 	}
-}
-
-func (p *peer) dial() (net.Conn, error) {
-	d := net.Dialer{Timeout: dialTimeout}
-	return d.DialContext(p.n.ctx, "tcp", p.address)
+	return false
 }
 
 // refuse ends the waiting calls after a failed dial. If the dial timed out, the peer may be

@@ -34,12 +34,11 @@ const (
 func (n *Node) accept() {
 	free := make(chan struct{}, maxConnections)
 	for {
-		conn, err := n.listener.Accept()
-		switch {
-		case err == nil:
-		case errors.Is(err, net.ErrClosed):
+		conn, err := n.config.Listener.Accept()
+		if errors.Is(err, net.ErrClosed) {
 			return
-		default:
+		}
+		if err != nil {
 			time.Sleep(acceptPause)
 			continue
 		}
@@ -128,12 +127,10 @@ func (c *caller) read() {
 // await waits for the answer to the last request. It returns false if there is none in
 // time. The connection is then closed.
 func (c *caller) await(answered <-chan struct{}) bool {
-	patience := time.NewTimer(answerTimeout)
-	defer patience.Stop()
 	select {
 	case <-answered:
 		return true
-	case <-patience.C:
+	case <-time.After(answerTimeout):
 		return false
 	case <-c.n.ctx.Done():
 		return false

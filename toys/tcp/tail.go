@@ -33,16 +33,13 @@ func (t *Tail) Read() ([]Entry, error) {
 		return nil, err
 	}
 	var entries []Entry
-	for {
-		end := bytes.IndexByte(text, '\n') + 1
-		if end == 0 {
-			return entries, nil
-		}
+	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
 		var e Entry
-		if err := json.Unmarshal(text[:end], &e); err != nil {
+		if err := json.Unmarshal(line, &e); err != nil {
 			return entries, fmt.Errorf("%s: the line at byte %d: %w", t.Path, t.at, err)
 		}
 		entries = append(entries, e)
-		text, t.at = text[end:], t.at+int64(end)
+		t.at += int64(len(line))
 	}
+	return entries, nil
 }

@@ -1,13 +1,13 @@
 package wire
 
 import (
-	"errors"
 	"fmt"
 	"math"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/stalemate-io/stalemate/systems/kafka/codec"
 	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // produced splits a request into one for each value.
@@ -20,10 +20,10 @@ func produced(q *kmsg.ProduceRequest) ([]*protocol.ProduceRequest, error) {
 			name := protocol.Partition{Topic: t.Topic, Index: p.Partition}
 			values, err := codec.Values(p.Records)
 			if err != nil {
-				return nil, &badPart{name, err}
+				return nil, fmt.Errorf("records for %s: %w", name, err)
 			}
 			if len(values) == 0 {
-				return nil, &badPart{name, errors.New("no record")}
+				return nil, fmt.Errorf("records for %s: no record", name)
 			}
 			for _, v := range values {
 				parts = append(parts, &protocol.ProduceRequest{Partition: name, Value: v, AcksAll: q.Acks < 0, LeaderEpoch: -1})
@@ -32,14 +32,6 @@ func produced(q *kmsg.ProduceRequest) ([]*protocol.ProduceRequest, error) {
 	}
 	return parts, nil
 }
-
-// badPart is the error for records that cannot be read.
-type badPart struct {
-	partition protocol.Partition
-	err       error
-}
-
-func (e *badPart) Error() string { return fmt.Sprintf("records for %s: %v", e.partition, e.err) }
 
 // answerProduced joins the answers for the values of each partition: the first error, or
 // the answer for the first value if there is none.

@@ -2,12 +2,14 @@ package wire
 
 import (
 	"cmp"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/stalemate-io/stalemate/systems/kafka/codec"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -15,20 +17,29 @@ import (
 	"github.com/stalemate-io/stalemate/toys/tcp"
 )
 
+// maxRequest is the largest request in bytes. Nodes send much smaller ones, and Kafka's
+// producers send at most this much by default.
+const maxRequest = 1 << 20
+
 // Protocol implements tcp.Protocol for the nodes of a toy system. It is safe for concurrent
 // use.
 type Protocol struct {
 	cluster  Cluster
 	services map[int16]service
 	keys     []kmsg.ApiVersionsResponseApiKey // the supported requests, for ApiVersions
-	decoding *budget
+
+	// A decoded request can need far more memory than its bytes. A list is allocated with as
+	// many entries as it claims to have. It may claim one for each remaining byte, and each
+	// entry is a struct. decoding therefore limits how many bytes are decoded at the same
+	// time, on all connections together.
+	decoding *semaphore.Weighted
 }
 
 var _ tcp.Protocol = (*Protocol)(nil)
 
 // New returns the protocol of a cluster.
 func New(c Cluster) *Protocol {
-	p := &Protocol{cluster: c, services: map[int16]service{}, decoding: newBudget(decodingBudget)}
+	p := &Protocol{cluster: c, services: map[int16]service{}, decoding: semaphore.NewWeighted(maxRequest)}
 	for _, s := range append(services, p.apiVersions()) {
 		if s.key == int16(kmsg.DescribeQuorum) && !c.Quorum {
 			continue
@@ -59,7 +70,8 @@ func (p *Protocol) ParseRequest(frame []byte) (tcp.Request, error) {
 	if err != nil {
 		return tcp.Request{}, err
 	}
-	defer p.decoding.take(len(body))()
+	_ = p.decoding.Acquire(context.Background(), int64(len(body))) // it fails only if the context ends
+	defer p.decoding.Release(int64(len(body)))
 	r := tcp.Request{ID: h.correlation, From: node.ID(h.client)}
 	if h.key == keyPlain {
 		r.Message, err = parseMessage(body)

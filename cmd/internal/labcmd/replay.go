@@ -1,6 +1,7 @@
 package labcmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -104,15 +105,10 @@ func printReplay(c *cobra.Command, name string, o *explore.Outcome, d *explore.D
 }
 
 // writeHistory writes events to a file as JSONL.
-func writeHistory(path string, events []histories.Event) (err error) {
+func writeHistory(path string, events []histories.Event) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if e := file.Close(); err == nil {
-			err = e
-		}
-	}()
-	return histories.WriteEvents(file, events)
+	return cmp.Or(histories.WriteEvents(file, events), file.Close())
 }

@@ -1,8 +1,8 @@
 package raft
 
 import (
+	"maps"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -49,10 +49,9 @@ func (r *Replica) onDescribeQuorum(reply func(node.Message)) {
 		}
 		a.Voters = append(a.Voters, p)
 	}
-	for id, end := range r.lead.observers {
-		a.Observers = append(a.Observers, Position{id, end})
+	for _, id := range slices.Sorted(maps.Keys(r.lead.observers)) {
+		a.Observers = append(a.Observers, Position{id, r.lead.observers[id]})
 	}
-	slices.SortFunc(a.Observers, func(p, q Position) int { return strings.Compare(string(p.Replica), string(q.Replica)) })
 	reply(a)
 }
 

@@ -1,6 +1,9 @@
 package raft
 
 import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft/epochlog"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -20,7 +23,8 @@ func (r *Replica) onFetch(m *FetchRequest, reply func(node.Message)) {
 		r.durably(func() { reply(&FetchResponse{Error: code, Standing: r.Standing(), HighWatermark: -1}) })
 		return
 	}
-	r.dropParked(m.Replica)
+	// An earlier fetch of this replica need not wait any longer.
+	r.answerParked(func(p *parked) bool { return p.request.Replica == m.Replica })
 	match, diverging := epochlog.Matches, epochlog.EpochEnd{}
 	if r.cfg.Guards.Truncation || m.Offset < r.log.Start() {
 		match, diverging = r.log.Match(m.Offset, m.LastEpoch)
@@ -92,24 +96,10 @@ func (r *Replica) records(m *FetchRequest) *FetchResponse {
 
 // answerParked answers the waiting fetches for which due returns true.
 func (r *Replica) answerParked(due func(*parked) bool) {
-	waiting := r.lead.parked[:0]
-	var ready []*parked
-	for _, p := range r.lead.parked {
-		if due(p) {
-			ready = append(ready, p)
-		} else {
-			waiting = append(waiting, p)
-		}
-	}
-	r.lead.parked = waiting
+	ready := xslices.Filter(r.lead.parked, due)
+	r.lead.parked = slices.DeleteFunc(r.lead.parked, due)
 	for _, p := range ready {
 		p.timer.Stop()
 		p.reply(r.records(p.request))
 	}
-}
-
-// dropParked answers the waiting fetch of a replica that has sent a new one, so that it
-// does not wait any longer.
-func (r *Replica) dropParked(replica node.ID) {
-	r.answerParked(func(p *parked) bool { return p.request.Replica == replica })
 }

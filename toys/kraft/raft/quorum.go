@@ -44,11 +44,7 @@ func (r *Replica) setQuorum(q quorumState) {
 			q.Leader = ""
 		}
 	}
-	p, err := json.Marshal(q)
-	if err != nil {
-		r.fail(fmt.Errorf("file %s: %w", quorumFile, err))
-		return
-	}
+	p, _ := json.Marshal(q) // strings and integers always marshal
 	r.disk.Write(quorumFile, p)
 	r.quorumWritten++
 }

@@ -1,6 +1,9 @@
 package raft
 
-import "math/bits"
+import (
+	"math/bits"
+	"slices"
+)
 
 // reads are the quorum reads that wait until a majority confirms that the leader still
 // leads. The leader asks all voters in rounds. A read that arrives during a round waits for
@@ -16,10 +19,8 @@ type reads struct {
 type read func(index int64, err error)
 
 func (q *reads) abandon() {
-	for _, rs := range [][]read{q.asking, q.waiting} {
-		for _, f := range rs {
-			f(0, ErrNotLeader)
-		}
+	for _, f := range slices.Concat(q.asking, q.waiting) {
+		f(0, ErrNotLeader)
 	}
 }
 

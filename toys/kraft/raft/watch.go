@@ -121,10 +121,7 @@ func (w *Watch) logMatching(now time.Duration, r *Replica, s *seen) error {
 	if r.log.Cuts() != s.cuts {
 		from = r.log.Start()
 	}
-	previous := batchID{-1, epochlog.NoEpoch}
-	if from > r.log.Start() {
-		previous = idBefore(r.log, from)
-	}
+	previous := idBefore(r.log, from)
 	for b := r.log.At(from); b != nil; b = r.log.At(b.End()) {
 		id := batchID{b.Base, b.Epoch}
 		k := w.known[id]
