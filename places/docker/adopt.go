@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
@@ -47,8 +48,7 @@ type Adopted struct {
 	// clockOffset measures the engine's clock. It is nil unless there are instances.
 	clockOffset *nodeclock.Meter
 
-	unwatch  func() // ends watching
-	watching sync.WaitGroup
+	unwatch func() // ends the watch of the roster and of the counts
 
 	warnings []string
 	closed   sync.Once
@@ -333,13 +333,8 @@ func (a *Adopted) Close() (err error) {
 		ctx, cancel := context.WithTimeout(context.Background(), compose.Timeout)
 		defer cancel()
 		a.unwatch()
-		a.watching.Wait()
 		a.fleet.Close()
-		var wait sync.WaitGroup
-		for _, followed := range a.outputs {
-			wait.Go(func() { _ = followed.Close(ctx) }) // not every logging driver keeps one
-		}
-		wait.Wait()
+		background.Each(a.outputs, func(o *logCopier) { _ = o.Close(ctx) }) // not every logging driver keeps one
 		err = errors.Join(a.clockOffset.Close(), a.engine.awaitRemoval(ctx, a.name), a.undo.restoreContainers(ctx, a.engine, nil), a.engine.Close())
 	})
 	return err

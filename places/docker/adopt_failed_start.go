@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"sync"
+	"slices"
 
 	"github.com/moby/moby/api/types/container"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
@@ -42,14 +43,11 @@ func (a *Adopted) keepLogsOfFailedStart(failure error) {
 	ctx, cancel := context.WithTimeout(context.Background(), actTimeout)
 	defer cancel()
 	since := a.began.Add(-a.engine.maxClockLag)
-	var wait sync.WaitGroup
-	for name, c := range containers {
+	background.Each(slices.Collect(maps.Keys(containers)), func(name string) {
+		c := containers[name]
 		// An error here would only distract from the failure, and not every logging driver keeps a log.
-		wait.Go(func() {
-			if output, err := a.engine.followOutput(c.ID, c.Config.Tty, since, a.Log(name), nil, nil); err == nil {
-				_ = output.Close(ctx)
-			}
-		})
-	}
-	wait.Wait()
+		if output, err := a.engine.followOutput(c.ID, c.Config.Tty, since, a.Log(name), nil, nil); err == nil {
+			_ = output.Close(ctx)
+		}
+	})
 }

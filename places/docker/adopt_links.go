@@ -10,6 +10,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -32,10 +33,8 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 	if err := a.links.Prepare(); err != nil {
 		return err
 	}
-	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a.unwatch = stop
-	a.watching.Go(func() { a.links.WatchRoster(watching, a.choice.toAdoption(), a.cluster.Nodes) })
-	a.watching.Go(func() { a.links.KeepCounts(watching) })
+	watchRoster := func(ctx context.Context) { a.links.WatchRoster(ctx, a.choice.toAdoption(), a.cluster.Nodes) }
+	a.unwatch = background.Start(context.WithoutCancel(ctx), watchRoster, a.links.KeepCounts)
 	return nil
 }
 

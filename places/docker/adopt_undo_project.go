@@ -5,13 +5,13 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/places/internal/compose"
 )
 
@@ -214,11 +214,5 @@ func (e *Engine) removeUnused(ctx context.Context, r *startRecord) error {
 
 // forAll does something to several things at once. It is no error if one is gone.
 func forAll(names []string, do func(name string) error) error {
-	errs := make([]error, len(names))
-	var wait sync.WaitGroup
-	for i, name := range names {
-		wait.Go(func() { errs[i] = ignoreGone(do(name)) })
-	}
-	wait.Wait()
-	return errors.Join(errs...)
+	return errors.Join(background.Map(names, func(name string) error { return ignoreGone(do(name)) })...)
 }

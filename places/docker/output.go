@@ -5,12 +5,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
@@ -27,8 +27,7 @@ type logCopier struct {
 	// stdout and stderr are the last line of each stream that the file has.
 	stdout, stderr stamped.Position
 
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	stop func()
 }
 
 // restartPollInterval is how often an output asks whether a container that has ended runs again.
@@ -46,10 +45,9 @@ func (e *Engine) followOutput(id string, tty bool, after time.Time, path string,
 	if err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(context.Background())
 	start := stamped.Position{Time: after}
-	o := &logCopier{engine: e, id: id, tty: tty, file: file, stdout: start, stderr: start, stop: stop, ended: ended, instance: instance}
-	o.running.Go(func() { o.followRestarts(ctx) })
+	o := &logCopier{engine: e, id: id, tty: tty, file: file, stdout: start, stderr: start, ended: ended, instance: instance}
+	o.stop = background.Start(context.Background(), o.followRestarts)
 	return o, nil
 }
 
@@ -132,6 +130,5 @@ func (o *logCopier) copyNewLines(ctx context.Context, follow bool) error {
 // Close copies the rest.
 func (o *logCopier) Close(ctx context.Context) error {
 	o.stop()
-	o.running.Wait()
 	return errors.Join(o.copyNewLines(ctx, false), o.file.Close())
 }

@@ -11,10 +11,10 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/distribution/reference"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/places/internal/program"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -98,13 +98,7 @@ func (p *Pods) neededPermissions(n Needs) []permission {
 // CheckPermissions returns an error that names all permissions that the user lacks for a run.
 func (p *Pods) CheckPermissions(ctx context.Context, n Needs) error {
 	all := p.neededPermissions(n)
-	allowed := make([]bool, len(all))
-	errs := make([]error, len(all))
-	var wait sync.WaitGroup
-	for i := range all {
-		wait.Go(func() { allowed[i], errs[i] = p.kubectl.isAllowed(ctx, all[i]) })
-	}
-	wait.Wait()
+	allowed, errs := background.Try(all, func(one permission) (bool, error) { return p.kubectl.isAllowed(ctx, one) })
 	var missing []string
 	for i := range all {
 		if !allowed[i] {

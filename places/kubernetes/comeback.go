@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -32,7 +33,7 @@ func (p pod) describeComeback(server container) systems.Comeback {
 	}
 	back.Delay = backoff + startTimeout
 	for _, m := range slices.Concat(server.VolumeMounts, server.VolumeDevices) {
-		v := firstMatch(p.Spec.Volumes, func(v volume) bool { return v.Name == m.Name })
+		v := xslices.Find(p.Spec.Volumes, func(v volume) bool { return v.Name == m.Name })
 		if m.ReadOnly || slices.Contains(scratch, path.Clean(m.MountPath)) || len(slices.Concat(v.ConfigMap, v.Secret, v.Projected, v.DownwardAPI, v.Image)) > 0 {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 )
 
@@ -90,7 +91,7 @@ func (r serviceRoute) addNames(to *fleet.Host) {
 func (c container) resolvePort(target json.RawMessage) (number int) {
 	var name string
 	if json.Unmarshal(target, &name) == nil {
-		return firstMatch(c.Ports, func(p containerPort) bool { return p.Name == name }).ContainerPort
+		return xslices.Find(c.Ports, func(p containerPort) bool { return p.Name == name }).ContainerPort
 	}
 	_ = json.Unmarshal(target, &number) // the API server has checked it
 	return number

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // These types have the fields of Kubernetes' objects that this package reads. They have the same names as in the API.
@@ -132,7 +134,7 @@ type event struct {
 
 // controller returns what replaces the pod after its deletion. It is zero if nothing does.
 func (p pod) controller() owner {
-	return firstMatch(p.Metadata.OwnerReferences, func(o owner) bool { return o.Controller })
+	return xslices.Find(p.Metadata.OwnerReferences, func(o owner) bool { return o.Controller })
 }
 
 // isDeleted also reports a pod that its machine has evicted, which is deleted later.
@@ -144,7 +146,7 @@ func (p pod) isRunning() bool { return p.Status.Phase == "Running" && !p.isDelet
 
 // statusOf returns the status of a container, which is zero if it has none yet.
 func (p pod) statusOf(container string) containerStatus {
-	return firstMatch(slices.Concat(p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses), func(s containerStatus) bool { return s.Name == container })
+	return xslices.Find(slices.Concat(p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses), func(s containerStatus) bool { return s.Name == container })
 }
 
 // defaultContainer is the annotation that tells kubectl which container of a pod is meant.
@@ -172,11 +174,3 @@ func (p pod) containerAt(port int) container {
 
 // isProbed reports whether Kubernetes restarts the container when it does not answer.
 func (c container) isProbed() bool { return c.LivenessProbe != nil || c.StartupProbe != nil }
-
-// firstMatch returns the first item that fits, or the zero value.
-func firstMatch[T any](items []T, fits func(T) bool) (found T) {
-	if i := slices.IndexFunc(items, fits); i >= 0 {
-		return items[i]
-	}
-	return found
-}

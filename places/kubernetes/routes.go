@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 )
 
@@ -71,7 +72,7 @@ func (s service) isBoundTo(p pod) bool {
 
 // nameOf returns the name of a pod's node, or else its own.
 func (p *Pods) nameOf(one pod) string {
-	return cmp.Or(firstMatch(p.names, func(node string) bool { return p.latestPod(node).Metadata.UID == one.Metadata.UID }), one.Metadata.Name)
+	return cmp.Or(xslices.Find(p.names, func(node string) bool { return p.latestPod(node).Metadata.UID == one.Metadata.UID }), one.Metadata.Name)
 }
 
 func (s service) selectsPod(p pod) bool {
@@ -121,7 +122,7 @@ func (p *Pods) unnamedPartners(c fleet.Cluster, routes []serviceRoute) (sentence
 			if behind[to] == nil && !to.IsLoopback() && !slices.Contains(outside, to.String()) {
 				outside = append(outside, to.String())
 			}
-			if other := firstMatch(behind[to], func(name string) bool { return !slices.Contains(known, name) }); other != "" {
+			if other := xslices.Find(behind[to], func(name string) bool { return !slices.Contains(known, name) }); other != "" {
 				known = append(known, behind[to]...)
 				sentences = append(sentences, fmt.Sprintf("%s is connected to the pod %s, which cannot be cut off; name that one too, with --pods", node, other))
 			}

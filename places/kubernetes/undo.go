@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
@@ -81,14 +81,10 @@ func (p *Pods) endHelpers() error {
 			return fmt.Errorf("the helpers could not be ended, and will end by themselves in about a minute: %w", err)
 		}
 		p.helpers = slices.DeleteFunc(p.helpers, func(c ephemeralContainer) bool { return p.namespace[c.Pod].statusOf(c.Name).State.Running == nil })
-		var wait sync.WaitGroup
-		for _, c := range p.helpers {
-			wait.Go(func() {
-				_, _ = p.kubectl.runForOutput(ctx, nil, c.execArgs(endScript)...) // the next round shows the effect
-				sleep.For(ctx, time.Second)
-			})
-		}
-		wait.Wait()
+		background.Each(p.helpers, func(c ephemeralContainer) {
+			_, _ = p.kubectl.runForOutput(ctx, nil, c.execArgs(endScript)...) // the next round shows the effect
+			sleep.For(ctx, time.Second)
+		})
 	}
 	return nil
 }

@@ -62,10 +62,8 @@ func (s *stream) readFrames(judge func(frame []byte) Fate) {
 
 // pushLate pushes a frame once d has passed.
 func (s *stream) pushLate(frame []byte, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		s.push(chunk{bytes: frame, arrived: time.Now()})
 	case <-s.gone:
 	case <-s.stop:

@@ -217,7 +217,7 @@ func (s *stream) pass(c chunk) bool {
 			continue
 		}
 		if wait := time.Until(cond.due(c.arrived)); wait > 0 {
-			if !s.awaitFor(cond, wait) {
+			if !s.await(cond, time.After(wait)) {
 				return false
 			}
 			continue
@@ -251,12 +251,6 @@ func (s *stream) await(c *condition, due <-chan time.Time) bool {
 		return false
 	}
 	return true
-}
-
-func (s *stream) awaitFor(c *condition, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	return s.await(c, t.C)
 }
 
 // breakOff records that dst accepts no more. What src still sends is dropped; src

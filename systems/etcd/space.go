@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 const (
@@ -94,10 +94,10 @@ func (r *registers) reserveSpace() error {
 func (r *registers) measureSpace() {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
-	sizes, _ := roster.Ask(ctx, r.names, func(ctx context.Context, name string) (databaseSize, error) {
+	sizes := background.Map(r.names, func(name string) databaseSize {
 		m := r.member(name)
 		defer m.close()
-		return m.size(ctx), nil
+		return m.size(ctx)
 	})
 	s := r.space
 	fullest := -1

@@ -189,7 +189,7 @@ func TestLogins(t *testing.T) {
 			b := w.newBroker("b1", net.JoinHostPort(tt.host, port))
 			defer b.Close()
 			b.timeout = time.Minute
-			_, err = b.versions(context.Background())
+			_, err = requestVersions(context.Background(), b)
 			if (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) {
 				t.Errorf("%v, want %q", err, tt.err)
 			}

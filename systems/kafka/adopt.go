@@ -10,9 +10,9 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -223,13 +223,7 @@ func (q *adoptedQuorum) Reign(ctx context.Context) (leader string, epoch int64, 
 // files. It fails only if none of the files can be read.
 func (q *adoptedQuorum) readQuorumStateFiles(ctx context.Context) (latest quorumState, err error) {
 	nodes := slices.Sorted(maps.Keys(q.quorumStateFiles))
-	texts := make([][]byte, len(nodes))
-	errs := make([]error, len(nodes))
-	var wait sync.WaitGroup
-	for i, node := range nodes {
-		wait.Go(func() { texts[i], errs[i] = q.ReadFile(ctx, node, q.quorumStateFiles[node]) })
-	}
-	wait.Wait()
+	texts, errs := background.Try(nodes, func(node string) ([]byte, error) { return q.ReadFile(ctx, node, q.quorumStateFiles[node]) })
 	if !slices.Contains(errs, nil) {
 		return latest, errors.Join(errs...)
 	}
@@ -250,7 +244,7 @@ func (q *adoptedQuorum) requestQuorumState(ctx context.Context, readErr error) (
 	ids := slices.Sorted(maps.Keys(q.at))
 	b := q.broker(ids[q.failedRequests.Load()%int64(len(ids))])
 	defer b.Close()
-	p, err := b.describeQuorum(ctx)
+	p, err := b.describeQuorum(ctx, 0)
 	if err != nil {
 		q.failedRequests.Add(1)
 		return quorumState{}, errors.Join(fmt.Errorf("%s does not name the leader of the quorum: %w", b.to, err), readErr)

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"sync"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/machine/background"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // This file finds the active controller of a ZooKeeper-based cluster in the user's containers. It
@@ -57,22 +60,19 @@ func (a *adopted) Leader(ctx context.Context) (string, error) {
 // previous search, or nil.
 func (a *adopted) queryController(ctx context.Context, known *knownController) *knownController {
 	ctx, cancel := context.WithTimeout(ctx, a.access.scaleTimeout(watchTimeout))
-	var asking sync.WaitGroup
-	defer asking.Wait()
 	defer cancel()
 	type vote struct{ broker, controller int32 }
 	answers := make(chan vote, len(a.at))
-	for id := range a.at {
-		asking.Go(func() {
-			b := a.broker(id)
-			defer b.Close()
-			answer := vote{broker: id.Number(), controller: noController}
-			if r, err := b.clusterMetadata(ctx); err == nil {
-				answer.controller = r.ControllerID
-			}
-			answers <- answer
-		})
-	}
+	stop := background.StartEach(ctx, slices.Collect(maps.Keys(a.at)), func(ctx context.Context, id protocol.ID) {
+		b := a.broker(id)
+		defer b.Close()
+		answer := vote{broker: id.Number(), controller: noController}
+		if r, err := b.clusterMetadata(ctx); err == nil {
+			answer.controller = r.ControllerID
+		}
+		answers <- answer
+	})
+	defer stop()
 	votes := controllerVotes{}
 	for range len(a.at) {
 		answer := <-answers

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -57,7 +56,7 @@ type listenerInfo struct {
 func probeListener(ctx context.Context, access *Access, address string) (listenerInfo, error) {
 	b := brokerAt(access, address)
 	defer b.Close()
-	supported, err := b.versions(ctx)
+	supported, err := requestVersions(ctx, b)
 	if err != nil {
 		return listenerInfo{}, access.explainBrokerFailure(ctx, address, err)
 	}
@@ -73,7 +72,7 @@ func probeListener(ctx context.Context, access *Access, address string) (listene
 	}
 	info := listenerInfo{advertised: map[int32]string{}}
 	for _, other := range r.Brokers {
-		info.advertised[other.NodeID] = net.JoinHostPort(other.Host, strconv.Itoa(int(other.Port)))
+		info.advertised[other.NodeID] = joinHostPort(other)
 	}
 	if secure, ok := b.lastUsed.Conn.(*tls.Conn); ok {
 		info.certificate = secure.ConnectionState().PeerCertificates[0]

@@ -86,7 +86,7 @@ func (q *adoptedQuorum) roleFromQuorumState(ctx context.Context, node string) ([
 // queryQuorumRole sends DescribeQuorum to a KRaft controller. Only a controller that believes it
 // leads answers without an error.
 func (b *broker) queryQuorumRole(ctx context.Context) ([]systems.OwnRole, error) {
-	p, err := b.describeQuorum(ctx)
+	p, err := b.describeQuorum(ctx, 0)
 	switch {
 	case errors.Is(err, kerr.NotLeaderForPartition):
 		return []systems.OwnRole{{Known: true}}, nil

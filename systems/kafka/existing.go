@@ -19,6 +19,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/systems"
@@ -273,21 +274,17 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string, given *Acces
 // meet adds the brokers that a watcher has found, unless they are down. It asks all at the same time.
 func (e *existing) meet(ctx context.Context, w *Watcher) error {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(w.brokers)), func(id int32) bool { return w.brokers[id].address == "" })
-	answers := make([]struct {
+	type answer struct {
 		pace      brokerLatency
 		supported *kmsg.ApiVersionsResponse
 		err       error
-	}, len(ids))
-	var wait sync.WaitGroup
-	for i, id := range ids {
-		wait.Go(func() {
-			a := &answers[i]
-			if a.pace, a.supported, a.err = w.brokers[id].measureLatency(ctx); a.err != nil {
-				a.err = e.access.explainBrokerFailure(ctx, w.brokers[id].address, a.err)
-			}
-		})
 	}
-	wait.Wait()
+	answers := background.Map(ids, func(id int32) (a answer) {
+		if a.pace, a.supported, a.err = w.brokers[id].measureLatency(ctx); a.err != nil {
+			a.err = e.access.explainBrokerFailure(ctx, w.brokers[id].address, a.err)
+		}
+		return a
+	})
 	for i, a := range answers {
 		b := w.brokers[ids[i]]
 		if a.err != nil {
@@ -319,10 +316,8 @@ func guessVersion(supported *kmsg.ApiVersionsResponse) string {
 
 // checkVersion returns an error if a broker is too old.
 func checkVersion(supported *kmsg.ApiVersionsResponse) error {
-	for _, request := range supported.ApiKeys {
-		if request.ApiKey == int16(kmsg.Metadata) && request.MaxVersion < metadataVersion {
-			return fmt.Errorf("has version %s: expected 2.8 or later", guessVersion(supported))
-		}
+	if newest := kafkacompare.NewestVersion(supported, kmsg.Metadata); newest >= 0 && newest < metadataVersion {
+		return fmt.Errorf("has version %s: expected 2.8 or later", guessVersion(supported))
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func checkReplicasOf(broker int32, metadata *kmsg.MetadataResponse) error {
 // committed records of the metadata log. It returns nil if the cluster refuses to describe its
 // quorum, since waiting would not help.
 func (b *broker) checkVoterCaughtUp(ctx context.Context, node int32) error {
-	quorum, err := b.describeQuorum(ctx)
+	quorum, err := b.describeQuorum(ctx, 0)
 	if isPermanentRefusal(err) {
 		return nil
 	}

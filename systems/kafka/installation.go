@@ -58,9 +58,7 @@ func minJava(version string) int {
 // From the cache it takes the newest release of the mode, which an earlier --server-version may have downloaded.
 func findJars(mode Mode, home string) (Installation, error) {
 	var in Installation
-	if home == "" {
-		home = os.Getenv("KAFKA_HOME")
-	}
+	home = cmp.Or(home, os.Getenv("KAFKA_HOME"))
 	folders := []string{filepath.Join(home, "libs"), home}
 	looked := "in " + home
 	if home == "" {

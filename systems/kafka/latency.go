@@ -63,7 +63,7 @@ func (b *broker) measureLatency(ctx context.Context) (latency brokerLatency, sup
 	// Take the fastest of three: the first may have to connect, and any may find the broker busy.
 	for range 3 {
 		began := time.Now()
-		if supported, err = b.versions(ctx); err != nil {
+		if supported, err = requestVersions(ctx, b); err != nil {
 			return latency, nil, err
 		}
 		trips = append(trips, time.Since(began))

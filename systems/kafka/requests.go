@@ -308,18 +308,14 @@ func (b *broker) role(ctx context.Context, m *roleRequest) (protocol.Message, er
 // applied asks for the epoch of the finalized features, which is the same as that
 // offset.
 func (b *broker) applied(ctx context.Context) (protocol.Message, error) {
-	r, err := b.versions(ctx)
+	r, err := requestVersions(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 	return &r.FinalizedFeaturesEpoch, nil
 }
 
-// versions asks which requests a broker supports.
-func (b *broker) versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
-	return requestVersions(ctx, b)
-}
-
+// requestVersions asks which requests a broker supports.
 func requestVersions(ctx context.Context, b kmsg.Requestor) (*kmsg.ApiVersionsResponse, error) {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, "stalemate", "1"

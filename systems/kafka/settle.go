@@ -107,7 +107,7 @@ func checkMetadataLogApplied(ctx context.Context, at map[protocol.ID]string, acc
 func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 	const tries, pause = 10, 100 * time.Millisecond
 	for try := 1; ; try++ {
-		r, err := b.versions(ctx)
+		r, err := requestVersions(ctx, b)
 		if err != nil {
 			return err
 		}
@@ -121,14 +121,9 @@ func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 	}
 }
 
-// describeQuorum returns the state of the metadata log. A broker forwards the request to the active
-// controller.
-func (b *broker) describeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
-	return b.describeQuorumIn(ctx, 0)
-}
-
-// describeQuorumIn is like describeQuorum, in some version of the request.
-func (b *broker) describeQuorumIn(ctx context.Context, version int16) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
+// describeQuorum returns the state of the metadata log, with some version of the request. A broker
+// forwards the request to the active controller.
+func (b *broker) describeQuorum(ctx context.Context, version int16) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
 	request := describeQuorumRequest()
 	request.Version = version
 	r, err := request.RequestWith(ctx, b)
@@ -147,7 +142,7 @@ func (b *broker) describeQuorumIn(ctx context.Context, version int16) (*kmsg.Des
 
 // metadataHighWatermark returns the high watermark of the metadata log.
 func (b *broker) metadataHighWatermark(ctx context.Context) (int64, error) {
-	p, err := b.describeQuorum(ctx)
+	p, err := b.describeQuorum(ctx, 0)
 	if err != nil {
 		return 0, err
 	}

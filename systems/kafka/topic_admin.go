@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -125,18 +126,14 @@ func (a *topicAdmin) connect(id protocol.ID, timeout time.Duration) *broker {
 // that are listed as up in the most views come first. That puts a broker that is cut off last: its
 // view is old, and it would hold a request for the controller until the partition heals.
 func (a *topicAdmin) fetchViews(ctx context.Context) []brokerView {
-	views := make([]brokerView, len(a.addresses))
-	var wait sync.WaitGroup
-	for i, id := range slices.Sorted(maps.Keys(a.addresses)) {
-		wait.Go(func() {
-			b := a.connect(id, askTimeout)
-			defer b.Close()
-			if response, err := b.metadataOf(ctx, append(a.idleTopicNames(), a.clientsTopic)...); err == nil {
-				views[i] = brokerView{id, response}
-			}
-		})
-	}
-	wait.Wait()
+	views := background.Map(slices.Sorted(maps.Keys(a.addresses)), func(id protocol.ID) brokerView {
+		b := a.connect(id, askTimeout)
+		defer b.Close()
+		if response, err := b.metadataOf(ctx, append(a.idleTopicNames(), a.clientsTopic)...); err == nil {
+			return brokerView{id, response}
+		}
+		return brokerView{}
+	})
 	views = slices.DeleteFunc(views, func(v brokerView) bool { return v.MetadataResponse == nil })
 	listedBy := map[int32]int{}
 	for _, view := range views {

@@ -185,7 +185,7 @@ func (c *Cluster) raiseFeatures(ctx context.Context) (change featureChange, err 
 // requestAllFeatures uses version 4 of ApiVersions if it can. Earlier versions leave out the features that can be switched off.
 func requestAllFeatures(ctx context.Context, node *broker) (*kmsg.ApiVersionsResponse, error) {
 	const versionWithAllFeatures = 4
-	versions, err := node.versions(ctx)
+	versions, err := requestVersions(ctx, node)
 	if err != nil || kafkacompare.NewestVersion(versions, kmsg.ApiVersions) < versionWithAllFeatures {
 		return versions, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -157,16 +158,16 @@ func (c *Cluster) changeVoter(ctx context.Context, node string, shouldVote bool,
 			return err
 		}
 		defer leader.Close()
-		quorum, err := leader.describeQuorumIn(ctx, quorumVersionWithDirectories)
+		quorum, err := leader.describeQuorum(ctx, quorumVersionWithDirectories)
 		if err != nil {
 			return err
 		}
-		voter, votes := findReplica(quorum.CurrentVoters, protocol.ID(node).Number())
-		if votes != shouldVote {
-			return change(leader, voter.ReplicaDirectoryID)
+		isNode := func(r quorumReplica) bool { return r.ReplicaID == protocol.ID(node).Number() }
+		if slices.ContainsFunc(quorum.CurrentVoters, isNode) != shouldVote {
+			return change(leader, xslices.Find(quorum.CurrentVoters, isNode).ReplicaDirectoryID)
 		}
 		// The response to an earlier attempt was lost. The leader shows a change before it is committed.
-		own, _ := findReplica(slices.Concat(quorum.CurrentVoters, quorum.Observers), quorum.LeaderID)
+		own := xslices.Find(slices.Concat(quorum.CurrentVoters, quorum.Observers), func(r quorumReplica) bool { return r.ReplicaID == quorum.LeaderID })
 		if quorum.HighWatermark < own.LogEndOffset {
 			return errors.New("the change is not committed")
 		}
@@ -175,15 +176,6 @@ func (c *Cluster) changeVoter(ctx context.Context, node string, shouldVote bool,
 }
 
 type quorumReplica = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
-
-func findReplica(replicas []quorumReplica, id int32) (_ quorumReplica, found bool) {
-	for _, replica := range replicas {
-		if replica.ReplicaID == id {
-			return replica, true
-		}
-	}
-	return quorumReplica{}, false
-}
 
 // connectToActiveController returns a client, which the caller must close. Requests through a broker
 // would queue up behind the clients' requests that it forwards.

@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -125,20 +127,15 @@ func (w *Watcher) sharing() map[string][]int32 {
 
 // find asks the bootstrap addresses for the brokers.
 func (w *Watcher) find(ctx context.Context) error {
-	answers := make([]*told, len(w.options.Bootstrap))
-	errs := make([]error, len(answers))
-	var wait sync.WaitGroup
-	for i, address := range w.options.Bootstrap {
-		wait.Go(func() {
-			b := w.newBroker("bootstrap", address)
-			defer b.Close()
-			var err error
-			if answers[i], err = b.everything(ctx, nil); err != nil {
-				errs[i] = fmt.Errorf("%s: %w", address, w.options.Access.explainBrokerFailure(ctx, address, err))
-			}
-		})
-	}
-	wait.Wait()
+	answers, errs := background.Try(w.options.Bootstrap, func(address string) (*told, error) {
+		b := w.newBroker("bootstrap", address)
+		defer b.Close()
+		answer, err := b.everything(ctx, nil)
+		if err != nil {
+			err = fmt.Errorf("%s: %w", address, w.options.Access.explainBrokerFailure(ctx, address, err))
+		}
+		return answer, err
+	})
 	found := false
 	for i, address := range w.options.Bootstrap {
 		r := answers[i]
@@ -323,26 +320,22 @@ type told struct {
 	metadata  *kmsg.MetadataResponse
 	replicas  map[int32]bool // the brokers of all partitions, also those that are down
 	supported *kmsg.ApiVersionsResponse
-	versions  map[int16]int16 // by request: the newest version that it supports
 	offset    int64
 	kraft     bool
 }
 
 // everything asks a broker for everything that it knows about a part of the topics.
 func (b *broker) everything(ctx context.Context, part watch.Part) (*told, error) {
-	v, err := b.versions(ctx)
+	v, err := requestVersions(ctx, b)
 	if err != nil {
 		return nil, err
 	}
-	t := &told{supported: v, versions: map[int16]int16{}, offset: watch.None, replicas: map[int32]bool{}}
-	for _, k := range v.ApiKeys {
-		t.versions[k.ApiKey] = k.MaxVersion
-	}
+	t := &told{supported: v, offset: watch.None, replicas: map[int32]bool{}}
 	// Only brokers with a metadata log can describe its quorum.
-	if _, t.kraft = t.versions[int16(kmsg.DescribeQuorum)]; t.kraft {
+	if t.kraft = kafkacompare.NewestVersion(v, kmsg.DescribeQuorum) >= 0; t.kraft {
 		t.offset = v.FinalizedFeaturesEpoch
 	}
-	q := metadataRequest(min(t.versions[int16(kmsg.Metadata)], 12), slices.Collect(maps.Keys(part))...)
+	q := metadataRequest(min(max(0, kafkacompare.NewestVersion(v, kmsg.Metadata)), 12), slices.Collect(maps.Keys(part))...)
 	if t.metadata, err = q.RequestWith(ctx, b); err != nil {
 		return nil, err
 	}
@@ -382,8 +375,8 @@ func (b *watched) tell(ctx context.Context, a *watch.Answer, q roundRequest, sus
 	if err == nil && q.part == nil {
 		err = b.addUnlistedTopics(ctx, t, q.doubted)
 	}
-	if err == nil && len(suspects) > 0 && t.versions[int16(kmsg.ListOffsets)] >= 4 {
-		err = b.addRoles(ctx, a, t.versions[int16(kmsg.ListOffsets)], suspects)
+	if err == nil && len(suspects) > 0 && kafkacompare.NewestVersion(t.supported, kmsg.ListOffsets) >= 4 {
+		err = b.addRoles(ctx, a, kafkacompare.NewestVersion(t.supported, kmsg.ListOffsets), suspects)
 	}
 	if err != nil {
 		a.Silence = err.Error()

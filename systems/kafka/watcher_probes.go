@@ -45,9 +45,6 @@ func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, c
 // addUnlistedTopics asks by name for those of some topics that a list of all topics lacks. That list silently leaves out the
 // topics that the user may no longer describe, which would look as if they had been deleted.
 func (b *broker) addUnlistedTopics(ctx context.Context, t *told, names []string) error {
-	if len(names) == 0 {
-		return nil
-	}
 	unlisted := watch.Part{}
 	for _, name := range names {
 		unlisted[name] = true

@@ -120,12 +120,10 @@ func (s *pauseTracker) set(node string, woke time.Time) {
 	s.woke[node] = woke
 }
 
-// wasPausedSince returns a function that reports whether a node was paused at some time after a moment.
-func (s *pauseTracker) wasPausedSince(moment time.Time) func(node string) bool {
-	return func(node string) bool {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		woke, paused := s.woke[node]
-		return paused && (woke.IsZero() || woke.After(moment))
-	}
+// wasPausedSince reports whether a node was paused at some time after a moment.
+func (s *pauseTracker) wasPausedSince(node string, moment time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	woke, paused := s.woke[node]
+	return paused && (woke.IsZero() || woke.After(moment))
 }

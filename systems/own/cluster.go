@@ -169,7 +169,7 @@ func (c *cluster) Kill(ctx context.Context, node string) error {
 
 // wasAway reports whether a node was paused or killed at some time after a moment.
 func (c *cluster) wasAway(node string, moment time.Time) bool {
-	return c.sleepers.wasPausedSince(moment)(node) || c.killed.wasPausedSince(moment)(node)
+	return c.sleepers.wasPausedSince(node, moment) || c.killed.wasPausedSince(node, moment)
 }
 
 func (c *cluster) Pause(ctx context.Context, node string) error {

@@ -61,7 +61,7 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 			c.leadership.roles.Tell(node, systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading}, time.Now())
 		}
 	}
-	leads := func(node string) bool { return c.leadership.roles.Has(node) && !c.killed.wasPausedSince(asked)(node) }
+	leads := func(node string) bool { return c.leadership.roles.Has(node) && !c.killed.wasPausedSince(node, asked) }
 	if leads(node) && len(c.nodesWhere(leads)) > 1 {
 		c.hadTwoLeaders.Store(true)
 	}

@@ -34,12 +34,8 @@ const commandTime = 30 * time.Second
 // readFaults reads names of faults and faults with commands. The experiment gets all of
 // them by name.
 func (f *file) readFaults(n *yaml.Node) error {
-	all := []*yaml.Node{n}
-	if n.Kind == yaml.SequenceNode {
-		all = n.Content
-	}
 	var names []string
-	for _, one := range all {
+	for _, one := range itemsOf(n) {
 		one = meant(one)
 		var name string
 		var err error

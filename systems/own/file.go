@@ -181,11 +181,7 @@ var keys = map[string]func(*file, *yaml.Node) error{
 
 // nodeNames reads one name of a node, or a list of them.
 func (f *file) nodeNames(n *yaml.Node) error {
-	all := []*yaml.Node{n}
-	if n.Kind == yaml.SequenceNode {
-		all = n.Content
-	}
-	for _, one := range all {
+	for _, one := range itemsOf(n) {
 		if err := f.nodeName(one); err != nil {
 			return err
 		}
@@ -316,12 +312,17 @@ func (f *file) word(n *yaml.Node, what string, to *string) error {
 	return err
 }
 
+// itemsOf returns the items of a list. Any other value counts as a list of one.
+func itemsOf(n *yaml.Node) []*yaml.Node {
+	if n.Kind == yaml.SequenceNode {
+		return n.Content
+	}
+	return []*yaml.Node{n}
+}
+
 // words reads one text or a list of texts.
 func (f *file) words(n *yaml.Node, what string, to *[]string) error {
-	all := []*yaml.Node{n}
-	if n.Kind == yaml.SequenceNode {
-		all = n.Content
-	}
+	all := itemsOf(n)
 	*to = make([]string, len(all))
 	for i, one := range all {
 		if err := f.scalar(one, what, &(*to)[i]); err != nil {

@@ -145,7 +145,7 @@ func (c *cluster) weighClaims(claims []leaderClaim, asked time.Time, known *lead
 	if slices.ContainsFunc(claims, func(one leaderClaim) bool { return one.node != claims[0].node }) {
 		listsAll.Store(true)
 	}
-	asleep := c.sleepers.wasPausedSince(asked)
+	asleep := func(node string) bool { return c.sleepers.wasPausedSince(node, asked) }
 	leader, err := known.claimants.updateLeader(claims, asked, c.faultPeriods.inForceAt(asked), asleep)
 	if err == nil {
 		known.takeovers.noteLeader(leader.Node, asked, listsAll.Load(), &c.faultPeriods)

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -60,11 +60,7 @@ func (r *registers) tryLeaderOnly(ctx context.Context, checks *preflight.Checks[
 
 // serversOf has each client do an operation, and returns the nodes that served it.
 func serversOf(ctx context.Context, clients []*client, op systems.Op) (nodes []string) {
-	var wait sync.WaitGroup
-	for _, c := range clients {
-		wait.Go(func() { c.tried = c.invoke(ctx, op) })
-	}
-	wait.Wait()
+	background.Each(clients, func(c *client) { c.tried = c.invoke(ctx, op) })
 	for _, c := range clients {
 		node := cmp.Or(c.tried.Node, c.node)
 		if c.tried.Type == histories.OK && !slices.Contains(nodes, node) {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // roleFunction is the operation that asks a client for the role of its node:
@@ -47,7 +47,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 			a.misread = fmt.Errorf("%w; if a leader has a word of its own, name it, as in role: {request: GET /status, value: .state, leader: ACTIVE}", a.misread)
 		}
 	}
-	if !a.Leads && r.sleepers.wasPausedSince(asked)(node) { // the question may have taken its silence for a no
+	if !a.Leads && r.sleepers.wasPausedSince(node, asked) { // the question may have taken its silence for a no
 		a.OwnRole = systems.OwnRole{}
 		a.misread = nil
 	}
@@ -113,10 +113,7 @@ func (r *registers) askAllRoles(ctx context.Context, key string) []roleAnswer {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	answers, _ := roster.Ask(ctx, r.roleCandidates(), func(ctx context.Context, node string) (roleAnswer, error) {
-		return r.askRole(ctx, node, key), nil
-	})
-	return answers
+	return background.Map(r.roleCandidates(), func(node string) roleAnswer { return r.askRole(ctx, node, key) })
 }
 
 func (r *registers) closeRoleClients() (err error) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -71,13 +72,11 @@ func (r *registers) noteRole(ctx context.Context, node, key string, book *roleBo
 func (r *registers) leaderByRoles(ctx context.Context, key string, book *roleBook) (systems.Leader, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
 	defer cancel()
-	var wait sync.WaitGroup
-	for _, node := range r.roleCandidates() {
-		if !book.isCurrent(node) && !r.sleepers.wasPausedSince(time.Now())(node) {
-			wait.Go(func() { r.noteRole(ctx, node, key, book) })
+	background.Each(r.roleCandidates(), func(node string) {
+		if !book.isCurrent(node) && !r.sleepers.wasPausedSince(node, time.Now()) {
+			r.noteRole(ctx, node, key, book)
 		}
-	}
-	wait.Wait()
+	})
 	leader, err := book.Leader()
 	if err != nil {
 		return leader, fmt.Errorf("%s:%d: role: %w", r.path, r.line["role"], err)

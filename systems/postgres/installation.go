@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -45,9 +46,7 @@ const (
 // Find finds PostgreSQL's programs: in bin, else in POSTGRES_BIN, else where packages
 // install them.
 func Find(ctx context.Context, bin string) (Installation, error) {
-	if bin == "" {
-		bin = os.Getenv("POSTGRES_BIN")
-	}
+	bin = cmp.Or(bin, os.Getenv("POSTGRES_BIN"))
 	missing := &packages.MissingError{What: Server.Title, Looked: "in the folders of packages; POSTGRES_BIN is not set", Get: Server.Advice()}
 	if bin != "" {
 		bin, err := filepath.Abs(bin) // nodes run in other folders

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,9 +52,7 @@ func (r *registers) keepLooking(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := r.look(ctx)
 		r.mu.Lock()
-		if now.named == "" {
-			now.named = r.masters.named
-		}
+		now.named = cmp.Or(now.named, r.masters.named)
 		r.masters = now
 		r.mu.Unlock()
 		sleep.For(ctx, pause)

@@ -63,7 +63,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if err != nil {
 		return nil, err
 	}
-	return &running{ensemble: a, died: hosts.Died, access: chosen}, nil
+	return &running{ensemble: a, access: chosen}, nil
 }
 
 // queryStatus sends the srvr command to one server.

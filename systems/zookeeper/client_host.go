@@ -52,10 +52,8 @@ func (h *hosts) Next() (server string, retryStart bool) {
 	server = h.addresses[attempt%len(h.addresses)]
 	if attempt > 0 {
 		wait, served := h.turns.reserveAttempt(h.pause)
-		timer := time.NewTimer(wait)
-		defer timer.Stop()
 		select {
-		case <-timer.C:
+		case <-time.After(wait):
 		case <-served:
 		case <-h.released:
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -77,11 +78,7 @@ func (r *Registers) Root() string { return r.root }
 
 // Nodes lists the servers' names.
 func (r *Registers) Nodes() []string {
-	names := make([]string, len(r.servers))
-	for i, s := range r.servers {
-		names[i] = s.Name
-	}
-	return names
+	return xslices.ConvertAll(r.servers, func(s Server) string { return s.Name })
 }
 
 // noopPrefix begins the names of the znodes to which clients with the path write do

@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,9 +84,7 @@ var homeFolders = []string{
 }
 
 func (in *Installation) findJars(home string) error {
-	if home == "" {
-		home = os.Getenv("ZOOKEEPER_HOME")
-	}
+	home = cmp.Or(home, os.Getenv("ZOOKEEPER_HOME"))
 	if home != "" {
 		if err := in.useHome(home); err != nil {
 			return &packages.MissingError{

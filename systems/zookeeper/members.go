@@ -125,7 +125,7 @@ func (r *running) Upgrade(ctx context.Context, node string) error {
 // newRunning wraps an ensemble that the run has started. With --upgrade-to, it also finds the other
 // version, and closes the ensemble if that fails.
 func (s *System) newRunning(ctx context.Context, e *Ensemble, from map[string]string) (_ systems.Running, err error) {
-	r := &running{ensemble: e, ours: e, died: e.Died, dataDirs: e.DataDirs, from: from}
+	r := &running{ensemble: e, ours: e, dataDirs: e.DataDirs, from: from}
 	if hours, _ := strconv.Atoi(s.Set.Value("autopurge.purgeInterval")); hours > 0 {
 		// With autopurge, every start deletes old transaction logs. They must not be checked then,
 		// since the purged writes would seem lost.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
-	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Role is what a server reported about itself, or why it did not answer.
@@ -91,13 +91,10 @@ func leader(ctx context.Context, ask func(context.Context) Roles) (string, error
 
 // askAll asks every server at the same time.
 func askAll(ctx context.Context, names []string, ask func(context.Context, string) (Status, error)) Roles {
-	answers, _ := roster.Ask(ctx, names, func(ctx context.Context, name string) (Role, error) {
-		status, err := ask(ctx, name)
-		return Role{status, err}, nil
-	})
+	answers, errs := background.Try(names, func(name string) (Status, error) { return ask(ctx, name) })
 	roles := make(Roles, len(names))
-	for i, answer := range answers {
-		roles[names[i]] = answer
+	for i, name := range names {
+		roles[name] = Role{answers[i], errs[i]}
 	}
 	return roles
 }

@@ -145,8 +145,7 @@ func (s *System) Check(p systems.Place) error {
 		return err
 	}
 	addresses, path := s.addresses()
-	switch {
-	case path != "" && !strings.HasPrefix(path, "/") || strings.HasSuffix(path, "/"):
+	if path != "" && !strings.HasPrefix(path, "/") || strings.HasSuffix(path, "/") {
 		return fmt.Errorf("--addr …%s: expected a path such as /test after the last address", path)
 	}
 	return errors.Join(addresses.Check(), s.Access.Check())
@@ -248,15 +247,15 @@ func (s *System) connect(ctx context.Context) (*running, error) {
 type ensemble interface {
 	systems.Cluster
 	systems.Claiming
+	Died() error
 	ClientAddr(node string) string
 	Version() string
 }
 
-// running is an ensemble with what is only known of servers that we started: which
-// ones died, where their data are, and what else they run from.
+// running is an ensemble with what is only known of servers that we started: where
+// their data are, and what else they run from.
 type running struct {
 	ensemble
-	died     func() error
 	dataDirs func() []string
 	from     map[string]string
 	// The ensemble, and a copy that has the commands of the version to upgrade to.
@@ -276,13 +275,6 @@ func (r *running) Warnings() []string {
 		return nil
 	}
 	return []string{fourletter.DescribeQuietLeader(r.quietLeader)}
-}
-
-func (r *running) Died() error {
-	if r.died == nil {
-		return nil
-	}
-	return r.died()
 }
 
 func (r *running) Versions() map[string]string {

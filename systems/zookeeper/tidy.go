@@ -13,13 +13,13 @@ import (
 
 // DataOf implements systems.Tidy. It describes a run's data for a message to the user.
 func (r *running) DataOf(run string) string {
-	return "the znodes of " + r.Registers(run, "").(*Registers).root
+	return "the znodes of " + r.registers(run).root
 }
 
 // RemoveData implements systems.Tidy. It deletes a run's znodes through any server that answers,
 // and reports whether there were any.
 func (r *running) RemoveData(ctx context.Context, run string) (bool, error) {
-	registers := r.Registers(run, "").(*Registers)
+	registers := r.registers(run)
 	var found atomic.Bool // atomic, because the callback may still be running after a timeout
 	err := systems.OnAny(ctx, registers.servers, func(ctx context.Context, server Server) error {
 		// once opens a new session for this one call.

@@ -39,7 +39,7 @@ type txn struct {
 	Cxid    int32
 	Time    time.Time // the leader's clock, to the millisecond
 	Type    txnType
-	Changes []znodeChange
+	Changes []Write // without the fields that the transaction has for all of them
 }
 
 // readTxnLog calls take with the records of one log file in order, and stops at

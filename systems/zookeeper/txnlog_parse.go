@@ -20,24 +20,6 @@ const (
 	txnCreateTTL       txnType = 21
 )
 
-// changeKind is what a transaction does to one znode.
-type changeKind uint8
-
-const (
-	znodeCreated changeKind = iota + 1
-	znodeSet
-	znodeDeleted
-)
-
-// znodeChange is one change of one znode's data.
-type znodeChange struct {
-	Kind changeKind
-	Path string
-	Data []byte
-	// Version is the znode's version after the change; a new znode's is 0.
-	Version int32
-}
-
 // parseTxn parses the body of a record. Types that change no znode's data, known or
 // not, have no changes.
 func parseTxn(body []byte) (txn, error) {
@@ -96,15 +78,15 @@ func (f *juteReader) buffer(what string) []byte {
 }
 
 // changes appends the changes that a transaction of one type makes.
-func (f *juteReader) changes(kind txnType, to []znodeChange) []znodeChange {
+func (f *juteReader) changes(kind txnType, to []Write) []Write {
 	switch kind {
 	case txnCreate, txnCreate2, txnCreateContainer, txnCreateTTL:
 		// The fields that follow, the access list and the lifetime, change no data.
-		return append(to, znodeChange{Kind: znodeCreated, Path: string(f.buffer("a path")), Data: f.buffer("data")})
+		return append(to, Write{Path: string(f.buffer("a path")), Data: f.buffer("data")})
 	case txnDelete, txnDeleteContainer:
-		return append(to, znodeChange{Kind: znodeDeleted, Path: string(f.buffer("a path"))})
+		return append(to, Write{Deleted: true, Path: string(f.buffer("a path"))})
 	case txnSetData:
-		return append(to, znodeChange{Kind: znodeSet, Path: string(f.buffer("a path")), Data: f.buffer("data"), Version: f.int()})
+		return append(to, Write{Path: string(f.buffer("a path")), Data: f.buffer("data"), Version: f.int()})
 	case txnMulti:
 		return f.multi(to)
 	}
@@ -113,7 +95,7 @@ func (f *juteReader) changes(kind txnType, to []znodeChange) []znodeChange {
 
 // multi appends the changes of the parts of a multi: all of them or, if it failed,
 // none, since each part then is an error.
-func (f *juteReader) multi(to []znodeChange) []znodeChange {
+func (f *juteReader) multi(to []Write) []Write {
 	for n := f.int(); n > 0 && f.err == nil; n-- {
 		kind := txnType(f.int())
 		part := juteReader{rest: f.buffer("a part of a multi"), err: f.err}

@@ -106,11 +106,12 @@ func settled(merged map[int64]*loggedTxn, servers int) []Write {
 
 // writes returns what a transaction wrote to the wanted znodes.
 func (t *txn) writes(wanted func(path string) bool) (out []Write) {
-	for _, c := range t.Changes {
-		if wanted(c.Path) {
-			out = append(out, Write{
-				Zxid: t.Zxid, Time: t.Time, Session: t.Session, Path: c.Path, Data: c.Data, Version: c.Version, Deleted: c.Kind == znodeDeleted,
-			})
+	for _, w := range t.Changes {
+		if wanted(w.Path) {
+			w.Zxid = t.Zxid
+			w.Time = t.Time
+			w.Session = t.Session
+			out = append(out, w)
 		}
 	}
 	return out

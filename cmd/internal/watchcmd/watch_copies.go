@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -27,8 +27,7 @@ type copyWatch struct {
 	brokers    *kafka.Watcher
 	// hasOtherCopy is set if ZooKeeper or the metadata log is compared.
 	hasOtherCopy bool
-	stop         context.CancelFunc // nil until the first round
-	running      sync.WaitGroup
+	stop         func() // nil until the first round
 }
 
 func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher) *copyWatch {
@@ -49,8 +48,7 @@ func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
 	}
 	w.exchangeBrokers(s)
 	if w.stop == nil {
-		ctx, w.stop = context.WithCancel(ctx)
-		w.running.Go(func() { w.comparison.Run(ctx) })
+		w.stop = background.Start(ctx, w.comparison.Run)
 	}
 }
 
@@ -117,7 +115,6 @@ func (w *copyWatch) close() {
 	if w.stop != nil {
 		w.stop()
 	}
-	w.running.Wait()
 }
 
 // addComparison merges the comparison's verdict into v, the verdict of the rounds, apart from what is wrong.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 )
@@ -128,20 +129,13 @@ func (e Ensemble) compareSubtree(ctx context.Context, root string, rate float64)
 func (w *walker) openSessions(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	type opened struct {
-		session Session
-		err     error
-	}
-	all := askEach(w.Servers, func(server string) (opened, bool) {
-		s, err := w.Open(ctx, server)
-		return opened{s, err}, true
-	})
+	sessions, errs := background.Try(w.Servers, func(server string) (Session, error) { return w.Open(ctx, server) })
 	w.sessions = map[string]Session{}
-	for _, server := range w.Servers {
-		if err := all[server].err; err != nil {
-			w.failures = append(w.failures, fmt.Sprintf("the znodes of %s were not compared: %v", server, err))
+	for i, server := range w.Servers {
+		if errs[i] != nil {
+			w.failures = append(w.failures, fmt.Sprintf("the znodes of %s were not compared: %v", server, errs[i]))
 		} else {
-			w.sessions[server] = all[server].session
+			w.sessions[server] = sessions[i]
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 )
 
@@ -17,17 +18,13 @@ import (
 func askEach[T any](servers []string, ask func(server string) (T, bool)) map[string]T {
 	answers := map[string]T{}
 	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, server := range servers {
-		wg.Go(func() {
-			if answer, ok := ask(server); ok {
-				mu.Lock()
-				defer mu.Unlock()
-				answers[server] = answer
-			}
-		})
-	}
-	wg.Wait()
+	background.Each(servers, func(server string) {
+		if answer, ok := ask(server); ok {
+			mu.Lock()
+			defer mu.Unlock()
+			answers[server] = answer
+		}
+	})
 	return answers
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 	"github.com/stalemate-io/stalemate/workloads/canary"
@@ -58,26 +59,22 @@ func NewWatch(e Ensemble, subtree string, rate float64) *Watch {
 
 // Run compares the servers until stop is closed or ctx is over.
 func (w *Watch) Run(ctx context.Context, stop <-chan struct{}) {
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for w.compareSummaries(ctx); sleep.For(ctx, roundInterval); {
-			w.compareSummaries(ctx)
-		}
-	})
-	if w.subtree != "" {
-		wg.Go(func() {
-			for w.compareSubtree(ctx); sleep.For(ctx, walkInterval); {
-				w.compareSubtree(ctx)
+	repeat := func(compare func(context.Context), interval time.Duration) func(context.Context) {
+		return func(ctx context.Context) {
+			for compare(ctx); sleep.For(ctx, interval); {
+				compare(ctx)
 			}
-		})
+		}
 	}
+	comparisons := []func(context.Context){repeat(w.compareSummaries, roundInterval)}
+	if w.subtree != "" {
+		comparisons = append(comparisons, repeat(w.compareSubtree, walkInterval))
+	}
+	defer background.Start(ctx, comparisons...)()
 	select {
 	case <-stop:
 	case <-ctx.Done():
 	}
-	cancel()
-	wg.Wait()
 }
 
 // updateState changes the state, and remembers the differences.

@@ -8,11 +8,12 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 )
 
 // This file finds the active controller of KRaft. It asks each controller for its own view, because a controller that is
@@ -110,14 +111,11 @@ type controllerViews []controllerView
 func pollControllers(ctx context.Context, controllers []controller) controllerViews {
 	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, errNoAnswerInTime)
 	defer cancel()
-	views := make(controllerViews, len(controllers))
-	var polls sync.WaitGroup
-	for i, c := range controllers {
-		views[i].controller = c
-		polls.Go(func() { views[i].err = views[i].read(ctx) })
-	}
-	polls.Wait()
-	return views
+	return background.Map(controllers, func(c controller) controllerView {
+		view := controllerView{controller: c}
+		view.err = view.read(ctx)
+		return view
+	})
 }
 
 var errNoAnswerInTime = errors.New("no answer in time")

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 )
 
 const (
@@ -150,13 +151,7 @@ func convertQuorum(described *kmsg.DescribeQuorumResponseTopicPartition, nodes [
 // describeQuorumThrough asks several brokers at once, because one of them may be cut off.
 func describeQuorumThrough(ctx context.Context, brokers []*brokerSession) (*quorum, error) {
 	brokers = brokers[:min(len(brokers), maxBrokersAskedForQuorum)]
-	quorums := make([]*quorum, len(brokers))
-	errs := make([]error, len(brokers))
-	var requests sync.WaitGroup
-	for i, broker := range brokers {
-		requests.Go(func() { quorums[i], errs[i] = describeQuorum(ctx, broker, broker.supported) })
-	}
-	requests.Wait()
+	quorums, errs := background.Try(brokers, func(b *brokerSession) (*quorum, error) { return describeQuorum(ctx, b, b.supported) })
 	// Even a refusal comes from the active controller.
 	best := max(0, slices.IndexFunc(errs, func(err error) bool { return err == nil || errors.Is(err, errQuorumDenied) }))
 	return quorums[best], errs[best]

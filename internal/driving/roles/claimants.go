@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -94,19 +95,13 @@ func (c *Claimants) Leader() (systems.Leader, error) {
 // AskAll puts the question of systems.Claiming to all nodes at once, and returns the newest claimant that answers.
 func (c *Claimants) AskAll(ctx context.Context, nodes []string, ask func(context.Context, string) (int64, bool, error)) (string, error) {
 	asked := time.Now()
-	told := make([]systems.OwnRole, len(nodes))
-	errs := make([]error, len(nodes))
-	var wait sync.WaitGroup
-	for i, node := range nodes {
-		wait.Go(func() {
-			term, leads, err := ask(ctx, node)
-			told[i] = systems.OwnRole{Known: err == nil, Leads: leads && err == nil, Epoch: histories.At(term)}
-			if err != nil {
-				errs[i] = fmt.Errorf("%s: %w", node, err)
-			}
-		})
-	}
-	wait.Wait()
+	told, errs := background.Try(nodes, func(node string) (systems.OwnRole, error) {
+		term, leads, err := ask(ctx, node)
+		if err != nil {
+			return systems.OwnRole{Epoch: histories.At(term)}, fmt.Errorf("%s: %w", node, err)
+		}
+		return systems.OwnRole{Known: true, Leads: leads, Epoch: histories.At(term)}, nil
+	})
 	for i, node := range nodes {
 		c.Tell(node, told[i], asked)
 	}

@@ -1,4 +1,4 @@
-// Package background runs functions in goroutines until their caller stops them.
+// Package background runs functions in goroutines until they return or their caller stops them.
 package background
 
 import (
@@ -6,12 +6,12 @@ import (
 	"sync"
 )
 
-// Start calls do in a goroutine. stop cancels the context of do, and waits until do has returned.
-func Start(ctx context.Context, do func(context.Context)) (stop func()) {
-	return StartEach(ctx, []struct{}{{}}, func(ctx context.Context, _ struct{}) { do(ctx) })
+// Start calls each function in a goroutine. stop cancels their context, and waits until all have returned.
+func Start(ctx context.Context, all ...func(context.Context)) (stop func()) {
+	return StartEach(ctx, all, func(ctx context.Context, do func(context.Context)) { do(ctx) })
 }
 
-// StartEach is like Start, with one goroutine for each item.
+// StartEach is like Start, with one call of do for each item.
 func StartEach[T any](ctx context.Context, items []T, do func(context.Context, T)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup

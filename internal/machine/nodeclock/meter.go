@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems/clock"
 )
@@ -33,10 +34,9 @@ type Source func(context.Context) (clock.Moment, error)
 
 // Meter measures the offset of a node's clocks every second, and stores the samples with the run.
 type Meter struct {
-	source  Source
-	stop    context.CancelFunc
-	running sync.WaitGroup
-	closed  sync.Once
+	source Source
+	stop   func()
+	closed sync.Once
 
 	mu       sync.Mutex
 	file     *os.File
@@ -58,8 +58,7 @@ func Start(ctx context.Context, dir string, source Source) (*Meter, error) {
 	}
 	m := &Meter{source: source, file: file}
 	m.takeSample(ctx)
-	ctx, m.stop = context.WithCancel(context.WithoutCancel(ctx))
-	m.running.Go(func() {
+	m.stop = background.Start(context.WithoutCancel(ctx), func(ctx context.Context) {
 		for sleep.For(ctx, sampleInterval) {
 			m.takeSample(ctx)
 		}
@@ -138,7 +137,6 @@ func (m *Meter) Close() (err error) {
 	}
 	m.closed.Do(func() {
 		m.stop()
-		m.running.Wait()
 		err = errors.Join(m.writeErr, m.file.Close())
 	})
 	return err

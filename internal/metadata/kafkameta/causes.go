@@ -3,6 +3,8 @@ package kafkameta
 import (
 	"cmp"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // One defect usually shows in many differences. A broker that is cut off from the controller names old leaders, goes on
@@ -119,9 +121,7 @@ func (f *defect) addRoot(d Difference) {
 	f.roots = append(f.roots, d)
 	f.topics[d.Item.Topic] = true
 	for _, source := range d.Differing {
-		if !slices.Contains(f.suspects, source) {
-			f.suspects = append(f.suspects, source)
-		}
+		f.suspects = xslices.AppendNew(f.suspects, source)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Class says what a difference means. In Go, the package's documentation defines the classes.
@@ -85,9 +87,5 @@ func (d *Difference) classifyByWorstDeviation() {
 
 // ValueIn returns the value of one copy, or "" if it has none.
 func (d *Difference) ValueIn(source Source) string {
-	position := slices.IndexFunc(d.Cells, func(c Cell) bool { return c.Source == source })
-	if position < 0 {
-		return ""
-	}
-	return d.Cells[position].Value
+	return xslices.Find(d.Cells, func(c Cell) bool { return c.Source == source }).Value
 }

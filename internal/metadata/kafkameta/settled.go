@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -160,9 +161,5 @@ func (s *Settled) Lasted() time.Duration {
 
 // CopyNames lists the copies, as in "ZooKeeper and 3 brokers".
 func (s *Settled) CopyNames() string {
-	var sources []Source
-	for _, compared := range s.Copies {
-		sources = append(sources, Source{compared.Kind, compared.Name})
-	}
-	return NameCopies(sources)
+	return NameCopies(xslices.ConvertAll(s.Copies, func(c ComparedCopy) Source { return Source{c.Kind, c.Name} }))
 }

@@ -3,6 +3,8 @@ package suggest
 import (
 	"strconv"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // maxListBytes is the length in bytes above which a list gives way to the command that prints it.
@@ -38,16 +40,10 @@ func See(command string) string { return "see " + strconv.Quote(command) }
 
 // Either returns "a, b or c".
 func Either[S ~string](words []S) string {
-	var text strings.Builder
-	for i, word := range words {
-		switch i {
-		case 0:
-		case len(words) - 1:
-			text.WriteString(" or ")
-		default:
-			text.WriteString(", ")
-		}
-		text.WriteString(string(word))
+	texts := xslices.ConvertAll(words, func(word S) string { return string(word) })
+	last := len(texts) - 1
+	if last < 1 {
+		return strings.Join(texts, "")
 	}
-	return text.String()
+	return strings.Join(texts[:last], ", ") + " or " + texts[last]
 }

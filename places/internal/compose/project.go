@@ -4,6 +4,7 @@ package compose
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,13 +142,11 @@ func (p Project) Implied(ctx context.Context) []string {
 
 // listedFiles returns the files of COMPOSE_FILE, which are relative to dir.
 func listedFiles(getenv func(string) string, dir string) (files []string) {
-	list, separator := getenv("COMPOSE_FILE"), getenv("COMPOSE_PATH_SEPARATOR")
+	list := getenv("COMPOSE_FILE")
 	if list == "" {
 		return nil
 	}
-	if separator == "" {
-		separator = string(os.PathListSeparator)
-	}
+	separator := cmp.Or(getenv("COMPOSE_PATH_SEPARATOR"), string(os.PathListSeparator))
 	return Absolute(dir, strings.Split(list, separator))
 }
 

@@ -359,11 +359,7 @@ func (j *Judge) learn(c common, heard []*Answer, arrived time.Duration) {
 		}
 	}
 	if j.log.learn(heard, arrived) {
-		for s := range j.wrong {
-			if s.kind == BehindInLog {
-				delete(j.wrong, s)
-			}
-		}
+		maps.DeleteFunc(j.wrong, func(s spot, _ *wrong) bool { return s.kind == BehindInLog })
 	}
 }
 
