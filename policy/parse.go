@@ -45,17 +45,6 @@ func Read(file string) (*Policy, error) {
 // name given twice is an error (*Error) with its position.
 func Parse(file string, text []byte) (*Policy, error) {
 	p := &parser{file: file}
-	return p.policy(text)
-}
-
-type parser struct{ file string }
-
-// fail returns an error about a node.
-func (p *parser) fail(n *yaml.Node, format string, args ...any) error {
-	return &Error{File: p.file, Line: max(n.Line, 1), Column: max(n.Column, 1), Message: fmt.Sprintf(format, args...)}
-}
-
-func (p *parser) policy(text []byte) (*Policy, error) {
 	if len(text) > maxFile {
 		return nil, &Error{p.file, 1, 1, fmt.Sprintf("expected at most %d bytes, found %d", maxFile, len(text))}
 	}
@@ -94,6 +83,13 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 		return nil, p.fail(root, "expected the field version: 1")
 	}
 	return out, nil
+}
+
+type parser struct{ file string }
+
+// fail returns an error about a node.
+func (p *parser) fail(n *yaml.Node, format string, args ...any) error {
+	return &Error{File: p.file, Line: max(n.Line, 1), Column: max(n.Column, 1), Message: fmt.Sprintf(format, args...)}
 }
 
 func (p *parser) truth(n *yaml.Node, to *bool) error {

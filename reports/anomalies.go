@@ -90,10 +90,7 @@ func heading(f *finding.Finding) string {
 	if f.Count > 1 && a.Kind != checker.KindLost { // that also counts what only one node lacks
 		more = append(more, fmt.Sprintf("one of %d", f.Count))
 	}
-	if len(more) > 0 {
-		head += " (" + strings.Join(more, ", ") + ")"
-	}
-	return head
+	return head + inBrackets(strings.Join(more, ", "))
 }
 
 // WithoutTitle returns the text of an anomaly for a place below its title. It leaves out the title

@@ -197,18 +197,8 @@ const (
 
 // outcomesText says how many operations there were, and how many did not succeed.
 func outcomesText(o checker.Outcomes, what string) string {
-	var bad []string
-	if o.Failed > 0 {
-		bad = append(bad, fmt.Sprintf("%d failed", o.Failed))
-	}
-	if o.Unknown > 0 {
-		bad = append(bad, fmt.Sprintf("%d of unknown outcome", o.Unknown))
-	}
-	text := counted(o.OK+o.Failed+o.Unknown, what)
-	if len(bad) > 0 {
-		text += " (" + strings.Join(bad, ", ") + ")"
-	}
-	return text
+	bad := withoutEmpty(ifAny(o.Failed, "failed"), ifAny(o.Unknown, "of unknown outcome"))
+	return counted(o.OK+o.Failed+o.Unknown, what) + inBrackets(strings.Join(bad, ", "))
 }
 
 // effectiveFaults says how many faults took effect, and names them. It leaves out their nodes if

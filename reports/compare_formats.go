@@ -82,7 +82,7 @@ func CompareMarkdown(w io.Writer, c *Comparison) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
 	o := c.Opening()
 	m.part("## stalemate" + cmp.Or(prefixed(" compare: ", inline(o.Answer)), ": troubles by systems") + "\n\n")
-	m.reservations(o.Reasons)
+	m.labelled("- ", o.Reasons)
 	m.paragraphs(o.Gaps...)
 	g := grid.Of(c.Troubles)
 	m.troubleTable(g)

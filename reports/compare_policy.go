@@ -1,8 +1,10 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -87,19 +89,8 @@ func (a *CompareAnswer) word() string {
 
 // tally returns how many runs had which answer.
 func (a *CompareAnswer) tally() string {
-	var out []string
-	for _, n := range []struct {
-		runs int
-		what string
-	}{{a.Broken, "violated"}, {a.Open, "undecided"}, {a.Allowed, "allowed"}} {
-		if n.runs > 0 {
-			out = append(out, fmt.Sprintf("%d %s", n.runs, n.what))
-		}
-	}
-	if out == nil {
-		out = []string{"none violated"}
-	}
-	return fmt.Sprintf("%s of %d", strings.Join(out, ", "), a.Runs)
+	counts := withoutEmpty(ifAny(a.Broken, "violated"), ifAny(a.Open, "undecided"), ifAny(a.Allowed, "allowed"))
+	return fmt.Sprintf("%s of %d", cmp.Or(strings.Join(counts, ", "), "none violated"), a.Runs)
 }
 
 // worst describes the worst run, if any is bad.
@@ -145,11 +136,7 @@ func (p *printer) compareRequirements(c *Comparison) {
 			excuses = append(excuses, a.Excused)
 		}
 	}
-	for _, said := range [][]string{unique(excuses), r.Notes} {
-		for _, s := range said {
-			p.wrap("  ", 4, s)
-		}
-	}
+	p.wrap("  ", 4, slices.Concat(unique(excuses), r.Notes)...)
 }
 
 // name returns the requirement with its path.

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -116,9 +117,7 @@ func (r *CompareRow) AddOffsets(behind map[string]int64) {
 	if !ok {
 		return
 	}
-	if r.OffsetsBehind == nil {
-		r.OffsetsBehind = new(int64)
-	}
+	r.OffsetsBehind = cmp.Or(r.OffsetsBehind, new(int64))
 	*r.OffsetsBehind = max(*r.OffsetsBehind, n)
 }
 

@@ -19,9 +19,7 @@ import (
 func CompareConclusion(w io.Writer, c *Comparison, o TextOptions) error {
 	p := newPrinter(o)
 	if c.Ruling != nil && o.Brief {
-		for _, text := range c.Ruling.Notes {
-			p.wrap("", 2, text)
-		}
+		p.wrap("", 2, c.Ruling.Notes...)
 	} else if c.Ruling != nil {
 		p.title("", "Requirements:")
 		p.compareRequirements(c)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -63,26 +64,21 @@ func (m *markdown) troubleTable(g grid.Grid) {
 	if len(g.Rows) == 0 {
 		return
 	}
-	var b strings.Builder
-	b.WriteString("| trouble ")
-	for _, head := range g.Columns {
-		b.WriteString("| " + inline(head) + " ")
-	}
-	b.WriteString("|\n" + strings.Repeat("|---", 1+len(g.Columns)) + "|\n")
+	rows := [][]string{append([]string{"trouble"}, xslices.ConvertAll(g.Columns, inline)...)}
 	for _, r := range g.Rows {
-		b.WriteString("| " + inline(r.Trouble) + "<br>" + r.Where() + " ")
+		row := []string{inline(r.Trouble) + "<br>" + r.Where()}
 		for _, e := range r.Entries {
 			verdict := e.Verdict()
 			if e.Class() == checker.ClassDivergent {
 				verdict = "**" + verdict + "**"
 			}
-			b.WriteString("| " + strings.Join(withoutEmpty(verdict, inline(e.Figures()), inline(e.Guards())), "<br>") + " ")
+			row = append(row, strings.Join(withoutEmpty(verdict, inline(e.Figures()), inline(e.Guards())), "<br>"))
 		}
-		b.WriteString("|\n")
+		rows = append(rows, row)
 	}
-	m.part(b.String() + "\n")
+	m.part(markdownTable(rows))
 	m.paragraphs(g.Legend(), grid.Moral)
-	m.reservations(g.Glossary())
+	m.labelled("- ", g.Glossary())
 }
 
 func (m *markdown) troubleStories(r grid.Row) {

@@ -42,16 +42,12 @@ func (p *printer) writeDifferences(differences []kafkameta.Difference, remedies 
 	p.WriteByte('\n')
 	p.table(table)
 	p.WriteByte('\n')
-	for _, note := range notes {
-		p.wrap("", 2, note)
-	}
+	p.wrap("", 2, notes...)
 }
 
 // writeDifferences writes the table of differences in Markdown.
 func (m *markdown) writeDifferences(differences []kafkameta.Difference, remedies []string) {
 	table, notes := differencesTable(differences, remedies)
 	m.table(table)
-	for _, note := range notes {
-		m.part(inline(note) + "\n\n")
-	}
+	m.paragraphs(notes...)
 }

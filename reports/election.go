@@ -2,7 +2,6 @@ package reports
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -151,13 +150,10 @@ func ElectionTested(e *checker.Election) string {
 
 func takeoverTable(e *checker.Election, limit int) *Table {
 	t := NewTable("old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
-	for i, c := range e.Takeovers {
-		if i == limit {
-			t.Row(fmt.Sprintf("and %d more", len(e.Takeovers)-i))
-			break
-		}
+	for _, c := range e.Takeovers {
 		t.Row(c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
 	}
+	t.keepFirst(limit)
 	t.dropEmptyColumns()
 	return t
 }

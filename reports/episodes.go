@@ -92,11 +92,7 @@ func faultNames(e *checker.Episode) string {
 }
 
 func (p *printer) writeEpisodes(j *Judged) {
-	limit := maxEpisodeRows
-	if p.Verbose {
-		limit = len(j.Verdict.Episodes)
-	}
-	if caption, t := j.episodeTable(limit); t.Len() > 0 {
+	if caption, t := j.episodeTable(p.limit(maxEpisodeRows, len(j.Verdict.Episodes))); t.Len() > 0 {
 		t.dropEmptyColumns()
 		t.fit(p.Width, "fault")
 		p.WriteString("\n" + caption + "\n" + t.String())

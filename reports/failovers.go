@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,14 +28,11 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 		return LeaderTable(v.Tested, limit)
 	}
 	t := NewTable("old", "new", "path", "first write", "last answer", "overlap", "asked", "answered", "stale")
-	for i, f := range v.Failovers {
-		if i == limit {
-			t.Row(fmt.Sprintf("and %d more", len(v.Failovers)-i))
-			break
-		}
+	for _, f := range v.Failovers {
 		t.Row(f.Old+prefixed(" of ", naming.Key(v, f.Key)), f.New, pathCell(f), secondsToHundredths(f.FirstWriteMS), secondsToHundredths(f.LastAnswerMS), overlapCell(f),
 			readsCell(f, f.Reads), strconv.Itoa(f.Answered+f.Writes), readsCell(f, f.StaleReads))
 	}
+	t.keepFirst(limit)
 	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return pathCell(f) != "" }) {
 		t.fit(0, "path")
 	}
@@ -179,11 +177,7 @@ func spanText(ms float64) string { return timetext.Length(timetext.FromMS(ms)) }
 const maxFailoverRows = 15
 
 func (p *printer) writeFailovers(v *checker.Verdict) {
-	limit := maxFailoverRows
-	if p.Verbose {
-		limit = -1
-	}
-	t := FailoverTable(v, limit)
+	t := FailoverTable(v, p.limit(maxFailoverRows, math.MaxInt))
 	if t.Len() == 0 {
 		return
 	}
@@ -192,7 +186,5 @@ func (p *printer) writeFailovers(v *checker.Verdict) {
 	p.WriteByte('\n')
 	p.wrap("", 0, FailoverCaption)
 	p.WriteString(t.String())
-	for _, note := range FailoverNotes(v) {
-		p.wrap("", 0, note)
-	}
+	p.wrap("", 0, FailoverNotes(v)...)
 }

@@ -25,7 +25,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p.labelled("input: ", r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {
-		if shown[f.Kind]++; shown[f.Kind] > p.each(f.Kind) {
+		if shown[f.Kind]++; shown[f.Kind] > p.limit(mostFindings(f.Kind), forensics.MaxFindings) {
 			left++
 			continue
 		}
@@ -59,9 +59,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 			p.wrap("warning: ", 9, text)
 		}
 	}
-	for _, text := range r.NotChecked {
-		p.wrap(notChecked, 2, text)
-	}
+	p.wrap(notChecked, 2, r.NotChecked...)
 	return p.flush(w)
 }
 
@@ -75,14 +73,6 @@ func heard(r *forensics.Report) *Table {
 		t.Row(ob.Name, fmt.Sprint(ob.Partitions), fmt.Sprint(ob.Changes))
 	}
 	return t
-}
-
-// each returns how many findings of a kind are shown.
-func (p *printer) each(k forensics.Kind) int {
-	if p.Verbose {
-		return forensics.MaxFindings
-	}
-	return mostFindings(k)
 }
 
 func (p *printer) finding(r *forensics.Report, f forensics.Finding) {

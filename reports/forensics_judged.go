@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -116,7 +117,7 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 	if about == "" {
 		about = f.Why + "."
 	}
-	p.wrap("", 0, fmt.Sprintf("%s: %s is %s. %s", logsTitle, f.Asked, answerWord(f.Answer), sentence(about)))
+	p.wrap("", 0, fmt.Sprintf("%s: %s is %s. %s", logsTitle, f.Asked, answerWord(f.Answer), english.Capitalized(about)))
 	for _, found := range j.findings(k) {
 		p.finding(j.Report, found)
 	}
@@ -134,6 +135,3 @@ func (j *JudgedLogs) differencesOf(k forensics.Kind) []kafkameta.Difference {
 	classes := map[forensics.Kind]kafkameta.Class{forensics.Conflict: kafkameta.Divergent, forensics.Differ: kafkameta.Undecided}
 	return slices.DeleteFunc(slices.Clone(j.Report.Differences), func(d kafkameta.Difference) bool { return d.Class != classes[k] })
 }
-
-// sentence capitalizes the first letter of a text.
-func sentence(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -16,12 +16,12 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
 	summary, reservations := j.headline()
 	m.part(fmt.Sprintf("## %s: %s\n\n", logsLabel(j.Report, j.Ruling.Answer), inline(summary)))
-	m.reservations(reservations)
+	m.labelled("- ", reservations)
 	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
 	if len(j.Report.Differences) > 0 {
 		m.writeDifferences(j.Report.Differences, j.Report.Remedies)
 	}
-	m.input(j.Report.Input)
+	m.labelled("> input: ", j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")
 	for _, k := range forensics.Kinds() {
 		checks.Row(string(k), j.word(k), fmt.Sprint(j.Report.Counts[k]), comparisons(j.Report, k), logKindWords[k])
@@ -42,12 +42,8 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	read := newPrinter(TextOptions{Verbose: true, Width: 100})
 	read.files(j.Report.Files)
 	m.fold("what was read", "Lines of each file, and what was skipped.", read.String())
-	for _, warning := range j.Report.Warnings {
-		m.part("> warning: " + inline(warning) + "\n\n")
-	}
-	for _, text := range j.blindSpots() {
-		m.part("> " + inline(text) + "\n\n")
-	}
+	m.labelled("> warning: ", j.Report.Warnings)
+	m.labelled("> ", j.blindSpots())
 	if j.Again != "" {
 		m.part("To check them again: " + code(j.Again) + "\n\n")
 	}
@@ -70,11 +66,4 @@ func quotes(f forensics.Finding) string {
 		fmt.Fprintf(&b, "%s\n", inert.Line(fmt.Sprintf("%s:%d: %s", q.File, q.Line, q.Text)))
 	}
 	return b.String()
-}
-
-// input writes what was detected about the input.
-func (m *markdown) input(notes []string) {
-	for _, note := range notes {
-		m.part("> input: " + inline(note) + "\n\n")
-	}
 }

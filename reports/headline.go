@@ -228,9 +228,7 @@ func (p *printer) firstLine(label, finding string) {
 }
 
 func (p *printer) writeReservations(sentences []string) {
-	for _, text := range sentences {
-		p.wrap("  - ", 4, text)
-	}
+	p.wrap("  - ", 4, sentences...)
 }
 
 func (p *printer) printParagraphs(texts []string) {

@@ -79,10 +79,7 @@ func findingText(j *Judged, f *policy.Finding) string {
 		p.metadataDifferences(f.Verdict)
 	}
 	if f.Outage != nil {
-		for _, text := range outagesBeyond(f.Verdict, f.Outage) {
-			p.WriteByte('\n')
-			p.wrap("", 0, text)
-		}
+		p.printParagraphs(outagesBeyond(f.Verdict, f.Outage))
 	}
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")

@@ -69,7 +69,10 @@ func (m *markdown) write(w io.Writer, parts, where string) error {
 // fold writes a collapsed section with a heading, a text and, below it, lines without
 // changes.
 func (m *markdown) fold(head, text, lines string) {
-	fence := strings.Repeat("`", max(3, longestRun(lines, '`')+1))
+	fence := "```"
+	for run := range strings.FieldsFuncSeq(lines, func(r rune) bool { return r != '`' }) {
+		fence = max(fence, run+"`")
+	}
 	m.part(fmt.Sprintf("<details><summary>%s</summary>\n\n%s\n\n%s\n%s%s\n\n</details>\n\n",
 		inline(head), inline(text), fence, lines, fence))
 }
@@ -153,13 +156,9 @@ func (m *markdown) judged(j *Judged) {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
 	m.anomalies(j, &found)
-	m.input(briefInput(j.Verdict, TextOptions{}))
-	for _, warning := range histories.Texts(j.WarningsAfterOpening()) {
-		m.part("> warning: " + inline(warning) + "\n\n")
-	}
-	for _, advice := range o.MoreAdvice() {
-		m.part("What to do: " + inline(advice) + "\n\n")
-	}
+	m.labelled("> input: ", briefInput(j.Verdict, TextOptions{}))
+	m.labelled("> warning: ", histories.Texts(j.WarningsAfterOpening()))
+	m.labelled("What to do: ", o.MoreAdvice())
 	if j.Again != "" {
 		m.part("To check it again: " + code(j.Again) + "\n\n")
 	}
@@ -168,7 +167,7 @@ func (m *markdown) judged(j *Judged) {
 func (m *markdown) opening(j *Judged, o Opening) {
 	m.part("## " + inline(o.FirstLine()) + "\n\n")
 	m.paragraphs(joinSentences(o.NextStep, o.Advice))
-	m.reservations(o.Reservations())
+	m.labelled("- ", o.Reservations())
 	m.paragraphs(fatalText(j.Verdict))
 	for _, step := range o.story() {
 		if step.When == "" {
@@ -194,9 +193,10 @@ func (m *markdown) paragraphs(texts ...string) {
 	}
 }
 
-func (m *markdown) reservations(sentences []string) {
-	for _, text := range sentences {
-		m.part("- " + inline(text) + "\n\n")
+// labelled writes each text as a paragraph that begins with a label, which is Markdown.
+func (m *markdown) labelled(label string, texts []string) {
+	for _, text := range texts {
+		m.part(label + inline(text) + "\n\n")
 	}
 }
 
@@ -228,9 +228,7 @@ func (m *markdown) events(j *Judged) {
 	if failovers := FailoverTable(v, maxFailoverRows); failovers.Len() > 0 {
 		line("The ", FailoverCaption)
 		m.table(failovers)
-		for _, note := range FailoverNotes(v) {
-			m.part(inline(note) + "\n\n")
-		}
+		m.paragraphs(FailoverNotes(v)...)
 	}
 	line("Copies: ", Metadata(v).Compared)
 	line("Behind ", RecordsBehind(v))
@@ -252,21 +250,19 @@ func (m *markdown) table(t *Table) { m.part(t.Markdown()) }
 
 // Markdown returns the table in Markdown, or nothing if it has no rows.
 func (t *Table) Markdown() string {
-	if t.Len() == 0 {
+	return markdownTable(xslices.ConvertAll(t.rows, func(row []string) []string { return xslices.ConvertAll(row, strong) }))
+}
+
+// markdownTable lays out cells that are already Markdown, beginning with the heads. It returns "" if there are only heads.
+func markdownTable(rows [][]string) string {
+	if len(rows) < 2 {
 		return ""
 	}
-	var b strings.Builder
-	for n, row := range t.rows {
-		for _, cell := range row {
-			b.WriteString("| " + strong(cell) + " ")
-		}
-		b.WriteString("|\n")
-		if n == 0 {
-			b.WriteString(strings.Repeat("|---", len(row)) + "|\n")
-		}
-	}
-	return b.String() + "\n"
+	lines := xslices.ConvertAll(rows, markdownRow)
+	return lines[0] + strings.Repeat("|---", len(rows[0])) + "|\n" + strings.Join(lines[1:], "") + "\n"
 }
+
+func markdownRow(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
 // requirements is the table of all that was required, if that is more than the promises.
 func (m *markdown) requirements(r *policy.Ruling) {
@@ -275,9 +271,7 @@ func (m *markdown) requirements(r *policy.Ruling) {
 	}
 	m.part("Required" + prefixed(" by the policy ", inline(r.Policy)) + ":\n\n")
 	m.table(RequirementTable(r))
-	for _, note := range RulingNotes(r) {
-		m.part("> " + inline(note) + "\n\n")
-	}
+	m.labelled("> ", RulingNotes(r))
 }
 
 // anomalies writes the proof of the main finding, and those that break a requirement or show a divergence. Each is
@@ -340,19 +334,6 @@ func inline(s string) string {
 // code writes text as code. Markdown still interprets markup within the element, so
 // its text is escaped as everywhere.
 func code(s string) string { return "<code>" + inline(s) + "</code>" }
-
-func longestRun(s string, of rune) int {
-	longest, run := 0, 0
-	for _, r := range s {
-		if r != of {
-			run = 0
-			continue
-		}
-		run++
-		longest = max(longest, run)
-	}
-	return longest
-}
 
 func unique(all []string) []string {
 	var out []string

@@ -6,24 +6,18 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
 
 // writeCopies writes what the picture of a divergence shows, since a job's summary cannot show SVG.
 func (m *markdown) writeCopies(e *checker.Episode) {
 	c := cells.Proving(e)
-	var b strings.Builder
-	row := func(head string, cell func(moment int) string) {
-		b.WriteString("| " + head + " ")
-		for n := range c.Moments {
-			b.WriteString("| " + cell(n) + " ")
-		}
-		b.WriteString("|\n")
-	}
-	row("copy", func(n int) string { return inline(c.Moments[n].Label + prefixed(": ", c.Moments[n].Event)) })
-	row("---", func(int) string { return "---" })
+	heads := xslices.ConvertAll(c.Moments, func(at divergence.Moment) string { return inline(at.Label + prefixed(": ", at.Event)) })
+	table := markdownRow(append([]string{"copy"}, heads...)) + markdownRow(slices.Repeat([]string{"---"}, 1+len(heads)))
 	for _, lane := range c.Lanes {
-		row("**"+inline(lane.Name)+"**"+prefixed(", ", inline(lane.Part))+prefixed(": ", inline(lane.Key)), func(n int) string { return markdownCell(lane.Cells[n]) })
+		name := "**" + inline(lane.Name) + "**" + prefixed(", ", inline(lane.Part)) + prefixed(": ", inline(lane.Key))
+		table += markdownRow(append([]string{name}, xslices.ConvertAll(lane.Cells, markdownCell)...))
 	}
 	legend := []string{c.Explanation()}
 	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind} {
@@ -31,7 +25,7 @@ func (m *markdown) writeCopies(e *checker.Episode) {
 			legend = append(legend, markSigns[mark]+cells.Meanings[mark]+".")
 		}
 	}
-	m.part(b.String() + "\n" + strings.Join(legend, " ") + "\n\n")
+	m.part(table + "\n" + strings.Join(legend, " ") + "\n\n")
 }
 
 var markSigns = map[divergence.Mark]string{divergence.Wrong: "❌ ", divergence.Behind: "⏳ "}

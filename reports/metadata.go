@@ -105,9 +105,7 @@ func metadataText(v *checker.Verdict) string {
 // metadataDifferences writes the same in Markdown.
 func (m *markdown) metadataDifferences(v *checker.Verdict) {
 	section := Metadata(v)
-	for _, hazard := range section.Hazards {
-		m.part(inline(hazard) + "\n\n")
-	}
+	m.paragraphs(section.Hazards...)
 	if section.Table != nil {
 		m.part(inline(section.Caption) + "\n\n")
 		m.writeDifferences(v.Metadata.Differences, v.Metadata.Remedies())

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -53,11 +54,7 @@ func NodeTable(v *checker.Verdict) *Table {
 		nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b checker.Share) int { return b.StaleReads - a.StaleReads })[:mostNodes]
 	}
 	for _, n := range nodes {
-		name := n.Name
-		if name == "" {
-			name = "(unknown)"
-		}
-		t.Row(append([]string{name}, staleness(v, true, n.StaleReads, n.Reads, n.StalenessMS, n.VersionsBehind)...)...)
+		t.Row(append([]string{cmp.Or(n.Name, "(unknown)")}, staleness(v, true, n.StaleReads, n.Reads, n.StalenessMS, n.VersionsBehind)...)...)
 	}
 	if more := len(v.Nodes) - len(nodes); more > 0 {
 		t.Row(fmt.Sprintf("%d more", more), "", "", "", "", "")
@@ -150,11 +147,7 @@ const maxFaults = 10
 // convergence writes how long reads over each path stayed stale after a fault was
 // healed. Every path had the same faults.
 func (p *printer) convergence(v *checker.Verdict) {
-	limit := maxFaults
-	if p.Verbose {
-		limit = math.MaxInt
-	}
-	if t := ConvergenceTable(v, limit); t.Len() > 0 {
+	if t := ConvergenceTable(v, p.limit(maxFaults, math.MaxInt)); t.Len() > 0 {
 		p.WriteString("\nlast stale read after each heal, in ms\n" + t.String())
 	}
 }
@@ -164,25 +157,18 @@ func ConvergenceTable(v *checker.Verdict, limit int) *Table {
 	paths := Paths(v)
 	heads := []string{"healed fault"}
 	for _, path := range paths {
-		name := path.Name
-		if name == "" {
-			name = "ms"
-		}
-		heads = append(heads, name)
+		heads = append(heads, cmp.Or(path.Name, "ms"))
 	}
 	t := NewTable(heads...)
 	faults := paths[0].Verdict.Convergence
 	for n := range faults {
-		if n == limit {
-			t.Row(fmt.Sprintf("and %d more", len(faults)-n))
-			break
-		}
 		cells := []string{faults[n].Fault}
 		for _, path := range paths {
 			cells = append(cells, convergedCell(path.Verdict.Convergence, n))
 		}
 		t.Row(cells...)
 	}
+	t.keepFirst(limit)
 	t.dropEmptyColumns()
 	if len(t.rows[0]) == 1 {
 		return NewTable(heads...)

@@ -205,11 +205,7 @@ func (p *printer) writeOutages(v *checker.Verdict) {
 	if len(v.Outages) == 0 {
 		return
 	}
-	limit := maxOutageRows
-	if p.Verbose {
-		limit = len(v.Outages)
-	}
-	t := OutageTable(v, limit)
+	t := OutageTable(v, p.limit(maxOutageRows, math.MaxInt))
 	t.fit(p.Width, "to s")
 	p.WriteString("\n" + outageCaption(v) + "\n" + t.String())
 }

@@ -94,9 +94,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 	t.dropEmptyColumns()
 	t.Color = wordColor
 	p.table(t)
-	for _, s := range slices.Concat(unique(reasons), RulingNotes(r)) {
-		p.wrap("  ", 4, s)
-	}
+	p.wrap("  ", 4, slices.Concat(unique(reasons), RulingNotes(r))...)
 	return p.flush(w)
 }
 
@@ -107,7 +105,7 @@ func (p *printer) policyHead(name string, a checker.Answer) {
 		head = "policy " + clean(name)
 	}
 	p.WriteString("\n" + head + ": ")
-	p.word(answerWord(a))
+	p.paint(wordColor(answerWord(a)), answerWord(a))
 	p.WriteByte('\n')
 }
 

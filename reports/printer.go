@@ -73,10 +73,12 @@ func (p *printer) paint(color, text string) {
 // clean keeps a name or a value within one line.
 func clean(s string) string { return inert.Text(s) }
 
-// wrap writes text after a prefix, breaking lines between words; all lines after the
-// first are indented.
-func (p *printer) wrap(prefix string, indent int, text string) {
-	p.wrapAfter(prefix, strings.Repeat(" ", indent), text)
+// wrap writes each text after a prefix, breaking lines between words; all lines after
+// a text's first are indented.
+func (p *printer) wrap(prefix string, indent int, texts ...string) {
+	for _, text := range texts {
+		p.wrapAfter(prefix, strings.Repeat(" ", indent), text)
+	}
 }
 
 // wrapAfter is like wrap, but all lines after the first begin with the prefix
@@ -123,4 +125,12 @@ func (o TextOptions) fullReport() string {
 		return "report.html"
 	}
 	return "--verbose"
+}
+
+// limit chooses how many rows or findings are shown.
+func (o TextOptions) limit(usually, ifVerbose int) int {
+	if o.Verbose {
+		return ifVerbose
+	}
+	return usually
 }

@@ -190,15 +190,9 @@ func (s *sarifMaker) add(j *Judged) {
 	if v.Unfinished != nil {
 		s.notify("warning", j.Name+": "+asSentence(v.Unfinished.String()))
 	}
-	if text := j.conditionText(); text != "" {
-		s.notify("warning", j.Name+": "+text)
-	}
-	if text := outageClause(v); text != "" {
-		s.notify("warning", j.Name+": "+asSentence(text))
-	}
-	if text := Untested(v); text != "" {
-		s.notify("note", j.Name+": "+text)
-	}
+	s.notifyAbout(j, "warning", j.conditionText())
+	s.notifyAbout(j, "warning", asSentence(outageClause(v)))
+	s.notifyAbout(j, "note", Untested(v))
 	s.run.Properties.Requirements = append(s.run.Properties.Requirements, sarifRequirements{j.Name, j.Ruling.Requirements()})
 	added := map[string]bool{} // by path and proof
 	for _, f := range j.Ruling.Findings {
@@ -223,9 +217,7 @@ func (s *sarifMaker) add(j *Judged) {
 			s.notify("warning", j.Name+": "+asSentence(n.Text))
 		}
 	}
-	if text := assumedText(j.Final()); text != "" {
-		s.notify("warning", j.Name+": "+text)
-	}
+	s.notifyAbout(j, "warning", assumedText(j.Final()))
 	for i := range j.Ruling.Findings {
 		s.finding(j, &j.Ruling.Findings[i])
 	}
@@ -386,4 +378,11 @@ func fileURI(path string) string {
 		u.Scheme = "file"
 	}
 	return u.String()
+}
+
+// notifyAbout adds a notification that begins with the name of a history, unless the text is empty.
+func (s *sarifMaker) notifyAbout(j *Judged, level, text string) {
+	if text != "" {
+		s.notify(level, j.Name+": "+text)
+	}
 }

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -41,4 +42,12 @@ func withoutRepeatedNotes(all []checker.Note) (kept []checker.Note) {
 		}
 	}
 	return kept
+}
+
+// ifAny returns a count with what it counts, such as "2 failed", or "" if the count is 0.
+func ifAny(count int, what string) string {
+	if count <= 0 {
+		return ""
+	}
+	return fmt.Sprint(count, " ", what)
 }

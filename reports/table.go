@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -143,4 +144,12 @@ func (t *Table) color(row, column int) string {
 // the sign for a missing number.
 func isNumber(cell string) bool {
 	return cell != "" && strings.Trim(cell, "#0123456789./ ?-+") == ""
+}
+
+// keepFirst replaces the rows after a limit by one that counts them. A negative limit keeps all.
+func (t *Table) keepFirst(limit int) {
+	if more := t.Len() - limit; limit >= 0 && more > 0 {
+		t.rows = t.rows[:1+limit]
+		t.Row(fmt.Sprintf("and %d more", more))
+	}
 }

@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,15 +42,7 @@ func momentText(t *checker.Tested) string {
 
 // harmlessFailuresText says why some failures did no harm; "" if that is not known of any.
 func harmlessFailuresText(o checker.Outcomes) string {
-	var why []string
-	for _, failures := range []struct {
-		count int
-		did   string
-	}{{o.Conflicts, "lost a race with another client"}, {o.Declined, "were leader changes that the controller rightly refused"}} {
-		if failures.count > 0 {
-			why = append(why, fmt.Sprint(failures.count, " ", failures.did))
-		}
-	}
+	why := withoutEmpty(ifAny(o.Conflicts, "lost a race with another client"), ifAny(o.Declined, "were leader changes that the controller rightly refused"))
 	return prefixed("harmless: ", strings.Join(why, ", and "))
 }
 
@@ -164,13 +157,10 @@ func HadDeposedLeader(v *checker.Verdict) bool {
 // LeaderTable returns a table of the first changes of leader in a run.
 func LeaderTable(tested *checker.Tested, limit int) *Table {
 	t := NewTable("old leader", "new", "at s", "first write s", "reads", "answered")
-	for i, c := range tested.LeaderChanges {
-		if i == limit {
-			t.Row(fmt.Sprintf("and %d more", len(tested.LeaderChanges)-i))
-			break
-		}
+	for _, c := range tested.LeaderChanges {
 		t.Row(c.Old+prefixed(" of ", c.Key), c.New, Seconds(c.AtMS), Seconds(c.FirstWriteMS), strconv.Itoa(c.Reads), strconv.Itoa(c.Answered))
 	}
+	t.keepFirst(limit)
 	return t
 }
 
@@ -188,11 +178,7 @@ func FaultTable(tested *checker.Tested, limit int) *Table {
 		return cells
 	}
 	t := NewTable(columns("healed s", "fault", "from s", "to s", "effect", "leader", "no write s", "no read s")...)
-	for i, f := range tested.Faults {
-		if i == limit {
-			t.Row(fmt.Sprintf("and %d more", len(tested.Faults)-i))
-			break
-		}
+	for _, f := range tested.Faults {
 		effect := "none"
 		leader := "unknown"
 		if f.TookEffect {
@@ -208,6 +194,7 @@ func FaultTable(tested *checker.Tested, limit int) *Table {
 		t.Row(columns(Seconds(f.ToMS), f.Name+prefixed(" ", strings.Join(f.Targets, " ")), Seconds(f.FromMS), Seconds(to), effect, leader,
 			Seconds(&f.WritesUnavailableMS), Seconds(&f.ReadsUnavailableMS))...)
 	}
+	t.keepFirst(limit)
 	if tested.Writes == (checker.Outcomes{}) && tested.Reads == (checker.Outcomes{}) {
 		t.fit(0, "no write s", "no read s")
 	}
@@ -218,11 +205,7 @@ func (p *printer) writeFaults(v *checker.Verdict) {
 	if v.Tested == nil || len(v.Tested.Faults) == 0 {
 		return
 	}
-	limit := maxFaults
-	if p.Verbose {
-		limit = len(v.Tested.Faults)
-	}
-	t := FaultTable(v.Tested, limit)
+	t := FaultTable(v.Tested, p.limit(maxFaults, math.MaxInt))
 	t.fit(p.Width, "healed s", "to s")
 	caption := "what each fault did"
 	if v.Election == nil {

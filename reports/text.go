@@ -45,7 +45,9 @@ func (j *Judged) Text(w io.Writer, o TextOptions) error {
 func (p *printer) details(j *Judged, found *finding.Result) {
 	v := j.Verdict
 	p.summary(j)
-	p.withLog(v)
+	if v.WithLog != nil {
+		p.item("with its log", WithLogText(v))
+	}
 	p.numbers(j)
 	p.writeEpisodes(j)
 	p.writeQuotes(j.quotesOn(&found.Finding))
@@ -77,9 +79,7 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	p.WriteString(": " + clean(opening.Finding) + "  [" + clean(j.nameWithTrouble()) + "]\n")
 	p.writeReservations(j.listedRemarks(opening))
 	if j.answer() == checker.Holds { // any other result follows in full
-		for _, note := range notableInput(j.Verdict) {
-			p.wrap("  - input: ", 4, note)
-		}
+		p.wrap("  - input: ", 4, notableInput(j.Verdict)...)
 	}
 	return p.flush(w)
 }
@@ -132,10 +132,7 @@ func ClassWord(c checker.Class) string {
 
 // subjectOf returns what the model of a verdict is about.
 func subjectOf(v *checker.Verdict) checker.Subject {
-	model, err := checker.ParseModel(v.Model)
-	if err != nil {
-		return checker.OfObjects
-	}
+	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
 	return model.Subject()
 }
 
@@ -150,9 +147,6 @@ func breaksStrongerLevel(v *checker.Verdict) bool {
 	}
 	return subjectOf(v) == checker.OfMessages
 }
-
-// word writes an answer or a class in its colour.
-func (p *printer) word(word string) { p.paint(wordColor(word), word) }
 
 // wordColor returns the colour of an answer or a class.
 func wordColor(word string) string {
@@ -234,10 +228,7 @@ func Checked(v *checker.Verdict) string {
 	} else if v.Reads > 0 {
 		text += fmt.Sprintf(", %d of them reads", v.Reads)
 	}
-	if v.Unknown > 0 {
-		text += fmt.Sprintf(", %d of unknown outcome", v.Unknown)
-	}
-	return text
+	return text + prefixed(", ", ifAny(v.Unknown, "of unknown outcome"))
 }
 
 // item writes one named fact.
@@ -311,7 +302,5 @@ func (p *printer) labelled(label string, texts []string) {
 	if len(texts) > 0 {
 		p.WriteByte('\n')
 	}
-	for _, text := range texts {
-		p.wrap(label, len(label), text)
-	}
+	p.wrap(label, len(label), texts...)
 }

@@ -6,14 +6,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// withLog writes what the system's own log changes: in one line if it agrees, and
-// otherwise in the sentence of the other verdict.
-func (p *printer) withLog(v *checker.Verdict) {
-	if v.WithLog != nil {
-		p.item("with its log", WithLogText(v))
-	}
-}
-
 // WithLogText says what the system's own log changes. The verdict must have one.
 func WithLogText(v *checker.Verdict) string {
 	w := v.WithLog
@@ -45,9 +37,5 @@ func Settled(w *checker.WithLog) string {
 		}
 		return "the one unknown write never happened"
 	}
-	text := fmt.Sprintf("of %d unknown writes %d happened, %d never did", unknown, w.Happened, w.Never)
-	if w.Open > 0 {
-		text += fmt.Sprintf(", %d are undecided", w.Open)
-	}
-	return text
+	return fmt.Sprintf("of %d unknown writes %d happened, %d never did", unknown, w.Happened, w.Never) + prefixed(", ", ifAny(w.Open, "are undecided"))
 }

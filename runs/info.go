@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"os"
 	"slices"
 	"time"
 
@@ -159,14 +158,6 @@ const (
 	Interrupted Outcome = "interrupted" // ended early, but properly
 	Broken      Outcome = "failed"      // see Info.Error
 )
-
-func readInfo(path string) (Info, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return Info{}, err
-	}
-	return ParseInfo(text, path)
-}
 
 // ParseInfo parses the content of run.json; errors are *histories.InputError and use name
 // for the file.

@@ -62,7 +62,8 @@ func Open(path string) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	info, err := readInfo(filepath.Join(dir, InfoFile))
+	file := filepath.Join(dir, InfoFile)
+	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%s: expected the folder of a run, found no %s in it", path, InfoFile)
 		for _, meant := range []string{"latest/" + InfoFile, "history.edn", "history.txt"} { // the last two are Jepsen's
@@ -75,6 +76,10 @@ func Open(path string) (*Run, error) {
 	if errors.Is(err, syscall.ENOTDIR) {
 		return nil, fmt.Errorf("%s: expected the folder of a run, found a file", path)
 	}
+	if err != nil {
+		return nil, err
+	}
+	info, err := ParseInfo(text, file)
 	if err != nil {
 		return nil, err
 	}

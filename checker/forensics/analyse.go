@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -171,7 +172,7 @@ func (a *analysis) judge(facts []kafkalogs.Fact) *Report {
 
 // cluster judges the facts of one cluster.
 func (a *analysis) cluster(facts []kafkalogs.Fact) {
-	a.seen, a.observers, a.names, a.anew = map[string]map[int32]*kafkalogs.Fact{}, map[string]*observer{}, nil, map[string]bool{}
+	a.seen, a.observers, a.inOrder, a.anew = map[string]map[int32]*kafkalogs.Fact{}, map[string]*observer{}, nil, map[string]bool{}
 	a.ends = map[string][]*kafkalogs.Fact{}
 	a.plainNames = map[string]string{}
 	a.versions = map[version]*kafkalogs.Fact{}
@@ -212,7 +213,7 @@ type analysis struct {
 	// versions holds a fact with the ISR for each version of a partition's state.
 	versions  map[version]*kafkalogs.Fact
 	observers map[string]*observer
-	names     []string // of observers, in order of appearance
+	inOrder   []*observer // in order of appearance
 	// anew holds the partitions that were deleted and created again, so that their epochs
 	// do not show what is newer.
 	anew map[string]bool
@@ -388,7 +389,7 @@ func (a *analysis) observer(f *kafkalogs.Fact) *observer {
 	if o == nil {
 		o = &observer{name: name, state: map[string]*kafkalogs.Fact{}}
 		a.observers[name] = o
-		a.names = append(a.names, name)
+		a.inOrder = append(a.inOrder, o)
 	}
 	return o
 }
@@ -582,17 +583,16 @@ func (a *analysis) summarize() {
 	if n := len(a.anew); n > 0 {
 		a.warn("not judged, since deleted or created anew, so that epochs do not tell what is newer: %s", some(slices.Sorted(maps.Keys(a.anew))))
 	}
-	for _, name := range slices.Sorted(slices.Values(a.names)) {
-		o := a.observers[name]
+	for _, o := range xslices.ValuesByKey(a.observers) {
 		if len(o.changes) == 0 {
 			continue
 		}
-		if i := slices.IndexFunc(r.Observers, func(o Observer) bool { return o.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(r.Observers, func(known Observer) bool { return known.Name == o.name }); i >= 0 {
 			r.Observers[i].Partitions += len(o.state)
 			r.Observers[i].Changes += len(o.changes)
 			continue
 		}
-		r.Observers = append(r.Observers, Observer{name, len(o.state), len(o.changes)})
+		r.Observers = append(r.Observers, Observer{o.name, len(o.state), len(o.changes)})
 	}
 }
 

@@ -17,8 +17,7 @@ func (a *analysis) reportLaggingObservers(unreceived map[string]string) {
 	silent := map[int32]bool{}
 	var moved []string
 	isrs := a.newestISRs()
-	for _, name := range a.names {
-		o := a.observers[name]
+	for _, o := range a.inOrder {
 		for _, p := range slices.Sorted(maps.Keys(o.state)) {
 			if a.anew[p] {
 				continue

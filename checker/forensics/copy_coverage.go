@@ -2,7 +2,6 @@ package forensics
 
 import (
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 
@@ -35,24 +34,22 @@ type topicDetail struct {
 }
 
 // detailsOf returns the items of a topic that are worth a pass if they agree. That the topic exists is not. It may be nil.
-func detailsOf(name string, topic *kafkameta.Topic) iter.Seq[topicDetail] {
-	return func(yield func(topicDetail) bool) {
-		if topic == nil {
-			return
+func detailsOf(name string, topic *kafkameta.Topic) (details []topicDetail) {
+	if topic == nil {
+		return nil
+	}
+	if topic.ID != "" && topic.ID != name { // a dump may know a topic only by its id
+		details = append(details, topicDetail{field: kafkameta.FieldTopicID})
+	}
+	for _, p := range topic.Partitions {
+		if p.Leader != kafkameta.Unknown {
+			details = append(details, topicDetail{kafkameta.FieldLeader, p.Index})
 		}
-		hasID := topic.ID != "" && topic.ID != name // a dump may know a topic only by its id
-		if hasID && !yield(topicDetail{field: kafkameta.FieldTopicID}) {
-			return
-		}
-		for _, p := range topic.Partitions {
-			if p.Leader != kafkameta.Unknown && !yield(topicDetail{kafkameta.FieldLeader, p.Index}) {
-				return
-			}
-			if p.Replicas != nil && !yield(topicDetail{kafkameta.FieldReplicas, p.Index}) {
-				return
-			}
+		if p.Replicas != nil {
+			details = append(details, topicDetail{kafkameta.FieldReplicas, p.Index})
 		}
 	}
+	return details
 }
 
 // copyCoverage says which owners were compared, directly or through others.
@@ -98,7 +95,7 @@ func (coverage *copyCoverage) addTopic(name string, copies []*metadataCopy, grou
 	isInSavedOutput := false // logs name every topic that a node ever had, so theirs are not worth a mention
 	for _, c := range copies {
 		owner := c.ownerName()
-		for detail := range detailsOf(name, c.Topics[name]) {
+		for _, detail := range detailsOf(name, c.Topics[name]) {
 			isInSavedOutput = isInSavedOutput || !c.isFromLogs
 			first, isKnown := firstOwner[detail]
 			if !isKnown {
@@ -255,7 +252,7 @@ func (a *analysis) listMissingCopies(c *copyComparison) {
 		}
 		inZooKeeper[kafkameta.FieldTopic] = true
 		for name, topic := range held.Topics {
-			for detail := range detailsOf(name, topic) {
+			for _, detail := range detailsOf(name, topic) {
 				inZooKeeper[detail.field] = true
 			}
 		}

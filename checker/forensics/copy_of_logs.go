@@ -1,6 +1,7 @@
 package forensics
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -67,10 +68,7 @@ func (a *analysis) loggedStatesIn(facts []kafkalogs.Fact) loggedStates {
 
 // plainName returns the name of a partition without the topic id that byTopicID may have added.
 func (a *analysis) plainName(partition string) string {
-	if plain, isRenamed := a.plainNames[partition]; isRenamed {
-		return plain
-	}
-	return partition
+	return cmp.Or(a.plainNames[partition], partition)
 }
 
 // newestByPartition returns the line with the highest leader epoch of each partition. It prefers a line that names the leader.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // forks looks for changes that no single order explains.
@@ -51,13 +52,7 @@ func (a *analysis) comparable() {
 
 // ordered returns the observers whose changes have a meaningful order.
 func (a *analysis) ordered() []*observer {
-	var out []*observer
-	for _, name := range a.names {
-		if o := a.observers[name]; o.ordered {
-			out = append(out, o)
-		}
-	}
-	return out
+	return xslices.Filter(a.inOrder, func(o *observer) bool { return o.ordered })
 }
 
 type orders struct {

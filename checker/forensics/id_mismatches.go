@@ -171,30 +171,24 @@ func (a *analysis) reportClusterID(s *mismatchSeries) {
 // topicIDDifferences returns one difference for each id that the controller has given to a topic.
 func topicIDDifferences(all []*mismatchSeries) (differences []kafkameta.Difference) {
 	type wantedID struct{ topic, id string }
-	var order []wantedID
-	copies := map[wantedID][]*kafkameta.Copy{}
-	isUnrepaired := map[wantedID]bool{}
-	for _, s := range all {
-		wanted := wantedID{splitPartition(s.first.Partition).Topic, s.Other}
+	wantedBy := func(s *mismatchSeries) wantedID { return wantedID{splitPartition(s.first.Partition).Topic, s.Other} }
+	for _, group := range groupBy(all, func(i int) wantedID { return wantedBy(all[i]) }) {
+		wanted := wantedBy(group[0])
 		copyWithID := func(source kafkameta.Source, id string) *kafkameta.Copy {
 			return &kafkameta.Copy{Source: source, Topics: map[string]*kafkameta.Topic{wanted.topic: {ID: id}}}
 		}
-		if copies[wanted] == nil {
-			order = append(order, wanted)
-			copies[wanted] = []*kafkameta.Copy{copyWithID(kafkameta.Source{Kind: kafkameta.Controller, Name: "the controller"}, s.Other)}
+		copies := []*kafkameta.Copy{copyWithID(kafkameta.Source{Kind: kafkameta.Controller, Name: "the controller"}, wanted.id)}
+		for _, s := range group {
+			broker := kafkameta.Source{Kind: kafkameta.Broker, Name: nodeName(s.node)}
+			if !slices.ContainsFunc(copies, func(held *kafkameta.Copy) bool { return held.Source == broker }) {
+				copies = append(copies, copyWithID(broker, s.Own))
+			}
 		}
-		broker := kafkameta.Source{Kind: kafkameta.Broker, Name: nodeName(s.node)}
-		if !slices.ContainsFunc(copies[wanted], func(held *kafkameta.Copy) bool { return held.Source == broker }) {
-			copies[wanted] = append(copies[wanted], copyWithID(broker, s.Own))
-		}
-		isUnrepaired[wanted] = isUnrepaired[wanted] || s.repaired == nil
-	}
-	for _, wanted := range order {
 		// Each line shows both ids at one moment, so here the controller is the authority.
-		for _, d := range kafkameta.Compare(kafkameta.Observation{Copies: copies[wanted], Authority: copies[wanted][0]}).Differences {
+		for _, d := range kafkameta.Compare(kafkameta.Observation{Copies: copies, Authority: copies[0]}).Differences {
 			d.Class = kafkameta.Lag
 			d.Reason = "the broker later replaced its replica"
-			if isUnrepaired[wanted] {
+			if slices.ContainsFunc(group, func(s *mismatchSeries) bool { return s.repaired == nil }) {
 				d.Class = kafkameta.Divergent
 				d.Reason = "the broker has received the controller's id, and refuses it"
 			}

@@ -1,7 +1,6 @@
 package forensics
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 
@@ -149,7 +148,7 @@ func (a *analysis) heldUntil(f *kafkalogs.Fact) string {
 	if f.Kind != kafkalogs.Role {
 		return until
 	}
-	partition := cmp.Or(a.plainNames[f.Partition], f.Partition)
+	partition := a.plainName(f.Partition)
 	if r := (replica{f.Node, partition}); a.reassigned[replicaEpoch{r, f.State.LeaderEpoch}] || a.reassigned[replicaEpoch{r, f.State.LeaderEpoch - 1}] {
 		return f.Time + endOfTime // at any moment after this line; a change of leader may come first
 	}

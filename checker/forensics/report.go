@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -127,26 +128,17 @@ func (k Kind) Divergence() bool {
 func Kinds() []Kind { return slices.Clone(kinds) }
 
 // Divergences returns how many divergences were found.
-func (r *Report) Divergences() int {
-	n := 0
-	for _, k := range kinds {
-		if k.Divergence() {
-			n += r.Counts[k]
-		}
-	}
-	return n
-}
+func (r *Report) Divergences() int { return sumOfDivergences(r.Counts) }
 
 // compared returns how many comparisons could have found a divergence, or answers that
 // differ.
-func (r *Report) compared() int {
-	n := r.Compared[Differ]
-	for _, k := range kinds {
-		if k.Divergence() {
-			n += r.Compared[k]
-		}
+func (r *Report) compared() int { return r.Compared[Differ] + sumOfDivergences(r.Compared) }
+
+func sumOfDivergences(counts map[Kind]int) (sum int) {
+	for _, k := range xslices.Filter(kinds, Kind.Divergence) {
+		sum += counts[k]
 	}
-	return n
+	return sum
 }
 
 // Finding is one finding, with the lines that show it.

@@ -71,19 +71,9 @@ func (c *metadataCopy) seriesKey() seriesKey {
 }
 
 func seriesOf(readings []itemReading) (all []readingSeries) {
-	positions := map[seriesKey]int{}
-	for _, r := range readings {
-		position, exists := positions[r.held.series]
-		if !exists {
-			position = len(all)
-			positions[r.held.series] = position
-			all = append(all, readingSeries{})
-		}
-		all[position].readings = append(all[position].readings, r)
-	}
-	for i := range all {
-		isOrdered := sortReadings(all[i].readings)
-		all[i].replacesEarlier = isOrdered && all[i].readings[0].held.series.isOneServer
+	for _, own := range groupBy(readings, func(i int) seriesKey { return readings[i].held.series }) {
+		isOrdered := sortReadings(own)
+		all = append(all, readingSeries{own, isOrdered && own[0].held.series.isOneServer})
 	}
 	return all
 }

@@ -2,12 +2,12 @@ package forensics
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
@@ -138,9 +138,7 @@ func (t *brokerTimeline) takeRolesFromRequests() {
 }
 
 // sortedTimelines returns the timelines by the ids of their brokers.
-func (a *analysis) sortedTimelines() []*brokerTimeline {
-	return slices.SortedFunc(maps.Values(a.timelines), func(x, y *brokerTimeline) int { return int(x.broker) - int(y.broker) })
-}
+func (a *analysis) sortedTimelines() []*brokerTimeline { return xslices.ValuesByKey(a.timelines) }
 
 // roundedDuration rounds a duration that was measured by lines of logs.
 func roundedDuration(d time.Duration) time.Duration {

@@ -164,20 +164,26 @@ func (r statusRound) mayBeOneServer() bool {
 }
 
 // splitBy groups answers by a key of their index. It returns nil if a group is too small for a round.
-func splitBy[K comparable](all statusRound, key func(int) K) (rounds []statusRound) {
-	index := map[K]int{}
-	for i, f := range all {
-		k := key(i)
-		if _, known := index[k]; !known {
-			index[k] = len(rounds)
-			rounds = append(rounds, nil)
-		}
-		rounds[index[k]] = append(rounds[index[k]], f)
-	}
+func splitBy[K comparable](all statusRound, key func(int) K) []statusRound {
+	rounds := groupBy(all, key)
 	if slices.ContainsFunc(rounds, func(r statusRound) bool { return len(r) < smallestEnsemble }) {
 		return nil
 	}
 	return rounds
+}
+
+// groupBy groups elements by a key of their index. The groups are in the order of their first elements.
+func groupBy[S ~[]E, E any, K comparable](all S, key func(int) K) (groups []S) {
+	index := map[K]int{}
+	for i, element := range all {
+		k := key(i)
+		if _, known := index[k]; !known {
+			index[k] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[index[k]] = append(groups[index[k]], element)
+	}
+	return groups
 }
 
 // splitsByFileName returns the ways to split files by one word of their names, such that the other words repeat in each

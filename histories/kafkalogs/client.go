@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Users sometimes pass the log of a Kafka producer or consumer instead of a broker's. Such a log
@@ -83,9 +85,7 @@ func (c *Client) readLine(text string) {
 		c.Topics = nil
 	}
 	topic := strings.Join(m[1:], "") // only one of the expression's groups has matched
-	if !slices.Contains(c.Topics, topic) {
-		c.Topics = append(c.Topics, topic)
-	}
+	c.Topics = xslices.AppendNew(c.Topics, topic)
 }
 
 // mayBeError is a fast filter before the regular expression clientError. It returns true for every

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -74,14 +75,7 @@ type kcatReplicas []struct{ ID int32 }
 
 // ids returns the brokers' ids, or nil if the answer lacks the list.
 func (list kcatReplicas) ids() []int32 {
-	if list == nil {
-		return nil
-	}
-	ids := make([]int32, len(list))
-	for i, replica := range list {
-		ids[i] = replica.ID
-	}
-	return ids
+	return xslices.ConvertAll(list, func(replica struct{ ID int32 }) int32 { return replica.ID })
 }
 
 // takeFacts parses the collected text, and resets k. The text may hold several answers, because

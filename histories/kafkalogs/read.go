@@ -260,8 +260,8 @@ func (r *reader) line(text string) {
 	f := &r.current
 	*f = r.blank()
 	kind := ""
-	if name, found := parseFileHeading(text); found {
-		r.heading = name
+	if v, found := match(text, "==> * <=="); found { // tail prints such a line above each file
+		r.heading = v[0]
 	}
 	if r.dumpedRecord(text, f) {
 		return
@@ -411,15 +411,13 @@ func shortened(text string) string {
 
 func (r *reader) other(kind string) {
 	o := r.others[kind]
+	if o == nil && len(r.others) >= mostKinds {
+		kind = "further kinds"
+		o = r.others[kind]
+	}
 	if o == nil {
-		if len(r.others) >= mostKinds {
-			kind = "further kinds"
-			o = r.others[kind]
-		}
-		if o == nil {
-			o = &Other{Kind: kind, Line: r.lines}
-			r.others[kind] = o
-		}
+		o = &Other{Kind: kind, Line: r.lines}
+		r.others[kind] = o
 	}
 	o.Count++
 }

@@ -38,15 +38,6 @@ func sourceInFields(fields map[string]json.RawMessage) string {
 	return source.String()
 }
 
-// parseFileHeading returns the file name in a line such as "==> broker-1/server.log <==", which
-// tail prints above each file.
-func parseFileHeading(text string) (name string, found bool) {
-	if v, ok := match(text, "==> * <=="); ok {
-		return v[0], true
-	}
-	return "", false
-}
-
 // Writer identifies who wrote some lines of a file. See [Fact.Source] and [Fact.Node].
 type Writer struct {
 	Source string

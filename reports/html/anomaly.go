@@ -41,9 +41,6 @@ type anomaly struct {
 	page       []byte
 }
 
-// severe reports whether a kind contradicts one order of states.
-func severe(k checker.Kind) bool { return k.Divergent() || k == checker.KindLost }
-
 // newAnomalies returns the anomalies of every path with a picture of each, beginning with the proof of the finding.
 func newAnomalies(in Input, line *checker.Timeline, c *clock) (all []*anomaly) {
 	for n, f := range finding.Choose(in.Verdict, in.judged().Ruling).Proofs {
@@ -51,7 +48,6 @@ func newAnomalies(in Input, line *checker.Timeline, c *clock) (all []*anomaly) {
 		a.ID = "anomaly-" + strconv.Itoa(n+1)
 		a.Count = f.Count
 		a.FromLog = f.Proof.Kind.OfLog()
-		a.Severe = a.Severe || a.FromLog
 		all = append(all, a)
 	}
 	return all
@@ -75,7 +71,7 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 	a := &anomaly{
 		Kind: from.Kind, Title: from.Kind.Title(), Path: path,
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
-		Severe: severe(from.Kind), key: -1, drawing: -1,
+		Severe: from.Kind.Divergent() || from.Kind == checker.KindLost || from.Kind.OfLog(), key: -1, drawing: -1,
 	}
 	a.Rows = reports.WitnessTable(in.Verdict, from, maxText).Rows()
 	for _, w := range from.Witness {
@@ -104,10 +100,8 @@ func operationAt(h *histories.History, position int32) (int32, bool) {
 func (a *anomaly) locate(h *histories.History, c *clock) {
 	for n, i := range a.operations {
 		op := &h.Operations[i]
-		call, ret, over := c.span(op)
-		if !over {
-			ret = call
-		}
+		call, _, _ := c.span(op)
+		ret := c.endOf(op)
 		if n == 0 {
 			a.key, a.from, a.to = op.Key, call, ret
 			continue

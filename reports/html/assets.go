@@ -1,32 +1,26 @@
 package html
 
-import _ "embed"
+import "embed"
 
-// The page's own style and scripts, one file per topic; the scripts are one program,
-// in this order.
+// The page's own style and scripts, one file per topic.
 var (
 	//go:embed assets/style.css
 	style string
-	//go:embed assets/data.js
-	dataScript string
-	//go:embed assets/lanes.js
-	lanesScript string
-	//go:embed assets/story.js
-	storyScript string
-	//go:embed assets/draw.js
-	drawScript string
-	//go:embed assets/view.js
-	viewScript string
-	//go:embed assets/events.js
-	eventsScript string
-	//go:embed assets/then.js
-	thenScript string
-	//go:embed assets/messages.js
-	messagesScript string
-	//go:embed assets/panels.js
-	panelsScript string
-	//go:embed assets/main.js
-	mainScript string
+	//go:embed assets/*.js
+	scriptFiles embed.FS
 )
 
-var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + eventsScript + thenScript + messagesScript + panelsScript + mainScript + "})();\n"
+// The scripts are one program, in this order.
+var script = joinScripts("data", "lanes", "story", "draw", "view", "events", "then", "messages", "panels", "main")
+
+func joinScripts(names ...string) string {
+	program := []byte("'use strict';\n(() => {\n")
+	for _, name := range names {
+		text, err := scriptFiles.ReadFile("assets/" + name + ".js")
+		if err != nil {
+			panic(err)
+		}
+		program = append(program, text...)
+	}
+	return string(program) + "})();\n"
+}

@@ -2,6 +2,7 @@ package html
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -20,19 +21,11 @@ type clock struct {
 }
 
 func newClock(h *histories.History) *clock {
-	c := &clock{h: h.Fork(), timed: true} // a fork keeps its labels
+	lacksTime := func(op histories.Operation) bool { return op.Call == histories.UnknownTime }
+	c := &clock{h: h.Fork(), timed: !slices.ContainsFunc(h.Operations, lacksTime)} // a fork keeps its labels
 	for i := range h.Operations {
-		if h.Operations[i].Call == histories.UnknownTime {
-			c.timed = false
-			break
-		}
-	}
-	for i := range h.Operations {
-		call, ret, over := c.span(&h.Operations[i])
-		c.end = max(c.end, call)
-		if over {
-			c.end = max(c.end, ret)
-		}
+		call, _, _ := c.span(&h.Operations[i])
+		c.end = max(c.end, call, c.endOf(&h.Operations[i]))
 	}
 	for i := range h.Faults {
 		if c.timed {

@@ -9,12 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
-// episode is a listed episode, and its number among these.
-type episode struct {
-	Text   string
-	Number int
-}
-
 // maxListed is how many episodes, and how many faults, a page lists.
 const maxListed = 50
 
@@ -77,13 +71,6 @@ func (p *picture) episodeMarks() []episodeMark {
 		marks = append(marks, p.episodeMark(e))
 	}
 	return marks
-}
-
-func newEpisodes(in Input) (list []episode) {
-	for n, e := range listedEpisodes(in) {
-		list = append(list, episode{e.Text, n})
-	}
-	return list
 }
 
 // termBand is a leader's term in the form that the script draws. Between To and Resigned the node

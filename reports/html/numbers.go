@@ -15,7 +15,7 @@ type numbersView struct {
 	RecordsBehind, Confirmed, Leaders, Tested, NodesOf         string
 	Log                                                        string // what the system's own log adds
 	NotRestarted                                               []checker.NotRestarted
-	Episodes                                                   []episode
+	Episodes                                                   []checker.Episode
 	Outages                                                    []outage
 	Staleness                                                  []*plot
 	Plots                                                      []*plot
@@ -27,14 +27,14 @@ const (
 	minStalePlotted = 10
 )
 
-func newNumbersView(in Input, d *plots) numbersView {
+func newNumbersView(in Input, d *picture) numbersView {
 	v := in.Verdict
 	j := in.judged()
 	n := numbersView{
 		Paths: j.PathTable().Rows(), Convergence: reports.ConvergenceTable(v, maxListed).Rows(),
 		Failovers: reports.FailoverTable(v, maxListed).Rows(), FailoverNotes: reports.FailoverNotes(v),
 		HasTogether: v.Paths[checker.Together] != nil, RecordsBehind: reports.RecordsBehind(v), Confirmed: reports.Confirmed(v), Leaders: reports.Leaders(v),
-		Tested: reports.Checked(v), Episodes: newEpisodes(in), Outages: newOutages(v), Staleness: d.staleness(),
+		Tested: reports.Checked(v), Episodes: listedEpisodes(in), Outages: newOutages(v), Staleness: d.staleness(),
 	}
 	if first := pathsOf(in)[0]; first.Verdict.StaleReads > 0 && len(first.Verdict.Nodes) > 1 {
 		n.Nodes = reports.NodeTable(first.Verdict).Rows()

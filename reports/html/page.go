@@ -69,7 +69,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), in.History.Warnings),
 		Crashes: reports.Crashes(v), Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
 		Pictureless: err != nil || model.Subject() != checker.OfObjects || v.Reads == 0 || v.Election != nil,
-		Numbers:     newNumbersView(in, &plots{in, line, c}), Input: v.Input, Replay: replay(in.Info),
+		Input:       v.Input, Replay: replay(in.Info),
 	}
 	slices.Sort(p.Warnings)
 	p.Warnings = slices.Compact(p.Warnings)
@@ -129,6 +129,7 @@ func (p *pageView) addTimeline(in Input, picture *picture) error {
 	if len(outlines) > 0 {
 		p.Outline = outlines[0]
 	}
+	p.Numbers = newNumbersView(in, picture)
 	p.Messages = newMessagesView(p, picture)
 	packed, err := new(columns).pack(map[string]any{"entries": logs.Entries, "leftOut": logs.LeftOut, "outlines": outlines})
 	p.HasLogs = len(logs.Entries) > 0

@@ -30,7 +30,7 @@ type band struct {
 type series struct{ Name, Class, Path string }
 
 // newPlot returns a plot over the time of the run, with the faults in its background.
-func (d *plots) newPlot(title, yLabel string) *plot {
+func (d *picture) newPlot(title, yLabel string) *plot {
 	p := &plot{Title: title, XLabel: "time, s", YLabel: yLabel, Width: 920, Height: 206, Left: 58, Right: 894, Top: 22, Bottom: 164}
 	if !d.timed {
 		p.XLabel = "event"

@@ -10,22 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// plots draws numbers of all operations, including those that the picture leaves out.
-type plots struct {
-	in   Input
-	line *checker.Timeline
-	*clock
-}
-
 // slots is the number of parts of a time axis.
 const slots = 150
 
-func (d *plots) slot(us float64) int {
+func (d *picture) slot(us float64) int {
 	return min(max(int(us/d.end*slots), 0), slots-1)
 }
 
 // staleness draws the lag over time of each path that had more than a few stale reads whose staleness is known.
-func (d *plots) staleness() (all []*plot) {
+func (d *picture) staleness() (all []*plot) {
 	for _, p := range pathsOf(d.in) {
 		stale := 0
 		worst := make([]float64, slots)
@@ -45,7 +38,7 @@ func (d *plots) staleness() (all []*plot) {
 	return all
 }
 
-func (d *plots) lagOverTime(title string, worst []float64) *plot {
+func (d *picture) lagOverTime(title string, worst []float64) *plot {
 	p := d.newPlot(title, "ms behind")
 	top := slices.Max(worst)
 	y := p.linear(max(top, 0.001) * 1.05)
@@ -55,7 +48,7 @@ func (d *plots) lagOverTime(title string, worst []float64) *plot {
 }
 
 // latency draws how long operations took.
-func (d *plots) latency() *plot {
+func (d *picture) latency() *plot {
 	p := d.newPlot("Latency", "ms (logarithmic)")
 	var reads, others [slots][]float64
 	name := "writes"
@@ -103,7 +96,7 @@ func (d *plots) latency() *plot {
 }
 
 // rate draws how many operations per second ended, and how.
-func (d *plots) rate() *plot {
+func (d *picture) rate() *plot {
 	if !d.timed {
 		return nil
 	}

@@ -63,13 +63,10 @@ func fileAddress(id, name string) string {
 }
 
 func ms(x float64) string {
-	switch {
-	case x == math.Trunc(x) || x >= 100:
+	if x == math.Trunc(x) || x >= 100 {
 		return count(int(math.Round(x)))
-	case x < 1:
-		return fmt.Sprintf("%.2f", x)
 	}
-	return fmt.Sprintf("%.1f", x)
+	return reports.Number(x)
 }
 
 // count formats a number with separated thousands.

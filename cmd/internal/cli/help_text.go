@@ -60,23 +60,7 @@ func Refill(text string, width int) string {
 		if !free || !wide {
 			continue
 		}
-		var b strings.Builder
-		column := 0
-		for word := range strings.FieldsSeq(p) {
-			n := len([]rune(word))
-			switch {
-			case column == 0:
-			case column+1+n > width:
-				b.WriteByte('\n')
-				column = 0
-			default:
-				b.WriteByte(' ')
-				column++
-			}
-			b.WriteString(word)
-			column += n
-		}
-		paragraphs[i] = b.String()
+		paragraphs[i] = strings.TrimSuffix(reports.Wrap(p, reports.TextOptions{Width: width}), "\n")
 	}
 	return strings.Join(paragraphs, "\n\n")
 }

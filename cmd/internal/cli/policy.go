@@ -26,21 +26,6 @@ func (p *PolicyValue) Set(s string) error { p.name = s; return nil }
 // Now returns the current time, which decides whether allowances have expired.
 var Now = time.Now
 
-// load reads the policy: the named one, else stalemate.yaml in the working directory,
-// else none.
-func (p *PolicyValue) load() error {
-	if p.read {
-		return nil
-	}
-	var err error
-	p.options, err = judge.WithPolicy(p.name)
-	if err != nil {
-		return ExitWith(ExitUsage, err)
-	}
-	p.read = true
-	return nil
-}
-
 // PolicyOf returns the policy of a command; nil if there is none.
 func PolicyOf(c *cobra.Command) (*policy.Policy, error) {
 	o, err := JudgeOptions(c, checker.Options{})
@@ -51,7 +36,10 @@ func PolicyOf(c *cobra.Command) (*policy.Policy, error) {
 func JudgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err error) {
 	if f := c.Flags().Lookup("policy"); f != nil {
 		p := f.Value.(*PolicyValue)
-		err = p.load()
+		if !p.read {
+			p.options, err = judge.WithPolicy(p.name)
+			p.read = err == nil
+		}
 		o = p.options
 	}
 	o.Check = check
@@ -59,7 +47,7 @@ func JudgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err
 	o.MaxOutage, _ = c.Flags().GetDuration(MaxOutageFlag) // 0 if it is missing or empty
 	o.ByWork, _ = c.Flags().GetBool(byWorkFlag)
 	o.Now = Now()
-	return o, err
+	return o, ExitOnError(ExitUsage, err)
 }
 
 // RunFunc is the function with which cobra runs a command.

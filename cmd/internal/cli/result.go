@@ -82,10 +82,7 @@ func resultCode(r *judge.Result) int {
 
 // ErrorOfResult returns why a result has no verdict, with the exit code. It is nil if there is a verdict.
 func ErrorOfResult(r *judge.Result) error {
-	if r.Err == nil {
-		return nil
-	}
-	return ExitWith(resultCode(r), r.Err)
+	return ExitOnError(resultCode(r), r.Err)
 }
 
 // StoredRun opens the run that a subject names, and judges it by its stored verdict. The error has

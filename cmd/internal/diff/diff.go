@@ -9,6 +9,7 @@
 package diff
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -231,12 +232,7 @@ func (d *verdictComparison) compareAnswers(path, what string, old, new checker.A
 	d.add(path, what, answerWord(old), answerWord(new), d.trendIfCounted(trend, counts))
 }
 
-func answerWord(a checker.Answer) string {
-	if a == "" {
-		return "not checked"
-	}
-	return string(a)
-}
+func answerWord(a checker.Answer) string { return cmp.Or(string(a), "not checked") }
 
 // compareQuantile compares one quantile of the staleness of reads. Only stale reads count toward a
 // quantile, so it is zero if no read was stale.
@@ -286,22 +282,23 @@ func (d *verdictComparison) compareAnomalyKinds(path string, old, new map[checke
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(all)) {
-		trend := Same
-		switch {
-		case old[kind] == 0:
-			trend = Worse
-		case new[kind] == 0:
-			trend = Better
-		}
-		c := countChange(string(kind), old[kind], new[kind], d.trendIfCounted(trend, of.countsKind(kind)))
+		c := countChange(string(kind), old[kind], new[kind])
+		c.Trend = d.trendIfCounted(c.Trend, of.countsKind(kind))
 		c.Path = path
 		c.ofKind = true
 		d.changes = append(d.changes, c)
 	}
 }
 
-// countChange returns the change of how often something occurred.
-func countChange(what string, old, new int, trend Trend) Change {
+// countChange compares two counts, of which at least one is not 0. Only a change from or to 0 has a trend.
+func countChange(what string, old, new int) Change {
+	trend := Same
+	switch {
+	case old == 0:
+		trend = Worse
+	case new == 0:
+		trend = Better
+	}
 	return Change{What: what, Old: fmt.Sprint(old), New: fmt.Sprint(new), Trend: trend, amount: float64(old), unit: occurrences}
 }
 
@@ -314,12 +311,8 @@ func (d *verdictComparison) compareLostWrites(old, new *checker.Lost) {
 		d.add("", what, "not known", fmt.Sprint(new.Writes), Open)
 	case new == nil:
 		d.add("", what, fmt.Sprint(old.Writes), "not known", Open)
-	case old.Writes == 0:
-		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes, Worse))
-	case new.Writes == 0:
-		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes, Better))
 	default:
-		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes, Same))
+		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -52,10 +53,7 @@ func storedAnswer(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	if v.Final == nil {
 		return ""
 	}
-	if i := slices.IndexFunc(v.Final.Requirements, sameAs(r)); i >= 0 {
-		return v.Final.Requirements[i].Answer
-	}
-	return ""
+	return xslices.Find(v.Final.Requirements, sameAs(r)).Answer
 }
 
 // compareRequiredLevels compares each level that was required of both runs, and that the new one broke. It

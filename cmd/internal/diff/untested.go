@@ -27,7 +27,7 @@ func untestedChanges(baseline []*checker.Verdict, new *checker.Verdict) (changes
 		}
 	}
 	for _, o := range requiredTestConditions(baseline) {
-		if !o.in(new) && 2*o.countRuns(baseline) > len(baseline) {
+		if !o.in(new) && 2*xslices.Count(baseline, o.in) > len(baseline) {
 			changes = append(changes, o.changeIfMissing(baseline))
 		}
 	}
@@ -39,14 +39,10 @@ func isDecided(v *checker.Verdict) bool {
 	return v.Answer() != checker.Undecided && (v.Final == nil || v.Final.Answer != checker.Undecided)
 }
 
-func (o testCondition) countRuns(baseline []*checker.Verdict) int {
-	return xslices.Count(baseline, o.in)
-}
-
 // changeIfMissing returns the change to report if the new run lacks the condition.
 func (o testCondition) changeIfMissing(baseline []*checker.Verdict) Change {
 	c := Change{What: o.what, New: "no", Trend: Open}
-	switch n := o.countRuns(baseline); n {
+	switch n := xslices.Count(baseline, o.in); n {
 	case 0:
 		c.Old = "no"
 	case len(baseline):

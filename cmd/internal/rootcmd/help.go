@@ -2,6 +2,7 @@ package rootcmd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,11 +25,9 @@ func arrange(root *cobra.Command) {
 	addHelpTopics(root)
 	for _, g := range Groups {
 		root.AddGroup(&cobra.Group{ID: g.Title, Title: g.Title})
-		for name := range strings.FieldsSeq(g.Names) {
-			for _, c := range root.Commands() {
-				if c.Name() == name {
-					c.GroupID = g.Title
-				}
+		for _, c := range root.Commands() {
+			if slices.Contains(strings.Fields(g.Names), c.Name()) {
+				c.GroupID = g.Title
 			}
 		}
 	}

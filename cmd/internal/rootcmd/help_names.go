@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/toys/kraft"
 	"github.com/stalemate-io/stalemate/toys/push"
@@ -126,7 +127,7 @@ func listRoles() string {
 	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
 docs/reference/file-formats.md explains them. --strict-input needs no mapping for the
 names and words below. Case and all but letters and digits do not count.` +
-		cli.HelpSection("Roles, and the standard names of their fields", table(convert.StandardNames())) +
+		cli.HelpSection("Roles, and the standard names of their fields", table(vocab.Roles)) +
 		cli.HelpSection("Meanings and functions, and their standard words", table(convert.StandardWords()))
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -126,10 +127,8 @@ func withProofs(all []Finding) (proven []Finding) {
 	return proven
 }
 
-func worstFor(all []Finding, r *policy.Ruling, requirement *policy.Finding) (worst Finding) {
-	if i := slices.IndexFunc(all, func(f Finding) bool { return f.Shows(requirement, r) }); i >= 0 {
-		worst = all[i]
-	}
+func worstFor(all []Finding, r *policy.Ruling, requirement *policy.Finding) Finding {
+	worst := xslices.Find(all, func(f Finding) bool { return f.Shows(requirement, r) })
 	worst.Requirement = requirement
 	return worst
 }

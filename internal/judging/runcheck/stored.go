@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"iter"
+	"maps"
 	"os"
 	"slices"
 
@@ -23,11 +23,7 @@ const formerVerdictFile = "verdict.former.json"
 // addCauses sets the causes of v's anomalies from the traces of the run's nodes, and otherwise from
 // the stored verdict. Causes never change the answer, so an error only gives a warning.
 func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
-	numAnomalies := len(v.Anomalies)
-	for _, path := range v.Paths {
-		numAnomalies += len(path.Anomalies)
-	}
-	if numAnomalies == 0 {
+	if len(allAnomalies(v)) == 0 {
 		return
 	}
 	err := builtIn.ExplainAnomalies(ctx, run, v)
@@ -43,23 +39,17 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	}
 }
 
-// allAnomalies yields the anomalies of a verdict, including the anomalies of each read path.
-func allAnomalies(v *checker.Verdict) iter.Seq[*checker.Anomaly] {
-	return func(yield func(*checker.Anomaly) bool) {
-		lists := [][]checker.Anomaly{v.Anomalies}
-		for _, path := range v.Paths {
-			if path != nil {
-				lists = append(lists, path.Anomalies)
-			}
+// allAnomalies returns the anomalies of a verdict and of its read paths.
+func allAnomalies(v *checker.Verdict) (all []*checker.Anomaly) {
+	for _, of := range slices.AppendSeq([]*checker.Verdict{v}, maps.Values(v.Paths)) {
+		if of == nil {
+			continue
 		}
-		for _, list := range lists {
-			for i := range list {
-				if !yield(&list[i]) {
-					return
-				}
-			}
+		for i := range of.Anomalies {
+			all = append(all, &of.Anomalies[i])
 		}
 	}
+	return all
 }
 
 // findCause returns the cause that v gives for the same anomaly as a, or "". Two anomalies are the
@@ -68,7 +58,7 @@ func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 	same := func(x, y checker.Witness) bool {
 		return x.Index == y.Index && x.Process == y.Process && x.Node == y.Node && x.Value == y.Value
 	}
-	for b := range allAnomalies(v) {
+	for _, b := range allAnomalies(v) {
 		if b.Cause != "" && a.Kind == b.Kind && a.Key == b.Key && slices.EqualFunc(a.Witness, b.Witness, same) {
 			return b.Cause
 		}
@@ -93,7 +83,7 @@ func readStoredVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
 func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 	for _, file := range []string{runs.VerdictFile, formerVerdictFile} {
 		stored, _ := readStoredVerdict(run, file)
-		for a := range allAnomalies(v) {
+		for _, a := range allAnomalies(v) {
 			if a.Cause == "" {
 				a.Cause = findCause(stored, a)
 				inherited = inherited || a.Cause != ""
@@ -114,7 +104,7 @@ func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 	if stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer {
 		return run.WriteFile(formerVerdictFile, text)
 	}
-	for a := range allAnomalies(stored) {
+	for _, a := range allAnomalies(stored) {
 		if a.Cause != "" && findCause(v, a) == "" {
 			return run.WriteFile(formerVerdictFile, text)
 		}

@@ -26,8 +26,6 @@ func (r *reading) idleNames() (names []string) {
 	return names
 }
 
-func (r *reading) hasIdleFields() bool { return len(r.Idle) > 0 }
-
 func (r *reading) noteIdleFields() {
 	if text := r.idleFieldsNote(); text != "" {
 		r.addNote("%s", text)

@@ -54,7 +54,7 @@ func newInput(o Options, sources []split.Source) (*input, error) {
 
 // mayBeReadAgain reports whether a history may need a second pass, or have a second reading.
 func (in *input) mayBeReadAgain(o Options) bool {
-	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.valueKinds.appends || o.Timed || o.Strict || in.isShort()
+	return !in.needsNoChange(o) || len(in.head.Idle) > 0 || in.head.valueKinds.appends || o.Timed || o.Strict || in.isShort()
 }
 
 // isShort reports whether the first source costs next to nothing to keep.

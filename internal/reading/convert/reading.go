@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
@@ -147,18 +148,14 @@ func (r *reading) addNote(format string, a ...any) {
 	if len(a) == 0 && slices.Contains(r.notes, format) {
 		return
 	}
-	if text := fmt.Sprintf(format, a...); !slices.Contains(r.notes, text) {
-		r.notes = append(r.notes, text)
-	}
+	r.notes = xslices.AppendNew(r.notes, fmt.Sprintf(format, a...))
 }
 
 // addRoutineNote adds a note that only says how the input was understood. It neither leaves an operation out, nor
 // assumes anything that the other interpretations do not test.
 func (r *reading) addRoutineNote(format string, a ...any) {
 	r.addNote(format, a...)
-	if text := fmt.Sprintf(format, a...); !slices.Contains(r.routineNotes, text) {
-		r.routineNotes = append(r.routineNotes, text)
-	}
+	r.routineNotes = xslices.AppendNew(r.routineNotes, fmt.Sprintf(format, a...))
 }
 
 // noteChange notes something that package histories does not do by itself.

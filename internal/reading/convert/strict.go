@@ -18,9 +18,6 @@ import (
 // Every pass collects what it had to guess, as a mapping that would explain it. Options.Strict refuses
 // files for which that is not empty.
 
-// StandardNames returns the folded names of fields for each role.
-func StandardNames() map[string][]string { return vocab.Roles }
-
 // StandardWords returns the folded words for each meaning, and for each function that has other names.
 func StandardWords() map[string][]string {
 	words := map[string][]string{}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -46,9 +47,7 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 			received[s] = map[int64]bool{}
 			first[s] = offset
 		}
-		if !slices.Contains(groupsOf[m.topic], m.group) {
-			groupsOf[m.topic] = append(groupsOf[m.topic], m.group)
-		}
+		groupsOf[m.topic] = xslices.AppendNew(groupsOf[m.topic], m.group)
 		received[s][offset] = true
 		first[s] = min(first[s], offset)
 		firstPoll[m.group] = i

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -169,10 +170,7 @@ func (g *flatLog) normalizeNumbers() {
 }
 
 func namesOf(lines []Line) []string {
-	records := make([]split.Record, len(lines))
-	for i, line := range lines {
-		records[i] = line.Record
-	}
+	records := xslices.ConvertAll(lines, func(line Line) split.Record { return line.Record })
 	return split.FieldNames(slices.DeleteFunc(records, split.IsOwnEvent))
 }
 

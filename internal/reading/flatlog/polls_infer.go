@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
@@ -67,12 +68,8 @@ func (g *flatLog) inferPolls() error {
 
 // askAboutPollColumns tries each free column as a part of the key, as a part of the node's name, and as the epoch.
 func (g *flatLog) askAboutPollColumns(polls []poll) {
-	var lines []Line
-	var nodes []string
-	for _, p := range polls {
-		lines = append(lines, p.Line)
-		nodes = append(nodes, p.node)
-	}
+	lines := xslices.ConvertAll(polls, func(p poll) Line { return p.Line })
+	nodes := xslices.ConvertAll(polls, func(p poll) string { return p.node })
 	misfits := countPollMisfits(polls)
 	for _, c := range g.freeColumns(lines) {
 		isShared, splitsNode := c.relateTo(nodes)

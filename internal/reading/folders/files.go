@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 )
 
@@ -147,13 +148,13 @@ var header = regexp.MustCompile(`^("?[A-Za-z][\w ]*"?[,;|\t] ?){3,}"?[A-Za-z][\w
 // of a history. They are probably damaged or need a flag, and their reader will say which.
 func (s *search) adoptTexts() {
 	const samples, firstWords, minSharedWords = 20, 12, 4
-	var vocabularies [][][]byte
+	var vocabularies [][]string
 	for _, h := range s.Histories[:min(samples, len(s.Histories))] {
 		if len(h.Files) == 1 && !isLog(h.Name) {
 			head, _ := readHead(h.Files[0])
-			words := word.FindAll(head, firstWords)
-			slices.SortFunc(words, bytes.Compare)
-			vocabularies = append(vocabularies, slices.CompactFunc(words, bytes.Equal))
+			words := word.FindAllString(string(head), firstWords)
+			slices.Sort(words)
+			vocabularies = append(vocabularies, slices.Compact(words))
 		}
 	}
 	for _, path := range s.texts {
@@ -161,14 +162,9 @@ func (s *search) adoptTexts() {
 		if isReport(path, head) {
 			continue
 		}
-		own := word.FindAll(head, 3*firstWords)
-		if namesOperations(head) || slices.ContainsFunc(vocabularies, func(words [][]byte) bool {
-			shared := 0
-			for _, w := range words {
-				if slices.ContainsFunc(own, func(o []byte) bool { return bytes.Equal(o, w) }) {
-					shared++
-				}
-			}
+		own := word.FindAllString(string(head), 3*firstWords)
+		if namesOperations(head) || slices.ContainsFunc(vocabularies, func(words []string) bool {
+			shared := xslices.Count(words, func(w string) bool { return slices.Contains(own, w) })
 			return shared >= minSharedWords && 3*shared >= 2*len(words)
 		}) {
 			s.addHistory(path, Test{})

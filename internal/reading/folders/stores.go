@@ -152,14 +152,9 @@ func standsFor(link string, all []storedRun) string {
 
 // isCopy reports whether two folders have the same names in them, and the same histories.
 func isCopy(dir, original string) bool {
-	names := func(dir string) (names []string) {
-		entries, _ := os.ReadDir(dir)
-		for _, e := range entries {
-			names = append(names, e.Name())
-		}
-		return names
-	}
-	if !slices.Equal(names(dir), names(original)) {
+	entries, _ := os.ReadDir(dir)
+	originals, _ := os.ReadDir(original)
+	if !slices.EqualFunc(entries, originals, func(a, b os.DirEntry) bool { return a.Name() == b.Name() }) {
 		return false
 	}
 	for _, path := range existingPaths(original, slices.Concat(historyFiles, compressedToo(logFile), []string{runs.InfoFile, runs.HistoryFile})) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // timedOutRequest is a request for another leader whose client got no answer.
@@ -68,11 +69,6 @@ func timedOutRequests(events []histories.Event) (requests []timedOutRequest) {
 
 // targetOf returns the leader that an event asks for, or 0.
 func targetOf(e *histories.Event) int64 {
-	for _, f := range e.Extra {
-		if f.Name == "target" {
-			leader, _ := f.Value.AsInt()
-			return leader
-		}
-	}
-	return 0
+	leader, _ := xslices.Find(e.Extra, func(f histories.Field) bool { return f.Name == "target" }).Value.AsInt()
+	return leader
 }

@@ -44,11 +44,8 @@ func (ev *Evidence) suspectCondition(idle *IdleField, _ *histories.History) (s s
 func expectsItsOwnValue(_, h *histories.History) bool {
 	firstWritten := map[histories.Datum]int32{}
 	for i := len(h.Operations) - 1; i >= 0; i-- {
-		switch op := &h.Operations[i]; op.F {
-		case histories.Write:
-			firstWritten[op.Argument] = op.Invoked
-		case histories.CAS:
-			firstWritten[op.Result] = op.Invoked
+		if op := &h.Operations[i]; op.F == histories.Write || op.F == histories.CAS {
+			firstWritten[writtenBy(op)] = op.Invoked
 		}
 	}
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -173,10 +174,7 @@ func (ev *Evidence) successCandidates(idle *IdleField, varying []*survey.Group) 
 		many = many || g.Fields[idle.Name].Many
 	}
 	hasNo := func(such func(histories.Value) bool) bool { return !slices.ContainsFunc(values, such) }
-	valuesWhere := func(such func(histories.Value) bool) []histories.Value {
-		return slices.DeleteFunc(slices.Clone(values), func(v histories.Value) bool { return !such(v) })
-	}
-	ofReads := valuesWhere(func(v histories.Value) bool {
+	ofReads := xslices.Filter(values, func(v histories.Value) bool {
 		return cell.IsSet(v) && ev.Survey.FieldUsage("read", idle.Name).TallyOf(v).Results > 0
 	})
 	const maxCandidates = 3
@@ -189,12 +187,12 @@ func (ev *Evidence) successCandidates(idle *IdleField, varying []*survey.Group) 
 		}
 		return []histories.Value{cell.Yes, cell.No}
 	case !hasNo(cell.LooksLikeSuccess) && len(ofReads) == 0:
-		return valuesWhere(cell.LooksLikeSuccess)[:1]
+		return xslices.Filter(values, cell.LooksLikeSuccess)[:1]
 	case many:
 		return nil
 	case len(ofReads) == 1 && (cell.LooksLikeSuccess(ofReads[0]) || cell.IsMessage(ofReads[0]) || idle.hint == lexicon.Code):
 		return ofReads
-	case len(ofReads) == 0 && len(values) <= maxCandidates && (idle.hint == lexicon.Code || len(valuesWhere(cell.IsMessage)) == len(values)):
+	case len(ofReads) == 0 && len(values) <= maxCandidates && (idle.hint == lexicon.Code || xslices.Count(values, cell.IsMessage) == len(values)):
 		return values
 	}
 	return nil

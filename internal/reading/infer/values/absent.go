@@ -77,13 +77,9 @@ func (in *Interpreter) askAboutZero() {
 			isNone[mapping.ScopedWord(place.function, u.Name, "0")] = vocab.MeaningNames[vocab.Absent]
 		}
 	}
-	in.Questions.Add(&mapping.Question{
-		ID: "zero", Field: in.Result.Name, Example: in.Example(), Text: "it is not clear whether a read returns 0 for a key without a value",
-		Choices: []mapping.Choice{
-			{Text: "0 is only ever a value that was written", Mapping: mapping.Mapping{Words: literal}},
-			{Text: "0 also stands for no value", Mapping: mapping.Mapping{Words: isNone}, Support: mapping.Excuse},
-		},
-	})
+	in.ask("zero", in.Result.Name, "it is not clear whether a read returns 0 for a key without a value",
+		mapping.Choice{Text: "0 is only ever a value that was written", Mapping: mapping.Mapping{Words: literal}},
+		mapping.Choice{Text: "0 also stands for no value", Mapping: mapping.Mapping{Words: isNone}, Support: mapping.Excuse})
 }
 
 // MeaningOfZero returns what the mapping says about a 0 in the field that has a role in the record.
@@ -147,10 +143,9 @@ func (in *Interpreter) askAboutExpectedZero() {
 	means := func(m vocab.Meaning) mapping.Mapping {
 		return mapping.Mapping{Words: map[string]string{mapping.ScopedWord("cas", field, "0"): vocab.MeaningNames[m]}}
 	}
-	in.Questions.Add(&mapping.Question{
-		ID: "expected zero", Field: field, Example: in.Example(), Text: "it is not clear what a cas expects with 0, which nobody wrote",
-		Choices: []mapping.Choice{{Text: "it expects no value", Mapping: means(vocab.Absent)}, {Text: "it expects the number", Mapping: means(vocab.Happened)}},
-	})
+	in.ask("expected zero", field, "it is not clear what a cas expects with 0, which nobody wrote",
+		mapping.Choice{Text: "it expects no value", Mapping: means(vocab.Absent)},
+		mapping.Choice{Text: "it expects the number", Mapping: means(vocab.Happened)})
 }
 
 // omitsZero reports whether a record that has no value has 0 or "", as with omitempty in Go. That

@@ -29,10 +29,7 @@ func (in *Interpreter) AskAboutEcho(function string) {
 	sum := returnsChoice(function, "new")
 	sum.MayNotFit = true
 	sum.IsRefuted = readsOtherSums
-	in.Questions.Add(&mapping.Question{
-		ID: "echo", Field: in.Result.Name, Example: in.Example(), Text: fmt.Sprintf("it is not clear what %s returns in %s", function, in.Result.Name),
-		Choices: []mapping.Choice{returnsChoice(function, vocab.None), sum},
-	})
+	in.askWhatIsReturned("echo", function, returnsChoice(function, vocab.None), sum)
 }
 
 // readsOtherSums reports whether a read returned a sum that no addition did.
@@ -110,10 +107,7 @@ func (in *Interpreter) AskSum(function string) {
 	old.Support = mapping.Excuse
 	unchecked.Support = mapping.Excuse
 	unchecked.IsRefuted = func(first, _ *histories.History) bool { return sumsAreReachable(first) }
-	in.Questions.Add(&mapping.Question{
-		ID: "returns " + function, Field: in.Result.Name, Example: in.Example(), Text: fmt.Sprintf("it is not clear what %s returns in %s", function, in.Result.Name),
-		Choices: []mapping.Choice{returnsChoice(function, "new"), old, unchecked},
-	})
+	in.askWhatIsReturned("returns "+function, function, returnsChoice(function, "new"), old, unchecked)
 }
 
 // AskAboutAmount asks what the value of an increment is, in a record that has no field for a result.
@@ -125,13 +119,9 @@ func (in *Interpreter) AskAboutAmount(call *histories.Event) {
 	}
 	field := l.FirstField("value")
 	asSum := mapping.Mapping{Fields: map[string]string{"value": vocab.None, "output": field}, Returns: map[string]string{call.F: "new"}}
-	in.Questions.Add(&mapping.Question{
-		ID: "amount", Field: field, Example: in.Example(), Text: fmt.Sprintf("it is not clear what %s has in %s", vocab.WithArticle(call.F), field),
-		Choices: []mapping.Choice{
-			{Text: "it is the amount", Mapping: mapping.Mapping{Fields: map[string]string{"value": field}}},
-			{Text: "it is the new sum", Mapping: asSum, Support: mapping.Excuse, MayNotFit: true},
-		},
-	})
+	in.ask("amount", field, fmt.Sprintf("it is not clear what %s has in %s", vocab.WithArticle(call.F), field),
+		mapping.Choice{Text: "it is the amount", Mapping: mapping.Mapping{Fields: map[string]string{"value": field}}},
+		mapping.Choice{Text: "it is the new sum", Mapping: asSum, Support: mapping.Excuse, MayNotFit: true})
 }
 
 // sumsAreReachable reports whether the results of add-and-get look like sums: the additions to their
@@ -188,4 +178,9 @@ func AskAboutAppends(h *histories.History, m mapping.Mapping) (*mapping.Question
 		}
 	}
 	return nil, nil
+}
+
+// askWhatIsReturned asks which of the choices describes the result of a function.
+func (in *Interpreter) askWhatIsReturned(id, function string, choices ...mapping.Choice) {
+	in.ask(id, in.Result.Name, fmt.Sprintf("it is not clear what %s returns in %s", function, in.Result.Name), choices...)
 }

@@ -43,3 +43,8 @@ func (in *Interpreter) ConditionOf() (expected histories.Value, isConditional bo
 	}
 	return histories.Nil, false
 }
+
+// ask adds a question about a field of the current record.
+func (in *Interpreter) ask(id, field, text string, choices ...mapping.Choice) {
+	in.Questions.Add(&mapping.Question{ID: id, Field: field, Example: in.Example(), Text: text, Choices: choices})
+}
