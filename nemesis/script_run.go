@@ -128,8 +128,8 @@ func (p *injector) runScript(ctx context.Context) {
 		default:
 			// A timed fault begins.
 			p.awaitEarlierHealing(ctx, step)
-			noteChange(boundary.at)
 			f, err := p.beginStep(ctx, step, "")
+			noteChange(boundary.at)
 			resumeClockAt(boundary.at)
 			if stopped, ok := errors.AsType[*nodesStoppedError](err); ok {
 				// The clock must go on, since it ends the fault for which this step waits.

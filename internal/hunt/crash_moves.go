@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Every other trial on real servers is a crash trial. Its moves are visits: each repeats a route to a crash point,
+// About half of the trials on real servers are crash trials. Their moves are visits: each repeats a route to a crash point,
 // crashes the node there, and gives the damage a chance to show. The other trials keep all kinds of faults, and also
 // report the points that they pass.
 
@@ -62,7 +62,7 @@ func (h *Hunt) generateCrashTrial(d *scheduleGenerator, t *Trial, moves int) {
 		t.Faults = d.appendMove(t.Faults, d.visitMove(to, h.visitsOf(point)))
 		for _, line := range slices.Backward(t.Faults) {
 			if crashOf(line) != nil {
-				t.visits = append(t.visits, line)
+				t.visits = append(t.visits, visit{line, to})
 				break
 			}
 		}
@@ -133,10 +133,10 @@ func (d *scheduleGenerator) awaitWrite(at time.Duration) Fault {
 // visitMove returns the nth visit of the point at the end of a route.
 func (d *scheduleGenerator) visitMove(r route, nth int) []Fault {
 	then := aftermaths[nth%len(aftermaths)]
-	lead := d.randomDuration(0.1, 0.4) // for which other followers miss writes before the crash
+	lead := d.randomDuration(0.3, 1) // for which other followers miss writes before the crash
 	move := shiftLines(r.lines, lead)
 	at := r.ScriptTime + lead
-	isInForce := func(line Fault) bool { return !line.isAwait() && !line.hasEvent() && line.At+line.For > at }
+	isInForce := func(line Fault) bool { return line.isInForceAt(at) }
 	if then != onlyRestart && !slices.ContainsFunc(move, isInForce) {
 		move = append(move, d.otherFollowersAway(r.Node, at-lead, lead+timeStep)...)
 	}
@@ -148,7 +148,7 @@ func (d *scheduleGenerator) visitMove(r route, nth int) []Fault {
 		armed = at
 	}
 	crash := d.pickCrash(d.crashFaults(nemesis.AtNode), visitCutsPower[nth%len(visitCutsPower)])
-	limit := min(2*r.Delay+3*d.failover, d.writeTimeout).Round(timeStep)
+	limit := min(2*r.Delay+5*d.failover, d.writeTimeout).Round(timeStep)
 	crashed := at + timeStep
 	after, othersBack := d.aftermathLines(then, r.Role, crashed+timeStep)
 	for i, line := range move {
@@ -162,9 +162,12 @@ func (d *scheduleGenerator) visitMove(r route, nth int) []Fault {
 	}, after))
 }
 
+// hasRoles reports whether the nodes differ, as Kafka's brokers and controllers do. A majority of them means nothing.
+func (d *scheduleGenerator) hasRoles() bool { return d.settings.Shape.Roles != systems.RoleSizes{} }
+
 // otherFollowersAway kills as many followers besides a node as leave a majority, so that every write needs that node.
 func (d *scheduleGenerator) otherFollowersAway(node string, at, length time.Duration) []Fault {
-	if len(d.followerStoppingFaults()) == 0 || d.settings.Shape.Roles != (systems.RoleSizes{}) {
+	if len(d.followerStoppingFaults()) == 0 || d.hasRoles() {
 		return nil
 	}
 	others := slices.DeleteFunc(d.shuffledFollowers(), func(name string) bool { return name == node })
@@ -175,17 +178,18 @@ func (d *scheduleGenerator) otherFollowersAway(node string, at, length time.Dura
 // aftermathLines returns the lines that follow the crash of a node with some role, from a time on. othersBack is when
 // the faults end that were in force at the crash.
 func (d *scheduleGenerator) aftermathLines(then aftermath, role string, at time.Duration) (lines []Fault, othersBack time.Duration) {
-	removers := d.crashFaults(nemesis.AtAll)
-	if then == letLead && role != string(nemesis.AtLeader) || len(removers) == 0 || d.settings.Shape.Roles != (systems.RoleSizes{}) {
+	catchesUp := then == letLead && role != string(nemesis.AtLeader)
+	var removers []nemesis.Fault
+	if !catchesUp && !d.hasRoles() {
+		removers = d.crashFaults(nemesis.AtAll) // which hit only the nodes that are up
+	}
+	if len(removers) == 0 && role != string(nemesis.AtLeader) {
 		removers = d.stoppingFaults(nemesis.AtLeader)
-		if role == string(nemesis.AtLeader) {
-			removers = nil
-		}
 	}
 	if then == onlyRestart || len(removers) == 0 || len(d.followerStoppingFaults()) == 0 || !d.failsOver() {
 		return []Fault{d.awaitWrite(at + 5*timeStep)}, at + 6*timeStep
 	}
-	if then == letLead && role != string(nemesis.AtLeader) {
+	if catchesUp {
 		lines = append(lines, d.awaitWrite(at+5*timeStep))
 		at += 5*timeStep + d.randomDuration(0.05, 0.3)
 	}

@@ -2,13 +2,14 @@ package hunt
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // A bug of recovery often needs a crash between two operations on files, such as a rename and the next sync. A crash at
@@ -33,14 +34,24 @@ type route struct {
 	serverSettings []Flag
 }
 
-// faults returns the route's lines without their times.
+// faults returns the route's faults without their times, and marks those that are still in force at its end.
 func (r route) faults() (all []string) {
 	for _, line := range r.lines {
 		if !line.isAwait() {
-			all = append(all, line.What)
+			all = append(all, fmt.Sprint(line.What, line.isInForceAt(r.ScriptTime)))
 		}
 	}
 	return all
+}
+
+func (r route) isLike(other route) bool {
+	return slices.Equal(r.faults(), other.faults()) && slices.Equal(r.serverSettings, other.serverSettings)
+}
+
+// A visit is the line of a trial that waits for a crash point, and the route that is to lead there.
+type visit struct {
+	line Fault
+	route
 }
 
 // knownPoint is what a hunt has learned about a crash point since it was begun or resumed.
@@ -71,12 +82,10 @@ func (c *pointCollector) add(p nemesis.PointReached) {
 // routeTo returns the lines of a played schedule that had begun when a point was reached, from the beginning of their move.
 func routeTo(p nemesis.PointReached, played []Fault, flags []Flag) route {
 	r := route{PointReached: p, serverSettings: slices.DeleteFunc(slices.Clone(flags), func(f Flag) bool { return f.Name != "set" })}
-	var begin time.Duration
 	for i, line := range played {
 		switch {
 		case line.At > p.ScriptTime:
 		case line.awaitsRecovery():
-			begin = line.At
 			r.lines = nil
 		case line.hasEvent() && !slices.ContainsFunc(played[i:], func(f Fault) bool { return f.awaitsEvent() && f.At <= p.ScriptTime }):
 			// Its event may have come only later.
@@ -84,22 +93,23 @@ func routeTo(p nemesis.PointReached, played []Fault, flags []Flag) route {
 			r.lines = append(r.lines, line)
 		}
 	}
+	begin := p.ScriptTime
+	if len(r.lines) > 0 {
+		begin = r.lines[0].At
+	}
 	r.lines = shiftLines(r.lines, -begin)
 	r.ScriptTime -= begin
 	return r
 }
 
-// addRoute keeps the shortest routes that differ in their faults.
+// addRoute keeps the routes with the fewest faults. One point may stand for several steps of a server, such as
+// saving its own snapshot and saving the leader's, and only different routes lead to all of them.
 func (p *knownPoint) addRoute(r route) {
-	isSame := func(old route) bool {
-		return slices.Equal(old.faults(), r.faults()) && slices.Equal(old.serverSettings, r.serverSettings)
+	if len(r.faults()) <= maxRouteFaults && !slices.ContainsFunc(p.routes, r.isLike) {
+		p.routes = slices.Insert(p.routes, 0, r) // so the oldest of the longest is dropped
+		slices.SortStableFunc(p.routes, func(a, b route) int { return cmp.Compare(max(2, len(a.faults())), max(2, len(b.faults()))) })
+		p.routes = p.routes[:min(len(p.routes), maxRoutes)]
 	}
-	if len(r.faults()) > maxRouteFaults || slices.ContainsFunc(p.routes, isSame) {
-		return
-	}
-	p.routes = slices.Insert(p.routes, 0, r) // so the oldest of the longest is dropped
-	slices.SortStableFunc(p.routes, func(a, b route) int { return cmp.Compare(max(2, len(a.faults())), max(2, len(b.faults()))) })
-	p.routes = p.routes[:min(len(p.routes), maxRoutes)]
 }
 
 // A Crash is a kill or a power loss at a crash point.
@@ -140,9 +150,12 @@ func (h *Hunt) learnPoints(t Trial, o *trialOutcome) {
 			p = &knownPoint{CrashPoint: reached.CrashPoint}
 			h.points = append(h.points, p)
 		}
-		if p != nil {
+		if p == nil {
+			continue
+		}
+		o.covered.addPoint(PointCoverage{CrashPoint: p.CrashPoint})
+		if t.isCrashTrial || len(p.routes) == 0 { // most faults of other trials have nothing to do with the point
 			p.addRoute(routeTo(reached, o.played, t.Flags))
-			o.covered.addPoint(PointCoverage{CrashPoint: p.CrashPoint})
 		}
 	}
 	for _, line := range o.played { // which has a line with an event only if the event came
@@ -152,11 +165,12 @@ func (h *Hunt) learnPoints(t Trial, o *trialOutcome) {
 			o.covered.addPoint(PointCoverage{CrashPoint: c.CrashPoint, Kills: 1})
 		}
 	}
-	for _, line := range t.visits {
-		p := h.knownPoint(crashOf(line).CrashPoint)
+	for _, v := range t.visits {
+		p := h.knownPoint(v.CrashPoint)
 		p.pending--
-		if line.At < scheduleEnd(o.played) && !slices.Contains(o.played, line) {
+		if v.line.At < scheduleEnd(o.played) && !slices.Contains(o.played, v.line) {
 			p.misses++
+			p.routes = slices.DeleteFunc(p.routes, v.isLike) // a later trial may find it again
 		}
 	}
 }
@@ -178,7 +192,15 @@ func (h *Hunt) visitsOf(p *knownPoint) int {
 func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint, route) {
 	points := slices.Clone(h.points)
 	rng.Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
-	slices.SortStableFunc(points, func(a, b *knownPoint) int { return cmp.Compare(h.visitsOf(a), h.visitsOf(b)) })
+	visits := map[*knownPoint]int{}
+	visitsOfOp := map[systems.FileOp]int{} // by any role, and after any operation
+	for _, p := range points {
+		visits[p] = h.visitsOf(p)
+		visitsOfOp[p.Op] += visits[p]
+	}
+	slices.SortStableFunc(points, func(a, b *knownPoint) int {
+		return cmp.Or(cmp.Compare(visits[a], visits[b]), cmp.Compare(visitsOfOp[a.Op], visitsOfOp[b.Op]))
+	})
 	for _, p := range points {
 		if h.state.hasFindingAt(p.CrashPoint) {
 			continue
@@ -189,6 +211,14 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 		}
 	}
 	return nil, route{}
+}
+
+// isCrashTrial reports whether the nth trial is one. Every other trial is, and two of three while some point is new.
+func (h *Hunt) isCrashTrial(n int) bool {
+	if slices.ContainsFunc(h.points, func(p *knownPoint) bool { return len(p.routes) > 0 && h.visitsOf(p) == 0 }) {
+		return n%3 != 2
+	}
+	return n%2 == 0 && len(h.points) > 0
 }
 
 // hasFindingAt reports whether a finding has a crash point. More crashes there would end their trials early, or hide other anomalies.

@@ -49,7 +49,7 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 			x, err = h.prepareExperiment(t.Flags)
 		}
 		if err == nil && anyLoad {
-			t.Flags = append(t.Flags, h.chooseLoad(rng, x, described.Choices)...)
+			t.Flags = append(t.Flags, h.chooseLoad(rng, x, described.Choices, h.disks && limit.crashMoves > 0)...)
 			x, err = h.prepareExperiment(t.Flags)
 		}
 		if err == nil {

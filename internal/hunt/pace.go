@@ -103,11 +103,11 @@ func (p *measuredPace) sizeOfTrial(left time.Duration, isCrashTrial bool) schedu
 		length := min(max(worthStarting*overhead, minFaultPeriod.Seconds()), longest)
 		size = scheduleSize{moves: maxMoves, length: max(timeStep, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
 	}
-	// A crash trial has no minimum length, since what it learns helps the next ones only when it has ended.
+	// The first crash trials are short, since what they learn helps the next ones only when they have ended.
 	if isCrashTrial && p.crashMoves == nil {
 		size.crashMoves = minMoves + 1
 	} else if isCrashTrial {
-		size.crashMoves = min(max(int(min(worthStarting*overhead, longest)/median.Of(p.crashMoves)), firstMoves), maxMoves)
+		size.crashMoves = min(max(int(min(worthStarting*overhead, longest)/median.Of(p.crashMoves)), firstMoves), firstMoves+len(p.crashMoves))
 	}
 	return size
 }

@@ -27,7 +27,7 @@ func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 	if mean, want := sum/trials, worthStarting*overhead; mean < want*2/3 || mean > want*3/2 {
 		t.Errorf("faults last %v in the mean, want about %v", mean, want)
 	}
-	if got := h.pace.sizeOfTrial(overhead + 10*time.Second, false).length; got != 10*time.Second/stretch {
+	if got := h.pace.sizeOfTrial(overhead+10*time.Second, false).length; got != 10*time.Second/stretch {
 		t.Errorf("with 10s left for faults, their schedule is %v long", got)
 	}
 }

@@ -148,7 +148,7 @@ func (r *searcher) sizeOfTrial() scheduleSize {
 		return sizeOfCheapTrial(r.state.Begun, r.Parallel)
 	}
 	// The first trial explores. If it has seen no crash point, the nodes do not use their disks.
-	isCrashTrial := r.state.Begun == r.firstTrial || (r.state.Begun%2 == 0 && len(r.points) > 0)
+	isCrashTrial := r.state.Begun == r.firstTrial || r.isCrashTrial(r.state.Begun)
 	return r.pace.sizeOfTrial(r.For-r.state.Spent, isCrashTrial)
 }
 

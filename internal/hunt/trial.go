@@ -56,9 +56,9 @@ type Trial struct {
 	enough func() bool
 	// reportsPoints gives the nodes simulated disks, which report their crash points.
 	reportsPoints bool
-	// isCrashTrial is set for the trials of crash_moves.go, and visits has their lines that wait for a point.
+	// isCrashTrial is set for the trials of crash_moves.go, which alone have visits.
 	isCrashTrial bool
-	visits       []Fault
+	visits       []visit
 }
 
 // allLines returns the lines of all rounds.
@@ -101,6 +101,11 @@ func (f Fault) step() nemesis.Step {
 
 // hasEvent reports whether a fault waits for an event.
 func (f Fault) hasEvent() bool { return slices.Contains(strings.Fields(f.What), "on") }
+
+// isInForceAt reports whether a line that has begun by some time is a fault which the schedule ends later.
+func (f Fault) isInForceAt(at time.Duration) bool {
+	return !f.isAwait() && !f.hasEvent() && f.At+f.For > at
+}
 
 func shiftLines(lines []Fault, by time.Duration) []Fault {
 	lines = slices.Clone(lines)

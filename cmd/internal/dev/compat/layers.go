@@ -45,7 +45,8 @@ var layers = slices.Concat(
 		"systems/protocol internal/stored/...",
 		"histories/...",
 		"internal/metadata/... internal/machine/...",
-		"internal/text/... internal/algorithms/... systems/clock",
+		"internal/text/... systems/clock",
+		"internal/algorithms/...",
 		"internal/testing/needs", // last, since helpers for tests on all layers use it
 	},
 )
