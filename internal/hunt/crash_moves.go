@@ -44,14 +44,14 @@ func (d *scheduleGenerator) canVisitPoints() bool {
 	return d.disks && !d.traits.Cheap && d.settings.Shape.Equipment.Lacks(systems.Disks) == nil && len(d.crashFaults(nemesis.AtNode)) > 0
 }
 
-// generateCrashTrial gives a trial the schedule of a crash trial. Visits begin once each way to explore has been tried.
+// generateCrashTrial gives a trial the schedule of a crash trial. It begins by exploring, until each way to explore has been tried.
 func (h *Hunt) generateCrashTrial(d *scheduleGenerator, t *Trial, moves int) {
 	isUsable := func(r route) bool { return h.isUsableRoute(d, r, t.Flags) }
 	explorations := d.explorations()
-	for range moves - 1 {
+	for n := range moves - 1 {
 		var point *knownPoint
 		var to route
-		if d.tried[explored] >= len(explorations) && d.rng.IntN(1+visitsPerExploration) > 0 {
+		if (n > 0 || d.tried[explored] >= len(explorations)) && d.rng.IntN(1+visitsPerExploration) > 0 {
 			point, to = h.nextPoint(d.rng, isUsable)
 		}
 		if point == nil {
@@ -86,33 +86,42 @@ func (h *Hunt) isUsableRoute(d *scheduleGenerator, r route, flags []Flag) bool {
 	})
 }
 
-// explorations returns moves that make nodes recover, vote, repair their logs and catch up.
-func (d *scheduleGenerator) explorations() []func() []Fault {
-	moves := []func() []Fault{func() []Fault {
-		return []Fault{d.openingLine(), {0, timeStep, d.pickWeighted(d.crashFaults(nemesis.AtNode)).Name()}}
-	}}
-	deposers := filterFaults(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && d.canOverlap(f) })
-	for _, some := range [][]nemesis.Fault{filterFaults(deposers, onNetwork), filterFaults(deposers, causesCrashRecovery)} {
-		if len(some) > 0 && d.failsOver() {
-			moves = append(moves, func() []Fault { return d.deposeMove(d.pickWeighted(some)) })
+// explorations returns moves that make nodes catch up, vote, repair their logs and recover. The first reaches most points.
+func (d *scheduleGenerator) explorations() (moves []func() []Fault) {
+	add := func(faults []nemesis.Fault, move func(nemesis.Fault) []Fault) {
+		if len(faults) > 0 {
+			moves = append(moves, func() []Fault { return move(d.pickWeighted(faults)) })
 		}
 	}
 	stoppers := d.followerStoppingFaults()
-	for i, some := range [][]nemesis.Fault{stoppers, filterFaults(stoppers, causesCrashRecovery), filterFaults(stoppers, onNetwork)} {
-		if len(some) > 0 {
-			moves = append(moves, func() []Fault { return d.absenceMove(d.pickWeighted(some), i == 0) })
-		}
+	var deposers []nemesis.Fault
+	if d.failsOver() {
+		deposers = filterFaults(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && d.canOverlap(f) })
 	}
+	add(filterFaults(stoppers, causesCrashRecovery), d.absenceOverTermsMove)
+	add(filterFaults(deposers, onNetwork), d.deposeMove)
+	add(d.crashFaults(nemesis.AtNode), func(f nemesis.Fault) []Fault { return []Fault{d.openingLine(), {0, timeStep, f.Name()}} })
+	add(filterFaults(stoppers, onNetwork), d.absenceOverTermsMove)
+	add(filterFaults(deposers, causesCrashRecovery), d.deposeMove)
+	add(stoppers, d.absenceMove)
 	return moves
 }
 
-// absenceMove takes a follower away for long enough to fall far behind. With inNewTerm, the leader restarts meanwhile.
-func (d *scheduleGenerator) absenceMove(f nemesis.Fault, inNewTerm bool) []Fault {
-	back := min(d.randomDuration(2, 4)*pickRandom(d.rng, []time.Duration{1, 1, 2}), maxAbsence)
-	move := []Fault{d.openingLine(), {0, back, f.Name() + " " + d.shuffledFollowers()[0]}}
-	if killers := d.crashFaults(nemesis.AtLeader); inNewTerm && len(killers) > 0 {
-		at := back / 2 / timeStep * timeStep
-		move = append(move, Fault{at, timeStep, d.pickWeighted(killers).Name()}, d.awaitWrite(at+2*timeStep))
+// absenceMove takes a follower away for long enough to fall far behind. The first absence of a hunt is short, since
+// the length of a failover is only a guess then.
+func (d *scheduleGenerator) absenceMove(f nemesis.Fault) []Fault {
+	back := d.randomDuration(2, 3)
+	if d.tried[explored] > 0 {
+		back *= pickRandom(d.rng, []time.Duration{1, 2, 2, 4})
+	}
+	return []Fault{d.openingLine(), {0, min(back, maxAbsence), f.Name() + " " + d.shuffledFollowers()[0]}}
+}
+
+// absenceOverTermsMove also restarts the leader at the beginning of the absence, so the follower misses a new term.
+func (d *scheduleGenerator) absenceOverTermsMove(f nemesis.Fault) []Fault {
+	move := d.absenceMove(f)
+	if killers := d.crashFaults(nemesis.AtLeader); len(killers) > 0 {
+		move = append(move, Fault{timeStep, timeStep, d.pickWeighted(killers).Name()}, d.awaitWrite(3*timeStep))
 	}
 	return move
 }

@@ -6,8 +6,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -19,8 +21,8 @@ import (
 const (
 	// maxCrashPoints is a limit for servers whose files have random names.
 	maxCrashPoints = 300
-	// maxRoutes is how many different routes to a point are kept, and maxRouteFaults how many faults each may have.
-	maxRoutes, maxRouteFaults = 8, 5
+	// These limit the routes that are kept for a point, and the faults of each.
+	maxExploredRoutes, maxChanceRoutes, maxRouteFaults = 8, 3, 5
 	// missCost is for how many crashes a visit counts that has not reached its point, or has repeated a finding. Such a
 	// point would otherwise have the fewest crashes for ever.
 	missCost = 2
@@ -32,6 +34,7 @@ type route struct {
 	lines                []Fault
 	// serverSettings are the flags --set of its trial. For example, a server may need one to take snapshots.
 	serverSettings []Flag
+	isExplored     bool // it is from a move of scheduleGenerator.explorations
 }
 
 // faults returns the route's faults without their times, and marks those that are still in force at its end.
@@ -62,6 +65,15 @@ type knownPoint struct {
 	misses  int
 }
 
+// lastDurableOp returns the last operation that a power loss at the point keeps. Points that share it leave similar
+// files, so the first visits go to points that do not.
+func (p *knownPoint) lastDurableOp() systems.FileOp {
+	if p.Op.Kind == systems.FileSync {
+		return p.Previous
+	}
+	return p.Op
+}
+
 // pointCollector takes the crash points of one trial. It keeps one report of a point for each change in the schedule.
 type pointCollector struct {
 	mu      sync.Mutex
@@ -79,17 +91,27 @@ func (c *pointCollector) add(p nemesis.PointReached) {
 	}
 }
 
+// moveAt returns the lines of the move that is under way at a time of a schedule.
+func moveAt(lines []Fault, at time.Duration) (move []Fault) {
+	for _, line := range lines {
+		switch {
+		case !line.awaitsRecovery():
+			move = append(move, line)
+		case line.At > at:
+			return move
+		default:
+			move = nil
+		}
+	}
+	return move
+}
+
 // routeTo returns the lines of a played schedule that had begun when a point was reached, from the beginning of their move.
 func routeTo(p nemesis.PointReached, played []Fault, flags []Flag) route {
-	r := route{PointReached: p, serverSettings: slices.DeleteFunc(slices.Clone(flags), func(f Flag) bool { return f.Name != "set" })}
-	for i, line := range played {
-		switch {
-		case line.At > p.ScriptTime:
-		case line.awaitsRecovery():
-			r.lines = nil
-		case line.hasEvent() && !slices.ContainsFunc(played[i:], func(f Fault) bool { return f.awaitsEvent() && f.At <= p.ScriptTime }):
-			// Its event may have come only later.
-		default:
+	r := route{PointReached: p, serverSettings: xslices.Filter(flags, func(f Flag) bool { return f.Name == "set" })}
+	begun := xslices.Filter(moveAt(played, p.ScriptTime), func(line Fault) bool { return line.At <= p.ScriptTime })
+	for i, line := range begun {
+		if !line.hasEvent() || slices.ContainsFunc(begun[i:], Fault.awaitsEvent) { // otherwise its event may have come only later
 			r.lines = append(r.lines, line)
 		}
 	}
@@ -102,14 +124,20 @@ func routeTo(p nemesis.PointReached, played []Fault, flags []Flag) route {
 	return r
 }
 
-// addRoute keeps the routes with the fewest faults. One point may stand for several steps of a server, such as
-// saving its own snapshot and saving the leader's, and only different routes lead to all of them.
+// addRoute keeps a route that is new. One point may stand for several steps of a server, such as saving its own snapshot
+// and saving the leader's, and only different routes lead to all of them.
+//
+// A server also passes some points every few seconds, whatever the faults are. So the routes after which the point came
+// soonest are first, since they most likely caused it. The chance routes, which did not come from exploring, are last.
 func (p *knownPoint) addRoute(r route) {
-	if len(r.faults()) <= maxRouteFaults && !slices.ContainsFunc(p.routes, r.isLike) {
-		p.routes = slices.Insert(p.routes, 0, r) // so the oldest of the longest is dropped
-		slices.SortStableFunc(p.routes, func(a, b route) int { return cmp.Compare(max(2, len(a.faults())), max(2, len(b.faults()))) })
-		p.routes = p.routes[:min(len(p.routes), maxRoutes)]
+	if len(r.faults()) > maxRouteFaults || slices.ContainsFunc(p.routes, r.isLike) {
+		return
 	}
+	all := append(p.routes, r)
+	explored := xslices.Filter(all, func(r route) bool { return r.isExplored })
+	chance := xslices.Filter(all, func(r route) bool { return !r.isExplored })
+	slices.SortStableFunc(explored, func(a, b route) int { return cmp.Compare(a.Delay, b.Delay) })
+	p.routes = slices.Concat(explored[:min(len(explored), maxExploredRoutes)], chance[max(0, len(chance)-maxChanceRoutes):])
 }
 
 // A Crash is a kill or a power loss at a crash point.
@@ -131,7 +159,7 @@ func crashOf(line Fault) *Crash {
 // suspectCrash returns the crash that probably led to a finding, or nil. That is the one in the move of the last
 // suspect, or else the only one.
 func suspectCrash(lines, suspects []Fault) *Crash {
-	crashes := slices.DeleteFunc(slices.Clone(suspects), func(f Fault) bool { return crashOf(f) == nil })
+	crashes := xslices.Filter(suspects, func(f Fault) bool { return crashOf(f) != nil })
 	if len(crashes) == 0 {
 		return nil
 	}
@@ -154,8 +182,12 @@ func (h *Hunt) learnPoints(t Trial, o *trialOutcome) {
 			continue
 		}
 		o.covered.addPoint(PointCoverage{CrashPoint: p.CrashPoint})
-		if t.isCrashTrial || len(p.routes) == 0 { // most faults of other trials have nothing to do with the point
-			p.addRoute(routeTo(reached, o.played, t.Flags))
+		r := routeTo(reached, o.played, t.Flags)
+		r.isExplored = t.isCrashTrial && !slices.ContainsFunc(moveAt(t.Faults, reached.ScriptTime), Fault.awaitsEvent)
+		// A route through a crash at another point may reach a state that no single crash does. Most other faults have
+		// nothing to do with the point.
+		if r.isExplored || len(p.routes) == 0 || slices.ContainsFunc(r.lines, Fault.awaitsEvent) {
+			p.addRoute(r)
 		}
 	}
 	for _, line := range o.played { // which has a line with an event only if the event came
@@ -193,20 +225,21 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 	points := slices.Clone(h.points)
 	rng.Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
 	visits := map[*knownPoint]int{}
-	visitsOfOp := map[systems.FileOp]int{} // by any role, and after any operation
+	visitsOfState := map[systems.FileOp]int{}
 	for _, p := range points {
 		visits[p] = h.visitsOf(p)
-		visitsOfOp[p.Op] += visits[p]
+		visitsOfState[p.lastDurableOp()] += visits[p]
 	}
 	slices.SortStableFunc(points, func(a, b *knownPoint) int {
-		return cmp.Or(cmp.Compare(visits[a], visits[b]), cmp.Compare(visitsOfOp[a.Op], visitsOfOp[b.Op]))
+		return cmp.Or(cmp.Compare(visits[a], visits[b]), cmp.Compare(visitsOfState[a.lastDurableOp()], visitsOfState[b.lastDurableOp()]))
 	})
 	for _, p := range points {
-		if h.state.hasFindingAt(p.CrashPoint) {
-			continue
-		}
-		usable := slices.DeleteFunc(slices.Clone(p.routes), func(r route) bool { return !isUsable(r) })
-		if len(usable) > 0 {
+		usable := xslices.Filter(p.routes, isUsable)
+		switch {
+		case len(usable) == 0 || h.state.hasFindingAt(p.CrashPoint):
+		case visitsOfState[p.lastDurableOp()] == 0:
+			return p, usable[0]
+		default:
 			return p, pickRandom(rng, usable)
 		}
 	}
