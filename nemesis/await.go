@@ -137,6 +137,8 @@ func (p *injector) awaitState(ctx context.Context, step Step) (reached bool) {
 	if expired && step.awaits == Recovered {
 		p.reportMissedStep(step, ErrNotRecovered)
 		p.stop()
+	} else if step.awaits == Recovered {
+		p.killedTerm.Store(0)
 	}
 	return !expired
 }

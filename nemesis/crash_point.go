@@ -75,11 +75,15 @@ func matchesFileOp(pattern, op systems.FileOp) bool {
 	return matches && pattern.Kind == op.Kind
 }
 
-// roleOf returns the CrashPoint.Role of a node. The leader is the last one that the run has noticed. So a node that
-// has just been elected is still a follower, and a leader that restarts stays the leader until a successor is seen.
+// leads reports whether a node is the last leader that the run has noticed, and has not been killed since. So a node
+// that has just been elected does not lead yet.
+func (p *injector) leads(node string) bool {
+	return node == p.Elections.lastLeader() && int(p.killedTerm.Load()) != len(p.Elections.Leaders())
+}
+
+// roleOf returns the CrashPoint.Role of a node.
 func (p *injector) roleOf(node string) string {
-	leader := p.Elections.lastLeader()
-	if node == leader {
+	if p.leads(node) {
 		return leaderWord
 	}
 	for _, role := range systems.NodeRoles() {
@@ -87,7 +91,7 @@ func (p *injector) roleOf(node string) string {
 			return string(role)
 		}
 	}
-	if leader == "" {
+	if p.Elections.lastLeader() == "" {
 		return wildcard
 	}
 	return string(AtFollower)
@@ -108,7 +112,7 @@ func (p *injector) awaitFileOp(ctx context.Context, nodes []string, on *eventCon
 		}
 		left := on.nth
 		return await(ctx, func(op, previous systems.FileOp) bool {
-			hasRole := !isByRole || (node == p.Elections.lastLeader()) == (on.node == leaderWord)
+			hasRole := !isByRole || p.leads(node) == (on.node == leaderWord)
 			if hasRole && matchesFileOp(awaited, op) && (on.previous.Kind == "" || matchesFileOp(on.previous, previous)) {
 				left--
 			}

@@ -105,6 +105,20 @@ func TestAFaultWaitsForItsCrashPoint(t *testing.T) {
 	})
 }
 
+func TestAKilledLeaderIsAFollowerUntilItIsElectedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var roles []string
+		c, p := playOnDisks(t, "at 0s for 10ms kill-leader\nat 1s for 1s pause-node n1", func(r PointReached) { roles = append(roles, r.Role) })
+		c.do("n3", "fsync a")
+		p.elect("n3")
+		c.do("n3", "fsync a")
+		p.healed(t, c.strict)
+		if fmt.Sprint(roles) != "[follower leader]" {
+			t.Errorf("got %v", roles)
+		}
+	})
+}
+
 func TestAScriptWaitsForAnEventOrSkipsTheRestOfItsMove(t *testing.T) {
 	const text = `at 0s for 1s pause-node n2
 at 0s for 20s kill-node on n1 rename a within 10s

@@ -64,6 +64,9 @@ type injector struct {
 	// Only runScript's goroutine uses the field.
 	lastEvent  chan bool
 	lastChange atomic.Pointer[scriptMoment] // see PointReached
+	// killedTerm counts the leaders up to the last one that was killed. It is reset when the cluster has recovered, since a
+	// run may not notice that the same node was elected again.
+	killedTerm atomic.Int64
 
 	mu              sync.Mutex
 	unhealed        []*activeFault
@@ -265,6 +268,9 @@ func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 		p.mu.Unlock()
 		return f.Begin(ctx)
 	})
+	if f.record.Traits.Any(histories.Kills) && slices.Contains(f.Targets, p.Elections.lastLeader()) {
+		p.killedTerm.Store(int64(len(p.Elections.Leaders())))
+	}
 	f.begunAt = time.Now()
 	f.failedToBegin = err != nil
 	p.recordError(f.record.Name, err)

@@ -33,9 +33,6 @@ var (
 	visitCutsPower = []bool{true, false, true}
 )
 
-// visitsPerExploration is how many moves of a crash trial are visits, for each one that looks for new points and routes.
-const visitsPerExploration = 7
-
 // explored is the name under which scheduleGenerator.tried counts the moves that explore.
 const explored = "exploration"
 
@@ -44,18 +41,21 @@ func (d *scheduleGenerator) canVisitPoints() bool {
 	return d.disks && !d.traits.Cheap && d.settings.Shape.Equipment.Lacks(systems.Disks) == nil && len(d.crashFaults(nemesis.AtNode)) > 0
 }
 
-// generateCrashTrial gives a trial the schedule of a crash trial. It begins by exploring, until each way to explore has been tried.
+// generateCrashTrial gives a trial the schedule of a crash trial. Its first move explores, and so do the others if
+// no point is known. Settings change what a server does with its files, so each set of them is explored in all ways.
 func (h *Hunt) generateCrashTrial(d *scheduleGenerator, t *Trial, moves int) {
 	isUsable := func(r route) bool { return h.isUsableRoute(d, r, t.Flags) }
 	explorations := d.explorations()
+	withSettings := explored + " with" + formatFlags(serverSettingsIn(t.Flags))
 	for n := range moves - 1 {
 		var point *knownPoint
 		var to route
-		if (n > 0 || d.tried[explored] >= len(explorations)) && d.rng.IntN(1+visitsPerExploration) > 0 {
+		if n > 0 {
 			point, to = h.nextPoint(d.rng, isUsable)
 		}
 		if point == nil {
-			t.Faults = d.appendMove(t.Faults, explorations[d.tried[explored]%len(explorations)]())
+			t.Faults = d.appendMove(t.Faults, explorations[d.tried[withSettings]%len(explorations)]())
+			d.tried[withSettings]++
 			d.tried[explored]++
 			continue
 		}

@@ -91,6 +91,10 @@ func (c *pointCollector) add(p nemesis.PointReached) {
 	}
 }
 
+func serverSettingsIn(flags []Flag) []Flag {
+	return xslices.Filter(flags, func(f Flag) bool { return f.Name == "set" })
+}
+
 // moveAt returns the lines of the move that is under way at a time of a schedule.
 func moveAt(lines []Fault, at time.Duration) (move []Fault) {
 	for _, line := range lines {
@@ -108,7 +112,7 @@ func moveAt(lines []Fault, at time.Duration) (move []Fault) {
 
 // routeTo returns the lines of a played schedule that had begun when a point was reached, from the beginning of their move.
 func routeTo(p nemesis.PointReached, played []Fault, flags []Flag) route {
-	r := route{PointReached: p, serverSettings: xslices.Filter(flags, func(f Flag) bool { return f.Name == "set" })}
+	r := route{PointReached: p, serverSettings: serverSettingsIn(flags)}
 	begun := xslices.Filter(moveAt(played, p.ScriptTime), func(line Fault) bool { return line.At <= p.ScriptTime })
 	for i, line := range begun {
 		if !line.hasEvent() || slices.ContainsFunc(begun[i:], Fault.awaitsEvent) { // otherwise its event may have come only later
@@ -186,7 +190,7 @@ func (h *Hunt) learnPoints(t Trial, o *trialOutcome) {
 		r.isExplored = t.isCrashTrial && !slices.ContainsFunc(moveAt(t.Faults, reached.ScriptTime), Fault.awaitsEvent)
 		// A route through a crash at another point may reach a state that no single crash does. Most other faults have
 		// nothing to do with the point.
-		if r.isExplored || len(p.routes) == 0 || slices.ContainsFunc(r.lines, Fault.awaitsEvent) {
+		if r.isExplored || len(p.routes) == 0 || slices.ContainsFunc(r.lines, Fault.hasEvent) {
 			p.addRoute(r)
 		}
 	}
@@ -229,6 +233,9 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 	for _, p := range points {
 		visits[p] = h.visitsOf(p)
 		visitsOfState[p.lastDurableOp()] += visits[p]
+		if !slices.ContainsFunc(p.routes, func(r route) bool { return r.isExplored }) { // it is harder to reach again
+			visits[p]++
+		}
 	}
 	slices.SortStableFunc(points, func(a, b *knownPoint) int {
 		return cmp.Or(cmp.Compare(visits[a], visits[b]), cmp.Compare(visitsOfState[a.lastDurableOp()], visitsOfState[b.lastDurableOp()]))

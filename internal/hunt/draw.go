@@ -16,6 +16,10 @@ import (
 
 func pickRandom[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
+// A crash trial restarts most of its nodes in each move, and more nodes have no other crash points. So it draws its
+// settings a few times, in search of a small cluster.
+const maxNodesOfCrashTrial, smallClusterAttempts = 3, 8
+
 // generateTrial returns the nth trial of the seed, with a size. It depends on what the hunt has
 // tried and measured so far. Unless anyLoad is set, the load is one that the system is known to take.
 func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit scheduleSize, anyLoad bool) (t Trial, err error) {
@@ -30,7 +34,7 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 	if x, err := h.prepareExperiment(nil); err == nil && described.Name != "" { // the user's flags may rule choices out
 		described = x.System.Describe()
 	}
-	for range 100 { // a cluster may be too small for the faults
+	for attempt := range 100 { // a cluster may be too small for the faults
 		t.Flags = []Flag{{Name: "seed", Value: fmt.Sprint(rng.Uint32())}}
 		t.Flags = append(t.Flags, h.pickFlags(rng, described.Choices)...)
 		for _, f := range slices.Concat(t.Flags, h.Flags) {
@@ -64,6 +68,9 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 		}
 		// The instances of an election keep it in their store, so faults of their disks would waste trials.
 		h.findDisks.Do(func() { h.disks = x.Workload != systems.ElectionWorkload && x.HasDisks(ctx) })
+		if h.disks && limit.crashMoves > 0 && shape.Nodes > maxNodesOfCrashTrial && attempt < smallClusterAttempts {
+			continue
+		}
 		shape.FixedLeader = shape.FixedLeader || h.pace.fixedLeader()
 		d := scheduleGenerator{disks: h.disks, syncs: h.disks && !h.isKindGivenUp(slowDisk), traits: h.traits, rng: rng, tried: h.tried, moves: h.moves}
 		h.pace.setTimes(&d, x.System.Describe().Usual)
