@@ -144,7 +144,7 @@ const maxFindingsOfSymptom = 4
 
 // mayNeedCrashPoint reports whether a symptom is one of damaged or lost data, unlike a stale read.
 func (s Symptom) mayNeedCrashPoint() bool {
-	return s.isUnproven() || s.What == lostWrites || s.Diverged()
+	return s.isUnproven() || s.Diverged() || slices.Contains([]string{lostWrites, string(checker.KindConflict), string(logs.InconsistentOffsets)}, s.What)
 }
 
 // findingsLike returns the other findings whose symptom a finding repeats.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/reports"
@@ -167,6 +168,21 @@ func TestARouteHasWhatCameBeforeItsPointInItsMove(t *testing.T) {
 		r := routeTo(nemesis.PointReached{ScriptTime: at}, played, nil)
 		if got := (Trial{Faults: r.lines}).scheduleText(); got != want {
 			t.Errorf("at %v:\n%s", at, got)
+		}
+	}
+}
+
+// The crash that loses a write comes after the write's answer, and must stay among the suspects.
+func TestOnlyAWitnessThatShowsTheLossDatesIt(t *testing.T) {
+	answered := []checker.Witness{{ReturnMS: new(1000.0)}, {ReturnMS: new(3000.0)}}
+	for want, anomalies := range map[time.Duration][]checker.Anomaly{
+		3 * time.Second: {{Kind: checker.KindConflict, Witness: answered}},
+		0:               {{Kind: checker.KindLogLost, Witness: answered}, {Kind: checker.KindConflict, Witness: append(answered, checker.Witness{})}},
+	} {
+		for _, a := range anomalies {
+			if got := proofEnd(a); got != want {
+				t.Errorf("%s with %d operations: got %v", a.Kind, len(a.Witness), got)
+			}
 		}
 	}
 }

@@ -45,18 +45,25 @@ func firstProofTime(s Symptom, r *policy.Ruling) (first time.Duration) {
 			first = millisToDuration(*incident.FromMS)
 		}
 		for _, a := range f.Verdict.Anomalies {
-			var last time.Duration
-			for _, w := range a.Witness {
-				if w.ReturnMS != nil {
-					last = max(last, millisToDuration(*w.ReturnMS))
-				}
-			}
+			last := proofEnd(a)
 			if slices.Contains(f.Kinds, a.Kind) && (s.Cause == "" || s.Cause == runcheck.CauseOfDivergence(&a)) && last > 0 && (first == 0 || last < first) {
 				first = last
 			}
 		}
 	}
 	return first
+}
+
+// proofEnd returns when an anomaly had certainly happened, or 0 if its witness does not tell. A write that the system's log
+// lacks was lost at some time after its answer, and a write without an answer may take effect at any time.
+func proofEnd(a checker.Anomaly) (last time.Duration) {
+	for _, w := range a.Witness {
+		if w.ReturnMS == nil || a.Kind == checker.KindLogLost {
+			return 0
+		}
+		last = max(last, millisToDuration(*w.ReturnMS))
+	}
+	return last
 }
 
 // healTimeAfter returns when the faults around a moment had ended. Servers log most while they recover.
