@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/runs"
@@ -194,13 +195,11 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	} else if slices.Equal(d.Places, []systems.Place{systems.Connected}) && own == nil && !adopts {
 		return nil // the nodes always belong to somebody else
 	}
-	var names []string
 	shapes := Shapes(x.System)
-	for _, f := range nemesis.Catalog(nemesis.Settings{Own: own}) {
-		if slices.ContainsFunc(shapes, func(s systems.Shape) bool { return f.Available(s) == nil }) {
-			names = append(names, f.Name())
-		}
+	isPossible := func(f nemesis.Fault) bool {
+		return slices.ContainsFunc(shapes, func(s systems.Shape) bool { return f.Available(s) == nil })
 	}
+	names := xslices.ConvertAll(xslices.Filter(nemesis.Catalog(nemesis.Settings{Own: own}), isPossible), nemesis.Fault.Name)
 	all := []systems.Setting{
 		{Name: "faults", Usual: true, To: &x.Faults, Given: &x.given.faults, Places: ours, Usage: faultsUsage(d.Name, names, own), Such: names},
 		{Name: "fault-every", To: &x.FaultEvery, Given: &x.given.faultEvery, Places: ours, Beside: "faults", Unsaid: true,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
 )
@@ -28,10 +29,7 @@ func ReadFile(path string) (x Experiment, err error) {
 	}
 	x.Pods = strings.Join(s.Pods(), "\n")
 	settings := x.Settings()
-	var names []string
-	for _, setting := range settings {
-		names = append(names, setting.Name)
-	}
+	names := xslices.ConvertAll(settings, func(setting systems.Setting) string { return setting.Name })
 	for _, g := range s.Given() {
 		i := slices.IndexFunc(settings, func(s systems.Setting) bool { return s.Name == g.Name })
 		if i < 0 {

@@ -11,15 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/guest"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/pods"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Shapes returns the shapes that a system may have: one for each of its places, and one for
 // containers or pods of the user.
 func Shapes(s systems.System) (all []systems.Shape) {
-	for _, p := range s.Describe().Places {
-		all = append(all, systems.ShapeIn(s, p))
-	}
+	all = xslices.ConvertAll(s.Describe().Places, func(p systems.Place) systems.Shape { return systems.ShapeIn(s, p) })
 	if g, ok := guest.BuiltIn(s, 0); ok {
 		all = append(all, pods.Deployment{Guest: g}.Describe().Shape)
 	}

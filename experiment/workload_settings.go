@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -23,11 +24,8 @@ func (x *Experiment) workloadSettings(name string) []systems.Setting {
 	return append(pathSettings(x), brokerSettings(x)...)
 }
 
-func workloadTexts(names []string) (texts []string) {
-	for _, name := range names {
-		texts = append(texts, name+" ("+load.Named(name).About+")")
-	}
-	return texts
+func workloadTexts(names []string) []string {
+	return xslices.ConvertAll(names, func(name string) string { return name + " (" + load.Named(name).About + ")" })
 }
 
 func pathSettings(x *Experiment) []systems.Setting {
@@ -36,8 +34,9 @@ func pathSettings(x *Experiment) []systems.Setting {
 	if i := slices.IndexFunc(workloads, movesLeaders); i >= 0 && len(paths) == 1 { // which leaves nothing to choose
 		paths = workloads[i].Paths
 	}
+	names := xslices.ConvertAll(paths, func(p systems.Path) string { return p.Name })
 	return []systems.Setting{
-		{Name: "read", To: &x.Read, Given: &x.given.read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(paths)},
+		{Name: "read", To: &x.Read, Given: &x.given.read, Usage: "read paths to test, separated by commas, or all: " + systems.Either(names)},
 		{Name: "require", To: &x.Require, Given: &x.given.require, Usage: "consistency `level` to require of the read paths, such as sequential (default: the promise of each)"},
 	}
 }
@@ -50,14 +49,6 @@ func keySettings(x *Experiment) []systems.Setting {
 		{Name: "op-timeout", To: &x.Timeout, Given: &x.given.timeout, Usage: "how long a client waits for an answer"},
 		{Name: "write-once", To: &x.WriteOnce, Given: &x.given.writeOnce, Usage: "write the registers in turn, so that with enough --keys no write hides the loss of another"},
 	}...)
-}
-
-func pathTexts(paths []systems.Path) string {
-	var names []string
-	for _, p := range paths {
-		names = append(names, p.Name)
-	}
-	return systems.Either(names)
 }
 
 func logSettings(x *Experiment) []systems.Setting {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file lists all faults, and parses the value of --faults.
@@ -75,17 +77,7 @@ var extendedFaults = sync.OnceValue(func() (all []Fault) {
 // Names lists the names of the basic faults.
 func Names() []string { return faultNames(All(Settings{})) }
 
-func faultNames(faults []Fault) (names []string) {
-	for _, f := range faults {
-		names = append(names, f.Name())
-	}
-	return names
-}
-
-// filterFaults returns the faults for which keep is true. It modifies its argument.
-func filterFaults(faults []Fault, keep func(Fault) bool) []Fault {
-	return slices.DeleteFunc(faults, func(f Fault) bool { return !keep(f) })
-}
+func faultNames(faults []Fault) []string { return xslices.ConvertAll(faults, Fault.Name) }
 
 // Summary lists the names of faults for a help text. To stay short, it names each target other than
 // the default ones only once, at the end:

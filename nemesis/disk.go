@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -125,13 +126,9 @@ func (b brokenDisks) heal() {
 }
 
 // affectedNodes returns the nodes that have made a system call which the fault affected.
-func (b brokenDisks) affectedNodes() (nodes []string) {
-	for _, d := range b {
-		if d.affectedCalls() > 0 {
-			nodes = append(nodes, d.node)
-		}
-	}
-	return nodes
+func (b brokenDisks) affectedNodes() []string {
+	affected := xslices.Filter(b, func(d brokenDisk) bool { return d.affectedCalls() > 0 })
+	return xslices.ConvertAll(affected, func(d brokenDisk) string { return d.node })
 }
 
 // awaitSync waits until one of the nodes reaches its nth sync of a file that matches pattern. That

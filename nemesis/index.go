@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -120,11 +121,10 @@ func Index(faults []Fault) (entries []Entry) {
 }
 
 // TargetIndex returns an entry for each target that does not depend on roles such as broker.
-func TargetIndex() (entries []Entry) {
-	for _, t := range slices.Concat(usualTargets, furtherTargets) {
-		entries = append(entries, Entry{Name: string(t.name), About: targetDescriptions[t.name]})
-	}
-	return entries
+func TargetIndex() []Entry {
+	return xslices.ConvertAll(slices.Concat(usualTargets, furtherTargets), func(t target) Entry {
+		return Entry{Name: string(t.name), About: targetDescriptions[t.name]}
+	})
 }
 
 // RoleIndex returns an entry for each role, such as broker, that one of the faults is aimed at. It

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -377,22 +378,15 @@ func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
 }
 
 // disruptionsInForce returns the faults that have not ended yet. The caller must hold p.mu.
-func (p *injector) disruptionsInForce() (all []Disruption) {
-	for _, f := range p.unhealed {
-		if f.endedAt.IsZero() {
-			all = append(all, f.Disruption)
-		}
-	}
-	return all
+func (p *injector) disruptionsInForce() []Disruption {
+	inForce := xslices.Filter(p.unhealed, func(f *activeFault) bool { return f.endedAt.IsZero() })
+	return xslices.ConvertAll(inForce, func(f *activeFault) Disruption { return f.Disruption })
 }
 
 // notifyWatcher passes a description of all unhealed faults to Nemesis.Watch. The caller must hold
 // p.mu.
 func (p *injector) notifyWatcher() {
-	var what []string
-	for _, f := range p.unhealed {
-		what = append(what, f.What)
-	}
+	what := xslices.ConvertAll(p.unhealed, func(f *activeFault) string { return f.What })
 	if p.Watch != nil {
 		p.Watch(strings.Join(what, "; "))
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -94,12 +95,7 @@ func (n *Nemesis) anyLeadsKey(nodes []string) bool {
 	if n.KeyLeaders == nil {
 		return false
 	}
-	for _, leader := range n.KeyLeaders() {
-		if slices.Contains(nodes, leader) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(slices.Collect(maps.Values(n.KeyLeaders())), func(leader string) bool { return slices.Contains(nodes, leader) })
 }
 
 // addKeyLeaderFaults appends, for each fault at the cluster's leader, the same action at the leader
@@ -108,7 +104,7 @@ func (s Settings) addKeyLeaderFaults(faults []Fault) []Fault {
 	if s.Shape == nil || !s.Shape.KeyLeaders {
 		return faults
 	}
-	return append(faults, filterFaults(Catalog(s), func(candidate Fault) bool {
+	return append(faults, xslices.Filter(Catalog(s), func(candidate Fault) bool {
 		return candidate.target == AtKeyLeader &&
 			slices.ContainsFunc(faults, func(f Fault) bool { return f.target == AtLeader && f.Action() == candidate.Action() })
 	})...)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -106,10 +107,7 @@ func onLinks(c systems.Cluster, links []link, targets []string, what string, do 
 			before, _ = held(c, links)
 			err := broken.each(c.Links(), func(l link) error { return do(c.Links(), l.from, l.to) })
 			if watch := systems.LinkAbilitiesOf(c.Links()).WatchBypass; watch != nil && err == nil {
-				cut := make([]systems.Link, len(links))
-				for i, l := range links {
-					cut[i] = systems.Link{From: l.from, To: l.to}
-				}
+				cut := xslices.ConvertAll(links, func(l link) systems.Link { return systems.Link{From: l.from, To: l.to} })
 				broken.unwatch = watch(cut)
 			}
 			return err

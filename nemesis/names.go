@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -42,9 +43,9 @@ func (s Settings) matchFaults(word string, nameOf func(Fault) string) []Fault {
 	matches := func(f Fault) bool {
 		return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && f.isSelectableByPrefix())
 	}
-	found := filterFaults(All(s), matches)
+	found := xslices.Filter(All(s), matches)
 	if len(found) == 0 {
-		found = filterFaults(Catalog(s), matches)
+		found = xslices.Filter(Catalog(s), matches)
 	}
 	if i := slices.IndexFunc(found, func(f Fault) bool { return nameOf(f) == word }); i >= 0 {
 		return found[i : i+1]

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -107,9 +108,7 @@ func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader
 			}
 			node = withLeaderFirst(all, leaderName)[rank]
 		}
-		if !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
+		nodes = xslices.AppendNew(nodes, node)
 	}
 	return nodes, nil
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -251,7 +252,7 @@ func TestFaultsWaitForEvents(t *testing.T) {
 // hits the same nodes with another seed.
 func TestRandomScriptsHealAndRepeat(t *testing.T) {
 	shape := systems.ShapeOf(newFake(5))
-	faults := filterFaults(Catalog(Settings{}), func(f Fault) bool { return f.Available(shape) == nil })
+	faults := xslices.Filter(Catalog(Settings{}), func(f Fault) bool { return f.Available(shape) == nil })
 	for seed := range uint64(scale.Count(t, 300)) {
 		rng, text := rand.New(rand.NewPCG(seed, 0)), ""
 		for i := range 6 { // no two moments are close

@@ -74,11 +74,9 @@ func basicFault(name string) Fault {
 // fault's failover has been measured already. A kill would not measure the lease, since a closed
 // connection may release the leadership at once.
 func (s *Succession) withLeaseProbe(f Fault) []Fault {
-	if !f.action.expiresLeases {
-		return []Fault{f}
-	}
-	if probe := basicFault("isolate-leader"); s.failoverTimes[probe.name] == 0 {
-		return []Fault{probe, f}
+	const probe = "isolate-leader"
+	if f.action.expiresLeases && s.failoverTimes[probe] == 0 {
+		return []Fault{basicFault(probe), f}
 	}
 	return []Fault{f}
 }

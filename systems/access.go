@@ -247,10 +247,7 @@ func (c *Credentials) Login() string {
 	if c.User == "" && c.Password == "" {
 		return "clients did not log in; to do so, set --user and " + c.passwordFrom()
 	}
-	user := c.User
-	if user == "" {
-		user = "the default user"
-	}
+	user := cmp.Or(c.User, "the default user")
 	if c.Password == "" {
 		return fmt.Sprintf("clients logged in as %s, without a password; to use one, set %s", user, c.passwordFrom())
 	}

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
@@ -26,49 +26,33 @@ type Member interface {
 // finds a node by its name and passes calls on to it.
 type Members[K ~string, M Member] map[K]M
 
-func (m Members[K, M]) of(name string) (M, error) {
+func (m Members[K, M]) withMember(name string, do func(M) error) error {
 	member, ok := m[K(name)]
 	if !ok {
-		return member, fmt.Errorf("no node %q: expected one of %v", name, slices.Sorted(maps.Keys(m)))
+		return fmt.Errorf("no node %q: expected one of %v", name, slices.Sorted(maps.Keys(m)))
 	}
-	return member, nil
+	return do(member)
 }
 
 // Start runs a node again without waiting until it serves, which is up to the
 // cluster. It fails if the node is running.
 func (m Members[K, M]) Start(_ context.Context, name string) error {
-	member, err := m.of(name)
-	if err != nil {
-		return err
-	}
-	return member.Start()
+	return m.withMember(name, M.Start)
 }
 
 // Kill ends a node as kill -9 does. It fails if the node is not running.
 func (m Members[K, M]) Kill(ctx context.Context, name string) error {
-	member, err := m.of(name)
-	if err != nil {
-		return err
-	}
-	return member.Kill(ctx)
+	return m.withMember(name, func(member M) error { return member.Kill(ctx) })
 }
 
 // Pause stops a node's execution until Resume; its connections stay open.
 func (m Members[K, M]) Pause(_ context.Context, name string) error {
-	member, err := m.of(name)
-	if err != nil {
-		return err
-	}
-	return member.Pause()
+	return m.withMember(name, M.Pause)
 }
 
 // Resume continues a paused node. Resuming a node that is not paused is no error.
 func (m Members[K, M]) Resume(_ context.Context, name string) error {
-	member, err := m.of(name)
-	if err != nil {
-		return err
-	}
-	return member.Resume()
+	return m.withMember(name, M.Resume)
 }
 
 // Died reports which nodes ended by themselves, or nil if none did.
@@ -78,12 +62,7 @@ func (m Members[K, M]) Died() error { return Each(m, M.Died) }
 // names.
 func Each[K ~string, M any](m map[K]M, do func(M) error) error {
 	names := slices.Sorted(maps.Keys(m))
-	errs := make([]error, len(names))
-	var wg sync.WaitGroup
-	for i, name := range names {
-		wg.Go(func() { errs[i] = do(m[name]) })
-	}
-	wg.Wait()
+	errs := background.Map(names, func(name K) error { return do(m[name]) })
 	return errors.Join(errs...)
 }
 

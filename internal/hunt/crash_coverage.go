@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
@@ -30,12 +31,8 @@ func (c *Coverage) addPoint(p PointCoverage) {
 }
 
 func (c *Coverage) crashesAt(point nemesis.CrashPoint) int {
-	for _, p := range c.CrashPoints {
-		if p.CrashPoint == point {
-			return p.Kills + p.PowerLosses
-		}
-	}
-	return 0
+	p := xslices.Find(c.CrashPoints, func(p PointCoverage) bool { return p.CrashPoint == point })
+	return p.Kills + p.PowerLosses
 }
 
 // maxPointRows is how many rows the table of crash points has.

@@ -38,13 +38,9 @@ type route struct {
 }
 
 // faults returns the route's faults without their times, and marks those that are still in force at its end.
-func (r route) faults() (all []string) {
-	for _, line := range r.lines {
-		if !line.isAwait() {
-			all = append(all, fmt.Sprint(line.What, line.isInForceAt(r.ScriptTime)))
-		}
-	}
-	return all
+func (r route) faults() []string {
+	faults := xslices.Filter(r.lines, func(line Fault) bool { return !line.isAwait() })
+	return xslices.ConvertAll(faults, func(line Fault) string { return fmt.Sprint(line.What, line.isInForceAt(r.ScriptTime)) })
 }
 
 func (r route) isLike(other route) bool {
@@ -212,10 +208,7 @@ func (h *Hunt) learnPoints(t Trial, o *trialOutcome) {
 }
 
 func (h *Hunt) knownPoint(point nemesis.CrashPoint) *knownPoint {
-	if i := slices.IndexFunc(h.points, func(p *knownPoint) bool { return p.CrashPoint == point }); i >= 0 {
-		return h.points[i]
-	}
-	return nil
+	return xslices.Find(h.points, func(p *knownPoint) bool { return p.CrashPoint == point })
 }
 
 // visitsOf returns how often a point has been visited, with the visits that are under way.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/systems"
@@ -136,12 +137,7 @@ func describeTarget(target string) systems.Description {
 
 // workloadOf returns the workload of an experiment.
 func workloadOf(x lab.Experiment) systems.Workload {
-	for _, w := range x.System.Describe().Workloads {
-		if w.Name == x.Workload {
-			return w
-		}
-	}
-	return systems.Workload{}
+	return xslices.Find(x.System.Describe().Workloads, func(w systems.Workload) bool { return w.Name == x.Workload })
 }
 
 // pickFlags draws a flag for each choice.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -121,9 +122,8 @@ func logsBetween(log serverlog.Log, from, to time.Duration) string {
 	if leftOut > 0 {
 		title += fmt.Sprintf(", without the %d most common lines", leftOut)
 	}
-	var text []string
-	for _, l := range lines {
-		text = append(text, fmt.Sprintf("%.3f %s  %.*s", l.At.Seconds(), l.Node, width, l.Text))
-	}
+	text := xslices.ConvertAll(lines, func(l serverlog.Line) string {
+		return fmt.Sprintf("%.3f %s  %.*s", l.At.Seconds(), l.Node, width, l.Text)
+	})
 	return markdownSection(title, strings.Join(text, "\n"))
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
@@ -30,10 +31,7 @@ func (d *scheduleGenerator) firstStartFaults(x lab.Experiment) []systems.Choice 
 	if x.FirstStartFaults == nil || d.rng.IntN(2) == 0 {
 		return nil
 	}
-	var actions []string
-	for _, f := range d.crashFaults(nemesis.AtNode) {
-		actions = append(actions, f.Action())
-	}
+	actions := xslices.ConvertAll(d.crashFaults(nemesis.AtNode), nemesis.Fault.Action)
 	if choice := x.FirstStartFaults(actions); len(choice.Values) > 0 {
 		return []systems.Choice{choice}
 	}

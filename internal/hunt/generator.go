@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
@@ -201,13 +202,8 @@ func (d *scheduleGenerator) choosePool() {
 	d.pool = filterFaults(d.possible, func(f nemesis.Fault) bool { return slices.Contains(kinds, kindOf(f)) })
 }
 
-func filterFaults(faults []nemesis.Fault, test func(nemesis.Fault) bool) (some []nemesis.Fault) {
-	for _, f := range faults {
-		if test(f) {
-			some = append(some, f)
-		}
-	}
-	return some
+func filterFaults(faults []nemesis.Fault, test func(nemesis.Fault) bool) []nemesis.Fault {
+	return xslices.Filter(faults, test)
 }
 
 func (d *scheduleGenerator) deposingFaults() []nemesis.Fault {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -63,11 +64,8 @@ func (d *scheduleGenerator) slowDisks(length time.Duration) []Fault {
 const slowDisk = "slow-disk"
 
 // shuffledFollowers returns the roles of the followers in random order.
-func (d *scheduleGenerator) shuffledFollowers() (roles []string) {
-	for _, i := range d.rng.Perm(d.replicaCount() - 1) {
-		roles = append(roles, fmt.Sprint("follower-", 1+i))
-	}
-	return roles
+func (d *scheduleGenerator) shuffledFollowers() []string {
+	return xslices.ConvertAll(d.rng.Perm(d.replicaCount()-1), func(i int) string { return fmt.Sprint("follower-", 1+i) })
 }
 
 // followerStoppingFaults returns the faults that take a named follower away, and let it return with its data.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
@@ -192,10 +193,7 @@ func (o *trialOutcome) setAside(known lab.Ignored, r lab.Ended) {
 // addUnchecked makes findings of the crashes and the broken invariant of a run that has no verdict.
 func (o *trialOutcome) addUnchecked(r lab.Ended) {
 	run := r.Run
-	var crashed []checker.Crash
-	for _, c := range run.Info.Crashes {
-		crashed = append(crashed, checker.Crash(c))
-	}
+	crashed := xslices.ConvertAll(run.Info.Crashes, func(c runs.Crash) checker.Crash { return checker.Crash(c) })
 	o.symptoms = append(symptomsOfInvariant(r.Invariant), symptomsOfCrashes(crashed, nil)...)
 	if o.symptoms != nil {
 		o.markUnchecked(run)

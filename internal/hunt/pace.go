@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -42,19 +43,14 @@ func (p *measuredPace) fixedLeader() bool {
 }
 
 // countMissedFailovers returns how often a run awaited a failover, if faults at its leader never led to one.
-func countMissedFailovers(played []Fault, t *checker.Tested) (n int) {
+func countMissedFailovers(played []Fault, t *checker.Tested) int {
 	stayed := func(f checker.TestedFault) bool {
 		return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil && !*f.LeaderChanged
 	}
 	if len(t.LeaderChanges) > 0 || !slices.ContainsFunc(t.Faults, stayed) {
 		return 0
 	}
-	for _, line := range played {
-		if line.What == nemesis.FailedOver.Await() {
-			n++
-		}
-	}
-	return n
+	return xslices.Count(played, func(line Fault) bool { return line.What == nemesis.FailedOver.Await() })
 }
 
 func appendRecent(all []float64, more ...float64) []float64 {

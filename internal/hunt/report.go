@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/reports"
@@ -16,10 +17,7 @@ import (
 )
 
 func (c counts) String() string {
-	var all []string
-	for _, name := range slices.Sorted(maps.Keys(c)) {
-		all = append(all, fmt.Sprintf("%s (%d)", name, c[name]))
-	}
+	all := xslices.ConvertAll(slices.Sorted(maps.Keys(c)), func(name string) string { return fmt.Sprintf("%s (%d)", name, c[name]) })
 	return cmp.Or(strings.Join(all, ", "), "none")
 }
 
@@ -149,9 +147,7 @@ func (f *Finding) ShortSchedule() string {
 
 // NotTested returns sentences about what the trials could not test, and about the faults without effect.
 func (c *Coverage) NotTested() (lines []string) {
-	for _, line := range c.Gaps() {
-		lines = append(lines, strings.TrimSuffix(line, ".")+".")
-	}
+	lines = xslices.ConvertAll(c.Gaps(), func(line string) string { return strings.TrimSuffix(line, ".") + "." })
 	idle := c.ineffectiveKinds()
 	if len(idle) > 0 {
 		lines = append(lines, "These faults never took effect, so they were not tested:")

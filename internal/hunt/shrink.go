@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -193,12 +194,8 @@ func (s *shrinker) reproducesWith(t Trial) bool {
 
 // keepOnlyFaults returns a schedule without the faults that are not kept, and without the lines that await
 // something only for the removed faults.
-func keepOnlyFaults(lines, kept []Fault) (rest []Fault) {
-	for _, line := range lines {
-		if line.isAwait() || slices.Contains(kept, line) {
-			rest = append(rest, line)
-		}
-	}
+func keepOnlyFaults(lines, kept []Fault) []Fault {
+	rest := xslices.Filter(lines, func(line Fault) bool { return line.isAwait() || slices.Contains(kept, line) })
 	needed := func(i int) bool {
 		line := rest[i]
 		inForce := slices.ContainsFunc(rest[:i], func(f Fault) bool { return !f.isAwait() && f.At+f.For > line.At })

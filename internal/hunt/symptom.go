@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Symptom is what tells one finding from another.
@@ -45,14 +46,9 @@ var byKind = []string{"log", "coordination"}
 
 // knownStale reports whether a read path of a system is known not to be linearizable.
 func knownStale(system, path string) bool {
-	for _, w := range describeTarget(system).Workloads {
-		for _, p := range w.Paths {
-			if p.Name == path && p.KnownStale {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(describeTarget(system).Workloads, func(w systems.Workload) bool {
+		return slices.ContainsFunc(w.Paths, func(p systems.Path) bool { return p.Name == path && p.KnownStale })
+	})
 }
 
 // Diverged reports whether no single order explains what clients saw.

@@ -151,17 +151,6 @@ func (m *merger) forget(process int) {
 	}
 }
 
-// wanted returns the leader that a write requested.
-func wanted(e *histories.Event) int64 {
-	for _, f := range e.Extra {
-		if f.Name == "target" {
-			n, _ := f.Value.AsInt()
-			return n
-		}
-	}
-	return 0
-}
-
 // placed is an event to be inserted at a time.
 type placed struct {
 	at    int64

@@ -24,7 +24,7 @@ func OffsetsBehind(events []histories.Event, truth []protocol.Change) map[string
 			asked[e.Process.Client] = e.Time
 			continue
 		}
-		at, ok := offsetOf(e)
+		at, ok := intField(e, "offset") // of the last record applied
 		if !ok {
 			continue
 		}
@@ -33,10 +33,10 @@ func OffsetsBehind(events []histories.Event, truth []protocol.Change) map[string
 	return worst
 }
 
-// offsetOf returns the offset in an answer: that of the last record applied.
-func offsetOf(e *histories.Event) (int64, bool) {
+// intField returns the number in an extra field of an event, and false if there is none.
+func intField(e *histories.Event, name string) (int64, bool) {
 	for _, f := range e.Extra {
-		if f.Name == "offset" {
+		if f.Name == name {
 			return f.Value.AsInt()
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -99,9 +100,7 @@ func groupReadsByPartition(events []histories.Event, truth []protocol.Change) ma
 			p = &partitionReads{leaders: map[int32][]int32{}, committed: map[leaderInEpoch]bool{}}
 			partitions[key] = p
 		}
-		if !slices.Contains(p.leaders[epoch], leader) {
-			p.leaders[epoch] = append(p.leaders[epoch], leader)
-		}
+		p.leaders[epoch] = xslices.AppendNew(p.leaders[epoch], leader)
 		p.lastEpoch = max(p.lastEpoch, epoch)
 		return p
 	}

@@ -24,7 +24,8 @@ func Move(p protocol.Partition, do Action, target int32) histories.Event {
 
 // Elects reports whether Move has made an event. If that asks for an election, it also returns the broker, and else 0.
 func Elects(e *histories.Event) (target int32, isMove bool) {
-	target = int32(wanted(e))
+	requestedLeader, _ := intField(e, "target")
+	target = int32(requestedLeader)
 	if target != 0 && slices.Contains(e.Extra, Move(protocol.Partition{}, Elect, target).Extra[0]) {
 		return target, true
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -101,9 +102,5 @@ func moved(logs []int) []histories.Field {
 }
 
 func numbers(logs []int) histories.Value {
-	all := make([]histories.Value, len(logs))
-	for i, n := range logs {
-		all[i] = histories.Int(int64(n))
-	}
-	return histories.List(all...)
+	return histories.List(xslices.ConvertAll(logs, func(n int) histories.Value { return histories.Int(int64(n)) })...)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -192,13 +193,8 @@ func (w *Workload) writers() []workloads.Agent {
 
 // finalPaths lists the paths that have clients of their own for the final reads.
 func (w *Workload) finalPaths() []string {
-	paths := []string{w.options.Final}
-	for _, p := range w.options.Caches {
-		if p != w.options.Final && slices.Contains(w.options.Paths, p) {
-			paths = append(paths, p)
-		}
-	}
-	return paths
+	caches := xslices.Filter(w.options.Caches, func(p string) bool { return p != w.options.Final && slices.Contains(w.options.Paths, p) })
+	return append([]string{w.options.Final}, caches...)
 }
 
 // Load sends operations until stop is closed. When ctx is done it abandons those in

@@ -197,8 +197,7 @@ func getSoftware(ctx context.Context, w io.Writer, wanted []string, software []s
 
 // whyMissing adds to a finding why the software is missing, and how to get it.
 func whyMissing(f finding, err error) finding {
-	var missing *packages.MissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*packages.MissingError](err); ok {
 		f.Note, f.Get = fmt.Sprintf("%s not found (%s)", missing.What, missing.Looked), missing.Get
 	} else if err != nil {
 		f.Note = err.Error()
@@ -217,8 +216,7 @@ func FindDocker(ctx context.Context, all []systems.System) finding {
 	engine, err := docker.Connect(ctx)
 	if err != nil {
 		f.Note = err.Error()
-		var absent *docker.AbsentError
-		if errors.As(err, &absent) {
+		if absent, ok := errors.AsType[*docker.AbsentError](err); ok {
 			f.Where, f.Note = absent.Host, fmt.Sprintf("not usable at %s: %v", absent.Host, absent.Err)
 		}
 		if errors.Is(err, fs.ErrPermission) { // there is one, and the error has the remedy

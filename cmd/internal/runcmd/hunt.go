@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/servers"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
@@ -242,10 +243,8 @@ func runHunt(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, asJSON bool) e
 // flagsOfTrials returns the flags that pass the value of a setting on to each trial. A repeatable
 // setting needs one flag for each value.
 func flagsOfTrials(s systems.Setting) (flags []hunt.Flag) {
-	for _, value := range cli.RepeatedValues(s) {
-		flags = append(flags, hunt.Flag{Name: s.Name, Value: value})
-	}
-	if flags == nil {
+	flags = xslices.ConvertAll(cli.RepeatedValues(s), func(value string) hunt.Flag { return hunt.Flag{Name: s.Name, Value: value} })
+	if len(flags) == 0 {
 		return []hunt.Flag{{Name: s.Name, Value: s.String()}}
 	}
 	return flags

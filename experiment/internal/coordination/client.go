@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/tree"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -209,10 +210,7 @@ func (c *client) readFolder(ctx context.Context, folder string) systems.Outcome 
 	if c.role == tree.Observer && c.rng.IntN(stayLength) == 0 {
 		c.session.Move()
 	}
-	var children []histories.Value
-	for _, name := range slices.Sorted(slices.Values(l.Children)) {
-		children = append(children, histories.String(name))
-	}
+	children := xslices.ConvertAll(slices.Sorted(slices.Values(l.Children)), histories.String)
 	answer := append(c.inSession(), namedField("zxid", histories.Int(l.Zxid)), namedField("children", histories.List(children...)))
 	if l.Watched {
 		answer = append(answer, namedField("notified", histories.Bool(l.Notified)))

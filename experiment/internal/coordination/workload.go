@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/internal/driving/tree"
 	"github.com/stalemate-io/stalemate/systems"
@@ -80,10 +81,7 @@ func undrawnOperation(*rand.Rand) systems.Op { return systems.Op{Conditional: tr
 
 // Load sends operations until stop is closed. When ctx is done it abandons the operations in progress.
 func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
-	var agents []workloads.Agent
-	for _, c := range w.clients {
-		agents = append(agents, c.Agent)
-	}
+	agents := xslices.ConvertAll(w.clients, func(c *client) workloads.Agent { return c.Agent })
 	w.load.Run(ctx, stop, agents)
 }
 

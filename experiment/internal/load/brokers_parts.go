@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads/data"
@@ -101,9 +102,6 @@ func (c *brokerWorkload) followPartitions() (end func()) {
 	if len(c.produced) == 0 {
 		return func() {}
 	}
-	var keys []histories.Value
-	for _, p := range c.produced {
-		keys = append(keys, histories.String(p.String()))
-	}
+	keys := xslices.ConvertAll(c.produced, func(p protocol.Partition) histories.Value { return histories.String(p.String()) })
 	return roles.FollowKeys(c.Recorder, keys, roles.OfTopic(c.topic, len(c.moved)))
 }

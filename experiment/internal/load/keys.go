@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -28,14 +29,11 @@ const (
 // KeyOptions returns the settings that all workloads on keys have; writes is the fraction
 // of the operations that write.
 func (s *Spec) KeyOptions(writes float64) workloads.Options {
-	o := workloads.Options{
+	return workloads.Options{
 		Keys: s.Keys, Clients: s.Clients, Rate: s.Rate, Writes: writes,
 		Seed: uint64(s.Seed), Timeout: s.Timeout, Settle: s.Settle, Writers: s.Offer.Writers, WritePath: s.Offer.WritePath,
+		Paths: xslices.ConvertAll(s.Paths, func(path systems.Path) string { return path.Name }),
 	}
-	for _, path := range s.Paths {
-		o.Paths = append(o.Paths, path.Name)
-	}
-	return o
 }
 
 // registerOptions returns the settings of the registers.

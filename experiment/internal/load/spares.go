@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/failover"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -38,12 +39,8 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 	if !ok || !k.NeedsSpares {
 		return nil
 	}
-	var paths []string
-	for _, path := range k.Paths {
-		if !path.Cached {
-			paths = append(paths, path.Name)
-		}
-	}
+	uncached := xslices.Filter(k.Paths, func(path systems.Path) bool { return !path.Cached })
+	paths := xslices.ConvertAll(uncached, func(path systems.Path) string { return path.Name })
 	keys, ok := k.keys.(systems.Keys)
 	if !ok {
 		return errors.New("the system has no keys")

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -20,12 +21,8 @@ func (p *Plan) Declarations() (events []histories.Event) {
 	if len(names) > 0 {
 		events = append(events, histories.Guarantees(names...))
 	}
-	var perKey []string
-	for _, path := range p.Work.Offer.Paths {
-		if path.OrderedPerKey {
-			perKey = append(perKey, path.Name)
-		}
-	}
+	ordered := xslices.Filter(p.Work.Offer.Paths, func(path systems.Path) bool { return path.OrderedPerKey })
+	perKey := xslices.ConvertAll(ordered, func(path systems.Path) string { return path.Name })
 	if len(perKey) > 0 {
 		events = append(events, histories.OrderedPerKey(perKey...))
 	}

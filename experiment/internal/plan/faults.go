@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -186,9 +187,7 @@ func (p *Plan) HasFaults() bool { return len(p.Windows)+len(p.Script) > 0 }
 
 // PossibleFaults lists the faults that the run may inject.
 func (p *Plan) PossibleFaults() (all []nemesis.Fault) {
-	for _, w := range p.Windows {
-		all = append(all, w.Fault)
-	}
+	all = xslices.ConvertAll(p.Windows, func(w nemesis.Window) nemesis.Fault { return w.Fault })
 	if p.Pace != nil { // it may have time for more than the windows
 		all = append(all, p.Pace.Faults...)
 	}
@@ -204,10 +203,7 @@ func (p *Plan) PossibleFaults() (all []nemesis.Fault) {
 
 // Hardware returns what the nodes must be started with for the faults that may be injected.
 func (p *Plan) Hardware() systems.Hardware {
-	var used []string
-	for _, f := range p.PossibleFaults() {
-		used = append(used, f.Action())
-	}
+	used := xslices.ConvertAll(p.PossibleFaults(), nemesis.Fault.Action)
 	for _, step := range p.Script {
 		used = append(used, step.Event())
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -245,12 +246,7 @@ func (p *Plan) checkEngine() error {
 
 // workloadOf returns a workload as the system describes it. It is zero if the system has no such one.
 func workloadOf(s systems.System, name string) systems.Workload {
-	for _, w := range s.Describe().Workloads {
-		if w.Name == name {
-			return w
-		}
-	}
-	return systems.Workload{}
+	return xslices.Find(s.Describe().Workloads, func(w systems.Workload) bool { return w.Name == name })
 }
 
 // ShapeUnder returns what can be broken in a cluster of some shape under a workload.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 )
 
@@ -79,10 +80,7 @@ func nodesDown(ctx context.Context, signs []signOfLife) []checker.Note {
 			return nil
 		}
 	}
-	var nodes []string
-	for _, s := range signs {
-		nodes = append(nodes, s.node)
-	}
+	nodes := xslices.ConvertAll(signs, func(s signOfLife) string { return s.node })
 	slices.Sort(nodes)
 	return folder.Notes(checker.CodeNodesDown, "down at the end, with no fault in force: "+strings.Join(slices.Compact(nodes), ", ")+"; look in the nodes' logs for why")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"
@@ -60,9 +61,7 @@ func crashedNodes(err error, down []runs.NotRestarted) (all []runs.Crash) {
 			continue
 		}
 		c := runs.Crash{Node: dead.Node, Exit: exitOf(dead), Line: dead.Line}
-		if i := slices.IndexFunc(down, func(n runs.NotRestarted) bool { return n.Node == dead.Node }); i >= 0 {
-			c.Fault = down[i].Fault
-		}
+		c.Fault = xslices.Find(down, func(n runs.NotRestarted) bool { return n.Node == dead.Node }).Fault
 		all = append(all, c)
 	}
 	return all

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
@@ -25,9 +26,7 @@ func (l *shutdownLog) noteTimeout(fault string, timeout *systems.ShutdownTimeout
 	defer l.mu.Unlock()
 	text := fmt.Sprintf("%v, during %s. Its log shows whether its shutdown hung, or the signal never reached the server", timeout, fault)
 	warning := checker.Note{Code: checker.CodeShutdownTimeout, Text: text}
-	if !slices.Contains(l.timeouts, warning) {
-		l.timeouts = append(l.timeouts, warning)
-	}
+	l.timeouts = xslices.AppendNew(l.timeouts, warning)
 }
 
 // noteRoll is nemesis.Nemesis.Rolled.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -49,15 +50,7 @@ func (r *activeRun) isPromiseBroken(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	if isFinal(v) {
-		return true
-	}
-	for _, path := range v.Paths {
-		if isFinal(path) {
-			return true
-		}
-	}
-	return false
+	return isFinal(v) || slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), isFinal)
 }
 
 // isFinal reports whether a verdict has a violation that nothing can explain that happens later.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // renderSummary returns the tables of the published page, which have a row for each group.
@@ -81,12 +82,8 @@ func timeToFind(tries []huntResult) (time.Duration, bool) {
 }
 
 // findingTimes returns the times of the findings that came within their limits, the shortest first.
-func findingTimes(tries []huntResult) (times []time.Duration) {
-	for _, t := range tries {
-		if t.foundInTime() {
-			times = append(times, t.After)
-		}
-	}
+func findingTimes(tries []huntResult) []time.Duration {
+	times := xslices.ConvertAll(xslices.Filter(tries, huntResult.foundInTime), func(t huntResult) time.Duration { return t.After })
 	slices.Sort(times)
 	return times
 }
@@ -147,13 +144,10 @@ func totalEffort(tries []huntResult) (faults int, searched time.Duration) {
 
 // symptomCells returns what the tries found, also past their limits, as text for a cell.
 func symptomCells(tries []huntResult) []string {
-	var all []string
-	for _, t := range tries {
-		if t.Symptom != "" {
-			all = append(all, strings.NewReplacer("|", `\|`, "\n", " ").Replace(logTime.ReplaceAllString(t.Symptom, "")))
-		}
-	}
-	return all
+	withSymptom := xslices.Filter(tries, func(t huntResult) bool { return t.Symptom != "" })
+	return xslices.ConvertAll(withSymptom, func(t huntResult) string {
+		return strings.NewReplacer("|", `\|`, "\n", " ").Replace(logTime.ReplaceAllString(t.Symptom, ""))
+	})
 }
 
 func formatSeconds(d time.Duration) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
@@ -73,13 +74,8 @@ func (r results) forSubject(s subject) []huntResult {
 }
 
 // ofTried returns the results of each of the subjects that has any.
-func (r results) ofTried(subjects []subject) (tried [][]huntResult) {
-	for _, s := range subjects {
-		if tries := r.forSubject(s); len(tries) > 0 {
-			tried = append(tried, tries)
-		}
-	}
-	return tried
+func (r results) ofTried(subjects []subject) [][]huntResult {
+	return xslices.Filter(xslices.ConvertAll(subjects, r.forSubject), func(tries []huntResult) bool { return len(tries) > 0 })
 }
 
 func readResults(file string) (results, error) {

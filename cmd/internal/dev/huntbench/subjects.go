@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/toys"
@@ -92,13 +93,10 @@ func isZooKeeper2354(s hunt.Symptom) bool {
 // withoutPowerLoss returns the faults that a hunt draws by default, except power losses. ZooKeeper 3.9.5
 // does not survive power losses: see the reports in docs/findings.
 func withoutPowerLoss() string {
-	var names []string
-	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
-		if !f.OnRequest() && !f.Traits().Any(histories.CutsPower) {
-			names = append(names, f.Name())
-		}
-	}
-	return strings.Join(names, ",")
+	faults := xslices.Filter(nemesis.Catalog(nemesis.Settings{}), func(f nemesis.Fault) bool {
+		return !f.OnRequest() && !f.Traits().Any(histories.CutsPower)
+	})
+	return strings.Join(xslices.ConvertAll(faults, nemesis.Fault.Name), ",")
 }
 
 // lateRetry reports whether a divergence of push may come from a push that arrived after its own retry,

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -28,11 +29,8 @@ const (
 )
 
 // Troubles lists the names of all that break something.
-func Troubles() (names []string) {
-	for _, f := range toys.Families() {
-		names = append(names, f.Name)
-	}
-	return names
+func Troubles() []string {
+	return xslices.ConvertAll(toys.Families(), func(f toys.Family) string { return f.Name })
 }
 
 // troubleNamed returns nil if there is no such trouble.

@@ -17,10 +17,12 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/internal/stored/repeat"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
@@ -64,11 +66,7 @@ func newTrial(p *plan.Plan, player *simfaults.Player) toys.Trial {
 		Warmup: warmupPeriod, Load: p.Load, Settle: p.Settle, Clients: p.Clients, Think: p.Think,
 	}
 	t.Seed = uint64(p.Seed)
-	for _, path := range t.Paths() {
-		if p.Work.Reads(string(path)) {
-			t.ReadPaths = append(t.ReadPaths, path)
-		}
-	}
+	t.ReadPaths = append(t.ReadPaths, xslices.Filter(t.Paths(), func(path protocol.ReadPath) bool { return p.Work.Reads(string(path)) })...)
 	trouble := troubleNamed(p.Trouble)
 	t.Schedule = func(k *toys.Cluster) []sim.Fault {
 		player.Start(k)
