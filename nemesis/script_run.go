@@ -184,11 +184,13 @@ func (p *injector) runInBackground(ctx, eventsCtx context.Context, step Step, be
 	}
 	for {
 		stopped, ok := errors.AsType[*nodesStoppedError](err)
-		if !ok || !sleepUntil(ctx, time.Now().Add(leaderPoll)) {
+		if !ok || ctx.Err() != nil || !sleepUntil(ctx, time.Now().Add(leaderPoll)) {
 			break
 		}
 		step.resolvedNodes = stopped.nodes
-		f, err = p.beginStep(ctx, step, "")
+		if f, err = p.beginStep(ctx, step, ""); errors.Is(err, errRunEnded) {
+			err = stopped // which is why it did not begin in time
+		}
 	}
 	if err != nil {
 		p.reportMissedStep(step, err)
