@@ -134,10 +134,13 @@ func (p *injector) awaitState(ctx context.Context, step Step) (reached bool) {
 	}
 	expired := p.waitForState(ctx, step.awaits, limit)
 	done(expired)
-	if expired && step.awaits == Recovered {
+	switch {
+	case expired && step.awaits == Triggered:
+		p.reportMissedStep(step, errors.New(`the fault did not begin at its event, so nothing ran until the next "await recovery"`))
+	case expired && step.awaits == Recovered:
 		p.reportMissedStep(step, ErrNotRecovered)
 		p.stop()
-	} else if step.awaits == Recovered {
+	case step.awaits == Recovered:
 		p.killedTerm.Store(0)
 	}
 	return !expired

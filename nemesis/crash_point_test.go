@@ -76,6 +76,7 @@ func playOnDisks(t *testing.T, text string, reached func(PointReached)) (*watche
 	p.Nemesis = Nemesis{
 		Cluster: c, Script: script, Rand: rand.New(rand.NewPCG(1, 2)), Elections: &Elections{}, Reached: reached,
 		Played: func(s Step) { p.played = append(p.played, s) }, Note: func(histories.Event) {},
+		Missed: func(why string) { p.missed = append(p.missed, why) },
 	}
 	p.elect("n3")
 	go func() { p.done <- p.Run(t.Context()) }()
@@ -132,6 +133,9 @@ at 61s for 1s pause-node n3`
 		c.do("n1", "rename a")
 		wantBroken(t, c, 2*time.Second, "n1 killed,n3 killed")
 		p.healed(t, c.strict)
+		if p.missed != nil {
+			t.Errorf("missed %q", p.missed)
+		}
 	})
 	synctest.Test(t, func(t *testing.T) {
 		c, p := playOnDisks(t, text, nil)
@@ -139,6 +143,10 @@ at 61s for 1s pause-node n3`
 		p.healed(t, c.strict)
 		if got := p.played.String(); strings.Contains(got, "kill") {
 			t.Errorf("played\n%s", got)
+		}
+		// Otherwise a replay that misses its point would look like a fixed bug.
+		if len(p.missed) != 1 || !strings.Contains(p.missed[0], ":3: await event") {
+			t.Errorf("missed %q", p.missed)
 		}
 	})
 }

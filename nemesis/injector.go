@@ -74,6 +74,7 @@ type injector struct {
 	begunCount      int  // faults that have begun so far
 	failedToRecover bool // the script has ended with ErrNotRecovered
 	errs            []error
+	lastWaiting     map[string]chan struct{} // see beginOnceRunning
 }
 
 // activeFault is a fault whose targets have been chosen, from then until it is healed. The embedded

@@ -82,7 +82,7 @@ type Nemesis struct {
 func (n *Nemesis) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	p := &injector{Nemesis: n, start: time.Now(), stop: stop, beginLock: make(chan struct{}, 1)}
+	p := &injector{Nemesis: n, start: time.Now(), stop: stop, beginLock: make(chan struct{}, 1), lastWaiting: map[string]chan struct{}{}}
 	if n.Script != nil {
 		p.runScript(ctx)
 	} else {

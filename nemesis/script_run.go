@@ -182,15 +182,8 @@ func (p *injector) runInBackground(ctx, eventsCtx context.Context, step Step, be
 		f, err = p.beginAtEvent(ctx, eventsCtx, step)
 		began <- f != nil
 	}
-	for {
-		stopped, ok := errors.AsType[*nodesStoppedError](err)
-		if !ok || ctx.Err() != nil || !sleepUntil(ctx, time.Now().Add(leaderPoll)) {
-			break
-		}
-		step.resolvedNodes = stopped.nodes
-		if f, err = p.beginStep(ctx, step, ""); errors.Is(err, errRunEnded) {
-			err = stopped // which is why it did not begin in time
-		}
+	if stopped, ok := errors.AsType[*nodesStoppedError](err); ok {
+		f, err = p.beginOnceRunning(ctx, step, stopped)
 	}
 	if err != nil {
 		p.reportMissedStep(step, err)
@@ -200,6 +193,27 @@ func (p *injector) runInBackground(ctx, eventsCtx context.Context, step Step, be
 		heal := p.endFault(ctx, f)
 		heal()
 	}
+}
+
+// beginOnceRunning begins a step when its stopped nodes run again. Steps that wait for the same nodes keep their order.
+func (p *injector) beginOnceRunning(ctx context.Context, step Step, stopped *nodesStoppedError) (*activeFault, error) {
+	step.resolvedNodes = stopped.nodes
+	done := make(chan struct{})
+	defer close(done)
+	p.mu.Lock()
+	earlier := p.lastWaiting[fmt.Sprint(stopped.nodes)]
+	p.lastWaiting[fmt.Sprint(stopped.nodes)] = done
+	p.mu.Unlock()
+	if earlier != nil {
+		<-earlier
+	}
+	for ctx.Err() == nil && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
+		f, err := p.beginStep(ctx, step, "")
+		if _, isStopped := errors.AsType[*nodesStoppedError](err); !isStopped && !errors.Is(err, errRunEnded) {
+			return f, err
+		}
+	}
+	return nil, stopped
 }
 
 // beginAtEvent waits for a step's event, and begins its fault. It returns neither a fault nor an error if the

@@ -275,8 +275,7 @@ func TestRandomScriptsHealAndRepeat(t *testing.T) {
 				text = p.played.String()
 			})
 		}
-		// Two faults that wait for the same node may take it in either order.
-		if !slices.Equal(slices.Sorted(slices.Values(did[0])), slices.Sorted(slices.Values(did[1]))) {
+		if !slices.Equal(did[0], did[1]) {
 			t.Fatalf("seed %d: first %q, then %q", seed, did[0], did[1])
 		}
 	}

@@ -1,13 +1,13 @@
 package hunt
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -149,7 +149,7 @@ func (s Symptom) mayNeedCrashPoint() bool {
 
 // findingsLike returns the other findings whose symptom a finding repeats.
 func (s *State) findingsLike(f *Finding) []*Finding {
-	return slices.DeleteFunc(slices.Clone(s.Findings), func(g *Finding) bool { return g == f || !g.isRepeatedBy(f.Symptom) || g.Cause != f.Cause })
+	return xslices.Filter(s.Findings, func(g *Finding) bool { return g != f && g.isRepeatedBy(f.Symptom) && g.Cause == f.Cause })
 }
 
 // hasPointOf reports whether two findings have the same crash point, or both have none.
@@ -169,7 +169,10 @@ func (s *State) mergeIfSamePoint(_ context.Context, f *Finding) error {
 	}
 	alike[i].mergeVariants(f)
 	s.Findings = slices.DeleteFunc(s.Findings, func(g *Finding) bool { return g == f })
-	return cmp.Or(s.save(), os.RemoveAll(s.findingDir(f)))
+	if err := s.save(); err != nil {
+		return err
+	}
+	return os.RemoveAll(s.findingDir(f))
 }
 
 // shouldReplace reports whether a finding is a worse degree of another, on which no work would be lost.

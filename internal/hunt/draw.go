@@ -69,9 +69,6 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 		}
 		// The instances of an election keep it in their store, so faults of their disks would waste trials.
 		h.findDisks.Do(func() { h.disks = x.Workload != systems.ElectionWorkload && x.HasDisks(ctx) })
-		if h.disks && limit.crashMoves > 0 && shape.Nodes > maxNodesOfCrashTrial && attempt < smallClusterAttempts {
-			continue
-		}
 		shape.FixedLeader = shape.FixedLeader || h.pace.fixedLeader()
 		d := scheduleGenerator{disks: h.disks, syncs: h.disks && !h.isKindGivenUp(slowDisk), traits: h.traits, rng: rng, tried: h.tried, moves: h.moves}
 		h.pace.setTimes(&d, x.System.Describe().Usual)
@@ -86,6 +83,9 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 		}
 		t.reportsPoints = d.canVisitPoints()
 		if limit.crashMoves > 0 && t.reportsPoints {
+			if shape.Nodes > maxNodesOfCrashTrial && attempt < smallClusterAttempts {
+				continue
+			}
 			h.generateCrashTrial(&d, &t, limit.crashMoves)
 			return t, nil
 		}
