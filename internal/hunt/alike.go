@@ -103,7 +103,7 @@ type Variant struct {
 func (s *State) add(f *Finding) *Finding {
 	old := s.findingFor(f.Symptom)
 	f.Number = 0
-	if old != nil && f.CrashAt != nil {
+	if old != nil && (f.followsCrashAtPoint() || old.followsCrashAtPoint()) {
 		alike := s.findingsLike(f)
 		if i := slices.IndexFunc(alike, f.hasPointOf); i >= 0 {
 			old = alike[i]
@@ -152,10 +152,15 @@ func (s *State) findingsLike(f *Finding) []*Finding {
 	return xslices.Filter(s.Findings, func(g *Finding) bool { return g != f && g.isRepeatedBy(f.Symptom) && g.Cause == f.Cause })
 }
 
-// hasPointOf reports whether two findings have the same crash point, or both have none.
+// followsCrashAtPoint reports whether some crash at a point may have led to a finding, even if it is unknown which.
+func (f *Finding) followsCrashAtPoint() bool {
+	return f.mayNeedCrashPoint() && slices.ContainsFunc(f.Suspects, func(line Fault) bool { return crashOf(line) != nil })
+}
+
+// hasPointOf reports whether two findings have the same crash point, both have an unknown one, or both have none.
 func (f *Finding) hasPointOf(g *Finding) bool {
 	if f.CrashAt == nil || g.CrashAt == nil {
-		return f.CrashAt == g.CrashAt
+		return f.CrashAt == g.CrashAt && f.followsCrashAtPoint() == g.followsCrashAtPoint()
 	}
 	return f.CrashAt.CrashPoint == g.CrashAt.CrashPoint
 }

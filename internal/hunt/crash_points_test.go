@@ -120,6 +120,25 @@ func TestFindingsAreToldApartByTheirPointsWhichAreThenAvoided(t *testing.T) {
 	}
 }
 
+// Two bugs of ZooKeeper give one error: a hole that a power loss leaves in a log, and a gap that a leader sends.
+func TestAFindingWithoutAPointAndOneAfterSeveralDoNotHideEachOther(t *testing.T) {
+	crash := Fault{What: "kill-node on follower rename a after start"}
+	atPoint := Finding{Suspects: []Fault{crash}, CrashAt: crashOf(crash)}
+	afterSeveral := Finding{Suspects: []Fault{crash, {What: "kill-node on follower remove b after start"}, {What: "kill-all"}}}
+	without := Finding{Suspects: []Fault{{What: "isolate-leader"}}}
+	for _, order := range [][]Finding{{without, afterSeveral, atPoint}, {atPoint, without, afterSeveral}, {afterSeveral, atPoint, without}} {
+		var s State
+		for _, f := range slices.Concat(order, order) {
+			f.Symptom = Symptom{What: lostWrites}
+			f.Seen = 1
+			s.add(&f)
+		}
+		if len(s.Findings) != 3 || slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Seen != 2 }) {
+			t.Errorf("got %d findings, want 3 that were seen twice each", len(s.Findings))
+		}
+	}
+}
+
 func TestABugThatNeedsNoPointIsOneFindingAfterShrinking(t *testing.T) {
 	h, _ := fakeWithPoints(t, func(f Fault) bool { return f.What == "kill-all" })
 	h.ShrinkFor = 0

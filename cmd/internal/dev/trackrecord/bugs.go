@@ -143,4 +143,4 @@ type server struct{ system, version string }
 func (s server) name() string { return s.system + " survey" }
 
 // surveys are the current versions, on which no bug is expected.
-var surveys = []server{{"zookeeper", "3.9.5"}, {"etcd", "3.7.4"}, {"kafka-kraft", "4.4.0"}}
+var surveys = []server{{"zookeeper", "3.10.0"}, {"etcd", "3.7.5"}, {"kafka-kraft", "4.4.0"}}
