@@ -147,7 +147,11 @@ func (d *scheduleGenerator) visitMove(r route, nth int) []Fault {
 	at := r.ScriptTime + lead
 	isInForce := func(line Fault) bool { return line.isInForceAt(at) }
 	if then != onlyRestart && !slices.ContainsFunc(move, isInForce) {
-		move = append(move, d.otherFollowersAway(r.Node, at-lead, lead+timeStep)...)
+		away := at - lead
+		if len(move) > 0 { // an earlier kill could leave no majority for the route's own failover
+			away = max(away, move[len(move)-1].At)
+		}
+		move = append(move, d.otherFollowersAway(r.Node, away, at-away+timeStep)...)
 	}
 
 	// The wait begins just before the route's last change, which the node may answer at once. The clock then

@@ -26,6 +26,8 @@ const (
 	// missCost is for how many crashes a visit counts that has not reached its point, or has repeated a finding. Such a
 	// point would otherwise have the fewest crashes for ever.
 	missCost = 2
+	// unlikelyCost is after how many visits of the other points a point gets its first, if its routes rarely lead there.
+	unlikelyCost = 4
 )
 
 // A route is the beginning of a move, after which a node has passed a crash point.
@@ -46,6 +48,19 @@ func (r route) faults() []string {
 func (r route) isLike(other route) bool {
 	return slices.Equal(r.faults(), other.faults()) && slices.Equal(r.serverSettings, other.serverSettings)
 }
+
+// cost returns for how many visits it counts that a point has no better route.
+func (r route) cost() int {
+	switch {
+	case r.isExplored:
+		return 0
+	case xslices.Count(r.lines, Fault.hasEvent) == 1: // a crash at another point, which may reach a state that no single crash does
+		return 1
+	}
+	return unlikelyCost // most faults of other trials have nothing to do with the point, and several crashes rarely repeat
+}
+
+func (r route) isLikely() bool { return r.cost() < unlikelyCost }
 
 // A visit is the line of a trial that waits for a crash point, and the route that is to lead there.
 type visit struct {
@@ -134,6 +149,9 @@ func (p *knownPoint) addRoute(r route) {
 		return
 	}
 	all := append(p.routes, r)
+	if likely := xslices.Filter(all, route.isLikely); len(likely) > 0 {
+		all = likely
+	}
 	explored := xslices.Filter(all, func(r route) bool { return r.isExplored })
 	chance := xslices.Filter(all, func(r route) bool { return !r.isExplored })
 	slices.SortStableFunc(explored, func(a, b route) int { return cmp.Compare(a.Delay, b.Delay) })
@@ -184,11 +202,7 @@ func (h *Hunt) learnPoints(t Trial, o *trialOutcome) {
 		o.covered.addPoint(PointCoverage{CrashPoint: p.CrashPoint})
 		r := routeTo(reached, o.played, t.Flags)
 		r.isExplored = t.isCrashTrial && !slices.ContainsFunc(moveAt(t.Faults, reached.ScriptTime), Fault.awaitsEvent)
-		// A route through a crash at another point may reach a state that no single crash does. Most other faults have
-		// nothing to do with the point.
-		if r.isExplored || len(p.routes) == 0 || slices.ContainsFunc(r.lines, Fault.hasEvent) {
-			p.addRoute(r)
-		}
+		p.addRoute(r)
 	}
 	for _, line := range o.played { // which has a line with an event only if the event came
 		if c := crashOf(line); c != nil && c.PowerLoss {
@@ -226,8 +240,8 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 	for _, p := range points {
 		visits[p] = h.visitsOf(p)
 		visitsOfState[p.lastDurableOp()] += visits[p]
-		if !slices.ContainsFunc(p.routes, func(r route) bool { return r.isExplored }) { // it is harder to reach again
-			visits[p]++
+		if len(p.routes) > 0 {
+			visits[p] += p.routes[0].cost()
 		}
 	}
 	slices.SortStableFunc(points, func(a, b *knownPoint) int {
@@ -248,7 +262,7 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 
 // isCrashTrial reports whether the nth trial is one. Every other trial is, and two of three while some point is new.
 func (h *Hunt) isCrashTrial(n int) bool {
-	if slices.ContainsFunc(h.points, func(p *knownPoint) bool { return len(p.routes) > 0 && h.visitsOf(p) == 0 }) {
+	if slices.ContainsFunc(h.points, func(p *knownPoint) bool { return slices.ContainsFunc(p.routes, route.isLikely) && h.visitsOf(p) == 0 }) {
 		return n%3 != 2
 	}
 	return n%2 == 0 && len(h.points) > 0

@@ -173,6 +173,30 @@ func TestCrashTrialsHaveOnlyTheFaultsThatWereAskedFor(t *testing.T) {
 	}
 }
 
+func TestAVisitLeavesAMajorityForTheFailoverOfItsRoute(t *testing.T) {
+	deposed := route{lines: []Fault{{0, 5 * timeStep, "isolate-leader"}, {timeStep, time.Second, "await failover"}}}
+	deposed.PointReached = nemesis.PointReached{CrashPoint: syncPoint, Node: "follower-2", ScriptTime: 5 * timeStep}
+	drawsAll(t, "kill,isolate", false, func(d *scheduleGenerator) []Fault { return d.visitMove(deposed, 0) },
+		`^.*isolate-leader\n.*await failover\n.*kill-node follower-1\n.*kill-node on follower fsync c`)
+}
+
+func TestAnUnlikelyRouteGivesWayToALikelyOne(t *testing.T) {
+	crash := Fault{What: "kill-node on follower remove a after start"}
+	ofOtherTrial := route{lines: []Fault{{What: "fail-disk-all"}}}
+	afterOneCrash := route{lines: []Fault{crash}}
+	afterTwoCrashes := route{lines: []Fault{crash, crash}}
+	var p knownPoint
+	p.addRoute(ofOtherTrial)
+	if len(p.routes) != 1 {
+		t.Error("the only route was not kept")
+	}
+	p.addRoute(afterOneCrash)
+	p.addRoute(afterTwoCrashes)
+	if len(p.routes) != 1 || !p.routes[0].isLike(afterOneCrash) {
+		t.Errorf("kept %v", p.routes)
+	}
+}
+
 func TestARouteHasWhatCameBeforeItsPointInItsMove(t *testing.T) {
 	const s = time.Second
 	played := []Fault{

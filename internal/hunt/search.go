@@ -188,7 +188,10 @@ func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 		if j.stalled {
 			again.Faults = stallRetrySchedule(j.played)
 		}
-		r.doubted = append(r.doubted, &trialJob{Trial: again, number: j.number, doubted: true})
+		// Damaged data explains a stall, and the proof of a stall holds up all other trials for minutes.
+		if !slices.ContainsFunc(j.symptoms, func(s Symptom) bool { return s.mayNeedCrashPoint() && !s.isUnproven() }) {
+			r.doubted = append(r.doubted, &trialJob{Trial: again, number: j.number, doubted: true})
+		}
 		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.isRepeatedBy); len(j.symptoms) == 0 {
 			j.result = undecided
 			j.why = "it did not recover in time"

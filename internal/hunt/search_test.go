@@ -106,6 +106,19 @@ func TestFaultsWithoutEffectAreNamedAndGivenUp(t *testing.T) {
 	}
 }
 
+func TestAStallIsRepeatedUnlessDamagedDataExplainsIt(t *testing.T) {
+	for other, want := range map[string]bool{lostWrites: false, divergence: false, "not linearizable": true} {
+		h := fake(t.TempDir(), func(Trial) []Symptom { return []Symptom{{What: other}, {What: noRecovery}} })
+		h.ShrinkFor = 0
+		h.Repeat = 0
+		s, err := h.Run(t.Context())
+		must(t, err)
+		if got := s.findingFor(Symptom{What: noRecovery}) != nil; got != want || s.findingFor(Symptom{What: other}) == nil {
+			t.Errorf("with %s:\n%s", other, s.Summary(reports.TextOptions{}))
+		}
+	}
+}
+
 func TestNoRecoveryIsReportedOnlyIfAPatientRunAloneShowsIt(t *testing.T) {
 	for _, lasting := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
