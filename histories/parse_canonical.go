@@ -38,13 +38,13 @@ func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	s.literal(`,"f":`)
 	e.F = s.function(in)
 	if s.has(`,"key":`) {
-		e.Key = s.value(in)
+		e.Key = s.value(in, ',', "null")
 	}
 	s.literal(`,"value":`)
 	if d != nil && mayBeDraft(e) && s.draft(line, d) {
 		e.Value = Value{kind: ListKind, text: "[]"}
 	} else {
-		e.Value = s.value(in)
+		e.Value = s.value(in, ',', "null")
 	}
 	if s.has(`,"node":`) {
 		e.Node = in.string(s.text())
@@ -181,8 +181,8 @@ func plainLength(b []byte) int {
 	return n
 }
 
-// value reads null, an integer, a plain string, or a list of these.
-func (s *scanner) value(in *interner) Value {
+// value reads null, an integer, a plain string, or a list of these. JSON and EDN differ in the separator and in null.
+func (s *scanner) value(in *interner, separator byte, null string) Value {
 	if len(s.rest) == 0 {
 		s.ok = false
 		return Nil
@@ -191,11 +191,11 @@ func (s *scanner) value(in *interner) Value {
 	case c == '"':
 		return Value{kind: StringKind, text: in.string(s.text())}
 	case c == '[':
-		return s.list(in, ',', "null")
+		return s.list(in, separator, null)
 	case c-'0' <= 9:
 		return Int(s.integer())
 	}
-	s.literal("null")
+	s.literal(null)
 	return Nil
 }
 

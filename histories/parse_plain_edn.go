@@ -55,10 +55,10 @@ func (s *scanner) plainField(in *interner, e *Event) fieldSet {
 		}
 		return seenF
 	case "key":
-		e.Key = s.plainValue(in)
+		e.Key = s.value(in, ' ', "nil")
 		return seenKey
 	case "value":
-		e.Value = s.plainValue(in)
+		e.Value = s.value(in, ' ', "nil")
 		return seenValue
 	case "node":
 		e.Node = in.string(s.text())
@@ -106,22 +106,4 @@ func (s *scanner) keyword() []byte {
 	name := s.rest[1:i]
 	s.rest = s.rest[i:]
 	return name
-}
-
-// plainValue reads nil, an integer, a string, or a vector of these and of keywords.
-func (s *scanner) plainValue(in *interner) Value {
-	if len(s.rest) == 0 {
-		s.ok = false
-		return Nil
-	}
-	switch c := s.rest[0]; {
-	case c == '"':
-		return Value{kind: StringKind, text: in.string(s.text())}
-	case c == '[':
-		return s.list(in, ' ', "nil")
-	case c-'0' <= 9:
-		return Int(s.integer())
-	}
-	s.literal("nil")
-	return Nil
 }

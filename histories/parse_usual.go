@@ -43,11 +43,11 @@ func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 			mayDefer := d != nil && seen&seenType != 0 && mayBeDraft(e)
 			isDeferred := mayDefer && s.draft(line, d)
 			if !isDeferred {
-				e.Value = s.value(in)
+				e.Value = s.value(in, ',', "null")
 			}
 		case s.skipWithSpace(`"key":`):
 			field = seenKey
-			e.Key = s.value(in)
+			e.Key = s.value(in, ',', "null")
 		case s.skipWithSpace(`"node":`):
 			field = seenNode
 			e.Node = in.string(s.text())

@@ -238,7 +238,7 @@ func parsePlainEDNRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
 		if len(s.rest) > 0 && s.rest[0] == ':' {
 			f.Value = Keyword(in.string(s.keyword()))
 		} else {
-			f.Value = s.plainValue(in)
+			f.Value = s.value(in, ' ', "nil")
 		}
 		if !s.ok || e.hasExtra(f.Name) {
 			break
