@@ -182,11 +182,8 @@ func (r runner) shrinkFinding(ctx context.Context, s server, state *hunt.State, 
 
 // runHuntCommand begins or resumes a hunt, and interrupts it once enough reports true.
 func (r runner) runHuntCommand(ctx context.Context, s server, limit, shrinkFor time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
-	args := []string{"hunt", s.system, "--time", limit.String(), "--shrink-for", shrinkFor.String(), "--repeat", "0", "--policy", "none"}
-	if s.version != "" {
-		args = append(args, "--server-version", s.version)
-	}
-	c := exec.Command(r.program, args...)
+	c := exec.Command(r.program, "hunt", s.system, "--server-version", s.version,
+		"--time", limit.String(), "--shrink-for", shrinkFor.String(), "--repeat", "0", "--policy", "none")
 	c.Stderr = os.Stderr
 	return measure.Hunt(ctx, c, r.huntDir(s), enough)
 }

@@ -137,7 +137,7 @@ var bugs = []bug{
 	},
 }
 
-// server is a system in a version, or one of our own.
+// server is a system in a version.
 type server struct{ system, version string }
 
 func (s server) name() string { return s.system + " survey" }

@@ -96,7 +96,7 @@ func surveyTable(all results) string {
 	text := ""
 	for _, s := range surveys {
 		if r, ok := all[s.name()]; ok {
-			text += fmt.Sprintf("| %s | %v | %d | %.0f | %s |\n", strings.TrimSpace(s.system+" "+s.version), r.Searched.Round(time.Second), r.Trials,
+			text += fmt.Sprintf("| %s | %v | %d | %.0f | %s |\n", s.system+" "+s.version, r.Searched.Round(time.Second), r.Trials,
 				float64(r.Faults)/r.Searched.Minutes(), cmp.Or(strings.Join(r.Findings, "; "), "none"))
 		}
 	}
