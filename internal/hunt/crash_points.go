@@ -26,8 +26,8 @@ const (
 	// missCost is for how many crashes a visit counts that has not reached its point, or has repeated a finding. Such a
 	// point would otherwise have the fewest crashes for ever.
 	missCost = 2
-	// unlikelyCost is after how many visits of the other points a point gets its first, if its routes rarely lead there.
-	unlikelyCost = 4
+	// A point gets its first visit after so many visits of the others, if its route has a crash or rarely leads there.
+	secondCrashCost, unlikelyCost = 3, 6
 )
 
 // A route is the beginning of a move, after which a node has passed a crash point.
@@ -55,12 +55,10 @@ func (r route) cost() int {
 	case r.isExplored:
 		return 0
 	case xslices.Count(r.lines, Fault.hasEvent) == 1: // a crash at another point, which may reach a state that no single crash does
-		return 1
+		return secondCrashCost
 	}
 	return unlikelyCost // most faults of other trials have nothing to do with the point, and several crashes rarely repeat
 }
-
-func (r route) isLikely() bool { return r.cost() < unlikelyCost }
 
 // A visit is the line of a trial that waits for a crash point, and the route that is to lead there.
 type visit struct {
@@ -149,7 +147,7 @@ func (p *knownPoint) addRoute(r route) {
 		return
 	}
 	all := append(p.routes, r)
-	if likely := xslices.Filter(all, route.isLikely); len(likely) > 0 {
+	if likely := xslices.Filter(all, func(r route) bool { return r.cost() < unlikelyCost }); len(likely) > 0 {
 		all = likely
 	}
 	explored := xslices.Filter(all, func(r route) bool { return r.isExplored })
@@ -260,9 +258,9 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 	return nil, route{}
 }
 
-// isCrashTrial reports whether the nth trial is one. Every other trial is, and two of three while some point is new.
+// isCrashTrial reports whether the nth trial is one. Every other trial is, and two of three while some explored point is new.
 func (h *Hunt) isCrashTrial(n int) bool {
-	if slices.ContainsFunc(h.points, func(p *knownPoint) bool { return slices.ContainsFunc(p.routes, route.isLikely) && h.visitsOf(p) == 0 }) {
+	if slices.ContainsFunc(h.points, func(p *knownPoint) bool { return len(p.routes) > 0 && p.routes[0].isExplored && h.visitsOf(p) == 0 }) {
 		return n%3 != 2
 	}
 	return n%2 == 0 && len(h.points) > 0
