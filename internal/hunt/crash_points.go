@@ -249,6 +249,7 @@ func (h *Hunt) nextPoint(rng *rand.Rand, isUsable func(route) bool) (*knownPoint
 		usable := xslices.Filter(p.routes, isUsable)
 		switch {
 		case len(usable) == 0 || h.state.hasFindingAt(p.CrashPoint):
+		case p.pending > 0 && !usable[0].isExplored: // all visits would go there if it is the only point, and might all miss
 		case visitsOfState[p.lastDurableOp()] == 0:
 			return p, usable[0]
 		default:

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
 )
 
 func pointAfterStart(kind systems.FileOpKind, name string) nemesis.CrashPoint {
@@ -194,6 +195,15 @@ func TestAnUnlikelyRouteGivesWayToALikelyOne(t *testing.T) {
 	p.addRoute(afterTwoCrashes)
 	if len(p.routes) != 1 || !p.routes[0].isLike(afterOneCrash) {
 		t.Errorf("kept %v", p.routes)
+	}
+}
+
+func TestOnlyAnExploredRouteHasSeveralVisitsUnderWay(t *testing.T) {
+	for _, isExplored := range []bool{false, true} {
+		h := Hunt{state: &State{}, points: []*knownPoint{{CrashPoint: syncPoint, routes: []route{{isExplored: isExplored}}, pending: 1}}}
+		if p, _ := h.nextPoint(workloads.Rand(1, ""), func(route) bool { return true }); (p != nil) != isExplored {
+			t.Errorf("explored %v: got %v", isExplored, p)
+		}
 	}
 }
 
