@@ -59,7 +59,7 @@ func (h *Hunt) generateCrashTrial(d *scheduleGenerator, t *Trial, moves int) {
 			d.tried[explored]++
 			continue
 		}
-		t.Faults = d.appendMove(t.Faults, d.visitMove(to, h.visitsOf(point)-missCost*point.misses))
+		t.Faults = d.appendMove(t.Faults, d.visitMove(to, h.visitsOf(point)-point.misses))
 		for _, line := range slices.Backward(t.Faults) {
 			if crashOf(line) != nil {
 				t.visits = append(t.visits, visit{line, to})

@@ -23,9 +23,6 @@ const (
 	maxCrashPoints = 300
 	// These limit the routes that are kept for a point, and the faults of each.
 	maxExploredRoutes, maxChanceRoutes, maxRouteFaults = 8, 3, 5
-	// missCost is for how many crashes a visit counts that has not reached its point, or has repeated a finding. Such a
-	// point would otherwise have the fewest crashes for ever.
-	missCost = 2
 	// A point gets its first visit after so many visits of the others, if its route has a crash or rarely leads there.
 	secondCrashCost, unlikelyCost = 3, 6
 )
@@ -71,7 +68,9 @@ type knownPoint struct {
 	nemesis.CrashPoint
 	routes  []route
 	pending int // visits in the trials that are under way
-	misses  int
+	// misses counts the visits that have not reached the point, or have repeated a finding. Without them, the point
+	// could have the fewest visits for ever.
+	misses int
 }
 
 // lastDurableOp returns the last operation that a power loss at the point keeps. Points that share it leave similar
@@ -225,7 +224,7 @@ func (h *Hunt) knownPoint(point nemesis.CrashPoint) *knownPoint {
 
 // visitsOf returns how often a point has been visited, with the visits that are under way.
 func (h *Hunt) visitsOf(p *knownPoint) int {
-	return h.state.Covered.crashesAt(p.CrashPoint) + p.pending + missCost*p.misses
+	return h.state.Covered.crashesAt(p.CrashPoint) + p.pending + p.misses
 }
 
 // nextPoint returns the point with the fewest visits among those with a usable route, and one such route. It returns nil if
