@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -111,5 +112,12 @@ func Hunt(ctx context.Context, c *exec.Cmd, dir string, enough func(*hunt.State)
 	if err := Run(ctx, c); err != nil && (ctx.Err() == nil || c.Process == nil) {
 		return nil, err
 	}
-	return hunt.Read(dir)
+	state, err := hunt.Read(dir)
+	for i := 0; err == nil && i < len(state.Findings); i++ {
+		state.Findings[i].Line = folderInPath.ReplaceAllString(state.Findings[i].Line, "")
+	}
+	return state, err
 }
+
+// folderInPath matches the folder of a file in a server's error. It belongs to one machine, and so in no table.
+var folderInPath = regexp.MustCompile(`\B/\S*/`)
