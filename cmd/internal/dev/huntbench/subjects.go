@@ -149,7 +149,7 @@ func allSubjects() []subject {
 		subject{group: correct, name: "isr", store: isrStore},
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
-		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: isZooKeeper2354},
+		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss(), "--set", "snapshotSizeFactor=-1"}, excused: isZooKeeper2354}, // which avoids ZOOKEEPER-2846
 		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: policyRequiring("push", "broker", checker.OrderedLag), excused: lateRetry},
 		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
 		subject{group: correct, name: "kraft-log", system: []string{"kraft", "--on", "local", "--workload", "log", "--guards-on", "data-flush"}},

@@ -52,7 +52,6 @@ var bugs = []bug{
 		id: "ZOOKEEPER-4785", source: zookeeperPulls + "2111", effect: "acknowledged writes are lost",
 		system: "zookeeper", affected: "3.9.1", fixed: "3.9.2", schedule: "zookeeper-4785",
 		symptom: anomalyPattern("log-lost"),
-		lacks:   "A follower must lose power between saving its epoch and its log, and the other servers with the writes must be down in its next election.",
 	},
 	{
 		id: "ZOOKEEPER-2332", source: zookeeperPulls + "2141", effect: "a server does not start with an empty log",
@@ -63,13 +62,13 @@ var bugs = []bug{
 		id: "ZOOKEEPER-4269", source: zookeeperPulls + "1668", effect: "a server does not start after it got a snapshot",
 		system: "zookeeper", affected: "3.6.2", fixed: "3.6.3", schedule: "zookeeper-4269",
 		symptom: regexp.MustCompile(`is older than the last zxid`),
-		lacks:   "A crash between two syncs just after a snapshot transfer. ZOOKEEPER-2332 may end a trial before that.",
+		lacks:   "A kill while `currentEpoch.tmp` exists. A crash just before that has the same symptom in 3.6.3 (ZOOKEEPER-2354).",
 	},
 	{
 		id: "ZOOKEEPER-2355", source: zookeeperPulls + "112", effect: "an ephemeral node outlives its session",
 		system: "zookeeper", affected: "3.4.10", fixed: "3.4.11", schedule: "zookeeper-2355",
 		symptom: anomalyPattern("orphan"),
-		lacks:   "A version without ZOOKEEPER-2845. That bug makes nearly every trial diverge, and a hunt keeps only the first run with each symptom.",
+		lacks:   "A version without ZOOKEEPER-2845, which makes nearly every trial diverge.",
 	},
 	{
 		id: "ZOOKEEPER-2845", source: zookeeperPulls + "453", effect: "a server keeps changes that were never committed",
