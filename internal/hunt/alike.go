@@ -154,7 +154,7 @@ func (s *State) findingsLike(f *Finding) []*Finding {
 
 // followsCrashAtPoint reports whether some crash at a point may have led to a finding, even if it is unknown which.
 func (f *Finding) followsCrashAtPoint() bool {
-	return f.mayNeedCrashPoint() && slices.ContainsFunc(f.Suspects, func(line Fault) bool { return crashOf(line) != nil })
+	return f.mayNeedCrashPoint() && slices.ContainsFunc(f.Trial.Faults, func(line Fault) bool { return crashOf(line) != nil })
 }
 
 // hasPointOf reports whether two findings have the same crash point, both have an unknown one, or both have none.

@@ -124,9 +124,9 @@ func TestFindingsAreToldApartByTheirPointsWhichAreThenAvoided(t *testing.T) {
 // Two bugs of ZooKeeper give one error: a hole that a power loss leaves in a log, and a gap that a leader sends.
 func TestAFindingWithoutAPointAndOneAfterSeveralDoNotHideEachOther(t *testing.T) {
 	crash := Fault{What: "kill-node on follower rename a after start"}
-	atPoint := Finding{Suspects: []Fault{crash}, CrashAt: crashOf(crash)}
-	afterSeveral := Finding{Suspects: []Fault{crash, {What: "kill-node on follower remove b after start"}, {What: "kill-all"}}}
-	without := Finding{Suspects: []Fault{{What: "isolate-leader"}}}
+	atPoint := Finding{Trial: Trial{Faults: []Fault{crash}}, CrashAt: crashOf(crash)}
+	afterSeveral := Finding{Trial: Trial{Faults: []Fault{crash, {What: "kill-node on follower remove b after start"}, {What: "kill-all"}}}}
+	without := Finding{Trial: Trial{Faults: []Fault{{What: "isolate-leader"}}}}
 	for _, order := range [][]Finding{{without, afterSeveral, atPoint}, {atPoint, without, afterSeveral}, {afterSeveral, atPoint, without}} {
 		var s State
 		for _, f := range slices.Concat(order, order) {
