@@ -53,7 +53,11 @@ func fakeWithPoints(t *testing.T, isFatal func(Fault) bool) (h *Hunt, played *[]
 			o.played = o.played[:i+1]
 			o.symptoms = []Symptom{{What: lostWrites}}
 		}
+		o.covered.Faults = counts{}
 		for _, line := range o.played {
+			if !line.isAwait() {
+				o.covered.Faults[strings.Fields(line.What)[0]]++
+			}
 			for _, p := range []nemesis.CrashPoint{renamePoint, removePoint, syncPoint, unreachablePoint} {
 				if strings.HasPrefix(line.What, "kill") && !line.hasEvent() {
 					o.reached = append(o.reached, nemesis.PointReached{CrashPoint: p, Node: "follower-1", ScriptTime: line.At + line.For})
@@ -102,7 +106,7 @@ func TestPointsAreVisitedInTurnAndOnlyRealCrashesCount(t *testing.T) {
 func TestFindingsAreToldApartByTheirPointsWhichAreThenAvoided(t *testing.T) {
 	h, played := fakeWithPoints(t, func(f Fault) bool {
 		c := crashOf(f)
-		return c != nil && (c.CrashPoint == renamePoint || (c.CrashPoint == removePoint && !c.PowerLoss))
+		return c != nil && ((c.CrashPoint == renamePoint && c.PowerLoss) || (c.CrashPoint == removePoint && !c.PowerLoss))
 	})
 	s, err := h.Run(t.Context())
 	must(t, err)
@@ -117,6 +121,21 @@ func TestFindingsAreToldApartByTheirPointsWhichAreThenAvoided(t *testing.T) {
 		must(t, err)
 		if !strings.Contains(string(report), want[0]) || !strings.Contains(string(report), want[1]) {
 			t.Errorf("%s has\n%s", folder, report)
+		}
+	}
+}
+
+func TestAFindingHasAPowerLossOnlyIfAKillIsNotEnoughOrNotAskedFor(t *testing.T) {
+	for faults, wantsPowerLoss := range map[string]bool{"kill-node,kill-leader,power-loss-node": false, "kill-leader,power-loss-node": true} {
+		h, played := fakeWithPoints(t, func(f Fault) bool { return crashOf(f) != nil && crashOf(f).CrashPoint == renamePoint })
+		h.Faults = faults
+		s, err := h.Run(t.Context())
+		must(t, err)
+		if slices.ContainsFunc(*played, func(f Fault) bool { return crashOf(f) != nil && *crashOf(f) == Crash{renamePoint, false} }) {
+			t.Fatalf("--faults %s: the search itself has tried a kill", faults)
+		}
+		if want := (Crash{renamePoint, wantsPowerLoss}); len(s.Findings) != 1 || *s.Findings[0].CrashAt != want {
+			t.Errorf("--faults %s: want %v in %s", faults, want, s.Summary(reports.TextOptions{}))
 		}
 	}
 }

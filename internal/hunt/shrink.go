@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -76,6 +77,7 @@ func (h *Hunt) shrinkFinding(ctx context.Context, f *Finding) error {
 		if len(suspects) > 0 && !with(likeliestSuspects(lines, suspects)) {
 			with(suspects)
 		}
+		s.replacePowerLossByKill()
 		lines = f.Trial.Faults
 		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.isAwait), with)
 		for i, flag := range slices.Backward(f.Trial.Flags) {
@@ -92,6 +94,23 @@ func (h *Hunt) shrinkFinding(ctx context.Context, f *Finding) error {
 	}
 	f.Minimal = s.canContinue()
 	return s.err
+}
+
+// replacePowerLossByKill tries a kill at the finding's crash point, if the hunt uses kills. The search avoids a point after
+// its first finding, so nothing else would show that a bug there needs no power loss.
+func (s *shrinker) replacePowerLossByKill() {
+	const kill = "kill-node"
+	if s.CrashAt == nil || !s.CrashAt.PowerLoss || s.state.Covered.Faults[kill] == 0 {
+		return
+	}
+	t := s.Trial
+	t.Faults = slices.Clone(t.Faults)
+	for i, line := range t.Faults {
+		if c := crashOf(line); c != nil && *c == *s.CrashAt {
+			t.Faults[i].What = strings.Replace(line.What, line.step().Fault().Name(), kill, 1)
+		}
+	}
+	s.reproducesWith(t)
 }
 
 // timeToShrink returns how much of the time that is left is not needed to play a finding afterwards.
