@@ -128,7 +128,9 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			s.What = divergence
 			causes = causesOf(f.Verdict)
 		} else if f.Level == checker.Linearizable && f.Path != "" {
-			s.Known = knownStale(system, f.Path)
+			// A stale read on one path is stale among all paths too.
+			isExplained := f.Path == checker.Together && slices.ContainsFunc(all, func(o Symptom) bool { return o.Known })
+			s.Known = knownStale(system, f.Path) || isExplained
 		}
 		if !s.Known {
 			s.Culprit = culpritOf(v, f.Path, s.Diverged())

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,6 +38,27 @@ func TestCrashesAreFindingsByTheirLine(t *testing.T) {
 	}
 	if len(found) != 3 || len(names) != 3 || found[0].String() != "a node exits: panic: west lacks entry 7 of /a/wal" {
 		t.Errorf("found %v in the folders %v", found, names)
+	}
+}
+
+// The paths together have a finding of their own if the check of a single path with the system's log ran out of time.
+func TestAKnownStaleReadIsNoNewFindingOfThePathsTogether(t *testing.T) {
+	for _, c := range []struct {
+		broken []string
+		isNew  bool
+	}{
+		{[]string{"sync", checker.Together}, false},
+		{[]string{checker.Together}, true},
+		{[]string{"sync", "check", checker.Together}, true},
+	} {
+		var ruling policy.Ruling
+		for _, path := range c.broken {
+			ruling.Findings = append(ruling.Findings, policy.Finding{Path: path, Level: checker.Linearizable, Asked: "linearizable", Answer: checker.Violated})
+		}
+		found := Symptoms("zookeeper", &checker.Verdict{}, &ruling, false)
+		if slices.ContainsFunc(found, func(s Symptom) bool { return !s.Known }) != c.isNew {
+			t.Errorf("with %v broken: %+v", c.broken, found)
+		}
 	}
 }
 
