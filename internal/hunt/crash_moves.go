@@ -79,10 +79,11 @@ func (h *Hunt) generateCrashTrial(d *scheduleGenerator, t *Trial, moves int) {
 func (h *Hunt) isUsableRoute(d *scheduleGenerator, r route, flags []Flag) bool {
 	lacksSetting := slices.ContainsFunc(r.serverSettings, func(f Flag) bool { return !slices.Contains(flags, f) })
 	steps, err := nemesis.ParseSteps([]byte(Trial{Faults: r.lines}.scheduleText()), "", d.settings)
-	return !lacksSetting && err == nil && !slices.ContainsFunc(steps, func(step nemesis.Step) bool {
+	lacksRole := func(p nemesis.CrashPoint) bool { return p.Role == string(nemesis.AtFollower) && d.replicaCount() < 2 }
+	return !lacksSetting && !lacksRole(r.CrashPoint) && err == nil && !slices.ContainsFunc(steps, func(step nemesis.Step) bool {
 		point, hasPoint := step.CrashPoint()
 		isPossible := slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Name() == step.Fault().Name() && d.canOverlap(f) })
-		return (step.Awaits() == "" && !isPossible) || (hasPoint && h.state.hasFindingAt(point))
+		return (step.Awaits() == "" && !isPossible) || (hasPoint && (lacksRole(point) || h.state.hasFindingAt(point)))
 	})
 }
 

@@ -177,6 +177,30 @@ func TestABugThatNeedsNoPointIsOneFindingAfterShrinking(t *testing.T) {
 	}
 }
 
+// The trials of one hunt differ in their size, so a point may be known from a larger cluster.
+func TestASingleNodeIsNotCrashedAtThePointOfAFollower(t *testing.T) {
+	h, _ := fakeWithPoints(t, func(Fault) bool { return false })
+	h.state = &State{}
+	x, err := h.prepareExperiment(nil)
+	must(t, err)
+	atLeader := renamePoint
+	atLeader.Role = "leader"
+	direct := route{PointReached: nemesis.PointReached{CrashPoint: renamePoint}}
+	secondCrash := route{PointReached: nemesis.PointReached{CrashPoint: atLeader}, lines: []Fault{{0, timeStep, "kill-node on " + renamePoint.String()}}}
+	ownPoint := route{PointReached: nemesis.PointReached{CrashPoint: atLeader}}
+	for nodes, want := range map[int][]bool{1: {false, false, true}, 3: {true, true, true}} {
+		shape := systems.ShapeIn(x.System, systems.Processes)
+		shape.Nodes = nodes
+		d := &scheduleGenerator{disks: true}
+		must(t, d.findFaults(x, shape, "", func(string) bool { return false }))
+		for i, r := range []route{direct, secondCrash, ownPoint} {
+			if h.isUsableRoute(d, r, nil) != want[i] {
+				t.Errorf("%d nodes: route %d is usable: %v", nodes, i, !want[i])
+			}
+		}
+	}
+}
+
 func TestCrashTrialsHaveOnlyTheFaultsThatWereAskedFor(t *testing.T) {
 	for _, faults := range []string{"kill-node", "power-loss-node,pause-leader", "isolate"} {
 		h, played := fakeWithPoints(t, func(Fault) bool { return false })
