@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -33,10 +34,7 @@ func ListItem(name, description string, column int) string {
 
 // ExitCodesHelp lists what a command's exit codes mean. Bad usage is the same for all.
 func ExitCodesHelp(meanings map[int]string) string {
-	var lines []string
-	for _, code := range slices.Sorted(maps.Keys(meanings)) {
-		lines = append(lines, ListItem(strconv.Itoa(code), meanings[code], 7))
-	}
+	lines := xslices.ConvertAll(slices.Sorted(maps.Keys(meanings)), func(code int) string { return ListItem(strconv.Itoa(code), meanings[code], 7) })
 	return strings.TrimSpace(HelpSection("Exit codes", append(lines, ListItem(strconv.Itoa(ExitUsage), "bad usage or bad input", 7))))
 }
 

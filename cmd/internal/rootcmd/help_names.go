@@ -106,10 +106,7 @@ docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection(
 }
 
 func listAnomalies() string {
-	var lines []string
-	for _, kind := range checker.Kinds() {
-		lines = append(lines, cli.ListItem(string(kind), kind.Text(), nameColumn))
-	}
+	lines := xslices.ConvertAll(checker.Kinds(), func(kind checker.Kind) string { return cli.ListItem(string(kind), kind.Text(), nameColumn) })
 	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
 docs/reference/verdict.md says which level each breaks.` + cli.HelpSection("Kinds of anomaly", lines)
 }

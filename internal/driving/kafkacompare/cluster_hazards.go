@@ -112,10 +112,9 @@ func (w *hazardWatcher) next(r *passData) (suspicions []suspicion) {
 }
 
 func (r *passData) findSeveralLeaders() *suspicion {
-	var claims []string
-	for _, view := range r.controllers.leaders() {
-		claims = append(claims, fmt.Sprintf("controller %d leads in epoch %d", view.leader, view.epoch))
-	}
+	claims := xslices.ConvertAll(r.controllers.leaders(), func(view controllerView) string {
+		return fmt.Sprintf("controller %d leads in epoch %d", view.leader, view.epoch)
+	})
 	if len(claims) < 2 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -31,10 +32,7 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 			ruling.Answer = f.Counts()
 		}
 	}
-	var allDoubts []checker.Note
-	for _, text := range report.Doubts {
-		allDoubts = append(allDoubts, checker.Note{Text: text})
-	}
+	allDoubts := xslices.ConvertAll(report.Doubts, func(text string) checker.Note { return checker.Note{Text: text} })
 	withholdPass(ruling, policy.OneOrder, nil, allDoubts)
 	report.Summary = cmp.Or(worstFailureSummary(report, ruling), report.Summary)
 	report.Final = new(finalOfLogs(report, ruling))

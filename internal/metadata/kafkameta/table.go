@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -84,10 +85,7 @@ func groupEqual(differences []Difference) (groups [][]Difference) {
 }
 
 func nameItems(group []Difference) string {
-	var subjects []string
-	for _, d := range group[:min(len(group), maxItemsInRow)] {
-		subjects = append(subjects, d.Item.nameSubject())
-	}
+	subjects := xslices.ConvertAll(group[:min(len(group), maxItemsInRow)], func(d Difference) string { return d.Item.nameSubject() })
 	if len(group) > maxItemsInRow {
 		subjects = append(subjects, fmt.Sprint(len(group)-maxItemsInRow, " more"))
 	}
@@ -110,10 +108,7 @@ func columnsOf(groups [][]Difference) (columns []column) {
 	slices.SortFunc(sources, compareSources)
 	sources = slices.Compact(sources)
 	for _, source := range sources {
-		var values []string
-		for _, group := range groups {
-			values = append(values, cmp.Or(group[0].ValueIn(source), noValue))
-		}
+		values := xslices.ConvertAll(groups, func(group []Difference) string { return cmp.Or(group[0].ValueIn(source), noValue) })
 		same := slices.IndexFunc(columns, func(c column) bool { return c.sources[0].Kind == source.Kind && slices.Equal(c.values, values) })
 		if len(sources) > maxCopyColumns && same >= 0 {
 			columns[same].sources = append(columns[same].sources, source)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
@@ -98,11 +99,7 @@ func Addresses(t *testing.T, n int) []string {
 	ports, err := local.ReservePorts(n)
 	must(t, err)
 	defer ports.Release()
-	var all []string
-	for _, port := range ports.Numbers {
-		all = append(all, net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-	}
-	return all
+	return xslices.ConvertAll(ports.Numbers, func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) })
 }
 
 // Port returns the port of an address.

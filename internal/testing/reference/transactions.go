@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Transactions is a history of transactions on lists, or on registers. All of them overlap, except the
@@ -95,10 +96,7 @@ func (h Transactions) Events() (events []histories.Event) {
 	var open []Transaction
 	record := func(t Transaction, kind histories.Type) {
 		e := histories.Event{Index: len(events), Time: histories.UnknownTime, Process: histories.Process{Client: t.Client}, Type: kind, F: "txn"}
-		var steps []histories.Value
-		for _, step := range t.Steps {
-			steps = append(steps, h.stepValue(step, kind == histories.OK))
-		}
+		steps := xslices.ConvertAll(t.Steps, func(step Step) histories.Value { return h.stepValue(step, kind == histories.OK) })
 		e.Value = histories.List(steps...)
 		if kind == histories.OK && t.Version != 0 {
 			e.Version = histories.At(t.Version)
@@ -122,10 +120,7 @@ func (h Transactions) Events() (events []histories.Event) {
 func (h Transactions) stepValue(step Step, isAnswered bool) histories.Value {
 	name := "r"
 	value := histories.Nil
-	var elements []histories.Value
-	for _, element := range step.Seen {
-		elements = append(elements, histories.Int(int64(element)))
-	}
+	elements := xslices.ConvertAll(step.Seen, func(element int) histories.Value { return histories.Int(int64(element)) })
 	switch {
 	case step.Written != 0:
 		name = map[bool]string{true: "append", false: "w"}[h.OnLists]
@@ -163,10 +158,7 @@ func (h Transactions) hasCommitOrder(hasSessions, isCausal bool) bool {
 	}
 	past := transitiveClosure(len(h.All), sees)
 	return someOrder(committed, past, func(order []int) bool {
-		var commits []Transaction
-		for _, i := range order {
-			commits = append(commits, h.All[i])
-		}
+		commits := xslices.ConvertAll(order, func(i int) Transaction { return h.All[i] })
 		for _, reader := range order {
 			var visible []Transaction
 			for _, i := range order {
