@@ -68,8 +68,12 @@ func (c *Coverage) crashPointTable() string {
 	slices.SortFunc(rows, func(a, b pointRow) int {
 		return cmp.Or(cmp.Compare(b.points-b.crashed, a.points-a.crashed), cmp.Compare(a.op.Name, b.op.Name), cmp.Compare(a.op.Kind, b.op.Kind))
 	})
+	passed := english.Count(len(c.CrashPoints), "crash point")
+	if len(c.CrashPoints) >= maxCrashPoints { // the hunt has ignored any later ones
+		passed = "first " + passed
+	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "\nNodes crashed at %d of the %s that the trials passed:\n", crashed, english.Count(len(c.CrashPoints), "crash point"))
+	fmt.Fprintf(&text, "\nNodes crashed at %d of the %s that the trials passed:\n", crashed, passed)
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "  operation\tpoints\tkills\tpower losses")
 	for _, r := range rows[:min(len(rows), maxPointRows)] {

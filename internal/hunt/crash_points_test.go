@@ -103,6 +103,15 @@ func TestPointsAreVisitedInTurnAndOnlyRealCrashesCount(t *testing.T) {
 	}
 }
 
+func TestTheTableSaysIfAHuntHasIgnoredPoints(t *testing.T) {
+	for points, want := range map[int]string{maxCrashPoints - 1: "0 of the 299 crash points", maxCrashPoints: "0 of the first 300 crash points"} {
+		c := Coverage{CrashPoints: make([]PointCoverage, points)}
+		if table := c.crashPointTable(); !strings.Contains(table, want) {
+			t.Errorf("no %q in %s", want, table)
+		}
+	}
+}
+
 func TestFindingsAreToldApartByTheirPointsWhichAreThenAvoided(t *testing.T) {
 	h, played := fakeWithPoints(t, func(f Fault) bool {
 		c := crashOf(f)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
 )
@@ -82,11 +83,8 @@ func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, err
 	if err != nil && !killsAdopted {
 		return "", err
 	}
-	var folders []string
-	for _, name := range slices.Sorted(maps.Keys(tmpfs)) {
-		folders = append(folders, strings.Join(tmpfs[name], " and ")+" of "+name)
-	}
-	if folders != nil {
+	folders := xslices.ConvertAll(slices.Sorted(maps.Keys(tmpfs)), func(name string) string { return strings.Join(tmpfs[name], " and ") + " of " + name })
+	if len(folders) > 0 {
 		harm = append(harm, "loses the files on a tmpfs with each kill ("+strings.Join(folders, ", ")+")")
 	}
 	return strings.Join(harm, ", and "), nil
