@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
@@ -125,7 +126,7 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 		return slices.IndexFunc(s.Findings, func(f *hunt.Finding) bool {
 			_, run := s.Replay(f)
 			shown, _, _ := b.classifyRun(run) // a run that failed has no verdict
-			return shown && !f.Known
+			return shown && !f.Known && (b.crashAt == "" || (f.CrashAt != nil && f.CrashAt.Op.Name == b.crashAt))
 		})
 	}
 	affected := server{b.system, b.affected}
@@ -161,23 +162,21 @@ func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, e
 	if err != nil {
 		return nil, result{}, err
 	}
-	got := result{Searched: state.Covered.Time}
+	got := result{Searched: state.Covered.Time, Points: len(state.Covered.CrashPoints)}
+	got.CrashedPoints = xslices.Count(state.Covered.CrashPoints, func(p hunt.PointCoverage) bool { return p.Kills+p.PowerLosses > 0 })
 	got.Trials, got.Faults = state.Covered.Totals()
-	for _, f := range state.Findings {
-		got.Findings = append(got.Findings, f.Symptom.String())
-	}
+	got.Findings = xslices.ConvertAll(state.Findings, func(f *hunt.Finding) string { return f.Symptom.String() })
 	return state, got, nil
 }
 
-// shrinkFinding resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
-// rounds. It drops the other findings, which would take as long each.
+// shrinkFinding resumes a hunt to shrink its ith finding. It drops the other findings, which would take as long each.
 func (r runner) shrinkFinding(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
 	state.Findings = state.Findings[i : i+1]
 	state.Finished = false
 	if err := jsonl.WriteOne(filepath.Join(r.huntDir(s), "hunt.json"), state); err != nil {
 		return nil, err
 	}
-	return r.runHuntCommand(ctx, s, state.Spent, r.shrinkFor, func(s *hunt.State) bool { return s.Findings[0].Trial.Rounds > 1 })
+	return r.runHuntCommand(ctx, s, state.Spent, r.shrinkFor, func(*hunt.State) bool { return false })
 }
 
 // runHuntCommand begins or resumes a hunt, and interrupts it once enough reports true.

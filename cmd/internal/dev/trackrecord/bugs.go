@@ -16,6 +16,7 @@ type bug struct {
 	differs                 kafkameta.Field // takes the place of the symptom, for a bug that leaves a difference in Kafka's metadata
 	breaks                  checker.About   // takes the place of the symptom, for a bug that breaks a requirement in the schedule's command
 	unless                  *regexp.Regexp  // what the bug cannot cause, so that a run with it shows another bug
+	crashAt                 string          // the file of its crash point, if crashes at other files show the symptom by another bug
 	schedule                string          // in examples/schedules, if there is one
 	flags                   string          // of run, for a bug that needs no fault
 	apart                   string          // flags for the replays of a finding, which keep another bug out of them
@@ -62,7 +63,7 @@ var bugs = []bug{
 		id: "ZOOKEEPER-4269", source: zookeeperPulls + "1668", effect: "a server does not start after it got a snapshot",
 		system: "zookeeper", affected: "3.6.2", fixed: "3.6.3", schedule: "zookeeper-4269",
 		symptom: regexp.MustCompile(`is older than the last zxid`),
-		lacks:   "A kill while `currentEpoch.tmp` exists. A crash just before that has the same symptom in 3.6.3 (ZOOKEEPER-2354).",
+		crashAt: "currentEpoch.tmp", // an earlier crash has the same symptom, by ZOOKEEPER-2354
 	},
 	{
 		id: "ZOOKEEPER-2355", source: zookeeperPulls + "112", effect: "an ephemeral node outlives its session",
@@ -141,5 +142,5 @@ type server struct{ system, version string }
 
 func (s server) name() string { return s.system + " survey" }
 
-// surveys are the current versions, on which no bug is expected.
+// surveys are the current versions.
 var surveys = []server{{"zookeeper", "3.10.0"}, {"etcd", "3.7.5"}, {"kafka-kraft", "4.4.0"}}

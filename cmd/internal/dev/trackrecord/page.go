@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -96,12 +95,12 @@ func surveyTable(all results) string {
 	text := ""
 	for _, s := range surveys {
 		if r, ok := all[s.name()]; ok {
-			text += fmt.Sprintf("| %s | %v | %d | %.0f | %s |\n", s.system+" "+s.version, r.Searched.Round(time.Second), r.Trials,
-				float64(r.Faults)/r.Searched.Minutes(), cmp.Or(strings.Join(r.Findings, "; "), "none"))
+			text += fmt.Sprintf("| %s | %v | %d | %d of %d | %d |\n", s.system+" "+s.version, r.Searched.Round(time.Second), r.Faults,
+				r.CrashedPoints, r.Points, len(r.Findings))
 		}
 	}
 	if text == "" {
 		return ""
 	}
-	return "\n### Current versions\n\n| hunt | time | trials | faults a minute | findings |\n|---|---|---:|---:|---|\n" + text
+	return "\n### Current versions\n\n| hunt | time | faults | crash points tried | findings |\n|---|---|---:|---:|---:|\n" + text
 }

@@ -18,6 +18,9 @@ type result struct {
 	Trials   int           `json:"trials,omitempty"`
 	Faults   int           `json:"faults,omitempty"`
 	Findings []string      `json:"findings,omitempty"`
+	// Its trials passed so many crash points, and crashed a node at some of them.
+	Points        int `json:"points,omitempty"`
+	CrashedPoints int `json:"crashed_points,omitempty"`
 	// Earlier counts the hunts that this one replaced, and how many of them saw the symptom.
 	Earlier tally `json:"earlier,omitzero"`
 }
