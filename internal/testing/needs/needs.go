@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // A Need is something that not every tier provides. Its value is the name of its constant, which is how the command
@@ -73,6 +71,9 @@ func provided() []Need {
 
 // Setting returns the entry of the environment that provides some needs.
 func Setting(needs ...Need) string {
-	names := xslices.ConvertAll(needs, func(need Need) string { return string(need) })
+	var names []string
+	for _, need := range needs {
+		names = append(names, string(need))
+	}
 	return Variable + "=" + strings.Join(names, ",")
 }
