@@ -68,7 +68,7 @@ func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) 
 	}
 	p.overheads = appendRecent(p.overheads, (took - o.faulty).Seconds())
 	if t.isCrashTrial {
-		moves := len(slices.DeleteFunc(slices.Clone(o.played), func(f Fault) bool { return !f.awaitsRecovery() }))
+		moves := xslices.Count(o.played, Fault.awaitsRecovery)
 		p.crashMoves = appendRecent(p.crashMoves, o.faulty.Seconds()/float64(max(1, moves)))
 	} else {
 		p.stretches = appendRecent(p.stretches, o.faulty.Seconds()/max(timeStep, scheduleEnd(t.Faults)).Seconds())
