@@ -181,5 +181,4 @@ func (r *Register) noteLastReads(table []Write) {
 			table[n+1].LastRead = max(table[n+1].LastRead, table[list[i+1]+1].LastRead)
 		}
 	}
-
 }
