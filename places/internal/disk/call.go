@@ -33,6 +33,7 @@ type heldCall struct {
 	size    int64 // of the file
 	offset  int64 // of a write; -1 for the end of the file
 	durable bool  // it is a sync, or a write that includes one
+	deleted bool  // the file has no name any more, so a restart does not see what the call did
 
 	syncsWholeDisk bool
 	reachUnknown   bool     // it may sync the whole disk, or its names are not known
@@ -78,6 +79,7 @@ func (c *heldCall) inspectEffect(disk *Config) error {
 	}
 	path, err := os.Readlink(link)
 	c.path, c.inode, c.size, c.durable = path, inodeOf(&stat), stat.Size, c.kind == syncsFile
+	c.deleted = stat.Nlink == 0
 	if err != nil || c.kind != writes {
 		return err
 	}

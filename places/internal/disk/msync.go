@@ -54,6 +54,7 @@ func (c *heldCall) inspectMemory(disk *Config) error {
 		c.regions = append(c.regions, region{part, number, inodeOf(&stat)})
 		if disk.containsPath("/" + path) {
 			c.path, c.inode = "/"+path, inodeOf(&stat)
+			c.deleted = stat.Nlink == 0
 		}
 	}
 	c.durable = len(c.regions) > 0

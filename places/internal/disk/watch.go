@@ -91,12 +91,14 @@ func (d *Disk) notifyWatches(c *heldCall) {
 			close(w.reached)
 		}
 	}
-	d.lastOp = op
+	if !c.deleted {
+		d.lastOp = op
+	}
 }
 
 // AwaitFileOp implements systems.FileOpWatcher.
 func (d *Disk) AwaitFileOp(ctx context.Context, matches func(op, previous systems.FileOp) bool) (release func(), err error) {
-	return d.awaitCall(ctx, func(_ *heldCall, op systems.FileOp) bool { return matches(op, d.lastOp) })
+	return d.awaitCall(ctx, func(c *heldCall, op systems.FileOp) bool { return !c.deleted && matches(op, d.lastOp) })
 }
 
 // AwaitSync waits for a sync and holds it.

@@ -44,6 +44,27 @@ func TestOnlyCallsThatChangeSomethingAreOperations(t *testing.T) {
 	}
 }
 
+// etcd goes on syncing its old database after it has renamed a received one over it.
+func TestCallsOnADeletedFileAreNoOperations(t *testing.T) {
+	b := newBench(t)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var got []string
+	go func() {
+		_, _ = b.AwaitFileOp(ctx, func(op, previous systems.FileOp) bool {
+			got = append(got, fmt.Sprint(previous.Kind, ">", op.Kind, " ", op.Name))
+			return false
+		})
+	}()
+	b.awaitWatch()
+	b.run("open=g write=abc sync remove=g sync size=1 syncdir")
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if want := "start>fsync g, fsync>remove g, remove>fsync data"; strings.Join(got, ", ") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestACrashAtAnOperationKeepsItAndNothingLater(t *testing.T) {
 	const steps = "await=go write=old open=g write=new rename=g open=h write=1 reopen=empty write=2 remove=h open=last"
 	for kind, want := range map[systems.FileOpKind]string{
