@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -178,13 +179,7 @@ func (t Trouble) roundIn(shape systems.Shape) []step {
 // RecoveriesPerRound returns how often each round of the schedule waits for the cluster to recover.
 // The last of these waits ends the round.
 func (t Trouble) RecoveriesPerRound(shape systems.Shape) int {
-	recoveries := 1
-	for _, s := range t.roundIn(shape) {
-		if s.awaits == nemesis.Recovered {
-			recoveries++
-		}
-	}
-	return recoveries
+	return 1 + xslices.Count(t.roundIn(shape), func(s step) bool { return s.awaits == nemesis.Recovered })
 }
 
 // minControllersForFailover returns how many nodes must be able to be the controller, so that one can be replaced.
