@@ -22,45 +22,42 @@ func (b *bench) awaitWatch() {
 	})
 }
 
-func TestOnlyCallsThatChangeSomethingAreOperations(t *testing.T) {
+// fileOpsOf runs a process for each list of steps, and describes the operations that AwaitFileOp sees.
+func fileOpsOf(t *testing.T, processes ...string) string {
+	t.Helper()
 	b := newBench(t)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	var got []string
+	var seen []string
 	go func() {
 		_, _ = b.AwaitFileOp(ctx, func(op, previous systems.FileOp) bool {
-			got = append(got, fmt.Sprint(previous.Kind, ">", op.Kind, " ", op.Name))
+			seen = append(seen, fmt.Sprint(previous.Kind, ">", op.Kind, " ", op.Name))
 			return false
 		})
 	}()
 	b.awaitWatch()
-	b.run("reopen=empty write=abc size=9 size=2 reopen=append reopen=empty remove=none rename=none open=g sync rename=g syncdir remove=f open=../outside sync")
-	b.run("sync")
+	for _, steps := range processes {
+		b.run(steps)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	return strings.Join(seen, ", ")
+}
+
+func TestOnlyCallsThatChangeSomethingAreOperations(t *testing.T) {
+	got := fileOpsOf(t,
+		"reopen=empty write=abc size=9 size=2 reopen=append reopen=empty remove=none rename=none open=g sync rename=g syncdir remove=f open=../outside sync",
+		"sync")
 	want := "start>truncate f, truncate>truncate f, truncate>fsync g, fsync>rename g, rename>fsync data, fsync>remove f, start>fsync f"
-	if strings.Join(got, ", ") != want {
-		t.Errorf("got %q", got)
+	if got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 // etcd goes on syncing its old database after it has renamed a received one over it.
 func TestCallsOnADeletedFileAreNoOperations(t *testing.T) {
-	b := newBench(t)
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	var got []string
-	go func() {
-		_, _ = b.AwaitFileOp(ctx, func(op, previous systems.FileOp) bool {
-			got = append(got, fmt.Sprint(previous.Kind, ">", op.Kind, " ", op.Name))
-			return false
-		})
-	}()
-	b.awaitWatch()
-	b.run("open=g write=abc sync remove=g sync size=1 syncdir")
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if want := "start>fsync g, fsync>remove g, remove>fsync data"; strings.Join(got, ", ") != want {
+	got := fileOpsOf(t, "open=g write=abc map sync msync remove=g sync msync size=1 syncdir")
+	if want := "start>fsync g, fsync>fsync g, fsync>remove g, remove>fsync data"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
