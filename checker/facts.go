@@ -19,6 +19,10 @@ type Facts struct {
 	OpenReads []*OpenRead `json:"open_reads,omitempty"`
 	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
 	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
+	// LastingLags has the nodes that had been behind, or deposed, for too long when the record ended.
+	LastingLags []LastingLag `json:"lasting_lags,omitempty"`
+	// NothingTested says why no operation of the history could have shown a violation. It is empty if one could.
+	NothingTested string `json:"nothing_tested,omitempty"`
 	// UntestedPromises has the paths in the verdict's Verdict.SilentPaths that have a promise.
 	UntestedPromises []string `json:"untested_promises,omitempty"`
 	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
@@ -39,6 +43,15 @@ type Facts struct {
 type DeposedLeader struct {
 	Text    string      `json:"text"`              // What the node did, in words.
 	Assumes Assumptions `json:"assumes,omitempty"` // The assumptions under which it was a deposed leader.
+}
+
+// LastingLag says that a node was still behind, or still acted as a deposed leader, when the record ended. It had
+// been so for 45 s or more, and no recorded fault explains that.
+type LastingLag struct {
+	Path string `json:"path,omitempty"` // The read path on which the node lagged.
+	// IsProven is false if the history only suggests that the node never caught up.
+	IsProven bool   `json:"is_proven"`
+	Text     string `json:"text"` // Which node lagged and for how long, in words.
 }
 
 // KnownFacts returns v.Facts. For a verdict of an earlier release, which has none, it derives them from the

@@ -1,0 +1,47 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least
+// this many failed reads, we take the path to be broken. With fewer, the path was hardly tried: in
+// a very short run, all its reads may have been sent during one leader election.
+const minFailedReadsOfBrokenPath = 10
+
+// decideSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
+// The checks see only successful reads, so such a path has no verdict, and the other paths must not
+// pass on its behalf:
+//
+//	write 1         ok
+//	read on get     ok, 1
+//	read on quorum  fail
+//
+// A silent path gets a warning. If it is broken, and the options require a level or a limit on
+// staleness of it, the promise is undecided. silentReads is the result of ReadsOfSilentPaths.
+func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
+	for path, failed := range silentReads {
+		name := h.Paths[path]
+		if failed == 0 || !o.selects(name) {
+			continue
+		}
+		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
+		broken := failed >= minFailedReadsOfBrokenPath
+		if broken {
+			v.SilentPaths = append(v.SilentPaths, name)
+		} else {
+			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
+		}
+		hasRequirement := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
+		if broken && hasRequirement {
+			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
+			v.Warn(CodePromiseUntested, text)
+			v.withholdPromise(Note{Code: CodePromiseUntested, Text: text})
+		} else {
+			v.Warn(CodePathUntested, text)
+		}
+	}
+}
