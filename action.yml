@@ -23,7 +23,7 @@ inputs:
 
 outputs:
   exit-code:
-    description: 0 every promise was kept, 1 a promise was broken, 2 undecided, 3 the run failed, 254 bad usage or bad input.
+    description: 0 PASS, 1 FAIL, 2 UNDECIDED, 3 the run failed, 254 bad usage or bad input.
     value: ${{ steps.stalemate.outputs.exit-code }}
   answer:
     description: The exit code as a word, held, broken, undecided, failed or usage.

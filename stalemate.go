@@ -34,7 +34,10 @@ type Options struct {
 	MaxStaleness, MaxOutage time.Duration
 	// MaxOverlap limits for how long an old leader may answer after its successor's first write.
 	MaxOverlap time.Duration
-	// FailOn has further conditions, separated by commas: stale-leader, divergence, lost-writes or untested.
+	// Allow accepts known weaknesses, separated by commas. Each is a kind of anomaly, which may be followed by a colon and
+	// a read path, such as "lost-writes" or "stale:sync".
+	Allow string
+	// FailOn demands evidence against these, separated by commas: stale-leader, divergence, lost-writes or untested.
 	FailOn string
 	// ByWork lets an instance of an election keep its role beside another, as long as it does no work.
 	ByWork bool
@@ -71,6 +74,11 @@ func (o Options) forJudging() (judge.Options, error) {
 	if o.FailOn != "" {
 		if required.FailOn, err = judge.AddConditions(nil, o.FailOn); err != nil {
 			return required, fmt.Errorf("the option FailOn: %w", err)
+		}
+	}
+	if o.Allow != "" {
+		if required.Allow, err = judge.AddAllowances(nil, o.Allow); err != nil {
+			return required, fmt.Errorf("the option Allow: %w", err)
 		}
 	}
 	required.Check = check

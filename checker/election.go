@@ -220,7 +220,7 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 		return found.OverlapWithin(limit)
 	case AboutOneLeader:
 	case AboutLevel, AboutStaleness, AboutP99Staleness, AboutOutages, AboutDivergence, AboutLostWrites,
-		AboutMetadata, AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
+		AboutMetadata, AboutLastingLag, AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
 		// These are not about leaders. They are listed so that the switch is exhaustive.
 	}
 	return found.OneLeader()

@@ -54,12 +54,12 @@ type Requirement struct {
 	// ByWork is for an application's leader election. If it is set, two leaders overlap only for as
 	// long as the old one still does a leader's work. In Go, see Verdict.JudgeWork.
 	ByWork bool `json:"by_work,omitempty"`
-	// From says where the requirement came from: the file and line of a policy, a flag, or
-	// "promise".
+	// From says where the requirement came from: the file and line of a policy, a flag,
+	// "promise", or "default" for what is required of every history.
 	From   string `json:"from"`
 	Status Status `json:"status"`
 	// Answer is what the requirement contributes to the final answer. It is Holds for a broken
-	// requirement that the policy allows, and empty for a requirement that does not apply to this
+	// requirement that is allowed, and empty for a requirement that does not apply to this
 	// history.
 	Answer Answer `json:"answer,omitempty"`
 	// Why explains the status.
@@ -111,6 +111,8 @@ const (
 	AboutOneLeader About = "one-leader"
 	// AboutMetadata requires that the copies of Kafka's metadata agree at the end of a run.
 	AboutMetadata About = "metadata"
+	// AboutLastingLag requires that no node has been behind, or deposed, for 45 s when the record ends.
+	AboutLastingLag About = "lasting-lag"
 	// AboutLog requires that the system's own log agrees with the clients.
 	AboutLog About = "log"
 	// AboutRun requires a complete run, and a history without doubts.

@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 	"github.com/stalemate-io/stalemate/workloads/canary"
@@ -51,6 +52,8 @@ const (
 type CanaryOptions struct {
 	// MaxStaleness is how old an answer may be, whatever its path promises; 0 for any age.
 	MaxStaleness time.Duration
+	// Allow has the known weaknesses that raise no alarm.
+	Allow []policy.Allowance
 	// Store is the folder in which Record keeps the minutes around alarms; empty for none.
 	Store string
 }
@@ -113,15 +116,30 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 		say(can.Growth(p.Rate * canaryWrites))
 	}
 	c.Nodes = c.keys.Nodes()
-	promises := systems.Promises(p.Work.Paths, 1)
+	system := x.System.Describe().Name
 	for _, path := range p.Work.Paths {
-		level := checker.Level(promises[path.Name])
-		c.Paths = append(c.Paths, canary.Path{Name: path.Name, Promise: string(level), Breaks: func(k canary.Kind) bool {
-			breaksSession := k == canary.Backwards || k == canary.Phantom // which is all that one writer's register shows
-			return checker.Kind(k).Breaks(level) || (level.IsAboutSessions() && breaksSession)
-		}})
+		c.Paths = append(c.Paths, canaryPath(system, path, o.Allow))
 	}
+	c.AllowsLostWrites = !slices.ContainsFunc(c.Paths, func(path canary.Path) bool { return !path.Allows(canary.Lost) })
 	return c, c.begin(ctx, p.Work.KeyOptions(canaryWrites))
+}
+
+// canaryPath returns what a canary requires of a read path.
+func canaryPath(system string, path systems.Path, allowances []policy.Allowance) canary.Path {
+	level := checker.Level(path.Promise)
+	breaks := func(k canary.Kind) bool {
+		breaksSession := k == canary.Backwards || k == canary.Phantom // which is all that one writer's register shows
+		return checker.Kind(k).Breaks(level) || (level.IsAboutSessions() && breaksSession)
+	}
+	allows := func(k canary.Kind) bool {
+		kind := checker.Kind(k)
+		if k == canary.Lost {
+			kind = policy.LostWrites
+		}
+		covers := func(a policy.Allowance) bool { return a.Covers(kind, system, path.Name) }
+		return level == checker.None || slices.ContainsFunc(allowances, covers)
+	}
+	return canary.Path{Name: path.Name, Promise: path.Promise, Breaks: breaks, Allows: allows}
 }
 
 // patience is how long a client may take to connect, if usual is enough for one that is built in.

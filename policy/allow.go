@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
-// This file applies a policy's allowances. An Allowance accepts one kind of anomaly until a date,
-// for example a known bug. A Finding is one requirement with its answer. A violated finding is
+// This file applies allowances. An Allowance accepts one kind of anomaly, for example a known
+// bug. A Finding is one requirement with its answer. A violated finding is
 // excused, and so counts as met, only if every kind of anomaly that caused the violation is
 // allowed.
 //
@@ -33,20 +33,22 @@ func (j *judge) applyAllowances(f *Finding, readPaths ...string) {
 	}
 }
 
-// allowanceReasons returns the policy's reasons for allowing the kinds, or "" unless all of them
+// allowanceReasons returns the reasons for allowing the kinds, or "" unless all of them
 // are allowed. It adds a note to the ruling for each expired allowance.
 func (j *judge) allowanceReasons(kinds []checker.Kind, readPaths []string) string {
 	var reasons []string
+	allowedCount := 0
 	for _, kind := range kinds {
 		switch a := j.findAllowance(kind, readPaths); {
 		case a == nil: // this kind is not allowed
 		case a.Expired(j.Now):
 			j.note(fmt.Sprintf("%s: %s was allowed until %s (%s), and no longer is", j.policy.location(a.Line), kind, a.Expires.Format(time.DateOnly), a.Reason))
 		default:
-			reasons = append(reasons, fmt.Sprintf("%s is allowed until %s: %s", kind, a.Expires.Format(time.DateOnly), a.Reason))
+			allowedCount++
+			reasons = xslices.AppendNew(reasons, a.excuse())
 		}
 	}
-	if len(reasons) < len(kinds) {
+	if allowedCount < len(kinds) {
 		return ""
 	}
 	return strings.Join(reasons, "; ")
@@ -55,13 +57,10 @@ func (j *judge) allowanceReasons(kinds []checker.Kind, readPaths []string) strin
 // findAllowance returns the allowance for a kind of anomaly that expires last, or nil if there is
 // none. The result may already have expired.
 func (j *judge) findAllowance(kind checker.Kind, readPaths []string) (latest *Allowance) {
-	if j.policy == nil {
-		return nil
-	}
-	for i := range j.policy.Allow {
-		a := &j.policy.Allow[i]
-		covers := func(path string) bool { return a.covers(kind, j.System, path) }
-		if slices.ContainsFunc(readPaths, covers) && (latest == nil || a.Expires.After(latest.Expires)) {
+	for i := range j.allowances {
+		a := &j.allowances[i]
+		covers := func(path string) bool { return a.Covers(kind, j.System, path) }
+		if slices.ContainsFunc(readPaths, covers) && (latest == nil || a.outlasts(*latest)) {
 			latest = a
 		}
 	}
@@ -133,7 +132,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 			reported.AnomalyCounts[k] = remaining.AnomalyCounts[k]
 		}
 	}
-	reported.Reason = "the policy allows " + Names(allowedCauses, ", ") + ", but " + why
+	reported.Reason = "you allow " + Names(allowedCauses, ", ") + ", but " + why
 	reported.ReasonBesidesLoss = reported.Reason
 	f.Answer = answer
 	f.Why = reported.Reason
@@ -145,7 +144,12 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 // so it is made only if checkLevelApartFrom can test it by checking the history again.
 func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (causes []checker.Kind) {
 	canRecheck := f.Verdict.MayHide && j.Recheck != nil
+	onlyLags := f.Verdict.Levels[checker.OrderedLag] == checker.Holds
 	for _, k := range f.Kinds {
+		// If one order explains all reads, only stale ones can keep a history from being linearizable.
+		if k == checker.KindNotLinearizable && onlyLags && !isAllowed(k) {
+			k = checker.KindStale
+		}
 		specialCase := slices.IndexFunc(narrowerKinds[k], isAllowed)
 		if canRecheck && !isAllowed(k) && specialCase >= 0 {
 			k = narrowerKinds[k][specialCase]

@@ -64,9 +64,9 @@ type conditionRules struct {
 	defaultForLogs       func(*forensics.Report) (_ checker.Answer, why string)
 }
 
-// conditions has the rules for each value of Conditions. It also has three requirements that are
-// checked in the same way, but selected otherwise: the limit on overlaps, an election's default of
-// one leader at a time, and the agreement of Kafka's metadata that some faults demand.
+// conditions has the rules for each value of Conditions. It also has four requirements that are
+// checked in the same way, but selected otherwise: the limit on overlaps, and the defaults of one
+// leader at a time, of metadata that agrees, and of lag that ends.
 var conditions = map[checker.About]conditionRules{
 	checker.AboutStaleLeader: {
 		text:              "no stale-leader reads",
@@ -106,6 +106,10 @@ var conditions = map[checker.About]conditionRules{
 	checker.AboutMetadata: {
 		text:      "metadata that agrees",
 		checkData: checkMetadataAgrees,
+	},
+	checker.AboutLastingLag: {
+		text:      "lag that ends",
+		checkData: checkLagEnds,
 	},
 	checker.AboutLostWrites: {
 		text:                 "no lost writes",

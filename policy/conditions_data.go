@@ -2,7 +2,7 @@ package policy
 
 import "github.com/stalemate-io/stalemate/checker"
 
-// This file checks the two fail-on conditions about a history's data: divergence and lost writes.
+// This file checks the conditions about a history's data: divergence, lost writes and lasting lag.
 // Each check reads a finished verdict, and returns its answer with a reason for the user.
 
 // checkNoDivergenceInHistory checks that one order of the writes explains all reads. Stale reads
@@ -63,4 +63,23 @@ func checkNoLostWrites(v *checker.Verdict) (checker.Answer, string) {
 	default:
 		return checker.Undecided, loss.Reason
 	}
+}
+
+// checkLagEnds checks that no node was still behind, or deposed, long after it should have caught up.
+func checkLagEnds(v *checker.Verdict) (checker.Answer, string) {
+	answer, why := checker.Holds, "no node stayed behind"
+	for _, lag := range v.KnownFacts().LastingLags {
+		if Worse(answerFor(lag), answer) {
+			answer, why = answerFor(lag), lag.Text
+		}
+	}
+	return answer, why
+}
+
+// answerFor returns the answer that a lasting lag gives.
+func answerFor(lag checker.LastingLag) checker.Answer {
+	if lag.IsProven {
+		return checker.Violated
+	}
+	return checker.Undecided
 }

@@ -15,7 +15,9 @@
 // for paths together (paths*.go). Limits and the conditions of fail-on need only a verdict
 // (limits.go, conditions.go). What is left over gets a status too (unapplied.go).
 //
-// Nothing is allowed implicitly: an allowance without a reason or an end date is an
+// Whatever the levels are, no write may be lost, and lag must end (defaults.go).
+//
+// Nothing is allowed implicitly: a policy's allowance without a reason or an end date is an
 // error, an expired one excuses nothing, and a violation is excused only if every kind of
 // anomaly that may have caused it is allowed.
 //

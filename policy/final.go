@@ -46,7 +46,9 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	}
 	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence
 	// anywhere in the history decides the class, whatever the policy required.
-	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
+	lagAnswer, _ := checkLagEnds(v)
+	hasDivergedData := v.Verdict == checker.ClassDivergent || hasCountedLosses(v) || lagAnswer == checker.Violated
+	if hasDivergedData || v.Metadata.Differs() {
 		final.Class = checker.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))

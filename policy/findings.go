@@ -25,7 +25,7 @@ import (
 func (j *judge) judgeReadSet(set *readSet) {
 	findings := j.checkWithAndWithoutLog(set, j.checkRequirements)
 	set.answer = findings[0].Counts()
-	set.excused = findings[0].Excused != ""
+	set.excused = slices.ContainsFunc(findings, func(f Finding) bool { return f.Level != "" && f.Excused != "" })
 	j.judged = append(j.judged, set)
 	j.add(findings...)
 }

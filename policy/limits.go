@@ -73,7 +73,7 @@ func (req requirement) check(path string, v *checker.Verdict) Finding {
 		f.Outage = v.LimitOutages(req.limit)
 		f.setAnswer(f.Outage.Kept, f.Outage.Reason)
 	case checker.AboutOverlap, checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader,
-		checker.AboutMetadata:
+		checker.AboutMetadata, checker.AboutLastingLag:
 		f.checkCondition(req.byWork)
 	case checker.AboutLevel, checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
 		fallthrough // only a Go caller can put these into FailOn

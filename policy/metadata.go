@@ -8,18 +8,7 @@ import (
 )
 
 // A run against Kafka ends by comparing all copies of the cluster's metadata, and stores the result
-// in Verdict.Metadata. This file checks that result. A lasting difference violates fail-on
-// divergence. Some faults also require the copies to agree when the user has not asked for that.
-
-// faultRequirements returns the requirement that the metadata agrees, if one of the run's faults
-// demands it. It returns nothing if existing has the condition divergence, which includes that
-// check.
-func faultRequirements(v *checker.Verdict, existing []requirement) []requirement {
-	if !v.Metadata.IsRequired() || hasRequirement(existing, checker.AboutDivergence) {
-		return nil
-	}
-	return []requirement{{about: checker.AboutMetadata, source: "the fault " + v.Metadata.RequiredBy}}
-}
+// in Verdict.Metadata. This file checks that result. A lasting difference is a divergence.
 
 // checkMetadataAgrees checks that the copies agree. The answer is undecided if the comparison was
 // incomplete.

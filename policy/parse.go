@@ -332,10 +332,11 @@ func (p *parser) kind(n *yaml.Node, into *checker.Kind) error {
 	if err := p.scalar(n, "a kind of anomaly", &name); err != nil {
 		return err
 	}
-	*into = checker.Kind(name)
-	if kinds := allowable(); !slices.Contains(kinds, *into) {
-		return p.fail(n, "unknown anomaly %q; %s", name, suggest.Listed(name, kinds, "stalemate help anomalies"))
+	kind, err := parseKind(name)
+	if err != nil {
+		return p.fail(n, "%v", err)
 	}
+	*into = kind
 	return nil
 }
 

@@ -138,6 +138,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 			set.required.limits = append(set.required.limits, j.Flags.stalenessLimit())
 		}
 		set.allowancePaths = []string{name}
+		j.requireOneOrder(set)
 		j.judgeReadSet(set)
 	}
 	// Step 3: judge the checker's verdict on several paths, if there is one. These paths must keep
@@ -151,6 +152,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 			together.required = commonRequirement(members)
 		}
 		together.allowancePaths = groupAllowancePaths(members)
+		j.requireOneOrder(together)
 		j.judgeReadSet(together)
 	}
 	// Step 4: the checker chose the paths of that verdict without knowing the policy, so other
@@ -175,7 +177,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 // The checker is run again for each smaller set. If that is not possible, the smaller set keeps the
 // verdict on the whole history.
 func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
-	if j.policy == nil {
+	if j.policy == nil && len(j.Flags.Allow) == 0 {
 		return nil
 	}
 	bySignature := map[string]*readSet{}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/forensics"
 )
 
 // File is the name of the policy file that is used if it exists in the working directory.
@@ -65,40 +64,6 @@ type Requirement struct {
 	MaxStaleness, P99Staleness time.Duration
 	// Line of the file.
 	Line int
-}
-
-// Allowance excuses anomalies of one kind until a day.
-type Allowance struct {
-	// Kind is the kind of anomaly, as in verdict.json.
-	Kind checker.Kind
-	// System and Path limit where the allowance applies; Every, the default, means
-	// everywhere.
-	System, Path string
-	Reason       string
-	// Expires is the last day on which the allowance is valid, in UTC.
-	Expires time.Time
-	// Line of the file.
-	Line int
-}
-
-// Expired reports whether the allowance has expired at a time.
-func (a *Allowance) Expired(now time.Time) bool { return !now.UTC().Before(a.Expires.AddDate(0, 0, 1)) }
-
-// covers reports whether the allowance applies to a kind of anomaly in a system and path.
-func (a *Allowance) covers(kind checker.Kind, system, path string) bool {
-	return a.Kind == kind && (a.System == Every || a.System == system) && (a.Path == Every || a.Path == path)
-}
-
-// allowable lists every kind that can be allowed: those of histories and those of
-// Kafka's logs, which share most of their names.
-func allowable() []checker.Kind {
-	all := checker.Kinds()
-	for _, k := range forensics.Kinds() {
-		if k.Divergence() && !slices.Contains(all, checker.Kind(k)) {
-			all = append(all, checker.Kind(k))
-		}
-	}
-	return all
 }
 
 // found returns the kinds in counts that are wanted, the most serious first.

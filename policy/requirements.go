@@ -43,7 +43,8 @@ func (req requirement) text() string {
 		return "outage at most " + req.limit.String()
 	case checker.AboutOverlap:
 		return conditions[req.about].text + req.limit.String()
-	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader, checker.AboutMetadata:
+	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader, checker.AboutMetadata,
+		checker.AboutLastingLag:
 		return conditions[req.about].text
 	case checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
 		// No policy or flag asks for these.
@@ -155,6 +156,8 @@ type Flags struct {
 	MaxOverlap time.Duration
 	// FailOn lists the conditions that fail a history. Each is one of [Conditions].
 	FailOn []checker.About
+	// Allow has the known weaknesses that --allow accepts.
+	Allow []Allowance
 	// ByWork applies to tests of an application's leader election. If it is set, requirements on
 	// overlaps count only the time in which both leaders did work.
 	ByWork bool

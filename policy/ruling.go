@@ -42,7 +42,7 @@ type Finding struct {
 	ByWork bool `json:"by_work,omitempty"`
 	// Level is set if the requirement is a level.
 	Level checker.Level `json:"level,omitempty"`
-	// From is the source of the requirement: the file and line, a flag, or Promise.
+	// From is the source of the requirement: the file and line, a flag, Promise or Default.
 	From   string         `json:"from"`
 	Answer checker.Answer `json:"answer"`
 	// Why explains the answer in one sentence.
@@ -82,6 +82,11 @@ func (f *Finding) Counts() checker.Answer {
 		return checker.Holds
 	}
 	return f.Answer
+}
+
+// HasExcuses reports whether any requirement counts as met only because of an allowance.
+func (r *Ruling) HasExcuses() bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Excused != "" })
 }
 
 // Excuses returns the excuse for an anomaly of one path, if it has a valid one.
@@ -132,6 +137,8 @@ type Request struct {
 	// KnownPaths has the read paths of well-known systems. It tells a misspelt name from one that this
 	// history just does not have.
 	KnownPaths map[string][]string
+	// RunNamesLevel is set if the promises of a run are not those of its system, because the user named a level for it.
+	RunNamesLevel bool
 	// OneOfMany is set if it is enough that any of several histories tests stale-leader reads, and the caller
 	// sees to that.
 	OneOfMany bool
@@ -145,7 +152,6 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
 	}
 	ofWhole := slices.Concat(r.Flags.requirements(v), p.historyRequirements(r.System))
-	ofWhole = append(ofWhole, faultRequirements(v, ofWhole)...)
 	if v.Election != nil {
 		j.checkElectionDefaults(v, ofWhole)
 	} else {
@@ -172,12 +178,14 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		}
 	}
 	j.accountForUnapplied(v)
+	j.judgeDefaults(v)
 	j.ruling.settle()
 	return j.ruling
 }
 
 func newJudge(p *Policy, r Request) *judge {
 	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}, asPromised: map[checker.Level][]*readSet{}}
+	j.allowances = allowancesOf(p, r)
 	if p != nil {
 		j.ruling.Policy = p.Name
 	}
@@ -251,6 +259,8 @@ type judge struct {
 	policy *Policy
 	ruling *Ruling
 	judged []*readSet
+	// allowances has those of the flags, of the policy and of the built-in system.
+	allowances []Allowance
 	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
 	asSystem map[string]*Ruling
 	// asPromised caches the checks of recheckAsPromised.

@@ -57,7 +57,9 @@ func (j *Judged) Paths() (all []PathAnswer) {
 	for i := range j.Ruling.Findings {
 		f := &j.Ruling.Findings[i]
 		answer := f.Counts()
-		if j.Ruling.Policy == "" && f.Level != "" { // the check may have been told to allow some anomalies
+		// The checker's own answer to a promise also covers a limit on staleness that it was given.
+		isHeldPromise := f.Answer == checker.Holds && f.Level != "" && f.Level == f.Verdict.Promise
+		if j.Ruling.Policy == "" && isHeldPromise && !j.Ruling.HasExcuses() {
 			answer = cmp.Or(f.Verdict.Kept, answer)
 		}
 		n := slices.IndexFunc(all, func(p PathAnswer) bool { return p.Name == f.Path })
@@ -132,16 +134,13 @@ const (
 )
 
 // PassesDivergent reports whether a history passes although nodes contradicted each other, because
-// nothing was required that forbids it. Reports do not show that as a plain pass.
+// the required level or an allowance accepts that.
 func (j *Judged) PassesDivergent() bool {
 	return j.answer() == checker.Holds && j.Final().Class == checker.ClassDivergent
 }
 
-// Excused reports whether a history passes only because the policy allows its anomalies.
-func (j *Judged) Excused() bool {
-	contradicted := j.Verdict.WithLog != nil && len(j.Verdict.WithLog.Anomalies) > 0
-	return j.answer() == checker.Holds && (contradicted || slices.ContainsFunc(j.Paths(), PathAnswer.breaksLevel))
-}
+// Excused reports whether a history passes only because its anomalies are allowed.
+func (j *Judged) Excused() bool { return j.answer() == checker.Holds && j.Ruling.HasExcuses() }
 
 // NothingPromised reports whether no level is required of any read path.
 func (j *Judged) NothingPromised() bool {

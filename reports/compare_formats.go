@@ -12,11 +12,9 @@ import (
 )
 
 // CompareJUnit writes many runs as test results: a suite for each kind of trouble,
-// with a case for each read path of each system. If runs broke a promise, the case is
-// a failure; if none did but some are undecided, it is an error. With a ruling there
-// is a case for each request instead, and the requests decide.
+// with a case for each requirement of each system. If runs broke it, the case is
+// a failure; if none did but some are undecided, it is an error. c must have a Ruling.
 func CompareJUnit(w io.Writer, c *Comparison) error {
-	rows, ruling := c.Rows, c.Ruling
 	var suites []junit.Suite
 	add := func(c junit.Case) {
 		if n := len(suites); n == 0 || suites[n-1].Name != c.Class {
@@ -24,54 +22,27 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 		}
 		suites[len(suites)-1].Add(c)
 	}
-	if ruling != nil {
-		for i := range ruling.Answers {
-			a := &ruling.Answers[i]
-			name := a.name()
-			excuse := ""
-			if a.Counts() == checker.Holds && a.Allowed > 0 {
-				excuse = a.Excused
-			}
-			system := a.System
-			if !c.isSimulated() { // only with real nodes is a system judged both with and without a guard
-				system = a.column()
-			}
-			text := fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", a.From, grid.Subject(a.System, a.GuardOff), a.Trouble, name, a.tally(), c.explainUnmet(a))
-			add(answeredCase(a.Trouble, system+" "+name, a.Counts(), excuse, "violated", junit.Result{
-				Message: clean(a.tally() + " runs" + prefixed("; ", c.explainUnmet(a))),
-				Text:    clean(text) + storyParagraphs(c.divergenceStoryFor(a)),
-			}))
+	for i := range c.Ruling.Answers {
+		a := &c.Ruling.Answers[i]
+		name := a.name()
+		excuse := ""
+		if a.Counts() == checker.Holds && a.Allowed > 0 {
+			excuse = a.Excused
 		}
-		rows = nil
-	}
-	for _, r := range rows {
-		answer, said := checker.Holds, junit.Result{Text: clean(rowText(r))}
-		if c.isSimulated() {
-			said.Text += " " + grid.DifferentFaults
+		system := a.System
+		if !c.isSimulated() { // only with real nodes is a system judged both with and without a guard
+			system = a.column()
 		}
-		if r.Divergent > 0 {
-			said.Text += storyParagraphs(c.divergenceStoryOf(r.Trouble, r.System, strings.Join(r.Off, ",")))
-		}
-		switch {
-		case r.Broken > 0:
-			answer, said.Message = checker.Violated, fmt.Sprintf("the promise was broken in %d of %d runs", r.Broken, r.Runs)
-		case r.Undecided > 0 && r.Promise != checker.None:
-			answer, said.Message = checker.Undecided, fmt.Sprintf("%d of %d runs are undecided", r.Undecided, r.Runs)
-		}
-		add(answeredCase(r.Trouble, fmt.Sprintf("%s %s: %s", r.System, r.Path, r.promise()), answer, "", "promise broken", said))
+		text := fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", from(a.From), grid.Subject(a.System, a.GuardOff), a.Trouble, name, a.tally(), c.explainUnmet(a))
+		add(answeredCase(a.Trouble, system+" "+name, a.Counts(), excuse, "violated", junit.Result{
+			Message: clean(a.tally() + " runs" + prefixed("; ", c.explainUnmet(a))),
+			Text:    clean(text) + storyParagraphs(c.divergenceStoryFor(a)),
+		}))
 	}
 	for _, missing := range c.missingCases() {
 		add(missing)
 	}
 	return junit.Write(w, "stalemate compare", suites)
-}
-
-// rowText returns everything about a row, for readers who see nothing else.
-func rowText(r CompareRow) string {
-	return fmt.Sprintf("Under %s, the path %s of %s promised %s. Of %d runs %d were linearizable, %d ordered lag, %d divergent, %d undecided; "+
-		"%s of the reads were stale, the worst by %.0f ms and %.0f versions; in %d runs a node stayed wrong. Runs with anomalies: %s.",
-		r.Trouble, r.Path, r.System, r.promise(), r.Runs, r.Linearizable, r.OrderedLag, r.Divergent, r.Undecided,
-		r.stale(), r.LagWorstMS, r.BehindMax, r.NeverConverged, anomalyRuns(r))
 }
 
 func anomalyRuns(r CompareRow) string { return cmp.Or(strings.Join(anomalyCounts(r), ", "), "none") }

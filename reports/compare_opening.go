@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
@@ -28,7 +29,7 @@ func (c *Comparison) Opening() CompareOpening {
 	}
 	for n, a := range c.unmetRequirements() {
 		subject := a.describeUnmet() + ", which is"
-		if n == 0 && c.Ruling.Policy == "" { // Answer names this one
+		if n == 0 { // Answer names this one
 			subject = "That is"
 		}
 		o.Reasons = append(o.Reasons, fmt.Sprintf("%s required by %s (%s). With %s", subject, from(a.From), a.tally(), sentenceEnd(c.explainUnmet(&a))))
@@ -40,29 +41,20 @@ func (c *Comparison) Opening() CompareOpening {
 }
 
 func (c *Comparison) summarizeResult() string {
-	broken := 0
-	but := ""
-	for _, r := range c.Rows {
-		if r.Broken > 0 {
-			broken++
-		}
-		if r.Divergent > 0 {
-			but = ", but some runs diverged"
-		}
-	}
-	switch unmet := c.unmetRequirements(); {
-	case c.Ruling != nil && c.Ruling.Policy != "":
-		return "policy " + c.Ruling.Policy + ": " + answerWord(c.Ruling.Answer)
-	case len(unmet) > 0:
-		return Result(c.Ruling.Answer) + ", " + unmet[0].describeUnmet()
-	case broken > 0:
-		return fmt.Sprintf("%d of %d rows broke a promise", broken, len(c.Rows))
-	case c.Ruling != nil:
-		return "every requirement held" + but
-	case len(c.Rows) == 0:
+	if c.Ruling == nil {
 		return ""
 	}
-	return "every promise held" + but
+	result := Result(c.Ruling.Answer)
+	hasAllowed := func(a CompareAnswer) bool { return a.Allowed > 0 }
+	switch unmet := c.unmetRequirements(); {
+	case len(unmet) > 0:
+		return result + ", " + unmet[0].describeUnmet()
+	case c.Ruling.Answer != checker.Holds:
+		return result
+	case slices.ContainsFunc(c.Ruling.Answers, hasAllowed):
+		return result + ", all that was found is allowed"
+	}
+	return result + ", every requirement held"
 }
 
 func (c *Comparison) unmetRequirements() (unmet []CompareAnswer) {

@@ -52,7 +52,7 @@ func (j *Judged) electionCaveat() string {
 // electionGaps says what a pass has not tested.
 func (j *Judged) electionGaps() (gaps []string) {
 	v := j.Verdict
-	if v.WhyUntested() != "" && j.PassesBut() != butNotTested {
+	if v.WhyUntested() != "" {
 		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+j.howToFailOn(checker.AboutUntested))
 	}
 	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {

@@ -111,3 +111,10 @@ func (j *JudgedLogs) introLines() []string {
 
 // logsVerdict returns the verdict in words.
 func logsVerdict(r *forensics.Report) string { return ClassWord(checker.Class(r.Verdict)) }
+
+const (
+	butDivergent   = "divergent"
+	butStaleLeader = "a stale leader"
+)
+
+func resultLabel(answer checker.Answer, _ string) string { return Result(answer) }

@@ -14,10 +14,10 @@ import (
 // Opening is what every report for people begins with, in this order. All of it is about one finding: the worst that
 // breaks a requirement, or in a pass the worst of all.
 //
-//	PASS, but divergent: b2 skipped the move of t-10 to b1.
-//	Add --fail-on divergence to fail on this.
+//	FAIL: b2 skipped the move of t-10 to b1.
+//	Let each node apply updates from one ordered log, so that it notices a gap.
 type Opening struct {
-	// Label is the result with what a pass must not hide, such as "FAIL" or "PASS, but divergent".
+	// Label is the result: PASS, FAIL or UNDECIDED.
 	Label string
 	// Finding follows the label and a colon. It says what happened, and has no full stop.
 	Finding string
@@ -69,14 +69,8 @@ func oneOnEachLine(sentences []string) (lines string) {
 // Opening returns what the reports begin with. There has to be a verdict.
 func (j *Judged) Opening() Opening { return j.withFormerFields(j.openingOf(j.findings())) }
 
-// findings returns what the result is about. If a run tested nothing, that matters more than the lag which it showed.
-func (j *Judged) findings() finding.Result {
-	found := finding.Choose(j.Verdict, j.Ruling)
-	if j.PassesBut() == butNotTested {
-		return finding.Result{Proofs: found.Proofs}
-	}
-	return found
-}
+// findings returns what the result is about.
+func (j *Judged) findings() finding.Result { return finding.Choose(j.Verdict, j.Ruling) }
 
 func (j *Judged) openingOf(found finding.Result) Opening {
 	v := j.Verdict
@@ -87,8 +81,8 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 		others = append(others, j.otherFindingLine(&found.Others[i]))
 	}
 	o := Opening{
-		Label:    j.label(),
-		Finding:  strings.TrimSuffix(cmp.Or(j.headlineClause(f), "no reason was recorded"), ".") + advice.recognition,
+		Label:    j.result(),
+		Finding:  j.withoutFaults() + strings.TrimSuffix(cmp.Or(j.headlineClause(f), "no reason was recorded"), ".") + advice.recognition,
 		NextStep: advice.nextStep,
 		Advice:   advice.fix,
 		Incident: f.Incident,

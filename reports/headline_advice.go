@@ -17,7 +17,7 @@ import (
 
 // advice is what to do about a finding. nextStep, fix and more become NextStep, Advice and MoreAdvice of an Opening.
 type advice struct {
-	// recognition ends the headline if the finding is a known bug or known behaviour.
+	// recognition ends the headline if the finding is a known bug or known behaviour, or is allowed.
 	recognition   string
 	nextStep, fix string
 	more          []string
@@ -30,10 +30,8 @@ func (j *Judged) adviceOn(f *finding.Finding) advice {
 	}
 	var a advice
 	switch answer := j.answer(); {
-	case j.isMissedTroubleTheFinding() && answer != checker.Holds:
+	case j.isMissedTroubleTheFinding():
 		a.nextStep = missedTroubleAdvice(v)
-	case j.PassesBut() == butNotTested:
-		a.nextStep = joinSentences(adviceToTestMore(v), j.howToFailOn(checker.AboutUntested))
 	case v.Election != nil:
 		a = j.adviceOnElection(f)
 	case answer == checker.Holds:
@@ -55,13 +53,16 @@ func (j *Judged) adviceOn(f *finding.Finding) advice {
 // adviceOnPass names the one condition that fails on the finding. A healthy Kafka, for example, never loses writes but
 // does have stale leaders, so naming all conditions would be bad advice.
 func (j *Judged) adviceOnPass(f *finding.Finding) advice {
-	switch but := j.PassesBut(); {
+	const allowed = ", which is allowed"
+	switch {
+	case j.Ruling.HasExcuses(): // the table of requirements has the allowance
+		return advice{recognition: allowed}
 	case f.Kind == finding.Loss && j.Verdict.JudgeLoss().Status == checker.LossProven:
-		return advice{nextStep: j.howToFailOn(checker.AboutLostWrites), fix: j.fixFor(f)}
-	case but == butStaleLeader:
-		return advice{nextStep: j.howToFailOn(checker.AboutStaleLeader), fix: j.fixFor(f)}
-	case but != "":
-		return advice{nextStep: j.howToFailOn(checker.AboutDivergence), fix: j.fixFor(f)}
+		return advice{recognition: allowed, nextStep: j.howToFailOn(checker.AboutLostWrites), fix: j.fixFor(f)}
+	case j.PassesDivergent():
+		return advice{recognition: allowed, nextStep: j.howToFailOn(checker.AboutDivergence), fix: j.fixFor(f)}
+	case HadDeposedLeader(j.Verdict):
+		return advice{recognition: allowed, nextStep: j.howToFailOn(checker.AboutStaleLeader), fix: j.fixFor(f)}
 	case f.Kind == finding.Lag && f.Incident != nil && !breaksStrongerLevel(j.Verdict): // most healthy systems show it
 		return advice{fix: "To fail on stale reads, add " + j.requireSetting(checker.Linearizable) + "."}
 	}
@@ -177,10 +178,9 @@ func (j *Judged) weakerLevelThatPasses(f *finding.Finding) string {
 	if j.System != "" || len(v.Doubts) > 0 || v.WithLog != nil || len(j.Ruling.Findings) != 1 || !isDefaultLevel(j.Ruling.Findings[0]) {
 		return ""
 	}
-	switch {
-	case v.Warns(checker.CodeMaybeLost) || isAboutLoss(f): // a weaker level would only hide that
-	case j.onlyLags() && !HadDeposedLeader(v) && v.JudgeLoss().Status == checker.LossSuspected:
-		return "If stale reads are allowed, add " + j.requireSetting(checker.OrderedLag) + ", but a missed write may also be lost."
+	switch loss := v.JudgeLoss().Status; {
+	case loss == checker.LossSuspected, loss == checker.LossProven, isAboutLoss(f): // no level excuses that
+	case len(v.KnownFacts().LastingLags) > 0:
 	case j.onlyLags() && !HadDeposedLeader(v):
 		return "If stale reads are allowed, add " + j.requireSetting(checker.OrderedLag) + "."
 	case subjectOf(v) == checker.OfMessages && v.Levels[checker.AtLeastOnce] == checker.Holds:

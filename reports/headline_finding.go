@@ -24,8 +24,6 @@ func (j *Judged) headlineClause(f *finding.Finding) string {
 		return crashClause(v)
 	case j.isMissedTroubleTheFinding():
 		return missedTroubleClause(v)
-	case j.PassesBut() == butNotTested:
-		return notTestedClause(v)
 	case f.Requirement == nil:
 		return j.passClause(f)
 	case hasOwnClause(f) && v.Election == nil:
@@ -68,9 +66,9 @@ func (j *Judged) passClause(f *finding.Finding) string {
 	final := j.Final()
 	switch {
 	case v.Election != nil:
-	case f.Kind != finding.None && j.PassesBut() != "":
+	case f.Kind != finding.None && j.ToleratedFinding():
 		return j.findingClause(f)
-	case breaksStrongerLevel(v) && j.PassesBut() == "" && !j.hasPaths() && !j.Excused() && !j.NothingPromised():
+	case breaksStrongerLevel(v) && !j.ToleratedFinding() && !j.hasPaths() && !j.Excused() && !j.NothingPromised():
 		return fmt.Sprintf("%s held, but %s", j.Paths()[0].Required, final.Reason)
 	case f.Kind == finding.Lag && f.Incident != nil && final.Class == checker.ClassOrderedLag:
 		return j.findingClause(f) + ", but one order of the writes explains all reads"

@@ -37,10 +37,8 @@ func missedTrouble(v *checker.Verdict) *checker.TestedTrouble {
 // isMissedTroubleTheFinding reports whether a run missed its trouble, and has nothing more important to report.
 func (j *Judged) isMissedTroubleTheFinding() bool {
 	switch {
-	case missedTrouble(j.Verdict) == nil, j.isUndecidedAfterCrash():
+	case missedTrouble(j.Verdict) == nil, j.isUndecidedAfterCrash(), j.answer() == checker.Holds:
 		return false
-	case j.answer() == checker.Holds:
-		return j.PassesBut() == butNotTested
 	case j.decidingAdded() != nil:
 		return j.decidedBy(checker.AboutUntested)
 	}

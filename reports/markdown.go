@@ -29,7 +29,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].PassesBut() != "" || outageClause(all[i].Verdict) != "" {
+		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].ToleratedFinding() || outageClause(all[i].Verdict) != "" {
 			m.judged(&all[i])
 		}
 	}
@@ -139,12 +139,6 @@ func (m *markdown) judged(j *Judged) {
 	}
 	found := j.findings()
 	o := j.openingOf(found)
-	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
-		o.Label += ", with an outage"
-	}
-	if j.Verdict.Unfinished != nil {
-		o.Label += ", " + UnfinishedWord(j.Verdict.Unfinished)
-	}
 	m.opening(j, o)
 	if j.Verdict.Election == nil {
 		m.paths(j)

@@ -130,7 +130,7 @@ func (s *sarifMaker) addMetadataComparison(j *Judged) {
 		text += " " + english.Capitalized(m.Differences[0].Sentence()) + "."
 	}
 	r := sarifResult{Level: "warning", Message: sarifText{inert.SARIF(text)}}
-	if slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.IsBrokenByMetadata() }) {
+	if slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.IsBrokenByMetadata() && f.Excused == "" }) {
 		r.Level = "error"
 	}
 	if at := j.location(-1); at != nil {

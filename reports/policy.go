@@ -16,7 +16,7 @@ func ListsRequirements(r *policy.Ruling) bool {
 		ofEveryElection := f.From == policy.Promise && (f.About == checker.AboutOneLeader || f.About == checker.AboutUntested)
 		return (f.Added() && !ofEveryElection) || (f.Limit > 0 && f.Answer == checker.Holds)
 	}
-	return r.Policy != "" || slices.ContainsFunc(r.Findings, isListed)
+	return r.Policy != "" || r.HasExcuses() || slices.ContainsFunc(r.Findings, isListed)
 }
 
 // RequirementTable returns a row for each requirement, with its source, its status and the reason.
@@ -37,7 +37,7 @@ func statusWord(r checker.Requirement) string {
 		return "not checked"
 	case asksNothing(r):
 		return "nothing required"
-	case r.Status == checker.StatusBroken && r.Answer == checker.Holds:
+	case r.Status != checker.StatusMet && r.Answer == checker.Holds:
 		return "allowed"
 	}
 	return answerWord(r.Answer)

@@ -305,7 +305,7 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 		r.Locations = []sarifLocation{*at}
 	}
 	switch {
-	case f.Answer == checker.Undecided:
+	case f.Counts() == checker.Undecided:
 		r.Kind, r.Level = "open", "none"
 		s.result(ruleUndecided, r, j.System, f.Path, f.Asked)
 	case f.Answer == checker.Violated && !hasAnomalyOfItsKinds(f) && !f.IsBrokenByMetadata():

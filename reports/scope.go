@@ -26,7 +26,7 @@ func (j *Judged) verdictText() string {
 	parts := []string{j.classInWords() + j.divergentPaths(), prefixed("required and "+strings.ToLower(answerWord(j.answer()))+": ", strings.Join(names, "; "))}
 	switch {
 	case j.Excused():
-		parts = append(parts, "it passes only because the policy allows these anomalies")
+		parts = append(parts, "it passes only because these anomalies are allowed")
 	case j.NothingPromised() && j.Verdict.Election == nil && j.answer() == checker.Holds:
 		parts = append(parts, "no consistency level was required")
 	}
@@ -39,7 +39,7 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 	var inOrder []requirement
 	paths := map[requirement][]string{}
 	for i := range j.Ruling.Findings {
-		if f := &j.Ruling.Findings[i]; f.Counts() == j.answer() && f.Level != checker.None {
+		if f := &j.Ruling.Findings[i]; f.Counts() == j.answer() && f.Level != checker.None && f.Excused == "" {
 			r := requirement{f.Asked, j.sourceOf(f)}
 			if paths[r] == nil {
 				inOrder = append(inOrder, r)
@@ -76,7 +76,7 @@ func (j *Judged) sourceOf(f *policy.Finding) string {
 	switch {
 	case f.Level != "" && f.Level == f.Verdict.OnlyExpected:
 		return "which users expect, but the system does not promise"
-	case f.From == policy.Promise, j.InGo && j.Ruling.Policy == "":
+	case f.From == policy.Promise, f.From == policy.Default, j.InGo && j.Ruling.Policy == "":
 		return ""
 	}
 	return f.From

@@ -42,8 +42,12 @@ func findingOf(r checker.Requirement, v *checker.Verdict) policy.Finding {
 		f.Outage = v.LimitOutages(r.Limit)
 	case checker.AboutStaleness, checker.AboutP99Staleness, checker.AboutOverlap,
 		checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader,
-		checker.AboutMetadata, checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
+		checker.AboutMetadata, checker.AboutLastingLag, checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
 		// Their findings get no further field.
+	}
+	if r.Status == checker.StatusNotChecked && r.Answer == checker.Holds { // a suspicion that is allowed
+		f.Answer = checker.Undecided
+		f.Excused = r.Why
 	}
 	if r.Status != checker.StatusBroken {
 		return f

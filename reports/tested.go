@@ -90,7 +90,7 @@ func untestedClause(v *checker.Verdict) string {
 
 // untestedBesideFinding is untestedClause if the result is about something worse. Otherwise its opening has the clause.
 func (j *Judged) untestedBesideFinding() string {
-	if but := j.PassesBut(); j.answer() == checker.Holds && (but == "" || but == butNotTested) {
+	if j.answer() == checker.Holds && !j.ToleratedFinding() {
 		return ""
 	}
 	return untestedClause(j.Verdict)
@@ -124,10 +124,7 @@ func keptItsController(v *checker.Verdict) bool {
 func (j *Judged) Caveats() string {
 	v := j.Verdict
 	all := append(assumptionSentences(v), assumedText(j.Final()), crashText(v), j.outageSentence(), j.unfinishedSentence(), j.conditionText())
-	if j.PassesBut() != butNotTested {
-		all = append(all, Untested(v))
-	}
-	return joinSentences(all...)
+	return joinSentences(append(all, Untested(v))...)
 }
 
 // unfinishedSentence says that a run did not reach its end. If that is why it is undecided, the headline has said so.

@@ -165,9 +165,7 @@ func wordColor(word string) string {
 func (j *Judged) Ending(o TextOptions) string {
 	p := newPrinter(o)
 	opening := j.Opening()
-	if j.PassesBut() != butNotTested {
-		opening.Finding += prefixed("; ", untestedClause(j.Verdict))
-	}
+	opening.Finding += prefixed("; ", untestedClause(j.Verdict))
 	if u := j.Verdict.Unfinished; u != nil {
 		opening.Finding += "; " + u.String()
 	}

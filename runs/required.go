@@ -3,7 +3,7 @@ package runs
 import "time"
 
 // Required is what flags and a policy required of a run, besides its promises. Every later check and report
-// of the run applies it, unless it is given requirements of its own.
+// of the run applies it, together with its own flags.
 type Required struct {
 	// Each of these is the flag of the same name of stalemate check.
 	Require      string        `json:"require,omitempty"`
@@ -11,6 +11,7 @@ type Required struct {
 	MaxOutage    time.Duration `json:"max_outage_ns,omitempty"`
 	MaxOverlap   time.Duration `json:"max_overlap_ns,omitempty"`
 	FailOn       []string      `json:"fail_on,omitempty"`
+	Allow        []string      `json:"allow,omitempty"`
 	ByWork       bool          `json:"by_work,omitempty"`
 	// Policy is the name of the policy file, and PolicyText its content. The name is "none" if a policy
 	// was declined.

@@ -65,8 +65,8 @@ func Promises(system string) map[string]checker.Level {
 		}
 	}
 	return map[string]checker.Level{
-		string(protocol.ReadBroker): checker.None,
-		string(protocol.ReadLeader): checker.None,
+		string(protocol.ReadBroker): checker.OrderedLag,
+		string(protocol.ReadLeader): checker.OrderedLag,
 	}
 }
 

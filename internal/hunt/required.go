@@ -42,6 +42,9 @@ func (f *Finding) requiringFlags(dir string) (flags []Flag) {
 	if conditions := slices.DeleteFunc(slices.Clone(r.FailOn), ofWholeHunt); len(conditions) > 0 {
 		flags = append(flags, Flag{Name: "fail-on", Value: strings.Join(conditions, ",")})
 	}
+	if len(r.Allow) > 0 {
+		flags = append(flags, Flag{Name: "allow", Value: strings.Join(r.Allow, ",")})
+	}
 	if r.MaxOverlap > 0 {
 		flags = append(flags, Flag{Name: "max-overlap", Value: r.MaxOverlap.String()})
 	}

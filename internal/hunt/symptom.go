@@ -57,11 +57,6 @@ func (s Symptom) Diverged() bool { return s.What == divergence }
 // Crash reports whether a server ended by itself.
 func (s Symptom) Crash() bool { return s.What == notRestarted || s.What == exited }
 
-// Crashed reports whether the hunt has found a crash.
-func (s *State) Crashed() bool {
-	return slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Crash() })
-}
-
 // shortLabel is like String, but short enough for the name of a folder.
 func (s Symptom) shortLabel() string {
 	if s.Line == "" {
@@ -109,7 +104,8 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		if f.Counts() != checker.Violated {
 			continue
 		}
-		if slices.Contains(f.Kinds, checker.KindLost) || slices.Contains(f.Kinds, checker.KindLogLost) {
+		isDefaultAgainstLoss := f.About == checker.AboutLostWrites && f.From == policy.Default
+		if isDefaultAgainstLoss || slices.Contains(f.Kinds, checker.KindLost) || slices.Contains(f.Kinds, checker.KindLogLost) {
 			all = []Symptom{{What: lostWrites, Culprit: presentLeader}} // which explains the rest
 			break
 		}

@@ -9,14 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-func TestALastingDifferenceIsASymptomIfAFaultRequiresAgreement(t *testing.T) {
+func TestALastingDifferenceIsASymptomUnlessNothingIsRequired(t *testing.T) {
 	difference := kafkameta.Difference{
 		Item: kafkameta.Item{Field: kafkameta.FieldTopic, Topic: "x"}, Differing: []kafkameta.Source{{Kind: kafkameta.Broker, Name: "b3"}},
 	}
-	for fault, want := range map[string]string{"": "", "recreate-topic": "divergence: a lasting difference in topics"} {
+	for level, want := range map[checker.Level]string{checker.None: "", checker.OrderedLag: "divergence: a lasting difference in topics"} {
 		v := &checker.Verdict{
-			Verdict: checker.ClassLinearizable, Promise: checker.None, Kept: checker.Holds, Levels: map[checker.Level]checker.Answer{checker.None: checker.Holds},
-			Metadata: &kafkameta.Settled{RequiredBy: fault, Differences: []kafkameta.Difference{difference}},
+			Verdict: checker.ClassLinearizable, Promise: level, Kept: checker.Holds, Levels: map[checker.Level]checker.Answer{level: checker.Holds},
+			Metadata: &kafkameta.Settled{Differences: []kafkameta.Difference{difference}},
 		}
 		var byPromises *policy.Policy
 		got := ""
@@ -24,7 +24,7 @@ func TestALastingDifferenceIsASymptomIfAFaultRequiresAgreement(t *testing.T) {
 			got += s.String()
 		}
 		if got != want {
-			t.Errorf("with the fault %q: got %q, want %q", fault, got, want)
+			t.Errorf("with the level %q: got %q, want %q", level, got, want)
 		}
 	}
 }

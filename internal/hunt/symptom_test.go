@@ -27,7 +27,7 @@ func TestCrashesAreFindingsByTheirLine(t *testing.T) {
 	)
 	s, names := &State{}, map[string]bool{}
 	for _, symptom := range found {
-		if s.Crashed() == (len(s.Findings) == 0) || s.findingFor(symptom) != nil {
+		if !symptom.Crash() || s.findingFor(symptom) != nil {
 			t.Fatalf("%v is not new after %v", symptom, s.Findings)
 		}
 		f := &Finding{Symptom: symptom}

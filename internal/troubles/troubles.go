@@ -17,7 +17,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
@@ -38,8 +37,6 @@ type Trouble struct {
 	// TopicSettings has other defaults for settings of the system, by the names of the settings. A
 	// system that lacks one of them cannot have the trouble.
 	TopicSettings map[string]string
-	// FailOn is the default of --fail-on.
-	FailOn []checker.About
 
 	round []step // see Schedule
 	// minWait is the least time that the schedule waits for a state, even in a cluster with short timeouts.
@@ -129,7 +126,6 @@ var lastReplica = Trouble{
 	ProducesMessages: true,
 	// With two replicas, one fault leaves a single replica in sync, which must go on taking writes.
 	TopicSettings: map[string]string{"replication-factor": "2", "min-insync-replicas": "1"},
-	FailOn:        []checker.About{checker.AboutDivergence, checker.AboutLostWrites},
 	round:         cutOffLastReplica,
 	minWait:       45 * time.Second, // the machines of CI are often busy
 	findMoment:    (*timeline).findLastReplicaCutOff,

@@ -73,9 +73,6 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	}
 	slices.Sort(p.Warnings)
 	p.Warnings = slices.Compact(p.Warnings)
-	if j.PassesBut() != "" {
-		p.Color = checker.Undecided
-	}
 	if v.Tested != nil && v.Tested.Trouble != nil {
 		p.Trouble = v.Tested.Trouble.Name
 	}

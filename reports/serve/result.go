@@ -8,11 +8,9 @@ import (
 // result is the final answer about a run, in the words of every other report. A run may keep every promise, and yet
 // fail by a flag or a policy.
 type result struct {
-	// Word is the label of the headline, such as "PASS, but divergent", and Colour the fate whose colour it has.
+	// Word is the label of the headline, such as "PASS", and Colour the fate whose colour it has.
 	Word   string
 	Colour fate
-	// NamesClass is set if Word already has the class of the run.
-	NamesClass bool
 	// Finding, NextStep and Scope are as in reports.Opening.
 	Finding, NextStep, Scope string
 	// Caveats says what else the reader must know, such as what was not tested.
@@ -30,9 +28,8 @@ func resultOf(system string, v *checker.Verdict) result {
 		Word: opening.Label, Colour: newFate(true, j.Ruling.Answer),
 		Finding: opening.Finding, NextStep: opening.NextStep, Scope: opening.Scope, Caveats: j.Caveats(),
 	}
-	if j.PassesBut() != "" {
+	if j.ToleratedFinding() {
 		r.Colour = keptWithFinding
-		r.NamesClass = j.Final().Class == checker.ClassDivergent || j.Final().Class == checker.ClassTwoLeaders
 	}
 	if v.Tested != nil && v.Tested.Trouble != nil {
 		r.Trouble = v.Tested.Trouble.Name

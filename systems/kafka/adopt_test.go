@@ -142,7 +142,7 @@ func TestTheRosterHasBrokersAndWhatKeepsTheirMetadata(t *testing.T) {
 }
 
 func TestKRaftPromisesOneOrderOfMetadataButNotOfRoles(t *testing.T) {
-	leaders, _, _ := KRaft.brokerWorkloads()
+	leaders, _, _ := brokerWorkloads()
 	if got := systems.Promises(leaders.Paths, 2); got["broker"] != "ordered-lag" || got["role"] != "monotonic-reads" {
 		t.Errorf("the promises are %v", got)
 	}

@@ -15,17 +15,10 @@ import (
 //   - mixed runs the clients of both.
 //
 // Each workload lists its read paths, which are the ways in which clients read, with the
-// consistency level that each path promises. With KRaft, all brokers follow one log, so
-// reads of who leads promise "ordered-lag": they may be stale, but see changes in order. With
-// ZooKeeper they promise nothing.
-func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
-	promiseOfLeaderReads := func(protocol.ReadPath) string {
-		if m == KRaft {
-			return "ordered-lag"
-		}
-		return "none"
-	}
-	both := systems.BrokerWorkloads(Paths(), promiseOfLeaderReads)
+// consistency level that each path promises. Reads of who leads promise "ordered-lag" in both modes: they may be
+// stale, but must see changes in order. KRaft guarantees that by its log. With ZooKeeper, it is what users rely on.
+func brokerWorkloads() (leaders, data, mixed systems.Workload) {
+	both := systems.BrokerWorkloads(Paths(), func(protocol.ReadPath) string { return "ordered-lag" })
 	leaders = both[0]
 	data = both[1]
 	for i, path := range leaders.Paths {
@@ -36,9 +29,6 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 		// batch of changes to its metadata at once, but to its roles one partition after another,
 		// so this path is ordered only within each partition.
 		leaders.Paths[i].OrderedPerKey = true
-		if m == KRaft {
-			leaders.Paths[i].Across = "monotonic-reads" // the weaker promise across partitions
-		}
 	}
 	data.KeyLeaders = true // each partition has a leader of its own, which faults can hit
 	// Data is ordered only within a partition too, since each partition is a log of its own. A

@@ -61,7 +61,7 @@ const ownPrefix = "stalemate-"
 func (k *Existing) Describe() systems.Description {
 	inForce := k.Options
 	inForce.UncleanElection = cmp.Or(k.UncleanElection, k.unclean)
-	leaders, data, mixed := k.Mode.brokerWorkloads()
+	leaders, data, mixed := brokerWorkloads()
 	var takeover time.Duration
 	if k.timeouts != (timeouts{}) {
 		takeover = k.timeouts.takeoverTime()

@@ -55,14 +55,14 @@ func (m *Messages) complete() error {
 // messaging returns the workload on messages, and what Kafka's documentation promises with
 // these settings.
 // With acks 0 or 1, a leader that fails may lose acknowledged messages. Without idempotence, a retry may write a
-// message twice. An unclean election may even put two messages at one offset, so nothing is promised then.
+// message twice. An unclean election may even put two messages at one offset.
 func (o Options) messaging() systems.Workload {
 	o.Dir = "."
 	o, _ = o.withDefaults() // Check reports what is wrong with them
 	p := systems.Path{Name: "poll", Promise: "ordered-lag"}
 	switch {
 	case o.UncleanElection == "true":
-		p.Promise = "none"
+		// Ordered lag stays required, since a user who tests this wants to know whether it held.
 	case o.Messages.Idempotence == "true" && (o.Messages.Isolation == "read_committed" || o.Messages.Transactions == "false"):
 		p.Promise = "exactly-once"
 	case o.Messages.Acks == "all":

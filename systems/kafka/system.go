@@ -60,7 +60,7 @@ func (k *System) Describe() systems.Description {
 		store = "metadata log"
 		choices = append(choices, systems.OneOf("set", "", "metadata.log.max.record.bytes.between.snapshots=4096"))
 	}
-	leaders, data, mixed := k.Mode.brokerWorkloads()
+	leaders, data, mixed := brokerWorkloads()
 	mixed.KeyLeaders = k.Partitions != 1 // a single partition goes to the clients that move its leader
 	limits := timeouts{session: k.SessionTimeout, election: cmp.Or(k.FetchTimeout, 2*time.Second)}
 	controller, partition := k.failovers()

@@ -93,19 +93,12 @@ func (s *Search) withDefaults() *Search {
 }
 
 // Requirements returns the level that each read path of a system must keep: level, or what
-// the system promises if level is empty. If brokers promise nothing, ordered lag is
-// required of them.
+// the system promises if level is empty.
 func Requirements(system, workload string, level checker.Level) map[string]checker.Level {
 	out := map[string]checker.Level{}
 	trial := toys.Trial{Config: toys.Config{Settings: processes.Settings{System: system}}, Workload: workload}
 	for path, promise := range trial.Options().Promises {
-		switch {
-		case level != "":
-			promise = level
-		case promise == checker.None && path == "broker":
-			promise = checker.OrderedLag
-		}
-		out[path] = promise
+		out[path] = cmp.Or(level, promise)
 	}
 	return out
 }

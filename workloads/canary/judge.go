@@ -32,6 +32,8 @@ const (
 	// Lost: a write was made on a state without earlier acknowledged writes. If it had no answer
 	// itself, a read shows that.
 	Lost Kind = "conflict"
+	// Stuck: a node has been behind for so long that it does not seem to catch up. Only a Report finds that.
+	Stuck Kind = "stuck"
 )
 
 // Finding is one proof that something is wrong. It is final: nothing that happens later can

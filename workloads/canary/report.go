@@ -13,6 +13,17 @@ type Path struct {
 	Name, Promise string
 	// Breaks reports whether a finding of a kind breaks the promise.
 	Breaks func(Kind) bool
+	// Allows reports whether the user accepts a kind of finding, or Stuck, whatever the promise is. It may be nil.
+	Allows func(Kind) bool
+}
+
+// forbids reports whether a finding of a kind counts against the path. No level excuses a lost write, or lag that
+// does not end.
+func (p *Path) forbids(kind Kind) bool {
+	if p.Allows != nil && p.Allows(kind) {
+		return false
+	}
+	return kind == Lost || kind == Stuck || p.Breaks(kind)
 }
 
 // Report follows a register: it passes on to a Judge what clients do, and says how each node
@@ -23,6 +34,8 @@ type Report struct {
 	Paths []Path
 	// MaxStaleness is how old an answer may be, whatever its path promises; 0 for any age.
 	MaxStaleness time.Duration
+	// AllowsLostWrites accepts that acknowledged writes are lost.
+	AllowsLostWrites bool
 	// Keep is for how long every operation is kept for an Excerpt; 0 for not at all.
 	Keep time.Duration
 
@@ -236,10 +249,18 @@ func (r *Report) breaks(f Finding) bool {
 	}
 	for _, p := range r.Paths {
 		if p.Name == f.Op.Path {
-			return p.Breaks(f.Kind)
+			return p.forbids(f.Kind)
 		}
 	}
 	return false
+}
+
+// maxLag is how far a node may be behind on a path that allows lag, unless MaxStaleness allows more.
+const maxLag = 45 * time.Second
+
+// isStuck reports whether a node is behind on a path, and its latest stale answer was too old to be lag.
+func (r *Report) isStuck(s *standing, p *Path) bool {
+	return s.behind.reads > 0 && s.behind.Lag >= max(maxLag, r.MaxStaleness) && p.forbids(Stuck)
 }
 
 // Ready reports whether every node was asked a few times on each path, after a few writes.

@@ -44,8 +44,10 @@ func (r *Report) facts() (all []fact) {
 			case s.silent == 0 && s.asked-s.heard > patience: // other nodes answer in its place
 			case s.broken.reads > 0:
 				all = append(all, fact{"broken " + where, r.accuse(s.broken.Finding, p), over("keeps its promise again", &s.broken), true, false})
+			case r.isStuck(s, &p):
+				all = append(all, fact{"behind " + where, stuckText(s), over("has caught up", &s.behind), true, false})
 			case s.behind.reads >= enough && s.behind.Lag >= old:
-				all = append(all, fact{"behind " + where, fmt.Sprintf("%s, as %s allows: %s", s.behind.title(), p.Promise, s.behind.Proof()), over("has caught up", &s.behind), false, false})
+				all = append(all, fact{"behind " + where, fmt.Sprintf("%s, as %s allows: %s", s.behind.title(), p.allowsLagBy(), s.behind.Proof()), over("has caught up", &s.behind), false, false})
 			}
 		}
 		if len(silent) > 0 {
@@ -53,6 +55,19 @@ func (r *Report) facts() (all []fact) {
 		}
 	}
 	return all
+}
+
+// stuckText says that a node does not catch up, and proves it.
+func stuckText(s *standing) string {
+	return fmt.Sprintf("%s, and does not catch up: %s", s.behind.title(), s.behind.Proof())
+}
+
+// allowsLagBy names what allows the stale reads of a path.
+func (p *Path) allowsLagBy() string {
+	if p.Breaks(Stale) {
+		return "--allow"
+	}
+	return p.Promise
 }
 
 // Change says that something began or ended.
@@ -78,11 +93,13 @@ func (r *Report) Changes() (changes []Change) {
 		return slices.ContainsFunc(list, func(g fact) bool { return f.what == g.what })
 	}
 	for _, f := range r.lost {
-		changes = append(changes, Change{Key: "lost", What: f.Proof(), Alarm: true, Final: true})
+		changes = append(changes, Change{Key: "lost", What: f.Proof(), Alarm: !r.AllowsLostWrites, Final: true})
 	}
 	r.lost = nil
 	for _, f := range now {
-		if !has(r.shown, f) {
+		// A node that was behind keeps its fact when it gets stuck, and that begins an alarm.
+		wasShown := slices.ContainsFunc(r.shown, func(g fact) bool { return f.what == g.what && f.alarm == g.alarm })
+		if !wasShown {
 			changes = append(changes, Change{Key: f.what, What: f.text, Alarm: f.alarm, Unknown: f.unknown})
 		}
 	}
@@ -123,8 +140,11 @@ func (r *Report) heard() bool {
 // accuse says which promise was broken, and proves it.
 func (r *Report) accuse(f Finding, p Path) string {
 	promise := fmt.Sprintf("%s promises %s", p.Name, p.Promise)
-	if !p.Breaks(f.Kind) {
+	switch {
+	case f.Kind == Stale && !p.forbids(Stale):
 		promise = fmt.Sprintf("at most %s is allowed", r.MaxStaleness)
+	case !p.Breaks(f.Kind):
+		promise = "no level allows that"
 	}
 	return fmt.Sprintf("%s, but %s: %s", f.title(), promise, f.Proof())
 }
@@ -157,10 +177,15 @@ func (r *Report) headline() string {
 	case stale > 0:
 		text = fmt.Sprintf("ordered lag so far: at most %s, at %s on %s", short(longest), at.node, at.path)
 	}
-	if breaks+r.lostWrites == 0 {
-		return text + "; every path keeps its promise"
+	isAlarm := func(f fact) bool { return f.alarm }
+	hasForbiddenLoss := r.lostWrites > 0 && !r.AllowsLostWrites
+	switch {
+	case breaks > 0, hasForbiddenLoss, slices.ContainsFunc(r.facts(), isAlarm):
+		return text + "; a promise was broken"
+	case divergent, r.lostWrites > 0:
+		return text + ", which is allowed"
 	}
-	return text + "; a promise was broken"
+	return text + "; every path keeps its promise"
 }
 
 // Screen shows how each node does on each path.
@@ -208,7 +233,7 @@ const blind = 45 * time.Second
 func (r *Report) Verdict() (wrong, open []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.lostWrites > 0 {
+	if r.lostWrites > 0 && !r.AllowsLostWrites {
 		wrong = append(wrong, r.firstLost.Proof())
 	}
 	for _, node := range r.Nodes {
@@ -216,6 +241,8 @@ func (r *Report) Verdict() (wrong, open []string) {
 			s := r.standing(node, p.Name)
 			if s.breaks > 0 {
 				wrong = append(wrong, fmt.Sprintf("%s (wrong answers: %d)", r.accuse(s.worst, p), s.breaks))
+			} else if r.isStuck(s, &p) {
+				wrong = append(wrong, stuckText(s))
 			}
 		}
 	}
@@ -240,6 +267,9 @@ func (r *Report) Verdict() (wrong, open []string) {
 	}
 	if r.reads == 0 {
 		open = append(open, "there was no answer")
+	}
+	if r.writes == 0 && len(open) == 0 {
+		open = append(open, "no write was acknowledged, so no read could have been stale")
 	}
 	return wrong, open
 }

@@ -47,11 +47,12 @@ A history is a log in JSON, CSV or Jepsen's EDN, with a line for each operation:
 
   {"client":1,"op":"read","value":7,"start_ms":10,"end_ms":15,"node":"db2"}
 
-By default, any stale read fails. These flags change that:
+By default, any stale read or lost write fails. These flags change that:
 
   --require ordered-lag                         allow replicas to lag
   --require ordered-lag --max-staleness 200ms   but only by this much
   --require ordered-lag --fail-on stale-leader  but not a replaced leader
+  --allow lost-writes                           accept a known weakness
 
 check also reads runs, folders and Kafka's logs: see "stalemate help inputs".
 For scripts, see "stalemate help exit-codes".`,

@@ -29,15 +29,13 @@ the reads were, and which anomalies were found.
 
 These count as worse, if they are worse than in every old run:
 
-  - staleness that grew by more than --tolerance plus --floor
-  - a consistency level that no longer holds
+  - a required consistency level that no longer holds, or a new divergence
   - a new kind of anomaly, or the first lost write
   - a limit or a condition of --fail-on that held and is now broken, whether
     one of the runs or the policy set it
 
-Staleness varies between real runs. In CI, keep five old runs and use
---levels-only. It ignores staleness, and it ignores levels that are not required
-unless the nodes begin to diverge.
+Staleness varies between real runs, so it counts only with --levels-only=false,
+--tolerance or --floor. The levels that are not required then count too.
 
 A new run cannot be compared if it is undecided, or tested less than the old
 ones.
@@ -48,7 +46,7 @@ ones.
 			cli.ExitFailed:    "the comparison or a report could not be written",
 		}),
 		Example: `  stalemate diff main/verdict.json store/latest
-  stalemate diff baseline store/latest --levels-only
+  stalemate diff baseline store/latest
   stalemate diff store/zookeeper/20261202T081500.000Z store/latest --tolerance 50 --json`,
 		Args: cli.ExpectArguments(2, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -57,6 +55,12 @@ ones.
 			}
 			if err := diffReports.Validate(c, "diff does"); err != nil {
 				return cli.ExitWith(cli.ExitUsage, err)
+			}
+			if c.Flags().Changed("tolerance") || c.Flags().Changed("floor") {
+				if levelsOnly && c.Flags().Changed("levels-only") {
+					return cli.ExitWith(cli.ExitUsage, errors.New("--tolerance and --floor are about staleness, which --levels-only ignores"))
+				}
+				levelsOnly = false
 			}
 			d, err := compareNamed(c, args, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
 			if err != nil {
@@ -69,14 +73,12 @@ ones.
 		},
 	}
 	f := c.Flags()
-	f.Float64Var(&tolerance, "tolerance", 25, "percent by which staleness may grow")
-	f.DurationVar(&floor, "floor", 5*time.Millisecond, "growth of staleness that never counts as worse")
-	f.BoolVar(&levelsOnly, "levels-only", false, "compare only the required levels and the anomalies that break them")
-	c.MarkFlagsMutuallyExclusive("levels-only", "tolerance")
-	c.MarkFlagsMutuallyExclusive("levels-only", "floor")
+	f.Float64Var(&tolerance, "tolerance", 25, "also compare staleness, which may grow by this percentage")
+	f.DurationVar(&floor, "floor", 5*time.Millisecond, "also compare staleness, which may always grow by this much")
+	f.BoolVar(&levelsOnly, "levels-only", true, "compare only the required levels and the anomalies that break them")
 	f.BoolVar(&all, "all", false, "also show what did not change")
 	f.BoolVar(&asJSON, "json", false, "print the comparison as JSON")
-	f.Var(&cli.PolicyValue{}, "policy", "file whose limits are compared too, or none (default: stalemate.yaml if it exists, but none with --levels-only)")
+	f.Var(&cli.PolicyValue{}, "policy", "file whose limits are compared too, or none (default: none, but stalemate.yaml with --levels-only=false)")
 	f.Var(&cli.ReportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: json, junit, markdown")
 	return c
 }

@@ -32,15 +32,15 @@ that --policy names. To create one from what held in a run:
 
   stalemate policy init store/latest
 
-This one allows 200 ms of lag, and fails on split brain and on lost writes:
+This one allows 200 ms of lag, but not at a replaced leader:
 
   version: 1
   require:
     "*":       # any system
       "*": {level: ordered-lag, max-staleness: 200ms}  # any way to read
-  fail-on: [stale-leader, divergence, lost-writes]
+  fail-on: [stale-leader]
 
-fail-on, like --fail-on, takes these conditions:
+fail-on, like --fail-on, passes only with evidence that this did not happen:
 
   stale-leader  a replaced leader answered with an old value
   divergence    no single order of the writes explains what clients saw

@@ -36,7 +36,7 @@ to standard output, and "-" reads a history from standard input.
 
 For a history, report takes the same options as "stalemate check". For a run, it
 uses the stored result. It checks the run first if there is none, or if
---fail-on or --policy require something else. To change other options of a run,
+--allow, --fail-on or --policy change what is required. To change other options,
 such as --require, use "stalemate check RUN --report html=FILE".
 
 The exit code is 0 if the reports were written, even if a promise was broken.`,

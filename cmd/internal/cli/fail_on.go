@@ -16,23 +16,25 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// This file defines the flags with which the user requires more than the consistency level that a
-// system promises. For example, "--fail-on stale-leader" fails a run in which a deposed leader
+// This file defines the flags with which the user requires more or less than stalemate does
+// by default. For example, "--fail-on stale-leader" fails a run in which a deposed leader
 // served stale reads, even if the promised level allows stale reads. The values of --fail-on are
 // called conditions, and have the type checker.About.
 
 // The names of these flags.
 const (
+	AllowFlag      = "allow"
 	FailOnFlag     = "fail-on"
 	byWorkFlag     = "by-work"
 	MaxOutageFlag  = "max-outage"
 	MaxOverlapFlag = "max-overlap"
 )
 
-// AddConditionFlags adds --fail-on, --max-overlap and --by-work to f, which is one of the flag sets
+// AddConditionFlags adds --allow, --fail-on, --max-overlap and --by-work to f, which is one of the flag sets
 // of c.
 func AddConditionFlags(c *cobra.Command, f *pflag.FlagSet) {
-	f.Var(&ConditionsValue{}, FailOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
+	AddAllowFlag(c, f)
+	f.Var(&ConditionsValue{}, FailOnFlag, "pass only with evidence against these, separated by commas: "+suggest.Either(policy.Conditions()))
 	f.Var(new(LimitValue), MaxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s; a run keeps each fault until that is decided")
 	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work; a run keeps each fault until that leader's next job was due, for up to 3m")
 	SetFlagGroup(f, GroupCheck, FailOnFlag, MaxOverlapFlag, byWorkFlag)
@@ -57,11 +59,14 @@ func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Dur
 	return *c.Flag(FailOnFlag).Value.(*ConditionsValue), time.Duration(*c.Flag(MaxOverlapFlag).Value.(*LimitValue))
 }
 
-// formatConditionFlags returns --policy, --fail-on, --max-overlap and --by-work as text to append
+// formatConditionFlags returns --policy, --allow, --fail-on, --max-overlap and --by-work as text to append
 // to a suggested command. Flags that are not set are left out, and each flag has a leading space.
 func formatConditionFlags(o judge.Options) (text string) {
 	if name := o.NamedPolicy(); name != "" {
 		text += " --policy " + shell.Word(name)
+	}
+	if len(o.Allow) > 0 {
+		text += " --" + AllowFlag + " " + shell.Word(new(allowancesValue(o.Allow)).String())
 	}
 	if len(o.FailOn) > 0 {
 		text += " --" + FailOnFlag + " " + new(ConditionsValue(o.FailOn)).String()

@@ -43,6 +43,7 @@ func JudgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err
 		o = p.options
 	}
 	o.Check = check
+	o.Allow = AllowancesOf(c)
 	o.FailOn, o.MaxOverlap = conditionsOf(c)
 	o.MaxOutage, _ = c.Flags().GetDuration(MaxOutageFlag) // 0 if it is missing or empty
 	o.ByWork, _ = c.Flags().GetBool(byWorkFlag)

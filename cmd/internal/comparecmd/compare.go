@@ -67,13 +67,13 @@ The lines below a row count the runs with each kind of anomaly. Columns that do
 not fit the terminal are left out. --json has them all.
 
 ` + cli.ExitCodesHelp(map[int]string{
-			cli.ExitHolds: "every run met the policy and --fail-on, or there is neither", cli.ExitViolated: "a run violated them",
-			cli.ExitUndecided: "a run is undecided, or a real one did not trigger its trouble", cli.ExitFailed: "a run failed",
+			cli.ExitHolds: "no run failed, and each trouble was triggered", cli.ExitViolated: "a run failed, as those of push do unless you add --allow",
+			cli.ExitUndecided: "a run is undecided, or a real one did not trigger its trouble", cli.ExitFailed: "a run could not be completed",
 		}),
 		Example: `  stalemate compare --seeds 10 --report html=troubles.html
 
   # With a real ZooKeeper, push fails without its guard.
-  stalemate compare --on local --trouble write-then-crash --fail-on divergence`,
+  stalemate compare --on local --trouble write-then-crash`,
 		Args: func(c *cobra.Command, given []string) error {
 			if len(given) == 0 {
 				return nil

@@ -15,12 +15,21 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 )
 
-// compared compares every run of a comparison with a policy and the conditions of flags. Without them not even the promises
-// are required: a comparison shows what systems do.
+// compared sums up how the runs of a comparison meet their requirements.
 type compared struct {
 	options judge.Options
 	asked   map[request]*reports.CompareAnswer
 	notes   map[string]bool
+	// runs counts the runs of each contender that count for the result.
+	runs map[contender]int
+	// missed has a simulated run of each contender whose faults missed their aim.
+	missed map[contender]missedRun
+}
+
+// missedRun is a run that is undecided only because its faults missed their aim.
+type missedRun struct {
+	seed   uint64
+	ruling *policy.Ruling
 }
 
 // contender is a system under one kind of trouble.
@@ -39,25 +48,27 @@ type request struct {
 // newCompared reads the policy of the command.
 func newCompared(c *cobra.Command) (*compared, error) {
 	o, err := cli.JudgeOptions(c, checker.Options{})
-	return &compared{o, map[request]*reports.CompareAnswer{}, map[string]bool{}}, err
+	return &compared{
+		options: o, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{},
+		runs: map[contender]int{}, missed: map[contender]missedRun{},
+	}, err
 }
 
-func (c *compared) requiresSomething() bool {
-	return c.options.Policy != nil || len(c.options.FailOn) > 0 || c.options.MaxOverlap > 0
-}
-
-// addMoment requires that a real run has brought about its trouble.
-func (c *compared) addMoment(t troubleRun, v *checker.Verdict) {
-	f := policy.Finding{Asked: "the moment comes", About: checker.AboutRun, From: "--trouble", Answer: checker.Holds}
-	if m := cmp.Or(testedTroubleOf(v), &checker.TestedTrouble{Text: "the run ended too soon"}); !m.MomentCame {
-		f.Answer = checker.Undecided
-		f.Why = m.Text
+// addSimulated is like add for one of many seeds. Some seeds never trigger a race, so such a run counts only if no
+// other seed of its contender does.
+func (c *compared) addSimulated(who contender, seed uint64, r judge.Result) {
+	if !r.HasOnlyMissedItsAim() {
+		c.add(who, seed, r.Ruling)
+		return
 	}
-	c.add(t.contender(), uint64(t.Seed), &policy.Ruling{Findings: []policy.Finding{f}})
+	if earlier, exists := c.missed[who]; !exists || seed < earlier.seed {
+		c.missed[who] = missedRun{seed, r.Ruling}
+	}
 }
 
 // add counts the ruling on one run. The order of runs does not matter.
 func (c *compared) add(who contender, seed uint64, ruling *policy.Ruling) {
+	c.runs[who]++
 	for _, note := range ruling.Notes {
 		c.notes[note] = true
 	}
@@ -76,16 +87,19 @@ func (c *compared) add(who contender, seed uint64, ruling *policy.Ruling) {
 	}
 }
 
-// ruling returns the summary, in the order of the table's rows; nil if nothing was required.
+// ruling returns the summary, in the order of the table's rows.
 func (c *compared) ruling(rows []reports.CompareRow) *reports.CompareRuling {
-	if !c.requiresSomething() && len(c.asked) == 0 {
-		return nil
+	for who, run := range c.missed {
+		if c.runs[who] == 0 {
+			c.add(who, run.seed, run.ruling)
+		}
 	}
 	r := &reports.CompareRuling{Answer: checker.Holds, Notes: slices.Sorted(maps.Keys(c.notes))}
 	if p := c.options.Policy; p != nil {
 		r.Policy = p.Name
 	}
-	for _, a := range c.asked {
+	for at, a := range c.asked {
+		a.Runs = c.runs[at.contender] // a default has a finding only in the runs that do not meet it
 		r.Answers = append(r.Answers, *a)
 		if n := a.Counts(); policy.Worse(n, r.Answer) {
 			r.Answer = n

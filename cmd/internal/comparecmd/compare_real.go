@@ -222,7 +222,7 @@ func (l *realComparison) survey(c *cobra.Command, all []troubleRun) *reports.Com
 	result.Rows = slices.Concat(rows...)
 	result.Troubles = l.table.cells()
 	result.Ruling = l.asked.ruling(result.Rows)
-	if r := result.Ruling; r != nil && r.Answer == checker.Holds && len(result.Failed) > 0 {
+	if r := result.Ruling; r.Answer == checker.Holds && len(result.Failed) > 0 {
 		r.Answer, r.Notes = checker.Undecided, append(r.Notes, "runs that failed could not be judged")
 	}
 	return result
@@ -239,11 +239,8 @@ func (l *realComparison) contender(t troubleRun) contender {
 // judge compares a run with what is required. That of a trouble also gets its place in the table, and its own page.
 func (l *realComparison) judge(c *cobra.Command, t troubleRun, r experiment.Result) (notes []string) {
 	ruled := judge.Rule(c.Context(), judge.OfRun(r.Run), r.Verdict, l.asked.options)
-	if l.asked.requiresSomething() {
-		l.asked.add(l.contender(t), uint64(t.Seed), ruled.Ruling)
-	}
+	l.asked.add(l.contender(t), uint64(t.Seed), ruled.Ruling)
 	if len(l.troubles) > 0 {
-		l.asked.addMoment(t, r.Verdict)
 		l.table.addRun(t, r)
 		cli.LeavePage(c, cli.ReportedRun(ruled), true)
 		return notesOnOtherDivergentPaths(t, r)

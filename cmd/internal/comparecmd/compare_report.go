@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -69,8 +68,7 @@ func printSummary(w io.Writer, r *reports.Comparison, style reports.TextOptions)
 func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool, printPaths func(io.Writer) error, lastLine string) error {
 	out := c.OutOrStdout()
 	style := cli.RunStyle(c)
-	// Only the tables of read paths show a comparison without troubles, or which promise was broken.
-	needsPaths := len(r.Troubles) == 0 || slices.ContainsFunc(r.Rows, func(row reports.CompareRow) bool { return row.Broken > 0 })
+	needsPaths := len(r.Troubles) == 0 // only their tables show a comparison without troubles
 	var err error
 	switch {
 	case asJSON:
@@ -85,10 +83,7 @@ func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool, prin
 	if err != nil {
 		return cli.ExitWith(cli.ExitFailed, err)
 	}
-	code := cli.ExitHolds
-	if r.Ruling != nil {
-		code = r.Ruling.Answer.ExitCode()
-	}
+	code := r.Ruling.Answer.ExitCode()
 	if len(r.Failed) > 0 && code != cli.ExitViolated {
 		code = cli.ExitFailed
 	}

@@ -21,7 +21,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -36,8 +35,7 @@ import (
 //
 // The comparison has two outputs:
 //
-//   - Its Rows sum up the runs that the user requested. Only these runs are judged by the user's
-//     requirements.
+//   - Its Rows sum up the runs that the user requested. Only these runs are judged.
 //   - Its table of troubles has a cell for each trouble and system. If a trouble switches a guard
 //     off, a second cell shows the same runs with the guard on, for contrast.
 
@@ -144,9 +142,9 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		if err != nil {
 			return fmt.Errorf("%s under %s, seed %d: %w", t.system(), t.Trouble, t.Seed, err)
 		}
-		var ruling *policy.Ruling
-		if policyCheck.requiresSomething() && !t.isGuardedTwin {
-			ruling = judge.Rule(ctx, judge.OfUnstoredRun(r.Info, r.History), r.Verdict, policyCheck.options).Ruling
+		var ruled judge.Result
+		if !t.isGuardedTwin {
+			ruled = judge.Rule(ctx, judge.OfUnstoredRun(r.Info, r.History), r.Verdict, policyCheck.options)
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -155,9 +153,7 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		if t.isGuardedTwin {
 			return nil
 		}
-		if ruling != nil {
-			policyCheck.add(t.contender(), uint64(t.Seed), ruling)
-		}
+		policyCheck.addSimulated(t.contender(), uint64(t.Seed), ruled)
 		if r.Broken != nil {
 			result.Invariants = append(result.Invariants, fmt.Sprintf("%s under %s, seed %d: %v", t.system(), t.Trouble, t.Seed, r.Broken))
 		}

@@ -38,8 +38,7 @@ func newExplore() *cobra.Command {
 		Short: "Search for simulated runs that fail, and reduce them",
 		Long: `explore simulates many short runs, each with its own seed, faults and clients. A
 run fails if a read path breaks its promise, or if the system breaks one of its
-invariants. The brokers of push promise nothing, so they are checked for
-ordered-lag.
+invariants.
 
 Of the runs that fail in the same way, explore keeps one. It reduces that run to
 as few operations, faults and nodes as possible, and writes it to a file in

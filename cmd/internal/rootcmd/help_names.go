@@ -81,23 +81,29 @@ docs/reference/verdict.md defines them. The model of a history decides which lev
 
 func listExitCodes() string {
 	return cli.ExitCodesHelp(map[int]string{
-		cli.ExitHolds:     "every promise was kept",
-		cli.ExitViolated:  "a promise was broken",
-		cli.ExitUndecided: "undecided: there was not enough time, memory or information",
+		cli.ExitHolds:     "PASS: a violation could have shown, and nothing was found but what is allowed",
+		cli.ExitViolated:  "FAIL: a divergence, a lost write, two unfenced leaders, or a broken level",
+		cli.ExitUndecided: "UNDECIDED: one of these is suspected, evidence is missing, or the test could not have failed",
 		cli.ExitFailed:    "the run failed, or nothing could be checked",
 	}) + `
 
 Clients try each way to read that a system offers, called a read path. Each path
-has a promise: the consistency level that it is expected to keep. Stale reads
-and even divergence exit with 0 if no promise forbids them. To fail on more, add
---require linearizable, --max-staleness 200ms or --fail-on
-stale-leader,divergence. "stalemate help policy" shows how to keep these in a
-file.
+has a promise: the consistency level that it is expected to keep. --require names
+another level. A level says how old reads may be, and in which orders they may
+come. No level but none excuses a lost write, or a node that has been behind for
+45 s when the record ends.
+
+  --allow stale:sync      accept a known weakness, here on the path sync
+  --fail-on lost-writes   pass only with evidence that no write was lost
+  --max-staleness 200ms   limit the lag that a level allows
+
+"stalemate help policy" shows how to keep these in a file.
 
 For several histories, the most severe code wins, in the order 1, 254, 2, 3, 0.
 
-These are the codes of run and check. report exits with 0 once it has written
-its files, and diff exits with 1 if something got worse.`
+These are the codes of run, check, hunt and compare.
+report exits with 0 once it has written its files, and diff exits with 1 if
+something got worse.`
 }
 
 func listModels() string {
@@ -107,8 +113,10 @@ docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection(
 
 func listAnomalies() string {
 	lines := xslices.ConvertAll(checker.Kinds(), func(kind checker.Kind) string { return cli.ListItem(string(kind), kind.Text(), nameColumn) })
-	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
-docs/reference/verdict.md says which level each breaks.` + cli.HelpSection("Kinds of anomaly", lines)
+	return `Verdicts name anomalies by their kind, and so do --allow and a policy.
+These also take two names for several kinds: lost-writes, and divergence for all
+other results that no single order explains. docs/reference/verdict.md says
+which level each kind breaks.` + cli.HelpSection("Kinds of anomaly", lines)
 }
 
 // listRoles lists the roles that a field of a history can have, such as the key or the client, with

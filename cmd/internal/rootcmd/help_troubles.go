@@ -30,8 +30,8 @@ func listTroubles() string {
 		}
 	}
 	job, _ := troubles.Named(troubles.LastReplica)
-	aboutJob := job.WithZooKeeper + " " + job.WithKRaft + " This is the job for CI. It sets --workload data, --replication-factor 2, " +
-		"--min-insync-replicas 1 and --fail-on divergence,lost-writes, unless you give these flags."
+	aboutJob := job.WithZooKeeper + " " + job.WithKRaft + " This is the job for CI. It sets --workload data, --replication-factor 2 " +
+		"and --min-insync-replicas 1, unless you give these flags."
 	return `A trouble is a set of faults, timed to trigger one race in which Kafka's brokers
 can come to disagree with their controller about who leads a partition.
 

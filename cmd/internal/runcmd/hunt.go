@@ -335,7 +335,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	if asJSON {
 		err = cli.PrintJSON(out, s)
 	} else {
-		_, err = fmt.Fprintf(out, "%s: %s", huntResultWord(code, s), s.Summary(cli.TextStyle(out))+describeUnmetRequirement(all[0], cli.TextStyle(out)))
+		_, err = fmt.Fprintf(out, "%s: %s", huntResultWord(code), s.Summary(cli.TextStyle(out))+describeUnmetRequirement(all[0], cli.TextStyle(out)))
 	}
 	for _, t := range cli.ReportsOf(c) {
 		format := cli.ReportFormats[t.Format]
@@ -352,14 +352,12 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 }
 
 // huntResultWord returns the word that begins the hunt's summary, such as PASS, for an exit code.
-func huntResultWord(code int, s *hunt.State) string {
-	switch {
-	case code == cli.ExitHolds:
+func huntResultWord(code int) string {
+	switch code {
+	case cli.ExitHolds:
 		return reports.Result(checker.Holds)
-	case code == cli.ExitViolated:
+	case cli.ExitViolated:
 		return reports.Result(checker.Violated)
-	case s.Crashed():
-		return reports.Crashed
 	}
 	return reports.Result(checker.Undecided)
 }

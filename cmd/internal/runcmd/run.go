@@ -38,7 +38,7 @@ SYSTEM --help" lists all:
   --compose compose.yml     test the cluster of your Docker Compose file
   --on connect --addr HOST:PORT
                             test a cluster that already runs, without faults
-  --fail-on stale-leader    also fail on this; see "stalemate help exit-codes"
+  --allow lost-writes       accept a weakness; see "stalemate help exit-codes"
   --report junit=junit.xml  write a report
 
 "stalemate doctor" says which servers are installed, and how to get the others.
@@ -143,9 +143,6 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			o, err := cli.JudgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})
 			if err != nil {
 				return err
-			}
-			if trouble, ok := troubles.Named(x.Trouble); ok && len(o.FailOn) == 0 {
-				o.FailOn = trouble.FailOn
 			}
 			x.Required = o.Required()
 			if err := confirmKills(c, *x); err != nil {

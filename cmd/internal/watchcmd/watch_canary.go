@@ -37,13 +37,13 @@ const watchedRate = 5
 
 // newWatchOf returns the command that watches one system. Its flags change the experiment.
 func newWatchOf(x *experiment.Experiment) *cobra.Command {
-	var f watching
+	f := watching{judgesInterrupt: true}
 	var maxStaleness time.Duration
 	d := x.System.Describe()
 	x.Rate = watchedRate
 	var compare *dataComparison
 	moreHelp := ""
-	violated := "a promise was broken"
+	violated := "a promise was broken, a write was lost, a node is stuck"
 	if ensemble, ok := x.System.(*zookeeper.System); ok {
 		compare = &dataComparison{system: ensemble}
 		moreHelp = dataComparisonHelp
@@ -55,8 +55,9 @@ func newWatchOf(x *experiment.Experiment) *cobra.Command {
 		Long: `One client writes 1, 2, 3 and so on to one key. Other clients read that key on
 every node and read path. A node that does not answer yet is watched once it does.
 
-An alarm is raised if a read breaks the promise of its path, or if acknowledged
-writes are lost. A stale read on a path that allows it is shown, but is no alarm.
+An alarm is raised if a read breaks the promise of its path, if acknowledged
+writes are lost, or if a node is 45 s behind. Shorter lag on a path that allows
+it is shown, but is no alarm.
 
 ` + moreHelp + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds: "every promise was kept", cli.ExitViolated: violated,
@@ -68,6 +69,8 @@ writes are lost. A stale read on a path that allows it is shown, but is no alarm
 	cli.BindSettings(c.Flags(), nil, x.CanarySettings())
 	c.Flags().DurationVar(&maxStaleness, "max-staleness", 0, "raise an alarm if a read is more stale than this, whatever its path promises")
 	cli.SetFlagGroup(c.Flags(), cli.GroupWatch, "max-staleness")
+	cli.AddAllowFlag(c, c.Flags())
+	cli.SetFlagGroup(c.Flags(), cli.GroupWatch, cli.AllowFlag)
 	f.bind(c)
 	if compare != nil {
 		compare.bind(c)
@@ -133,7 +136,7 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 	}
 	if compare == nil || compare.subtree == "" {
 		var err error
-		w.key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
+		w.key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Allow: cli.AllowancesOf(c), Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
 		if err != nil {
 			return cli.ExitWith(cli.FailureCode(err), err)
 		}

@@ -36,7 +36,7 @@ func (f *watching) bindReports(c *cobra.Command) {
 
 // validateReportFlags returns an error if --json or --report cannot be used as given.
 func (f *watching) validateReportFlags(c *cobra.Command) error {
-	if (f.json || len(cli.ReportsOf(c)) > 0) && !f.ends() {
+	if (f.json || len(cli.ReportsOf(c)) > 0) && !f.hasVerdict() {
 		return errors.New("--json and --report need --once or --time, because a watch that never ends has no result")
 	}
 	return watchReports.Validate(c, "a watch does")

@@ -27,6 +27,8 @@ type watching struct {
 	json   bool
 	// patient makes --once wait for an answer, however long that takes.
 	patient bool
+	// judgesInterrupt gives a verdict also to a watch that runs until it is interrupted.
+	judgesInterrupt bool
 }
 
 // step is what a watch shows after each round.
@@ -90,8 +92,8 @@ func (f *watching) bind(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("once", "store")
 }
 
-// ends reports whether the watch ends by itself, with a verdict.
-func (f *watching) ends() bool { return f.once || f.length > 0 }
+// hasVerdict reports whether the watch ends with a verdict.
+func (f *watching) hasVerdict() bool { return f.once || f.length > 0 || f.judgesInterrupt }
 
 // A watcher asks the nodes of one cluster again and again.
 type watcher interface {
@@ -107,7 +109,7 @@ type watcher interface {
 func (f *watching) watchWith(c *cobra.Command, w watcher) error {
 	err := f.follow(c, w)
 	w.close(c)
-	if err != nil || !f.ends() {
+	if err != nil || !f.hasVerdict() {
 		return err
 	}
 	return f.reportVerdict(c, w.verdict())
@@ -167,7 +169,7 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 	if failed != nil {
 		return cli.ExitWith(cli.ExitFailed, failed)
 	}
-	if f.ends() && latest.Load() == nil {
+	if f.hasVerdict() && latest.Load() == nil {
 		return cli.ExitWith(cli.ExitUndecided, errors.New("interrupted before there was a verdict"))
 	}
 	return nil

@@ -99,13 +99,9 @@ func kindOfEpisode(v *checker.Verdict, e *checker.Episode) Kind {
 	return Lag
 }
 
-var lossKinds = []checker.Kind{
-	checker.KindLost, checker.KindLostCommit, checker.KindLogLost, checker.KindRolledBack, checker.Kind(logs.LostWrite), checker.Kind(logs.OffsetReused),
-}
-
 func kindOfAnomaly(kind checker.Kind, of *checker.Verdict) Kind {
 	switch {
-	case slices.Contains(lossKinds, kind):
+	case policy.ShowsLoss(kind):
 		return Loss
 	case kind.OfLog():
 		return LogConflict

@@ -21,6 +21,8 @@ func (f *Finding) Shows(requirement *policy.Finding, r *policy.Ruling) bool {
 		return f.isOn(requirement) && f.isStalestRead(requirement)
 	case about == checker.AboutLog:
 		return f.Kind >= LogConflict
+	case about == checker.AboutLostWrites && requirement.From == policy.Default: // a divergence may be allowed
+		return f.Kind == Loss
 	case about == checker.AboutDivergence, about == checker.AboutLostWrites:
 		return f.Kind >= Divergence
 	case about == checker.AboutStaleLeader:

@@ -13,8 +13,8 @@
 //     come from flags, from a policy file, or from the system's own promises.
 //   - Turn a pass into undecided if there is any doubt.
 //
-// A run stores the requirements with which it was made. Judge and Stored apply them, unless the
-// options give others. See question.go.
+// A run stores the requirements with which it was made. Judge and Stored apply them, together with
+// those in the options. See question.go.
 package judge
 
 import (
@@ -46,6 +46,8 @@ type Options struct {
 	MaxOverlap time.Duration
 	// FailOn has the conditions of --fail-on, such as stale-leader, that must not occur.
 	FailOn []checker.About
+	// Allow has the known weaknesses that --allow accepts.
+	Allow []policy.Allowance
 	// ByWork applies to an application's leader election. Two leaders then overlap only while both
 	// do work, and not while one merely keeps its role.
 	ByWork bool
@@ -150,13 +152,14 @@ func (r *Result) applyRequirements(ctx context.Context) {
 	recheck := r.newRecheck(ctx)
 	request := policy.Request{
 		System: r.Subject.System(), Now: o.Now, OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
+		RunNamesLevel: r.Subject.Run != nil && r.Subject.Run.Info.Settings["require"] != "",
 		Recheck: func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
 			return recheck(paths, level, 0 /* limit */, allowed)
 		},
 		RecheckStaleness: func(paths []string, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error) {
 			return recheck(paths, checker.None, limit, allowed)
 		},
-		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
+		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
 	withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.collectDoubts())

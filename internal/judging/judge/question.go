@@ -21,7 +21,7 @@ import (
 //
 //	check RUN                           asks the run's own question
 //	check RUN --fail-on stale-leader    asks the run's own question too
-//	check RUN --fail-on lost-writes     asks another question, which ignores stale-leader
+//	check RUN --fail-on lost-writes     asks another question, which has both conditions
 type question struct {
 	Options
 	// isOwn is set if this is the run's own question.
@@ -38,13 +38,14 @@ type question struct {
 }
 
 // questionFor decides which requirements apply to a run. given has the options of the current
-// command, and stored is the final answer in the run's folder, or nil. The first row that fits
-// decides:
+// command, and stored is the final answer in the run's folder, or nil. The command's flags add to
+// the run's. For the policy, the first row that fits decides:
 //
-//	the command has                                 the requirements are
-//	flags or --policy, and differs from the run     only the command's
+//	the command has                                 the policy is
+//	--policy none                                   none, and the run's flags are dropped too
+//	--policy FILE                                   that file
 //	no policy, or the same policy as the run        the run's own
-//	a local policy that takes precedence            the run's flags, with the local policy
+//	a local policy that takes precedence            the local policy
 //	any other local policy                          the run's own
 func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
 	// First reconstruct the run's own requirements, q.own. Earlier releases did not save
@@ -63,24 +64,20 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 	} else if required != nil {
 		ownPolicy = required.Policy
 	}
-	q.Options = q.own
-	// Then compare them with the command's. If the run's requirements were not saved completely,
-	// assume that they differ.
-	mayDifferFromOwn := q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)
+	// Then add the command's.
+	q.Options = q.own.withFlagsOf(&given)
 	switch {
-	case given.hasExplicitRequirements() && mayDifferFromOwn: // the user asks another question
+	case given.policyDeclined && !q.own.policyDeclined:
 		q.Options = given
-	case given.Policy == nil || given.hasSamePolicy(&q.own): // nothing differs from the run's own requirements
-		q.isOwn = true
-	// In the remaining cases, there is a local policy that differs from the run's.
-	case localPolicyTakesPrecedence(ownPolicy, stored): // keep the run's flags, but change the policy
-		q.Policy = given.Policy
-		q.Now = given.Now
-		q.OneOfMany = q.OneOfMany || given.OneOfMany
+	case given.Policy == nil || given.hasSamePolicy(&q.own): // nothing differs from the run's own policy
+	case !given.policyFound, localPolicyTakesPrecedence(ownPolicy, stored):
+		q.Options = q.withPolicyOf(&given)
 	default:
-		q.isOwn = true
 		q.ignoresLocalPolicy = true
 	}
+	// If the run's requirements were not saved completely, assume that any given ones differ from them.
+	mayDifferFromOwn := q.mustUseStoredAnswer && given.hasExplicitRequirements()
+	q.isOwn = q.hasSameRequirements(&q.own) && !mayDifferFromOwn
 	// Even with the same requirements, another model or other read paths make it another question.
 	q.isOwn = q.isOwn && usesRunSettings(given.Check)
 	return q, nil

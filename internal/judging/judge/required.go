@@ -1,9 +1,11 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -31,6 +33,7 @@ func (o *Options) Required() *runs.Required {
 	for _, about := range o.FailOn {
 		r.FailOn = append(r.FailOn, string(about))
 	}
+	r.Allow = xslices.ConvertAll(o.Allow, policy.Allowance.String)
 	if o.policyDeclined {
 		r.Policy = NoPolicy
 	}
@@ -67,6 +70,11 @@ func (o Options) withRequirements(r *runs.Required) (_ Options, err error) {
 			return o, err
 		}
 	}
+	for _, text := range r.Allow {
+		if o.Allow, err = AddAllowances(o.Allow, text); err != nil {
+			return o, err
+		}
+	}
 	switch {
 	case r.Policy != "" && !o.policyDeclined:
 		o.Policy, err = policy.Parse(r.Policy, []byte(r.PolicyText))
@@ -89,18 +97,76 @@ func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 	return all, nil
 }
 
+// AddAllowances is like AddConditions for the list that --allow takes.
+func AddAllowances(all []policy.Allowance, list string) ([]policy.Allowance, error) {
+	for text := range strings.SplitSeq(list, ",") {
+		allowance, err := policy.ParseAllowance(strings.TrimSpace(text))
+		if err != nil {
+			return all, err
+		}
+		all = xslices.AppendNew(all, allowance)
+	}
+	return all, nil
+}
+
+// withFlagsOf returns o with the flags of given added. A condition or an allowance joins the others, the stricter of two
+// limits applies, and a level replaces the level of o.
+func (o Options) withFlagsOf(given *Options) Options {
+	o.Check.Promise = cmp.Or(given.Check.Promise, o.Check.Promise)
+	o.Check.MaxStaleness = stricterLimit(o.Check.MaxStaleness, given.Check.MaxStaleness)
+	o.MaxOutage = stricterLimit(o.MaxOutage, given.MaxOutage)
+	o.MaxOverlap = stricterLimit(o.MaxOverlap, given.MaxOverlap)
+	o.FailOn = union(o.FailOn, given.FailOn)
+	o.Allow = union(o.Allow, given.Allow)
+	o.ByWork = o.ByWork || given.ByWork
+	o.OneOfMany = o.OneOfMany || given.OneOfMany
+	return o
+}
+
+// withPolicyOf returns o with the policy of given in place of its own.
+func (o Options) withPolicyOf(given *Options) Options {
+	o.Policy = given.Policy
+	o.policyText = given.policyText
+	o.policyFound = given.policyFound
+	o.policyDeclined = given.policyDeclined
+	o.Now = given.Now
+	return o
+}
+
+// stricterLimit returns the shorter of two limits, of which 0 is no limit.
+func stricterLimit(a, b time.Duration) time.Duration {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}
+
+// union returns the elements of a, followed by those that only b has.
+func union[T comparable](a, b []T) []T {
+	all := slices.Clone(a)
+	for _, element := range b {
+		all = xslices.AppendNew(all, element)
+	}
+	return all
+}
+
+// hasSameElements reports whether two lists without duplicates differ at most in their order.
+func hasSameElements[T comparable](a, b []T) bool {
+	return len(a) == len(b) && len(union(a, b)) == len(a)
+}
+
 // hasExplicitRequirements reports whether the user has given any requirement. A policy that was
 // merely found in the working directory does not count.
 func (o *Options) hasExplicitRequirements() bool {
 	hasLevel := o.Check.Promise != ""
 	hasLimit := o.Check.MaxStaleness > 0 || o.MaxOutage > 0 || o.MaxOverlap > 0
-	hasCondition := len(o.FailOn) > 0 || o.ByWork
+	hasCondition := len(o.FailOn) > 0 || len(o.Allow) > 0 || o.ByWork
 	return o.NamedPolicy() != "" || hasLevel || hasLimit || hasCondition
 }
 
 // hasSameRequirements reports whether o and other require the same.
 func (o *Options) hasSameRequirements(other *Options) bool {
-	sameConditions := o.ByWork == other.ByWork && slices.Equal(slices.Sorted(slices.Values(o.FailOn)), slices.Sorted(slices.Values(other.FailOn)))
+	sameConditions := o.ByWork == other.ByWork && hasSameElements(o.FailOn, other.FailOn) && hasSameElements(o.Allow, other.Allow)
 	sameLimits := o.Check.MaxStaleness == other.Check.MaxStaleness && o.MaxOutage == other.MaxOutage && o.MaxOverlap == other.MaxOverlap
 	return sameConditions && sameLimits && o.Check.Promise == other.Check.Promise && o.OneOfMany == other.OneOfMany && o.hasSamePolicy(other)
 }

@@ -56,6 +56,17 @@ func (r *Result) Answer() checker.Answer {
 	return r.Ruling.Answer
 }
 
+// HasOnlyMissedItsAim reports whether a run is undecided for no other reason than that its faults missed their aim.
+func (r *Result) HasOnlyMissedItsAim() bool {
+	if r.Answer() != checker.Undecided || len(r.Verdict.Doubts) == 0 {
+		return false
+	}
+	isOtherDoubt := func(n checker.Note) bool { return !slices.Contains(missedAimCodes, n.Code) }
+	return !slices.ContainsFunc(r.Verdict.Doubts, isOtherDoubt)
+}
+
+var missedAimCodes = []checker.Code{checker.CodeMomentMissed, checker.CodeLeaderUnchanged}
+
 // CheckOptions returns the options with which the history was checked, including the settings that
 // came from its run or its Jepsen test.
 func (r *Result) CheckOptions() (checker.Options, error) {

@@ -31,8 +31,7 @@ type SettledOptions struct {
 // Settled is the comparison of all metadata at the end of a run, as run.json and verdict.json keep it. It has no claim
 // beyond its Copies. In Go, the methods that return a bool accept nil, which stands for a run without a comparison.
 type Settled struct {
-	// RequiredBy names a fault of the run that makes a difference a failure, even without --fail-on divergence. An example
-	// is rolling-restart. The final answer then has a requirement about "metadata".
+	// RequiredBy names the fault for which a stored run of an earlier release required the copies to agree. Every run requires that.
 	RequiredBy string         `json:"required_by,omitempty"`
 	Copies     []ComparedCopy `json:"copies"`     // The copies that were compared.
 	Fields     []Field        `json:"fields"`     // The kinds of items that were compared.
@@ -49,7 +48,7 @@ type Settled struct {
 	// Upgrade says how far an upgrade of the nodes has come, if the run had one.
 	Upgrade string `json:"upgrade,omitempty"`
 	// Gaps say what should have been compared and could not be, such as a broker that did not answer. They leave
-	// --fail-on divergence undecided.
+	// a run undecided.
 	Gaps []string `json:"gaps,omitempty"`
 	// NotCompared names what is out of reach for this run, such as the ZooKeeper of a cluster that is known only by a broker.
 	NotCompared []string `json:"not_compared,omitempty"`
@@ -122,9 +121,6 @@ func (s *Settled) Differs() bool { return s != nil && len(s.Differences)+len(s.H
 
 // HasGaps reports whether a difference may have been missed.
 func (s *Settled) HasGaps() bool { return s != nil && len(s.Gaps) > 0 }
-
-// IsRequired reports whether a difference fails the run, whatever else was required.
-func (s *Settled) IsRequired() bool { return s != nil && s.RequiredBy != "" }
 
 // Finding states the first hazard or else the first difference in plain words, and counts the other differences. Differs
 // must be true. A hazard comes first because it usually causes the differences.

@@ -2,6 +2,8 @@
 // It also has some of their published bugs. Reports look a system up here, so that this also applies to runs that were stored earlier.
 package known
 
+import "github.com/stalemate-io/stalemate/checker"
+
 // Behaviour is what is known about one system.
 type Behaviour struct {
 	// Product is the name by which users know the system.
@@ -15,7 +17,19 @@ type Behaviour struct {
 	PathNeedingNewLeader string
 	// LosesInFailover is set if a failover can lose acknowledged writes, whatever the system's settings are.
 	LosesInFailover bool
+	// Weaknesses are allowed in every run, unless the user requires that there be no divergence.
+	Weaknesses []Weakness
 }
+
+// Weakness is a kind of divergence that a system's makers document for a read path.
+type Weakness struct {
+	Kind checker.Kind
+	Path string
+	// Reason is a clause that says why the system behaves so.
+	Reason string
+}
+
+const anyCopyAnswers = "any copy of a NATS bucket may answer a get, however far behind it is"
 
 // The built-in systems.
 var (
@@ -24,6 +38,9 @@ var (
 		StaleLeaderPaths: []string{"sync", "get", "watch"},
 		StaleLeaderFix:   "For a fresh read, do a write or a version check before the get, since sync asks no quorum. Test that with --read check.",
 		LossFix:          "ZooKeeper keeps acknowledged writes as long as a majority keeps its disks and syncs them. Do not set forceSync=no.",
+		Weaknesses: []Weakness{
+			{checker.KindFork, "watch", "a ZooKeeper watch fires once and carries no data, so a cache gets the changes of different keys in no particular order"},
+		},
 	}
 	Etcd = Behaviour{
 		Product:          "etcd",
@@ -49,6 +66,10 @@ var (
 		Product:          "NATS",
 		StaleLeaderPaths: []string{"leader", "get", "watch"},
 		StaleLeaderFix:   "Let clients remember the highest revision and refuse older ones, and write with the revision that was read (Update).",
+		Weaknesses: []Weakness{
+			{checker.KindFork, "get", anyCopyAnswers},
+			{checker.KindRegress, "get", anyCopyAnswers},
+		},
 	}
 	Kafka = Behaviour{
 		Product:              "Kafka",

@@ -1,0 +1,146 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+)
+
+// A level says how old reads may be, and in which orders they may come. This file has what is required besides, without
+// any flag: no acknowledged write is lost, lag ends, and the copies of Kafka's metadata agree. Only the level none and
+// an allowance switch that off.
+//
+// A default differs from the condition of fail-on with the same name in what it needs for a pass. The condition demands
+// evidence that nothing happened. A default is content if nothing is shown or suspected, since most healthy logs
+// cannot rule out a loss. So a default that is met proves nothing, and gets no finding.
+
+// Default is the source of a requirement that applies to every history, whatever its level.
+const Default = "default"
+
+// judgeDefaults adds a finding for each default that is not met. It must run after all other requirements, because it
+// leaves out what would only repeat them.
+func (j *judge) judgeDefaults(v *checker.Verdict) {
+	if len(j.requiredLevels()) == 0 {
+		return
+	}
+	for _, f := range slices.Concat(j.checkMetadata(v), j.checkLosses(v), j.checkLastingLags(v)) {
+		j.ruling.settle()
+		changesAnswer := Worse(f.Counts(), j.ruling.Answer)
+		isAllowedInPass := f.Excused != "" && j.ruling.Answer == checker.Holds
+		if changesAnswer || isAllowedInPass {
+			j.add(f)
+		}
+	}
+}
+
+// requiredLevels returns the levels that are required of any reads. It is empty if nothing is required.
+func (j *judge) requiredLevels() (levels []checker.Level) {
+	for i := range j.ruling.Findings {
+		if level := j.ruling.Findings[i].Level; level != "" && level != checker.None {
+			levels = xslices.AppendNew(levels, level)
+		}
+	}
+	return levels
+}
+
+// requireOneOrder makes a set of reads keep ordered lag too, if a built-in system promises less for it. The user has
+// not chosen that weaker level, and so has not accepted a divergence.
+func (j *judge) requireOneOrder(set *readSet) {
+	isBuiltIn := j.KnownPaths[j.System] != nil
+	isNamedByUser := set.required.level != "" || j.RunNamesLevel
+	required := &set.required
+	isImplied := set.level().Implies(checker.OrderedLag) || required.extraLevel.level != ""
+	if isBuiltIn && !isNamedByUser && !isImplied {
+		required.extraLevel = requirement{level: checker.OrderedLag, source: Default}
+	}
+}
+
+// newDefaultFinding returns the finding for a default that is not met.
+func newDefaultFinding(about checker.About, v *checker.Verdict, answer checker.Answer, why string) Finding {
+	return Finding{Asked: conditions[about].text, About: about, From: Default, Answer: answer, Why: why, Verdict: v}
+}
+
+// checkMetadata returns a finding if the copies of Kafka's metadata differ at the end of a run, or if a copy is missing.
+func (j *judge) checkMetadata(v *checker.Verdict) []Finding {
+	answer, why := checkMetadataAgrees(v)
+	if v.Metadata == nil || answer == checker.Holds {
+		return nil
+	}
+	f := newDefaultFinding(checker.AboutMetadata, v, answer, why)
+	f.Excused = j.allowanceReasons([]checker.Kind{Divergence}, []string{f.Path})
+	return []Finding{f}
+}
+
+// checkLosses returns a finding if an acknowledged write is lost, or is suspected to be.
+func (j *judge) checkLosses(v *checker.Verdict) []Finding {
+	decisions := xslices.ConvertAll(j.requiredLevels(), func(checker.Level) checker.LossDecision { return v.JudgeLoss() })
+	withStatus := func(status checker.LossStatus) checker.LossDecision {
+		return xslices.Find(decisions, func(d checker.LossDecision) bool { return d.Status == status })
+	}
+	worst := cmp.Or(withStatus(checker.LossProven), withStatus(checker.LossSuspected))
+	if worst.Status == "" {
+		return nil
+	}
+	f := newDefaultFinding(checker.AboutLostWrites, v, checker.Undecided, worst.Reason)
+	if worst.Status == checker.LossProven {
+		f.Answer = checker.Violated
+	}
+	f.Excused = j.excuseForLoss(v)
+	return []Finding{f}
+}
+
+// excuseForLoss returns why the lost writes of v are allowed, or "". They are if the user allows LostWrites, or else
+// each kind of anomaly that shows a loss, on the path that has it.
+func (j *judge) excuseForLoss(v *checker.Verdict) (excuse string) {
+	if excuse = j.allowanceReasons([]checker.Kind{LostWrites}, append(pathsIn(j.judged), "")); excuse != "" {
+		return excuse
+	}
+	type source struct {
+		counts map[checker.Kind]int
+		paths  []string
+	}
+	var sources []source
+	for _, set := range j.judged {
+		sources = append(sources, source{set.clientVerdict.AnomalyCounts, set.allowancePaths})
+	}
+	if v.WithLog != nil {
+		sources = append(sources, source{v.WithLog.AnomalyCounts, []string{""}})
+	}
+	for _, s := range sources {
+		kinds := found(s.counts, ShowsLoss)
+		if len(kinds) == 0 {
+			continue
+		}
+		if excuse = j.allowanceReasons(kinds, s.paths); excuse == "" {
+			return ""
+		}
+	}
+	return excuse
+}
+
+// checkLastingLags returns a finding for each node that was still behind, or deposed, long after it should have caught up.
+func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
+	for _, lag := range v.KnownFacts().LastingLags {
+		if !j.requiresLevelOf(lag.Path) {
+			continue
+		}
+		f := newDefaultFinding(checker.AboutLastingLag, v, answerFor(lag), lag.Text)
+		f.Excused = j.allowanceReasons([]checker.Kind{checker.KindStuck}, []string{lag.Path})
+		isRepeated := func(other Finding) bool { return other.Answer == f.Answer && other.Excused == f.Excused }
+		if !slices.ContainsFunc(findings, isRepeated) {
+			findings = append(findings, f)
+		}
+	}
+	return findings
+}
+
+// requiresLevelOf reports whether any level but none is required of the reads on a path.
+func (j *judge) requiresLevelOf(path string) bool {
+	return slices.ContainsFunc(j.judged, func(set *readSet) bool {
+		coversPath := path == "" || len(set.paths) == 0 || slices.Contains(set.paths, path)
+		requiresLevel := set.level() != checker.None || set.required.extraLevel.level != ""
+		return coversPath && requiresLevel
+	})
+}
