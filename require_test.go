@@ -85,7 +85,7 @@ func TestARunIsJudgedByThePolicyAndKeptWithItsReport(t *testing.T) {
 	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{}); err != nil || again.Answer != stalemate.Violated {
 		t.Errorf("the copy of the run gives %v, %v", again, err)
 	}
-	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{Policy: "none"}); err != nil || again.Answer != stalemate.Holds {
-		t.Errorf("without the policy, the copy of the run gives %v, %v", again, err)
+	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{Policy: "none", Allow: "divergence"}); err != nil || again.Answer != stalemate.Holds {
+		t.Errorf("without the policy and with an allowance, the copy of the run gives %v, %v", again, err)
 	}
 }

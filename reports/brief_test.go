@@ -85,7 +85,7 @@ func TestEveryReportSaysThatARunWasInterrupted(t *testing.T) {
 			t.Errorf("%s: %s", name, text)
 		}
 	}
-	if !strings.HasPrefix(all["markdown"], "## FAIL, interrupted") || !strings.Contains(all["junit"], `name="a complete run"`) {
+	if !strings.HasPrefix(all["markdown"], "## FAIL: ") || !strings.Contains(all["junit"], `name="a complete run"`) {
 		t.Errorf("%s\n%s", all["markdown"], all["junit"])
 	}
 }

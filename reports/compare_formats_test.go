@@ -19,34 +19,13 @@ func surveyed() []CompareRow {
 	}
 }
 
-func TestAComparisonAsJUnit(t *testing.T) {
-	var out strings.Builder
-	if err := CompareJUnit(&out, &Comparison{Rows: surveyed(), Ruling: nil}); err != nil {
-		t.Fatal(err)
-	}
-	var all junit.Report
-	if err := xml.Unmarshal([]byte(out.String()), &all); err != nil {
-		t.Fatal(err)
-	}
-	if all.Tests != 3 || all.Failures != 1 || all.Errors != 1 || len(all.Suites) != 2 {
-		t.Errorf("%d tests, %d failures, %d errors in %d suites", all.Tests, all.Failures, all.Errors, len(all.Suites))
-	}
-	broken := all.Suites[0].Cases[1]
-	if broken.Name != "kraft quorum: linearizable" || broken.Failure == nil || !strings.Contains(broken.Failure.Text, "1 ordered lag") {
-		t.Errorf("the broken row is %+v", broken)
-	}
-	if open := all.Suites[1].Cases[0]; open.Error == nil {
-		t.Errorf("a row with a run that is undecided passes: %+v", open)
-	}
-}
-
 func TestAComparisonAsASummary(t *testing.T) {
 	var out strings.Builder
 	if err := CompareMarkdown(&out, &Comparison{Rows: surveyed(), Ruling: nil}); err != nil {
 		t.Fatal(err)
 	}
 	text := out.String()
-	if !strings.HasPrefix(text, "## stalemate compare: 1 of 3 rows broke a promise\n") || strings.Count(text, "**BROKEN**") != 1 {
+	if !strings.HasPrefix(text, "## stalemate: troubles by systems\n") || strings.Count(text, "**BROKEN**") != 1 {
 		t.Errorf("the broken row is not told of:\n%s", text)
 	}
 	if at := strings.IndexAny(text, "<`@![\x00\x1b"); at >= 0 {

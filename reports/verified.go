@@ -21,7 +21,7 @@ var verifiedClaims = map[checker.About]string{
 
 // verified says which requirements of a pass the verifier has confirmed. It is empty if there is none.
 func (j *Judged) verified() string {
-	if j.answer() != checker.Holds {
+	if j.answer() != checker.Holds || j.Ruling.HasExcuses() { // the verifier was not asked about what is allowed
 		return ""
 	}
 	var claims []string

@@ -101,12 +101,12 @@ func TestAVerdictWithoutStoriesStillHasAPicture(t *testing.T) {
 	}
 }
 
-func TestAPassWithAFindingIsNotGreen(t *testing.T) {
+func TestAPassNamesWhatItAllows(t *testing.T) {
 	const start = "default every=1s; a leads; 0: a write x 1; b leads; 0: b write x 2"
 	for story, want := range map[string]string{
-		"1: b read x 2":                `result-holds">PASS:<`,
-		"1: a read x 1; a claims":      `result-undecided">PASS, but a stale leader:<`,
-		"1: c read x 2; 1: c read x 1": `result-undecided">PASS, but divergent:<`,
+		"1: b read x 2":                `PASS:</span> <span class="sentence">every read saw`,
+		"1: a read x 1; a claims":      `PASS:</span> <span class="sentence">the deposed leader a served stale reads, which is allowed.`,
+		"1: c read x 2; 1: c read x 1": `PASS:</span> <span class="sentence">c went back from x = 2 to 1, which is allowed.`,
 	} {
 		in := Input{History: notation.History(t, start, story), Options: checker.Options{Promise: checker.None}}
 		var err error

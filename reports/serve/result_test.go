@@ -44,7 +44,7 @@ func TestTheListSaysEachWordOnce(t *testing.T) {
 	aRun(t, store, "nightly", "redis", 1, len(lines), true)
 	_, page, _ := serveStore(t, store).get("/")
 	for _, want := range []string{
-		`PASS, but divergent</b><span class="soft finding-text">`, `>nats</a> <span class="soft">sim · seed 0`,
+		`PASS</b> <span class="class divergent">divergent</span>`, `>nats</a> <span class="soft">sim · seed 0`,
 		`>ordered lag</span>`, `>nightly</a> <span class="soft">redis · sim · seed 1`,
 	} {
 		if !strings.Contains(page, want) {

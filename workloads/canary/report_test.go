@@ -21,7 +21,10 @@ func newStory(t *testing.T) *story {
 	breaks := func(kinds ...Kind) func(Kind) bool { return func(k Kind) bool { return slices.Contains(kinds, k) } }
 	return &story{T: t, at: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), clients: map[string]*Client{}, Report: &Report{
 		Nodes: []string{"n1", "n2"},
-		Paths: []Path{{"get", "ordered-lag", breaks(Regress, Phantom)}, {"sync", "linearizable", breaks(Regress, Phantom, Stale, Backwards)}},
+		Paths: []Path{
+			{Name: "get", Promise: "ordered-lag", Breaks: breaks(Regress, Phantom)},
+			{Name: "sync", Promise: "linearizable", Breaks: breaks(Regress, Phantom, Stale, Backwards)},
+		},
 	}}
 }
 

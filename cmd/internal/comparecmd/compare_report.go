@@ -34,6 +34,9 @@ func comparing(c *cobra.Command) *cobra.Command {
 	return c
 }
 
+// maxBriefReasons is how many unmet requirements precede the table, unless the output is verbose.
+const maxBriefReasons = 1
+
 // printSummary prints what precedes the figures of a comparison: the result, what has no result, the
 // table of troubles, the requirements and the stories.
 func printSummary(w io.Writer, r *reports.Comparison, style reports.TextOptions) error {
@@ -43,7 +46,11 @@ func printSummary(w io.Writer, r *reports.Comparison, style reports.TextOptions)
 	}
 	fmt.Fprint(w, reports.Wrap(label+cmp.Or(r.Opening().Answer, "no run was judged")+".", style))
 	if style.Brief { // otherwise the table of requirements has them
-		for _, reason := range r.Opening().Reasons {
+		reasons := r.Opening().Reasons
+		if more := len(reasons) - maxBriefReasons; more > 1 {
+			reasons = append(reasons[:maxBriefReasons], fmt.Sprintf("%d more requirements are not met, which --verbose lists.", more))
+		}
+		for _, reason := range reasons {
 			fmt.Fprint(w, reports.Wrap(reason, style))
 		}
 	}

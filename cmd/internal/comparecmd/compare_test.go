@@ -138,13 +138,32 @@ func brokersSaw(class checker.Class, momentCame bool) *checker.Verdict {
 	}
 }
 
-func TestAComparisonDoesNotPassARealRunThatMissedItsMoment(t *testing.T) {
+func TestAComparisonNeedsOneSeedThatTriggersTheRace(t *testing.T) {
 	t.Parallel()
-	for came, want := range map[bool]checker.Answer{true: checker.Holds, false: checker.Undecided} {
-		c := &compared{asked: map[request]*reports.CompareAnswer{}}
-		c.addMoment(newTroubleRun(troubles.LostPush, "kraft", systems.Processes, 1, nil), brokersSaw(checker.ClassOrderedLag, came))
-		if got := c.ruling(nil).Answer; got != want {
-			t.Errorf("the answer is %s, want %s", got, want)
+	resultOf := func(answer checker.Answer, doubts ...checker.Note) judge.Result {
+		ruling := &policy.Ruling{Answer: answer, Findings: []policy.Finding{{Asked: "ordered-lag", Answer: answer}}}
+		return judge.Result{Verdict: &checker.Verdict{Doubts: doubts}, Ruling: ruling}
+	}
+	triggered := resultOf(checker.Holds)
+	missed := resultOf(checker.Undecided, checker.Note{Code: checker.CodeMomentMissed})
+	unsettled := resultOf(checker.Undecided, checker.Note{Code: checker.CodeMomentMissed}, checker.Note{Code: checker.CodeUnsettled})
+	for n, test := range []struct {
+		runs []judge.Result
+		want checker.Answer
+	}{
+		{[]judge.Result{missed, triggered}, checker.Holds},
+		{[]judge.Result{missed, missed}, checker.Undecided},
+		{[]judge.Result{unsettled, triggered}, checker.Undecided},
+	} {
+		c, err := newCompared(NewCompare())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for seed, r := range test.runs {
+			c.addSimulated(contender{system: "kraft"}, uint64(seed), r)
+		}
+		if got := c.ruling(nil).Answer; got != test.want {
+			t.Errorf("case %d: the answer is %s, want %s", n, got, test.want)
 		}
 	}
 }

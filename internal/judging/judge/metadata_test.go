@@ -2,6 +2,7 @@ package judge
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -18,7 +19,6 @@ const (
 	ghostTopic = `, "differences": [{"field": "topic", "topic": "x", "class": "divergent", "reason": "it lasted", "seconds": 35, "reference": "ZooKeeper",
 		"differing": ["b3"], "values": [{"copy": "ZooKeeper", "value": "missing"}, {"copy": "b3", "value": "exists"}]}]`
 	silentBroker = `, "gaps": ["b2 did not answer"]`
-	byFault      = `, "required_by": "recreate-topic"`
 )
 
 // runWithMetadata returns a run whose history is linearizable.
@@ -33,18 +33,16 @@ func runWithMetadata(metadata string) fstest.MapFS {
 	return files
 }
 
-func TestTheMetadataCountsOnlyIfItIsRequired(t *testing.T) {
+func TestTheMetadataCountsUnlessADivergenceIsAllowed(t *testing.T) {
+	allow, _ := AddAllowances(nil, "divergence")
 	for _, test := range []struct {
-		name, metadata            string
-		byDefault, withDivergence checker.Answer
+		name, metadata string
+		want           checker.Answer
 	}{
-		{"agreement", "", checker.Holds, checker.Holds},
-		{"agreement after an operator's fault", byFault, checker.Holds, checker.Holds},
-		{"a difference", ghostTopic, checker.Holds, checker.Violated},
-		{"a difference after an operator's fault", ghostTopic + byFault, checker.Violated, checker.Violated},
-		{"a gap", silentBroker, checker.Holds, checker.Undecided},
-		{"a gap after an operator's fault", silentBroker + byFault, checker.Undecided, checker.Undecided},
-		{"a difference beside a gap", ghostTopic + silentBroker, checker.Holds, checker.Violated},
+		{"agreement", "", checker.Holds},
+		{"a difference", ghostTopic, checker.Violated},
+		{"a gap", silentBroker, checker.Undecided},
+		{"a difference beside a gap", ghostTopic + silentBroker, checker.Violated},
 	} {
 		files := runWithMetadata(test.metadata)
 		got := []checker.Answer{
@@ -52,8 +50,11 @@ func TestTheMetadataCountsOnlyIfItIsRequired(t *testing.T) {
 			new(Stored(t.Context(), readRun(t, storeVerdict(t, files)), Options{})).Answer(),
 			new(Stored(t.Context(), readRun(t, files), Options{FailOn: []checker.About{checker.AboutDivergence}})).Answer(),
 		}
-		if got[0] != test.byDefault || got[1] != test.byDefault || got[2] != test.withDivergence {
-			t.Errorf("%s: got %v, want %s twice and %s", test.name, got, test.byDefault, test.withDivergence)
+		if slices.ContainsFunc(got, func(a checker.Answer) bool { return a != test.want }) {
+			t.Errorf("%s: got %v, want %s each time", test.name, got, test.want)
+		}
+		if allowed := Judge(t.Context(), readRun(t, files), Options{Allow: allow}); allowed.Answer() != checker.Holds {
+			t.Errorf("%s: got %s although a divergence is allowed", test.name, allowed.Answer())
 		}
 	}
 }
@@ -61,10 +62,9 @@ func TestTheMetadataCountsOnlyIfItIsRequired(t *testing.T) {
 func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 	const finding = "b3 still lists topic x, which was deleted"
 	for metadata, wanted := range map[string][]string{
-		"":                   {"ZooKeeper and 1 broker agree on the final metadata"},
-		silentBroker:         {"2 did not answer"},
-		ghostTopic:           {finding, "missing", "divergent"},
-		ghostTopic + byFault: {finding, "missing", "the fault recreate-topic"},
+		"":           {"ZooKeeper and 1 broker agree on the final metadata"},
+		silentBroker: {"2 did not answer"},
+		ghostTopic:   {finding, "missing", "divergent"},
 	} {
 		r := Judge(t.Context(), readRun(t, runWithMetadata(metadata)), Options{})
 		judged := []reports.Judged{{Name: "run", Verdict: r.Verdict, Ruling: r.Ruling}}
@@ -83,8 +83,8 @@ func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := strings.Join(strings.Fields(out.String()), " ")
-			if metadata == ghostTopic && format != "JUnit" && format != "SARIF" && !strings.Contains(text, "PASS, but divergent") {
-				t.Errorf("the %s shows a plain pass: %.1500s", format, text)
+			if metadata == ghostTopic && format != "JUnit" && format != "SARIF" && !strings.Contains(text, "FAIL") {
+				t.Errorf("the %s shows no failure: %.1500s", format, text)
 			}
 			for _, want := range wanted {
 				if !strings.Contains(text, want) {
@@ -96,12 +96,12 @@ func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 }
 
 func TestAResultAboutTheMetadataBlamesNoReads(t *testing.T) {
-	s := readRun(t, runWithMetadata(ghostTopic+byFault))
+	s := readRun(t, runWithMetadata(ghostTopic))
 	s.AddDoubt(checker.Note{Code: checker.CodeScheduleUnplayed, Text: "a line was left out"})
 	r := Judge(t.Context(), s, Options{})
 	judged := reports.Judged{Verdict: r.Verdict, Ruling: r.Ruling}
 	o := judged.Opening()
-	if r.Answer() != checker.Violated || o.Finding != r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings()) > 0 {
+	if r.Answer() != checker.Violated || o.Finding != "without faults, "+r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings()) > 0 {
 		t.Errorf("got %s, and %#v", r.Answer(), o)
 	}
 }
