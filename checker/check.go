@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
@@ -85,6 +86,9 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	finder := loss.NewFinder(h, d, o.forChecks(), state)
 	orders, replay, refusal := checked.replayKeys(h, finder)
 	facts := analyze(h, d, finder.Find(ctx, v.orderFacts(h.Paths), loss.Checked{Orders: orders, Stale: checked.stale}, log))
+	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
+		return checkInSteps(ctx, rest, log, o) // which may prove further losses
+	}
 
 	// 4. Apply the requirements to these facts.
 	v.decide(h, facts, &o)

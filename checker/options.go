@@ -43,7 +43,7 @@ type Options struct {
 	Paths []string
 	// Allowed, if not empty, lists kinds of anomalies that are left out. Verdict.Kept then
 	// says whether the promise holds apart from them; the rest of the verdict is only good
-	// for the other anomalies that it shows.
+	// for the other anomalies that it shows. With KindLost, the lost writes of registers count as failed.
 	Allowed []Kind
 	// Names says what episodes call keys and copies. It changes no answer.
 	Names divergence.Names

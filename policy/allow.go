@@ -98,6 +98,12 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	allowed := j.allowedKinds(set.allowancePaths)
 	isAllowed := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
 	causes := j.narrowCauses(f, isAllowed)
+	mustRecheck := f.Verdict.MayHide
+	// A lost write shows as other anomalies too. Only a check without it tells whether it explains them.
+	if j.hasLostRegisters && isAllowed(checker.KindLost) && j.Recheck != nil {
+		causes = xslices.AppendNew(xslices.Filter(causes, isAllowed), checker.KindLost)
+		mustRecheck = true
+	}
 	excuse := j.allowanceReasons(causes, set.allowancePaths) // empty unless all causes are allowed
 	allowedCauses := slices.DeleteFunc(causes, func(k checker.Kind) bool { return !isAllowed(k) })
 	if len(allowedCauses) == 0 {
@@ -109,7 +115,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	// level, and there is no need to check.
 	remaining, answer, why := f.Verdict, checker.Violated, ""
 	if excuse != "" {
-		remaining, answer, why = j.checkLevelApartFrom(allowed, f, set)
+		remaining, answer, why = j.checkLevelApartFrom(allowed, f, set, mustRecheck)
 	}
 	if answer == checker.Holds {
 		f.Excused = excuse
@@ -135,6 +141,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	reported.Reason = "you allow " + Names(allowedCauses, ", ") + ", but " + why
 	reported.ReasonBesidesLoss = reported.Reason
 	f.Answer = answer
+	f.AllowedKinds = allowedCauses
 	f.Why = reported.Reason
 	f.Verdict = &reported
 }
@@ -161,11 +168,11 @@ func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (cau
 
 // checkLevelApartFrom answers whether f's level holds if the allowed anomalies are ignored. All
 // known causes of f must be allowed. remaining is the verdict that the answer rests on. The history
-// is checked again only if f's verdict says that its anomalies may hide others (MayHide).
-func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *readSet) (remaining *checker.Verdict, answer checker.Answer, why string) {
+// is checked again only if mustRecheck is set, because the anomalies of f's verdict may hide others.
+func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *readSet, mustRecheck bool) (remaining *checker.Verdict, answer checker.Answer, why string) {
 	remaining = f.Verdict
 	answer = checker.Holds
-	if f.Verdict.MayHide {
+	if mustRecheck {
 		rechecked, err := j.recheckPaths(set.paths, f.Level, allowed)
 		if err != nil {
 			return remaining, checker.Undecided, err.Error()

@@ -25,7 +25,7 @@
 // allowed. It leaves out
 //
 //   - of registers, the result of one operation of each allowed anomaly, a read if it has one;
-//   - of sets, the lost elements;
+//   - of registers and sets, the lost writes;
 //   - of transactions, one dependency of each allowed cycle, a missed write if it has one;
 //   - of messages, the allowed anomalies. A message that nobody received still leaves the
 //     result undecided.

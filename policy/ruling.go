@@ -51,6 +51,8 @@ type Finding struct {
 	Assumes checker.Assumptions `json:"assumes,omitempty"`
 	// Kinds are the kinds of anomalies that caused a violation.
 	Kinds []checker.Kind `json:"kinds,omitempty"`
+	// AllowedKinds are the further causes of a violation, which are allowed but do not explain all of it.
+	AllowedKinds []checker.Kind `json:"-"`
 	// Excused explains why a violation counts as held; empty if it does not.
 	Excused string `json:"excused,omitempty"`
 	// Verdict is the verdict that the finding is about: that of the path, or of the
@@ -148,6 +150,9 @@ type Request struct {
 // promises is in the ruling.
 func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 	j := newJudge(p, r)
+	if model, err := checker.ParseModel(v.Model); err == nil {
+		j.hasLostRegisters = model.IsRegister() && hasCountedLosses(v)
+	}
 	if v.Tested != nil && v.Tested.BrokenInvariant != "" {
 		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
 	}
@@ -261,6 +266,8 @@ type judge struct {
 	judged []*readSet
 	// allowances has those of the flags, of the policy and of the built-in system.
 	allowances []Allowance
+	// hasLostRegisters is set if the history is about registers, and proves that writes were lost.
+	hasLostRegisters bool
 	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
 	asSystem map[string]*Ruling
 	// asPromised caches the checks of recheckAsPromised.

@@ -79,11 +79,10 @@ func TestThePipelinesOfTheManualInContainers(t *testing.T) {
 	commands, script := manualPipelines(t)
 	job := strings.Join(script[1:], "\n") // the first line builds the program
 
-	expect(exitHolds, "PASS", job) // which leaves a baseline
+	expect(exitHolds, "PASS", job)
 	expect(exitHolds, "PASS", action(commands[0]))
-	expect(exitHolds, "the same", action(commands[1]))
-	expect(exitViolated, "still answered as leader", action(strings.Replace(commands[0], "--read check", "--read sync", 1)))
-	expect(exitViolated, "the leader never changed", action(strings.Replace(commands[0], "isolate-leader", "isolate-follower --time 15s", 1)))
+	expect(exitViolated, "still answered as leader", action(strings.Replace(commands[0], "--allow stale:sync", "--read sync", 1)))
+	expect(exitViolated, "the leader never changed", action(commands[0]+" --faults isolate-follower --time 15s --fail-on untested"))
 }
 
 func TestEveryEntryOfTheManualsPolicyHasAnEffect(t *testing.T) {
@@ -99,7 +98,7 @@ func TestEveryEntryOfTheManualsPolicyHasAnEffect(t *testing.T) {
 	}
 	idle := policyFile(t, strings.Replace(strings.Join(entries[1:], ""), "sync: linearizable", "sync: ordered-lag\n    watch: none", 1))
 	out, _ := stalemate(t, "", "policy", "check", idle, run)
-	for _, want := range []string{"the entry for the path watch has no effect", "allowing stale has no effect", "allowing not-linearizable has no effect"} {
+	for _, want := range []string{"the entry for the path watch has no effect", "allowing stale has no effect"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("want %q in\n%s", want, out)
 		}

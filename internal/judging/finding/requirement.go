@@ -39,7 +39,9 @@ func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) boo
 	switch {
 	case f.Proof != nil && f.isOn(requirement) && slices.Contains(requirement.Kinds, kind):
 		return true
-	case r.Excuses(requirement.Path, kind) != "":
+	case r.Excuses(requirement.Path, kind) != "", slices.Contains(requirement.AllowedKinds, kind):
+		return false
+	case f.Kind == Loss && slices.Contains(requirement.AllowedKinds, checker.KindLost):
 		return false
 	case f.Kind == Loss && isOfTransactionsOrMessages(kind): // at-most-once, for example, allows it
 		return kind.Breaks(level)
