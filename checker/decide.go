@@ -60,6 +60,9 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 	if !recorded.LacksRealTime(h) {
 		v.addLossDecision(a.Evidence)
 	}
+	if a.WithConflicts != nil {
+		v.Facts.LossWithConflicts = new(lossDecisionOf(*a.WithConflicts))
+	}
 	for _, split := range a.Misses.Splits {
 		v.decideSplit(h, split, o)
 	}

@@ -19,6 +19,9 @@ type Facts struct {
 	OpenReads []*OpenRead `json:"open_reads,omitempty"`
 	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
 	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
+	// LossWithConflicts is the decision about lost writes under the levels that let either of two concurrent writes win,
+	// such as causal. It is left out if it is the same as under other levels. In Go, read it through JudgeLossUnder.
+	LossWithConflicts *LossDecision `json:"loss_with_conflicts,omitempty"`
 	// LastingLags has the nodes that had been behind, or deposed, for too long when the record ended.
 	LastingLags []LastingLag `json:"lasting_lags,omitempty"`
 	// NothingTested says why no operation of the history could have shown a violation. It is empty if one could.

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -88,6 +89,28 @@ func (v *Verdict) JudgeLoss() LossDecision {
 	}
 	warns := func(v *Verdict) bool { return v.Warns(CodeMaybeLost) }
 	return v.decideLoss(loss.Evidence{Order: order, IsSuspected: warns(v) || v.hasPath(warns), IsOpen: v.LossOpen})
+}
+
+// JudgeLossUnder is like JudgeLoss for a system of which only the given level is required. No level excuses a lost
+// write. But a level that does not keep the real-time order of writes, such as Causal or ReadCommitted, lets either of
+// two concurrent writes to a register win. The other one is then replaced, and not lost.
+//
+// Two writes are concurrent unless the client of the second had seen the first, directly or through other clients, or
+// the system has ordered them: by versions, by a leader, or because one node took them in turn.
+func (v *Verdict) JudgeLossUnder(level Level) LossDecision {
+	usual := v.JudgeLoss()
+	milder := v.KnownFacts().LossWithConflicts
+	isAlarming := usual.Status == LossProven || usual.Status == LossSuspected
+	if milder == nil || !isAlarming || level.ordersWritesByRealTime() {
+		return usual
+	}
+	return *milder
+}
+
+// ordersWritesByRealTime reports whether, under l, a write replaces every write that was acknowledged before it began.
+func (l Level) ordersWritesByRealTime() bool {
+	isDefault := l == ""
+	return isDefault || l.Implies(OrderedLag) || l.Implies(Level(isolation.StrongReadUncommitted))
 }
 
 // addProvenLosses sets v.Lost, unless the system's own log has done so.

@@ -46,7 +46,7 @@ func Decide(e Evidence, known Known) Decision {
 	case known.Count != nil && e.Sign == "" && !e.isLogInconclusive:
 		return known.decideNoLoss("the system's own log has every acknowledged write")
 	case e.IsSuspected:
-		return Decision{Status: StatusSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: e.Remedy}
+		return suspectedLoss(e.Remedy)
 	case e.Sign != "":
 		return Decision{Status: StatusUnknown, Reason: e.Sign, Remedy: e.Remedy}
 	case e.unread != "":
@@ -69,6 +69,10 @@ func Decide(e Evidence, known Known) Decision {
 		return Decision{Status: StatusUnknown, Reason: reason, Remedy: "to tell, read every key on a linearizable path at the end"}
 	}
 	return Decision{Status: StatusUnknown, Reason: reason, Remedy: e.Remedy}
+}
+
+func suspectedLoss(remedy string) Decision {
+	return Decision{Status: StatusSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: remedy}
 }
 
 // InDoubt replaces StatusNone if the verdict has a doubt, such as a run that did not finish.

@@ -9,6 +9,7 @@
 //	record.go              the system's own log and the event "store-has", which registers.go counts
 //	evidence.go, open.go   signs of a loss that are no proof, and unread.go a failover after which nobody looked
 //	decision.go            from the evidence to the status
+//	concurrent.go          the milder status under levels that let either of two concurrent writes win
 //
 // cut_off.go finds the lost writes that would hide an outage. If the system has a log of its own, package ownlog
 // counts the losses.

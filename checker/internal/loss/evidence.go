@@ -32,11 +32,23 @@ type Proven struct {
 	Remarks []string
 	// unproven is a change of leader that the final reads lack, and that the store may still have.
 	unproven *histories.Operation
+	// proofs has the reads that prove the losses. A loss that the system's own record shows has none.
+	proofs []lackingRead
 }
 
 // proveLosses combines the proofs of package missed with the ones that need versions, sums or the event "store-has".
 // A log that has a write overrules no proof, since either may be wrong.
 func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
+	found := s.countLosses(order, misses)
+	for _, e := range misses.Lost {
+		for _, write := range e.Lost {
+			found.proofs = append(found.proofs, lackingRead{key: e.Key, read: e.Read, write: recorded.IndexOf(s.h, write)})
+		}
+	}
+	return found
+}
+
+func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
 	byReads := map[int32]int32{} // from each write to the read that proves its loss, and lacks the fewest writes
 	entries := slices.SortedStableFunc(slices.Values(misses.Lost), func(a, b *missed.Entry) int { return len(a.Lacked) - len(b.Lacked) })
 	for _, e := range slices.Backward(entries) {
@@ -111,9 +123,12 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	var wentOn, atEnd, first *missed.Entry
 	for _, entry := range misses.Unexplained {
 		first = cmp.Or(first, entry)
-		switch {
-		case scopes.NamesLeaders(entry.Read), entry.MayBeFresh():
-		case entry.Had != nil, entry.Reader != leaders.Follows && (entry.WritesOn || entry.Read.Node != entry.Write().Node):
+		if scopes.NamesLeaders(entry.Read) {
+			continue
+		}
+		switch signOf(entry) {
+		case noSign:
+		case wentOnWithoutWrite:
 			wentOn = cmp.Or(wentOn, entry)
 			if s.model.ValueKind() == written.Counters { // a sum does not show which additions it lacks
 				continue
@@ -121,7 +136,7 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 			for write := range entry.Acknowledged {
 				e.apparent[write] = true
 			}
-		case entry.Next == nil:
+		case endedWithoutWrite:
 			atEnd = cmp.Or(atEnd, entry)
 		}
 	}
@@ -140,6 +155,30 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 		e.Remedy = finalReadsAdvice
 	}
 	return e
+}
+
+// sign says how an unexplained entry points to a loss.
+type sign int
+
+const (
+	noSign sign = iota
+	// endedWithoutWrite means that the last read of a node lacked the write.
+	endedWithoutWrite
+	// wentOnWithoutWrite means that a node took the write back, or took over without it.
+	wentOnWithoutWrite
+)
+
+func signOf(e *missed.Entry) sign {
+	tookOver := e.Reader != leaders.Follows && (e.WritesOn || e.Read.Node != e.Write().Node)
+	switch {
+	case e.MayBeFresh():
+		return noSign
+	case e.Had != nil, tookOver:
+		return wentOnWithoutWrite
+	case e.Next == nil:
+		return endedWithoutWrite
+	}
+	return noSign
 }
 
 const (

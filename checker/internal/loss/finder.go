@@ -61,6 +61,8 @@ type Found struct {
 	Misses   *missed.Account
 	Proven   Proven
 	Evidence Evidence
+	// WithConflicts is the decision for the levels that allow several orders of the writes, if it is a milder one.
+	WithConflicts *Decision
 }
 
 // Checked is what the checks of the levels pass on, besides their answers.
@@ -98,6 +100,8 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 		found.Misses.Lost = nil
 	}
 	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
+	conflicts := s.newConflicts()
+	found.WithConflicts = s.decideWithConflicts(conflicts, found)
 	return found
 }
 

@@ -63,7 +63,7 @@ func newStoreRecord(h *histories.History, named map[histories.Value]bool) storeR
 	return s
 }
 
-// countLostWrites is proveLosses for registers. byReads has the losses that package missed has proved.
+// countLostWrites is countLosses for registers. byReads has the losses that package missed has proved.
 func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (found Proven) {
 	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
 	mayShowRollback := len(byReads) > 0 || (order.Linearizable == level.Violated && order.OrderedLag != level.Holds)
@@ -83,7 +83,11 @@ func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (foun
 		if len(r.lost) > 0 {
 			found.Remarks = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders)}
 		}
-		found.Writes = append(found.Writes, slices.Sorted(maps.Keys(r.lost))...)
+		for _, write := range slices.Sorted(maps.Keys(r.lost)) {
+			read := &s.h.Operations[r.lost[write]]
+			found.Writes = append(found.Writes, write)
+			found.proofs = append(found.proofs, lackingRead{key: written.Key(read.Key), read: read, write: write})
+		}
 	}
 	slices.Sort(found.Writes)
 	acknowledged := s.countAcknowledged()

@@ -29,7 +29,7 @@ func (s Finder) describeLostElements(found Proven, misses *missed.Account) Prove
 	return found
 }
 
-// countLostAmounts is proveLosses for counters. A sum does not show which additions are missing.
+// countLostAmounts is countLosses for counters. A sum does not show which additions are missing.
 func (s Finder) countLostAmounts() Proven {
 	h := s.h.Fork()
 	spec := prepare.SpecOf(h, s.model.Object, s.given)
