@@ -171,9 +171,9 @@ const (
 func signOf(e *missed.Entry) sign {
 	tookOver := e.Reader != leaders.Follows && (e.WritesOn || e.Read.Node != e.Write().Node)
 	switch {
-	case e.MayBeFresh():
+	case e.MayBeFresh(), e.IsOnlyCached:
 		return noSign
-	case e.Had != nil, tookOver:
+	case e.WentBack(), tookOver:
 		return wentOnWithoutWrite
 	case e.Next == nil:
 		return endedWithoutWrite
@@ -242,7 +242,7 @@ func (s Finder) describeApparentLoss(e *missed.Entry, writes int) string {
 		count = "1 acknowledged write appears"
 		which = "it"
 	}
-	if e.Had == nil || !s.model.HasRegistersAsKeys() {
+	if !e.WentBack() || !s.model.HasRegistersAsKeys() {
 		write := e.Write()
 		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged %s. At %s, %s lacked it, and never returned it", count,
 			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), which, words.Moment(e.Read.Call, e.Read.Invoked), words.Node(h.Nodes[e.Read.Node]))

@@ -92,7 +92,7 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	s.stale = newFoundStale(s.h, checked.Stale)
 	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
 	if (order.Linearizable != level.Holds || checked.Orders != nil) && s.model.Subject != level.OfMessages {
-		found.Misses = s.accountForMisses(ctx, checked.Orders)
+		found.Misses = s.accountForMisses(ctx, checked.Orders, order.IsPathLinearizable)
 	}
 	found.Proven = s.proveLosses(order, found.Misses)
 	if found.Proven.unproven != nil && found.Proven.Count == nil { // the final reads came from caches, and prove nothing
@@ -105,12 +105,12 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	return found
 }
 
-func (s Finder) accountForMisses(ctx context.Context, orders [][]int32) *missed.Account {
+func (s Finder) accountForMisses(ctx context.Context, orders [][]int32, isPathLinearizable []bool) *missed.Account {
 	search := s.newStaleSearch()
 	in := missed.Input{
 		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.state.TimelineOf(s.h, s.model, s.given),
 		Kind: s.model.ValueKind(), HasLists: s.model.CollectsElements && s.model.Subject == level.OfTransactions,
-		Orders: orders, FoundStale: s.stale.missedBy,
+		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
 	}
 	if s.model.Subject != level.OfCoordination {

@@ -2,6 +2,7 @@ package order
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -86,6 +87,8 @@ func (k *keySequence) postponeReads() {
 	writes := make([]int32, 0, len(k.ops))
 	values := make([]histories.Datum, 0, len(k.ops)+1)
 	begun := make([]int32, 0, len(k.ops)) // the latest invocation among the writes up to each
+	// writesOfClient has indexes into writes.
+	writesOfClient := map[int32][]int{}
 	latest := int32(-1)
 	hasInitialRead := false
 	for _, i := range k.ops {
@@ -93,6 +96,9 @@ func (k *keySequence) postponeReads() {
 			hasInitialRead = hasInitialRead || len(writes) == 0
 		} else {
 			latest = max(latest, op.Invoked)
+			if k.h.ClientsOverlap { // otherwise real time has the order of each client
+				writesOfClient[op.Process] = append(writesOfClient[op.Process], len(writes))
+			}
 			writes = append(writes, i)
 			values = append(values, recorded.ValueLeftBy(k.h, op))
 			begun = append(begun, latest)
@@ -104,26 +110,25 @@ func (k *keySequence) postponeReads() {
 	if _, repeats := model.FirstPlaces(values); !repeats {
 		return
 	}
-	// A place is the number of writes before an operation. No read may pass a later read of its observer, or a later
-	// write of its client.
+	// A place is the number of writes before an operation. No read may pass a later read of its observer, or a write
+	// that its client sent afterwards. It may pass its client's earlier writes, as in "delete; read nil".
 	places := make(map[int32]int, len(k.ops))
 	placeOfObserver := map[Observer]int{}
-	placeOfClient := map[int32]int{}
 	place := len(writes)
 	for _, i := range slices.Backward(k.ops) {
 		op := &ops[i]
 		if op.F != histories.Read {
 			places[i] = place
 			place--
-			placeOfClient[op.Process] = place
 			continue
 		}
 		limit, _ := slices.BinarySearch(begun, op.Completed)
 		if later, exists := placeOfObserver[ObserverOf(k.h, op)]; exists {
 			limit = min(limit, later)
 		}
-		if later, exists := placeOfClient[op.Process]; exists {
-			limit = min(limit, later)
+		own := writesOfClient[op.Process]
+		if next := sort.Search(len(own), func(n int) bool { return writes[own[n]] > i }); next < len(own) {
+			limit = min(limit, own[next])
 		}
 		places[i] = place
 		for p := limit; p > max(place, limit-maxMove); p-- {

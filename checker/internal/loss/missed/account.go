@@ -26,6 +26,8 @@ type Input struct {
 	// FoundStale returns the first operation with a newer state of a key, if the checks of the levels have proved
 	// that a read of the key is stale. Otherwise it returns nil.
 	FoundStale func(written.Key, *histories.Operation) *histories.Operation
+	// IsPathLinearizable has an element for each of History.Paths.
+	IsPathLinearizable []bool
 	// IsOnRecord reports whether the system's own record, such as its log, says what became of a write.
 	// RecordOverrulesReads reports whether no read of a key can prove a further loss.
 	IsOnRecord           func(written.Key, written.Entry) bool
@@ -65,6 +67,8 @@ type Entry struct {
 	Reader leaders.Succession
 	// WritesOn is set if that node acknowledged a later write before it showed another state.
 	WritesOn bool
+	// IsOnlyCached is set if the reads came from a cache, and a linearizable path shows that the store had the write.
+	IsOnlyCached bool
 	// Lost has the writes that are gone, some perhaps twice.
 	Lost []*histories.Operation
 	// OwnWrite is a write that the reader had acknowledged as the next leader, or nil. If Fate is Lost, it is set
@@ -82,6 +86,13 @@ func (e *Entry) Write() *histories.Operation { return e.Lacked[0].Operation }
 func (e *Entry) MayBeFresh() bool {
 	source := e.source.sourceOf(e.Read)
 	return source != nil && !source.Precedes(e.Write()) && !e.source.certainlyLacks(e.Read, e.Lacked[0])
+}
+
+// WentBack reports whether the reader had certainly returned a newer state before. Had alone does not show that if
+// values repeat, since the order that was found may match the two reads with other writes than they returned.
+func (e *Entry) WentBack() bool {
+	ordered, isOrdered := e.source.(*orderedReads)
+	return e.Had != nil && (!isOrdered || ordered.isCertainlyNewer(e.Had, e.Read))
 }
 
 // Acknowledged yields the writes in Lacked that were acknowledged before the read.

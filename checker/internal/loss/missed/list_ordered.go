@@ -130,3 +130,15 @@ func (o *orderedReads) certainlyLacks(read *histories.Operation, write written.E
 	register := o.Index.Register(o.key)
 	return register != nil && (&registerReads{accountant: o.accountant, key: o.key, register: register}).certainlyLacks(read, write)
 }
+
+// isCertainlyNewer reports whether the first read returned a newer state than the second, whichever writes they saw.
+func (o *orderedReads) isCertainlyNewer(first, second *histories.Operation) bool {
+	register := o.Index.Register(o.key)
+	if register == nil {
+		return true
+	}
+	newer := register.StateReadBy(written.Entry{Operation: first, Datum: first.Result})
+	older := register.StateReadBy(written.Entry{Operation: second, Datum: second.Result})
+	hasVersions := first.Version != histories.UnknownVersion && second.Version != histories.UnknownVersion
+	return hasVersions || newer.Begun > older.Known || !(newer.IsAmbiguous() || older.IsAmbiguous())
+}

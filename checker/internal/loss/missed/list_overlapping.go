@@ -46,7 +46,8 @@ func (r *registerReads) writeFoundByLevels(read *histories.Operation, state writ
 }
 
 // findSuccessors looks for two signs. A compare-and-set or a transaction certainly follows the write that it found.
-// And a write probably follows another if its own node returns it once both are known:
+// And a write probably follows another if its own node returns it once both are known, unless a linearizable path then
+// returns the other one:
 //
 //	write 1 at n1  |------|
 //	write 2 at n1    |------|
@@ -54,11 +55,16 @@ func (r *registerReads) writeFoundByLevels(read *histories.Operation, state writ
 func (r *registerReads) findSuccessors() map[*written.Write]successor {
 	found := map[*written.Write]successor{}
 	writes := r.register.Writes()
-	lastOwnRead := make([]int32, len(writes)+1) // by Write.Number
+	// These are indexed by Write.Number.
+	lastOwnRead := make([]int32, len(writes)+1)
+	lastLinearizableRead := make([]int32, len(writes)+1)
 	for i, read := range r.Index.Reads(r.key) {
 		state := r.register.StateOfRead(i)
 		if state.IsInitial() || state.IsAmbiguous() {
 			continue
+		}
+		if r.IsPathLinearizable[read.Path] {
+			lastLinearizableRead[state.Number()] = read.Invoked
 		}
 		if own := r.register.WriteOf(read.Operation); own != nil && own != state.Write && own.Begun < state.Known {
 			found[state.Write] = successor{Write: own, isCertain: true}
@@ -67,7 +73,9 @@ func (r *registerReads) findSuccessors() map[*written.Write]successor {
 		}
 	}
 	addIfReadLater := func(older, newer *written.Write) {
-		if found[older].Write == nil && lastOwnRead[newer.Number()] > max(older.Known, newer.Known) {
+		bothKnown := max(older.Known, newer.Known)
+		isRefuted := lastLinearizableRead[older.Number()] > bothKnown
+		if found[older].Write == nil && lastOwnRead[newer.Number()] > bothKnown && !isRefuted {
 			found[older] = successor{Write: newer}
 		}
 	}

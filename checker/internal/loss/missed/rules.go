@@ -35,6 +35,7 @@ var rules = []rule{
 	{"a successor shows the write", Kept, verify.IsShownByRead, (*situation).isShownBySuccessor},
 	{"a leader applies its own write late", Kept, verify.HolderWasHealthy, (*situation).appliesLate},
 	{"the next version builds on the write", Kept, verify.NextVersionFollows, (*situation).nextVersionFollows},
+	{"only a cache lacks the write", Kept, verify.NoReason, (*situation).isOnlyMissingFromCache},
 }
 
 func (s *situation) isOnRecord() bool {
@@ -190,4 +191,19 @@ func (s *situation) appliesLate() bool {
 	}
 	wasForwarded := s.Write().Node != s.Read.Node && s.Write().Node != 0 && s.Had == nil
 	return (wasForwarded || s.isCache()[s.Read.Path]) && s.isOnlyBehind()
+}
+
+// isOnlyMissingFromCache finds a path that is known to lag behind its own node, beside a linearizable one:
+//
+//	read 2 at n2 from the database; read 1 at n2 from its cache; write 3 at n2
+//
+// The verifier knows nothing about caches. So in a history that it would check, the entry stays unexplained, and is
+// only kept from raising a suspicion.
+func (s *situation) isOnlyMissingFromCache() bool {
+	if !slices.Contains(s.IsPathLinearizable, true) || !s.isCache()[s.Read.Path] {
+		return false
+	}
+	isLinearizable := func(read *histories.Operation) bool { return s.IsPathLinearizable[read.Path] }
+	s.IsOnlyCached = s.hasEvidence(isLinearizable)
+	return s.IsOnlyCached && s.Orders == nil
 }

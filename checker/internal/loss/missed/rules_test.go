@@ -22,6 +22,9 @@ func inputOf(t *testing.T, kind written.Kind, steps ...string) Input {
 	roles := recorded.RolesIn(h, nil, nil)
 	index := written.NewIndex(h, roles, kind, model.Spec{Model: model.Register, Fallback: model.NilDatum, NilReads: model.NilAbsent})
 	in := Input{History: h, Index: index, Roles: roles, Timeline: leaders.NewTimeline(h, roles, index, false), Kind: kind}
+	for _, path := range h.Paths {
+		in.IsPathLinearizable = append(in.IsPathLinearizable, path == "db")
+	}
 	in.RecordOverrulesReads = func(key written.Key) bool { return h.Keys[key].String() == "recorded" }
 	in.IsOnRecord = func(key written.Key, _ written.Entry) bool { return in.RecordOverrulesReads(key) }
 	in.FoundStale = func(written.Key, *histories.Operation) *histories.Operation { return nil }
@@ -71,6 +74,7 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		goesOn  = "; 10s b write x 3; 11s c read x 3"
 		deposed = "0s b leads; 0.5s b write x 1; 1s a leads; 2s a write x 2; 9s b read x 1; "
 	)
+	const hasCache = "; 8s b read x 3 path=cache; 20s b write y 1; 21s b read y nil path=cache; 22s b read y 1 path=cache"
 	examples := map[string]struct{ story, counterexample string }{
 		"the system's own record decides":         {"a write recorded 1; a read recorded nil", "a write x 1; a read x nil"},
 		"a follower lags behind a healthy holder": {begun + "3s c read x 1; 4s a write x 3; 5s c read x 3", killed + "9s c read x 1" + goesOn},
@@ -103,6 +107,10 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		"the next version builds on the write": {
 			"a leads; a write x 1 version=1; a write x 2 version=2; start-kill a; b leads; b read x 1 version=1; b write x 3 version=3",
 			"a leads; a write x 1 version=1; a write x 2 version=2; start-kill a; b leads; b read x 1 version=1; b write x 3 version=30",
+		},
+		"only a cache lacks the write": {
+			killed + "5s b read x 2 path=db; 6s b read x 1 path=cache; 7s b write x 3" + hasCache,
+			killed + "5s b read x 2 path=other; 6s b read x 1 path=cache; 7s b write x 3" + hasCache,
 		},
 		"all final reads lack the write": {killed + "5s final-reads; 6s c read x 1", killed + "5s final-reads settled=false; 6s c read x 1"},
 		"the next leader went on without the write": {
