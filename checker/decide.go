@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
@@ -26,6 +27,8 @@ import (
 // analysis has the facts about a whole history. Nothing in it is shortened.
 type analysis struct {
 	loss.Found
+	// dualLeader is the first epoch in which two nodes acknowledged writes as leader, or nil.
+	dualLeader *leaders.DualLeader
 	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
 	silentReads []int
 	// doubts say why the history shows less than it seems to, whatever is required.
@@ -36,6 +39,9 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 	a := analysis{Found: losses, silentReads: readpath.ReadsOfSilentPaths(h, d)}
 	if recorded.LacksRealTime(h) { // the doubts compare the times of operations
 		return a
+	}
+	if !d.ValuesAreLeaders { // there the check of the order finds two leaders, since epochs are versions
+		a.dualLeader = leaders.FindDualLeader(h, d.RolesIn(h))
 	}
 	if !recorded.Settled(h) {
 		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
@@ -55,6 +61,7 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 // which reads the levels, comes to the same answer as the promise does.
 func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 	v.Facts = &Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+	v.decideDualLeader(h, a.dualLeader, o)
 	v.decideLostAtNextLeader(h, a.Misses, o)
 	v.addProvenLosses(a.Proven)
 	if !recorded.LacksRealTime(h) {
@@ -67,11 +74,53 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 		v.decideSplit(h, split, o)
 	}
 	v.decideBehind(h, a.Misses.Behind, o)
+	v.addLastingLags(h, a.LastingLags, o)
 	v.decideSilentPaths(h, a.silentReads, o)
 	for _, doubt := range a.doubts {
 		v.Doubt(doubt.Code, doubt.Text)
 	}
 	v.setHolds()
+}
+
+// decideDualLeader limits ordered lag on every path if two leaders of one epoch acknowledged writes. Nothing orders the
+// writes of such leaders, even if no read happens to show that.
+func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeader, o *Options) {
+	if dual == nil || slices.Contains(o.Allowed, KindDualLeader) || slices.Contains(o.Allowed, KindConflict) {
+		return
+	}
+	first, second := dual.Writes[0], dual.Writes[1]
+	nodes := words.Nodes([]string{h.Nodes[first.Node], h.Nodes[second.Node]})
+	why := Note{Code: CodeNotDecided, Text: fmt.Sprintf("%s both acknowledged writes as the leader%s in epoch %d", nodes, words.Prefixed(" of ", dual.Key), dual.Epoch)}
+	var proof *Anomaly
+	if dual.IsProven {
+		x := &explain.Explainer{History: h}
+		writes := xslices.ConvertAll(dual.Writes, func(write *histories.Operation) int32 { return recorded.IndexOf(h, write) })
+		proof = &Anomaly{
+			Kind: KindDualLeader, Key: dual.Key, Node: h.Nodes[second.Node], Witness: xslices.ConvertAll(x.Witness(writes...), witnessOf),
+			Text: why.Text + ": " + strings.Join(xslices.ConvertAll(writes, x.Text), "; "),
+		}
+	} else {
+		why.Text += ", which looks like a split brain; if that number does not change with every election, do not record it as the epoch"
+	}
+	for _, path := range h.Paths {
+		hasVerdict := len(v.Paths) == 0 || v.Paths[recorded.PathName(path)] != nil
+		if hasVerdict && o.selects(path) {
+			v.limitOrderedLag(path, why, proof)
+		}
+	}
+}
+
+// addLastingLags keeps the lags on the paths that are checked. A lag without a read is of the whole node.
+func (v *Verdict) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
+	for _, lag := range lags {
+		kept := LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}
+		if lag.Read != nil {
+			kept.Path = h.Paths[lag.Read.Path]
+		}
+		if lag.Read == nil || o.selects(kept.Path) {
+			v.Facts.LastingLags = append(v.Facts.LastingLags, kept)
+		}
+	}
 }
 
 // decideLostAtNextLeader breaks ordered lag on the paths whose reads prove that a leader went on without a

@@ -22,7 +22,8 @@ type Facts struct {
 	// LossWithConflicts is the decision about lost writes under the levels that let either of two concurrent writes win,
 	// such as causal. It is left out if it is the same as under other levels. In Go, read it through JudgeLossUnder.
 	LossWithConflicts *LossDecision `json:"loss_with_conflicts,omitempty"`
-	// LastingLags has the nodes that had been behind, or deposed, for too long when the record ended.
+	// LastingLags has the nodes that had been behind, or deposed, for too long when the record ended. In Go, read it
+	// through LastingLagsUnder.
 	LastingLags []LastingLag `json:"lasting_lags,omitempty"`
 	// NothingTested says why no operation of the history could have shown a violation. It is empty if one could.
 	NothingTested string `json:"nothing_tested,omitempty"`
@@ -48,13 +49,25 @@ type DeposedLeader struct {
 	Assumes Assumptions `json:"assumes,omitempty"` // The assumptions under which it was a deposed leader.
 }
 
-// LastingLag says that a node was still behind, or still acted as a deposed leader, when the record ended. It had
-// been so for 45 s or more, and no recorded fault explains that.
+// LastingLag says that a node was still behind, or still acted as a deposed leader, when it last answered. It had been
+// so for 45 s or more, or for a longer limit on staleness, and no recorded fault explains that.
 type LastingLag struct {
 	Path string `json:"path,omitempty"` // The read path on which the node lagged.
 	// IsProven is false if the history only suggests that the node never caught up.
-	IsProven bool   `json:"is_proven"`
-	Text     string `json:"text"` // Which node lagged and for how long, in words.
+	IsProven bool `json:"is_proven"`
+	// LengthMS is for how long the node had lagged, counted from the end of the last fault that held it.
+	LengthMS float64 `json:"length_ms"`
+	// MayBeConflict is set if the node's value is old only in real time. Under a level that lets either of two
+	// concurrent writes win, such as causal, it may be the newest.
+	MayBeConflict bool   `json:"may_be_conflict,omitempty"`
+	Text          string `json:"text"` // Which node lagged and for how long, in words.
+}
+
+// LastingLagsUnder returns the elements of Facts.LastingLags that count if only the given level is required. The proven
+// ones come first, and then the longest. JudgeLossUnder explains how the level matters.
+func (v *Verdict) LastingLagsUnder(level Level) []LastingLag {
+	isExplained := func(lag LastingLag) bool { return lag.MayBeConflict && !level.ordersWritesByRealTime() }
+	return slices.DeleteFunc(slices.Clone(v.KnownFacts().LastingLags), isExplained)
 }
 
 // KnownFacts returns v.Facts. For a verdict of an earlier release, which has none, it derives them from the

@@ -141,6 +141,9 @@
 //	FailoverMeter  for how long did each old leader go on?      overlap*.go, failover*.go, tested.go
 //	Findings       does a condition or a limit hold?            conditions.go
 //
+// deposed.go finds the deposed leaders that take writes or never step down, and dual_leader.go finds two
+// leaders in one epoch.
+//
 // Findings needs only a verdict, and no Timeline. logs.go decides the same questions from servers'
 // logs, which have no operations. Tests compare the answers with internal/testing/reference, which
 // tries every course of events.

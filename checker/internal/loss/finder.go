@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
@@ -24,6 +26,8 @@ type Finder struct {
 	// given has only the options that say what the history means, and how long a search may take.
 	given *prepare.Options
 	state prepare.State
+	// maxLag is for how long a node may have been behind when the history ends.
+	maxLag time.Duration
 	// Find sets these.
 	record record
 	stale  *foundStale
@@ -31,10 +35,12 @@ type Finder struct {
 
 func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State) Finder {
 	given := &prepare.Options{Model: d, Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
-	return Finder{h: h, model: d, given: given, state: state}
+	return Finder{h: h, model: d, given: given, state: state, maxLag: max(defaultMaxLag, o.MaxStaleness)}
 }
 
 func (s Finder) index() *written.Index { return s.state.IndexOf(s.h, s.model, s.given) }
+
+func (s Finder) timeline() *leaders.Timeline { return s.state.TimelineOf(s.h, s.model, s.given) }
 
 // OrderFacts is what the checks of the levels have found, without the answer to any promise.
 type OrderFacts struct {
@@ -63,6 +69,8 @@ type Found struct {
 	Evidence Evidence
 	// WithConflicts is the decision for the levels that allow several orders of the writes, if it is a milder one.
 	WithConflicts *Decision
+	// LastingLags has the nodes that had been behind, or deposed, for too long when the history ended.
+	LastingLags []LastingLag
 }
 
 // Checked is what the checks of the levels pass on, besides their answers.
@@ -100,17 +108,19 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 		found.Misses.Lost = nil
 	}
 	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
+	s.suspectWritesOfDeposedLeaders(&found.Evidence)
 	conflicts := s.newConflicts()
 	found.WithConflicts = s.decideWithConflicts(conflicts, found)
+	found.LastingLags = s.findLastingLags(conflicts, found)
 	return found
 }
 
 func (s Finder) accountForMisses(ctx context.Context, orders [][]int32, isPathLinearizable []bool) *missed.Account {
 	search := s.newStaleSearch()
 	in := missed.Input{
-		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.state.TimelineOf(s.h, s.model, s.given),
+		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.timeline(),
 		Kind: s.model.ValueKind(), HasLists: s.model.CollectsElements && s.model.Subject == level.OfTransactions,
-		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable,
+		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
 	}
 	if s.model.Subject != level.OfCoordination {

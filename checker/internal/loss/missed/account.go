@@ -3,6 +3,7 @@ package missed
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -26,6 +27,8 @@ type Input struct {
 	// FoundStale returns the first operation with a newer state of a key, if the checks of the levels have proved
 	// that a read of the key is stale. Otherwise it returns nil.
 	FoundStale func(written.Key, *histories.Operation) *histories.Operation
+	// MaxLag is the staleness from which Account.LongStale lists a read. If it is 0, none is listed.
+	MaxLag time.Duration
 	// IsPathLinearizable has an element for each of History.Paths.
 	IsPathLinearizable []bool
 	// IsOnRecord reports whether the system's own record, such as its log, says what became of a write.
@@ -113,6 +116,8 @@ type Account struct {
 	Unexplained, Lost []*Entry
 	// Behind has the nodes whose last read of a key was stale, and that have no final read of the key.
 	Behind []Behind
+	// LongStale has the last reads that had been stale for Input.MaxLag or longer, whatever faults were in force.
+	LongStale []LastRead
 	// IsLeaderOnly marks the paths that only leaders serve, on which a former leader is not behind.
 	IsLeaderOnly func() []bool
 	// Splits has the first sign of a split brain on each path that shows one.
@@ -188,6 +193,7 @@ func accountWith(in Input, table []rule) *Account {
 	}
 	account.IsLeaderOnly = sync.OnceValue(func() []bool { return leaders.LeaderOnlyPaths(a.History, false /* onlyClusterLeaders */) })
 	account.Behind = a.findBehind(last, account.IsLeaderOnly)
+	account.LongStale = a.findLongStaleLastReads()
 	account.Splits = a.findSplits(ignoring)
 	slices.SortFunc(account.Excuses, func(a, b verify.Excuse) int { return int(a.Read - b.Read) })
 	return account

@@ -17,7 +17,8 @@
 // who they are.
 //
 // Two further questions are asked of the entries: whether a node that never caught up looks stuck
-// (stuck.go), and whether two nodes went on without each other's writes (split.go).
+// (stuck.go), and whether two nodes went on without each other's writes (split.go). lasting.go lists
+// the nodes that end far behind.
 //
 // Times only limit what a rule may excuse. For example, a history may end just before a node catches
 // up, but that excuses no more than a second of lag.

@@ -150,7 +150,7 @@ func (r *registerReads) entries(yield func(Entry) bool) {
 		state := r.register.StateOfRead(run.index)
 		e.Missed = written.FirstToComplete(r.register.MissedBy(state), r.FoundStale(r.key, e.Read))
 		if e.Next == nil && r.History.HasRoleAnswers() && r.Timeline.Scopes.NamesLeaders(e.Read) {
-			e.Missed = written.FirstToComplete(e.Missed, r.firstPollOfLaterEpoch(e.Read))
+			e.Missed = written.FirstToComplete(e.Missed, r.firstPollOfLaterEpoch(r.key, e.Read))
 		}
 		newer := r.successorOf(e.Read, state)
 		if newer.Write != nil {
@@ -190,8 +190,8 @@ func (r *registerReads) buildingOn(write written.Entry, until int32) []written.E
 
 // firstPollOfLaterEpoch returns the first read with a higher version, or nil. Polls of leaders have no
 // acknowledged writes, so only their epochs show what a node lacks.
-func (r *registerReads) firstPollOfLaterEpoch(poll *histories.Operation) *histories.Operation {
-	for _, other := range r.Index.Reads(r.key) {
+func (a *accountant) firstPollOfLaterEpoch(key written.Key, poll *histories.Operation) *histories.Operation {
+	for _, other := range a.Index.Reads(key) {
 		if poll.Version != histories.UnknownVersion && other.Version > poll.Version {
 			return other.Operation
 		}

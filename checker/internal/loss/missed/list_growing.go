@@ -29,6 +29,8 @@ type ending struct {
 	complete, firstStale, lastStale *histories.Operation
 	// missed is the first operation that showed a newer state than lastStale.
 	missed *histories.Operation
+	// last is the copy's last read. missedByResult is like missed, but only for the reads that returned the same as last.
+	last, missedByResult *histories.Operation
 	// elements has what lastStale returned, if the key is a set or a list.
 	elements map[histories.Value]bool
 }
@@ -90,13 +92,17 @@ func (a *accountant) opaqueReads(key written.Key) *growingReads {
 }
 
 // missedByValue returns the first operation before a read that showed a newer state, or nil.
-func (g *growingReads) missedByValue(read written.Entry) (first *histories.Operation) {
-	for access := range written.Accesses(g.History, read.Operation) {
-		if access.Key == g.key {
-			first = written.FirstToComplete(first, g.Index.Missed(read.Operation, access))
+func (g *growingReads) missedByValue(read written.Entry) *histories.Operation {
+	return g.missedByValueOf(g.key, read.Operation)
+}
+
+func (a *accountant) missedByValueOf(key written.Key, read *histories.Operation) (first *histories.Operation) {
+	for access := range written.Accesses(a.History, read) {
+		if access.Key == key {
+			first = written.FirstToComplete(first, a.Index.Missed(read, access))
 		}
 	}
-	if first == nil || !first.Precedes(read.Operation) {
+	if first == nil || !first.Precedes(read) {
 		return nil
 	}
 	return first
@@ -142,8 +148,15 @@ const minSufficientSums = 16
 // findEnding goes backwards through the reads of one copy, and stops at the first complete one.
 func (g *growingReads) findEnding(reads []written.Entry, missedBy func(written.Entry) *histories.Operation) (end ending) {
 	sufficientInARow := 0
+	last := reads[len(reads)-1]
+	end.last = last.Operation
+	isUnchanged := true
 	for _, read := range slices.Backward(reads) {
 		missed := missedBy(read)
+		isUnchanged = isUnchanged && missed != nil && read.Datum == last.Datum
+		if isUnchanged {
+			end.missedByResult = missed
+		}
 		if missed == nil {
 			sufficientInARow++
 			if g.Kind != written.Counters || sufficientInARow == minSufficientSums || !g.overlapsAcknowledgedWrite(read.Operation) {
