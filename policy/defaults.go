@@ -75,7 +75,7 @@ func (j *judge) checkMetadata(v *checker.Verdict) []Finding {
 
 // checkLosses returns a finding if an acknowledged write is lost, or is suspected to be.
 func (j *judge) checkLosses(v *checker.Verdict) []Finding {
-	decisions := xslices.ConvertAll(j.requiredLevels(), func(checker.Level) checker.LossDecision { return v.JudgeLoss() })
+	decisions := xslices.ConvertAll(j.requiredLevels(), v.JudgeLossUnder)
 	withStatus := func(status checker.LossStatus) checker.LossDecision {
 		return xslices.Find(decisions, func(d checker.LossDecision) bool { return d.Status == status })
 	}
@@ -122,10 +122,7 @@ func (j *judge) excuseForLoss(v *checker.Verdict) (excuse string) {
 
 // checkLastingLags returns a finding for each node that was still behind, or deposed, long after it should have caught up.
 func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
-	for _, lag := range v.KnownFacts().LastingLags {
-		if !j.requiresLevelOf(lag.Path) {
-			continue
-		}
+	for _, lag := range j.lastingLagsThatCount(v) {
 		f := newDefaultFinding(checker.AboutLastingLag, v, answerFor(lag), lag.Text)
 		f.Excused = j.allowanceReasons([]checker.Kind{checker.KindStuck}, []string{lag.Path})
 		isRepeated := func(other Finding) bool { return other.Answer == f.Answer && other.Excused == f.Excused }
@@ -136,11 +133,17 @@ func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
 	return findings
 }
 
-// requiresLevelOf reports whether any level but none is required of the reads on a path.
-func (j *judge) requiresLevelOf(path string) bool {
-	return slices.ContainsFunc(j.judged, func(set *readSet) bool {
-		coversPath := path == "" || len(set.paths) == 0 || slices.Contains(set.paths, path)
-		requiresLevel := set.level() != checker.None || set.required.extraLevel.level != ""
-		return coversPath && requiresLevel
-	})
+// lastingLagsThatCount returns the lasting lags on the paths of which a level is required, as far as that level does not
+// explain them.
+func (j *judge) lastingLagsThatCount(v *checker.Verdict) (lags []checker.LastingLag) {
+	for _, set := range j.judged {
+		level := cmp.Or(set.required.extraLevel.level, set.level())
+		for _, lag := range v.LastingLagsUnder(level) {
+			coversPath := lag.Path == "" || len(set.paths) == 0 || slices.Contains(set.paths, lag.Path)
+			if coversPath && level != checker.None {
+				lags = append(lags, lag)
+			}
+		}
+	}
+	return lags
 }

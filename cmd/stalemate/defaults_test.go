@@ -149,9 +149,9 @@ func (r reportedResult) whatThePassHides(t *testing.T) string {
 	switch {
 	case len(v.Doubts) > 0 && v.WithLog == nil:
 		return "a doubt"
+	case allowsSeveralOrders: // a concurrent write may have replaced the one that seems lost or missed
 	case len(v.KnownFacts().LastingLags) > 0:
 		return "lag that does not end"
-	case allowsSeveralOrders: // a concurrent write may have replaced the one that seems lost
 	case loss == checker.LossProven, loss == checker.LossSuspected:
 		return "a loss"
 	}
