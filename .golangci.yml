@@ -27,9 +27,9 @@ linters:
     rules:
       # The printer of reports writes to memory.
       - {linters: [errcheck], path: '^reports/\w+\.go', text: '`p\.(Paint|WriteByte|WriteString)`'}
-      # These keep deprecated API working.
-      - {text: SA1019, path: '^cmd/(stalemate/released_api_test|internal/rootcmd/routes)\.go'}
-      # Files of 148db75 stay as they are. Add none that cmd/internal/dev/compat/released/files.txt does not have.
+      # This keeps deprecated API working.
+      - {text: SA1019, path: '^cmd/internal/rootcmd/routes\.go'}
+      # These files are older than the linters. Add none that cmd/internal/dev/lint/exempt.txt does not have.
       - linters: [errcheck, exhaustive, ineffassign]
         path: "^(checker/(internal/objects/compose|isolation/bounds_test)|cmd/internal/(dev/bench/overhead|comparecmd/demo)\
           |cmd/stalemate/(action_steps_test|doctor_test|killed_run_test|run_compose_test|run_sim_test)\

@@ -21,10 +21,6 @@ unit: ## run the quick tests that need no server
 
 lint: lint-go lint-scripts lint-workflows ## run the linters
 
-compat: ## check that nothing released is broken
-	$(GO) run ./cmd/internal/dev/compat api
-	$(GO) test -vet=off -run ReleasedCommandsAndFlags ./cmd/stalemate
-
 bench: ## measure the speed of checks; BENCH="-only 'model bank'" measures some rows
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
 	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./checker/forensics)
@@ -42,7 +38,7 @@ help: ## list these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s%s\n", $$1, $$2}' Makefile
 	@echo "The files in make explain the targets for images, results and releases."
 
-include make/tests.mk make/servers.mk make/virtual-time.mk make/results.mk make/release.mk make/aliases.mk
+include make/tests.mk make/servers.mk make/virtual-time.mk make/results.mk make/release.mk
 
 # No target with an explanation is a file.
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.* $(HELP_MARK) .*/\1/p' $(MAKEFILE_LIST))

@@ -35,14 +35,13 @@ require (
 	github.com/vishvananda/netlink v1.3.1 // sets up network namespaces and routes
 	go.uber.org/goleak v1.3.0 // tests: finds leaked goroutines
 	go.yaml.in/yaml/v3 v3.0.6 // reads YAML, with the line of every error
-	golang.org/x/exp v0.0.0-20250620022241-b7579e27df2b // development: apidiff, for make compat
 	golang.org/x/net v0.60.0 // proxies for downloads
 	golang.org/x/oauth2 v0.38.0 // tokens for Kafka's OAUTHBEARER
 	golang.org/x/sync v0.25.0 // groups of goroutines
 	golang.org/x/sys v0.51.0 // signals and process attributes
 	golang.org/x/term v0.49.0 // detects a terminal and its width
 	golang.org/x/text v0.42.0 // UTF-16 and Latin-1
-	golang.org/x/tools v0.49.0 // development: reads Go packages and their types; 0.54 cannot read our descriptions of released APIs
+	golang.org/x/tools v0.49.0 // development: reads Go packages and their types
 	pgregory.net/rapid v1.3.0 // tests: property tests that shrink; MPL-2.0
 	software.sslmate.com/src/go-pkcs12 v0.8.0 // reads the PKCS#12 stores of Kafka's clients
 )
@@ -72,5 +71,4 @@ require (
 	go.opentelemetry.io/otel/trace v1.35.0 // indirect
 	golang.org/x/crypto v0.57.0 // indirect
 	golang.org/x/mod v0.41.0 // indirect
-	golang.org/x/tools/go/packages/packagestest v0.1.1-deprecated // indirect
 )

@@ -22,9 +22,8 @@ endif
 export GOFLAGS = $(NO_DWARF) $(GIVEN_GOFLAGS)
 
 # Without cgo, tests reuse the packages compiled for the program. The compiler is faster with less garbage collection.
-test-as-mac compat: export CGO_ENABLED = 0
+test-as-mac: export CGO_ENABLED = 0
 test-as-mac examples platforms lint-go: export GOGC = 400
-compat: export GOGC = 200
 
 GOLANGCI_LINT := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 ACTIONLINT := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12

@@ -5,13 +5,13 @@ fuzz fuzz-targets test-answers test-answers-sample examples platforms lint-go li
 test-ci: ## what .ci/run does after make test
 	@$(TIERS) $(or $(PART),ci)
 
-# These build the releases from their commits. cmd/internal/dev/answers has the list of releases, and the intended changes.
-ANSWERS_ARGS = $(if $(CASES),-only '$(CASES)') $(if $(SAME_AS),-whole $(SAME_AS))
+# These build the commit SAME_AS. CASES is a pattern that chooses cases, such as 'run push *'.
+ANSWERS_ARGS = $(if $(CASES),-only '$(CASES)') $(SAME_AS)
 
-test-answers: ## that exit codes and JSON fields are the same as in releases; run it after you change a reader or a check: 30 minutes
+test-answers: ## that whole verdicts are the same as those of a commit, such as SAME_AS=main
 	$(GO) run ./cmd/internal/dev/answers $(ANSWERS_ARGS)
 
-test-answers-sample: ## the same for a fixed sample and the latest release: one minute. In both, SAME_AS=main compares whole verdicts with a commit
+test-answers-sample: ## the same for a fixed sample: one minute
 	$(GO) run ./cmd/internal/dev/answers -sample $(ANSWERS_ARGS)
 
 examples: build ## the experiments in examples whose tools are installed
@@ -58,14 +58,12 @@ lint-go: ## gofmt, golangci-lint, and our rules on style and imports
 	  echo "golangci-lint in $$module"; \
 	  $(GO) run -C $$module $(GOLANGCI_LINT) run || status=1; \
 	done; exit $$status
-	$(GO) run ./cmd/internal/dev/compat style
-	$(GO) run ./cmd/internal/dev/compat layers
+	$(GO) run ./cmd/internal/dev/lint style
+	$(GO) run ./cmd/internal/dev/lint layers
 
-# The scripts that have not changed since this release stay as they are.
-lint-scripts: ## ShellCheck on the scripts that have changed
+lint-scripts: ## ShellCheck
 	@scripts/install-test-tools shellcheck
-	changed=$$(git diff --name-only --diff-filter=d 11fbbf38 -- .ci scripts) && \
-	  shellcheck --external-sources --source-path scripts $$changed $$(git ls-files --others --exclude-standard .ci scripts)
+	shellcheck --external-sources --source-path scripts $$(grep -L '^#!.*python' .ci/run scripts/*)
 
 lint-workflows: ## actionlint on the workflows, and on those in examples
 	$(GO) run $(ACTIONLINT)

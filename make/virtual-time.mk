@@ -1,6 +1,6 @@
 # Virtual time.
 
-test-linux test-released-examples port-go: export CGO_ENABLED = 0
+test-linux port-go: export CGO_ENABLED = 0
 
 test-linux: ## the simulated machine against the real kernel; run it after you change kernel, memnet or memdisk
 	$(GO) test -count 1 -timeout 30m -v -run AsOnLinux ./experiment/inprocess/internal/virtual/kernel -programs 5000 -first $(or $(FIRST),1)
@@ -8,9 +8,6 @@ test-linux: ## the simulated machine against the real kernel; run it after you c
 
 bin/dlv:
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/go-delve/delve/cmd/dlv@v1.28.0
-
-test-released-examples: ## each release's light examples against this source; it needs their commits
-	GO=$(GO) scripts/test-released-examples f523b8e7 d1c24cfc 14a66d66 bb4cd254 37067a0e 11fbbf38
 
 # Virtual time depends on Go's source and on the form of its stacks, which change. The go command gets this version.
 export NEXT_GO ?= go1.27.3

@@ -1,8 +1,9 @@
+# shellcheck shell=sh
 # What the scripts that make images share; they source it. An image made here holds
 # programs of this machine and the C libraries under them: neither a shell nor anything
 # else. $self is the name of the script in what it says.
 
-say() { printf '%s: %s\n' "$self" "$*" >&2; }
+say() { printf '%s: %s\n' "${self:?}" "$*" >&2; }
 fail() { say "$*"; exit 1; }
 
 [ "$(uname -s)" = Linux ] || fail "this makes images on Linux only; elsewhere use the official image."
@@ -30,7 +31,8 @@ for f in json.load(sys.stdin)["findings"]:
 prefix=
 find_prefix() {
 	case $1 in ?*/usr/*) prefix=${1%/usr/*} ;; *) return 0 ;; esac
-	export LD_LIBRARY_PATH="$(echo "$prefix"/usr/lib/*-linux-gnu):$(echo "$prefix"/lib/*-linux-gnu)"
+	LD_LIBRARY_PATH="$(echo "$prefix"/usr/lib/*-linux-gnu):$(echo "$prefix"/lib/*-linux-gnu)"
+	export LD_LIBRARY_PATH
 }
 
 # add_libraries PROGRAM... adds the libraries that programs need, at their usual paths.
@@ -66,7 +68,7 @@ import_to_node() (
 	done
 	archive=$(mktemp -d)
 	trap 'rm -rf "$archive"' EXIT
-	cd "$archive"
+	cd "$archive" || exit
 	tar -C "$root" -cf layer.tar .
 	cat >config.json <<-END
 		{"os": "linux", "architecture": "$(dpkg --print-architecture)",

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # What the scripts that install tools for tests share; they source it.
 
 as_root=
@@ -14,7 +15,7 @@ quiet() {
 updated=
 packages() {
 	command -v apt-get >/dev/null || return 1
-	[ -n "$updated" ] || quiet $as_root apt-get -q update || echo "the lists of packages are old; trying with them" >&2
+	[ -n "$updated" ] || quiet ${as_root:+sudo -n} apt-get -q update || echo "the lists of packages are old; trying with them" >&2
 	updated=yes
 	# The packages' names must be split.
 	# shellcheck disable=SC2086

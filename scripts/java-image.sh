@@ -1,7 +1,9 @@
+# shellcheck shell=sh
 # What the scripts that make images of Java programs share; they source it.
 . "$(dirname "$0")/image.sh"
 
-java=$(readlink -f "$(files Java)") && [ -x "$java" ] || fail "Java is missing: bin/stalemate doctor --get java"
+java=$(readlink -f "$(files Java)") || java=
+[ -x "$java" ] || fail "Java is missing: bin/stalemate doctor --get java"
 home=$(dirname "$(dirname "$java")")
 
 # add_java MODULES puts a Java into /opt/jre, cut down to the modules with jlink where

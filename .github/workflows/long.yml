@@ -14,14 +14,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [race, all-cases, more-servers, more-browser, more-docker, compose, kafka, pods, versions, next-go, virtual-time, platforms, examples, releases, fuzz]
+        part: [race, all-cases, more-servers, more-browser, more-docker, compose, kafka, pods, versions, next-go, virtual-time, platforms, examples, fuzz]
     env:
       # The part platforms downloads ZooKeeper without Maven, which needs the address of Maven Central or of a mirror.
       MVNW_REPOURL: ${{ vars.MVNW_REPOURL }}
     steps:
       - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the part releases builds them from their commits
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x

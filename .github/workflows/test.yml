@@ -15,8 +15,6 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the checks compare with the commit of the latest release
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x

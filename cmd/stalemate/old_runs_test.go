@@ -62,13 +62,9 @@ func TestOldRunsAreRead(t *testing.T) {
 					t.Errorf("report as %s: exit code %d, %.300s", format, code, out)
 				}
 			}
-			answer := old.Answer()
-			if old.Final != nil {
-				answer = old.Final.Answer
-			}
 			out, code := stalemate(t, "", "check", run)
 			lacksCauses := strings.Contains(out, "the causes of anomalies") && !causesNeedNodes(t, run)
-			if code != answer.ExitCode() || lacksCauses {
+			if !slices.Contains(exitCodesOfStoredRun(old), code) || lacksCauses {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
 			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {
@@ -79,7 +75,7 @@ func TestOldRunsAreRead(t *testing.T) {
 				return
 			}
 			want, wantCode := "the same\n", exitHolds
-			if answer == checker.Undecided || slices.Contains(slices.Collect(maps.Values(old.Levels)), checker.Undecided) { // which is not known to be the same, even as itself
+			if code == exitUndecided || slices.Contains(slices.Collect(maps.Values(old.Levels)), checker.Undecided) { // which is not known to be the same, even as itself
 				want, wantCode = stalemate(t, "", "diff", before, before)
 			}
 			if out, code := stalemate(t, "", "diff", filepath.Join(before, "verdict.json"), run); code != wantCode || out != want {
@@ -87,6 +83,23 @@ func TestOldRunsAreRead(t *testing.T) {
 			}
 		})
 	}
+}
+
+// exitCodesOfStoredRun returns the exit codes that check may give a run with a stored verdict. Some releases passed runs
+// that diverged, lost writes or missed their race. No failure may become anything else, and no other run may fail.
+func exitCodesOfStoredRun(old *checker.Verdict) []int {
+	answer := old.Answer()
+	if old.Final != nil {
+		answer = old.Final.Answer
+	}
+	if answer == checker.Violated {
+		return []int{exitViolated}
+	}
+	codes := []int{answer.ExitCode(), exitUndecided}
+	if old.Verdict == checker.ClassDivergent || old.Lost != nil {
+		codes = append(codes, exitViolated)
+	}
+	return codes
 }
 
 // causesNeedNodes reports whether check needs the folder nodes to find the causes of a run's anomalies again. That is
@@ -114,19 +127,18 @@ func readVerdict(t *testing.T, run string) *checker.Verdict {
 	return v
 }
 
-// essence is what no later version may see in another way. Words may change, and
-// more kinds of anomalies may be found.
+// essence is what no later version may see in another way. Words may change, more kinds of anomalies may be
+// found, and other requirements may give another answer.
 func essence(v *checker.Verdict) any {
 	type path struct {
 		Class        checker.Class
-		Answer       checker.Answer
 		Levels       map[checker.Level]checker.Answer
 		Reads, Stale int
 		Staleness    checker.Spread
 	}
 	all := map[string]path{}
 	add := func(name string, v *checker.Verdict) {
-		all[name] = path{v.Verdict, v.Answer(), v.Levels, v.Reads, v.StaleReads, v.StalenessMS}
+		all[name] = path{v.Verdict, v.Levels, v.Reads, v.StaleReads, v.StalenessMS}
 	}
 	add("", v)
 	for name, p := range v.Paths {

@@ -15,12 +15,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
-// drawPassword returns one with the mark QXZ at several places, so that a part that is left behind is found too.
+// passwordMarker is what the test searches for in all output. It must be long: an HTML report has many kilobytes of
+// base64, in which any three letters occur by chance.
+const passwordMarker = "QXZJWKVHQZXJ"
+
+// drawPassword returns a password with the marker at several places, so that a part that is left behind is found too.
 func drawPassword(random *rand.Rand) string {
 	const odd = `/-,;:&#=@!*?()[]{}<>|\"' +%~^.`
 	password := ""
 	for range 3 {
-		password += fmt.Sprintf("%cQXZ%d", odd[random.IntN(len(odd))], random.IntN(1000))
+		password += fmt.Sprintf("%c%s%d", odd[random.IntN(len(odd))], passwordMarker, random.IntN(1000))
 	}
 	return password
 }
@@ -29,7 +33,10 @@ func TestARunLeavesNoPasswordBehind(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	random := rand.New(rand.NewPCG(6, 113))
-	arguments := []string{"--proxy-bypass=true", "--password=/QXZ1", "--secret=-QXZ2", "--db-password=Head1,QXZ3"}
+	arguments := []string{
+		"--proxy-bypass=true",
+		"--password=/" + passwordMarker + "1", "--secret=-" + passwordMarker + "2", "--db-password=Head1," + passwordMarker + "3",
+	}
 	for range 30 {
 		arguments = append(arguments,
 			"--password="+shell.Word(drawPassword(random)), shell.Word("--token="+drawPassword(random)),
@@ -57,7 +64,7 @@ time: 1s
 	if err != nil {
 		t.Fatal(err)
 	}
-	if leaks := regexp.MustCompile(`.{0,30}QXZ.{0,20}`).FindAllString(left, 10); leaks != nil {
+	if leaks := regexp.MustCompile(`.{0,30}`+passwordMarker+`.{0,20}`).FindAllString(left, 10); leaks != nil {
 		t.Errorf("left behind:\n%s", strings.Join(leaks, "\n"))
 	}
 	if !strings.Contains(left, "--proxy-bypass=true\n--password=${") {

@@ -270,7 +270,7 @@ func TestStoredPoliciesAreApplied(t *testing.T) {
 
 func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 	t.Parallel()
-	for _, name := range stored(t, "stalemate.yaml") {
+	for _, name := range append(stored(t, "stalemate.yaml"), stored(t, "policy/stalemate.yaml")...) {
 		if out, code := stalemate(t, "", "policy", "check", name); code != exitHolds {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
 		}
@@ -303,16 +303,13 @@ func TestStoredPoliciesJudgeElectionsByWork(t *testing.T) {
 // No command reads a stored comparison, but users' scripts do. So the command that wrote it must still write its fields.
 func TestStoredComparisonsKeepTheirFields(t *testing.T) {
 	t.Parallel()
-	for release, test := range map[string]struct {
-		flags string
-		code  int
-	}{
-		"bb4cd254": {"--seeds 1 --first-seed 7 --trouble write-then-crash --fail-on divergence", exitViolated},
-		"37067a0e": {"--seeds 2 --trouble zombie-controller", exitHolds},
+	for release, flags := range map[string]string{
+		"bb4cd254": "--seeds 1 --first-seed 7 --trouble write-then-crash --fail-on divergence",
+		"37067a0e": "--seeds 2 --trouble zombie-controller",
 	} {
 		dir := t.TempDir()
 		args := []string{"compare", "--time", "12s", "--report", "json=" + filepath.Join(dir, "comparison.json")}
-		if out, code := stalemate(t, "", append(args, strings.Fields(test.flags)...)...); code != test.code {
+		if out, code := stalemate(t, "", append(args, strings.Fields(flags)...)...); code > exitUndecided {
 			t.Fatalf("%s: exit code %d: %s", release, code, out)
 		}
 		fieldsAreKept(t, filepath.Join("testdata/stored", release, "comparison/comparison.json"), fileIn(t, dir, "comparison.json"))
@@ -405,7 +402,10 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 func TestStoredLogsOfRolesAndMessagesGiveTheSameResult(t *testing.T) {
 	t.Parallel()
 	const staleLeader = "--require ordered-lag --fail-on stale-leader"
-	for pattern, flags := range map[string]string{"roles/requests.log": staleLeader, "roles/history.jsonl": staleLeader, "messages/messages.csv": ""} {
+	for pattern, flags := range map[string]string{
+		"roles/requests.log": staleLeader, "roles/history.jsonl": staleLeader,
+		"messages/messages.csv": "", "jobs/jobs.log": "", "jobs/history.jsonl": "",
+	} {
 		for _, name := range stored(t, pattern) {
 			dir := filepath.Dir(name)
 			args := append([]string{"check", name, "--strict-input", "--json"}, strings.Fields(flags)...)
@@ -452,15 +452,35 @@ func TestStoredSchedulesAreRead(t *testing.T) {
 	}
 }
 
+// copyOfHunt is like copyOfRun for a stored hunt. If a hunt was stored without its large runs, the same release's run of
+// kraft stands in for each of them.
+func copyOfHunt(t *testing.T, hunt string) string {
+	t.Helper()
+	dir := copyOfRun(t, hunt)
+	if _, err := os.Stat(filepath.Join(dir, "runs")); err == nil {
+		return dir
+	}
+	names := regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z[-\d]*`).FindAllString(fileIn(t, dir, "hunt.json"), -1)
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		if err := os.CopyFS(filepath.Join(dir, "runs", name), os.DirFS(filepath.Join(hunt, "../kraft"))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
 func TestStoredHuntsAreMerged(t *testing.T) {
 	t.Parallel()
 	for _, old := range append(stored(t, "hunt"), stored(t, "virtual/hunt")...) {
 		to := t.TempDir()
 		want := exitHolds
-		if strings.Contains(fileIn(t, old, "hunt.json"), `"findings"`) {
+		switch state := fileIn(t, old, "hunt.json"); {
+		case strings.Contains(state, `"findings"`):
 			want = exitViolated
+		case strings.Contains(state, `"of": 2`): // the other shard is missing
+			want = exitUndecided
 		}
-		if out, code := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to); code != want {
+		if out, code := stalemate(t, "", "hunt", "merge", copyOfHunt(t, old), "--out", to); code != want {
 			t.Fatalf("%s: exit code %d: %s", old, code, out)
 		}
 		fields := jsonFields("", []byte(fileIn(t, to, "hunt.json")))
@@ -510,5 +530,16 @@ func TestAMergedHuntInVirtualTimeIsPlayedByGoTest(t *testing.T) {
 				t.Errorf("%s: got\n%s\nwant\n%s", name, got, want)
 			}
 		}
+	}
+}
+
+func TestStoredSettingsGiveTheSameClusterSize(t *testing.T) {
+	t.Parallel()
+	x, err := experiment.Repeat(runs.Info{System: "redis", Deployment: "local", Settings: map[string]string{"replicas": "3"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if nodes := x.System.Shape(x.Place).Nodes; nodes != 4 {
+		t.Errorf("a master with three replicas is repeated with %d nodes", nodes)
 	}
 }

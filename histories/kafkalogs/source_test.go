@@ -20,7 +20,7 @@ import (
 
 const wordingsFile = "testdata/wordings.tsv"
 
-const wordingsHeading = `# The log statements of the classes of Kafka that concern leadership. See "make kafka-wordings".
+const wordingsHeading = `# The log statements of the classes of Kafka that concern leadership. See "make test-long PART=kafka/wordings".
 # class, releases, digest of the statement, what it tells us, and a line with made-up values.
 # A statement that says nothing for us has "-", and only its first words.
 `
@@ -136,7 +136,7 @@ func TestWordingsAreThoseOfTheSource(t *testing.T) {
 	needs.Declare(t, needs.KafkaSources)
 	folder := os.Getenv("KAFKA_SOURCES")
 	if folder == "" {
-		t.Skip("make kafka-wordings downloads the sources")
+		t.Skip("make test-long PART=kafka/wordings downloads the sources")
 	}
 	all := wordingsIn(t, folder)
 	table := []byte(wordingsHeading)

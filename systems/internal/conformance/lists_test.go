@@ -35,7 +35,7 @@ var systemLists = []systemList{
 		entry:   systemName,
 	},
 	{
-		name: "clientPackages", file: "cmd/internal/dev/compat/layers.go",
+		name: "clientPackages", file: "cmd/internal/dev/lint/layers.go",
 		pattern: `(?s)var clientPackages = .*?\n}`,
 		entry:   systemFolder,
 	},

@@ -12,10 +12,10 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 )
 
-// buildProgram returns the path of the release's program. A commit never changes, so the program is built once and kept
+// buildCommit returns the path of a commit's program. A commit never changes, so the program is built once and kept
 // in the user's cache.
-func (r release) buildProgram(ctx context.Context, scratch string) (string, error) {
-	commit, err := r.commitHash(ctx)
+func buildCommit(ctx context.Context, name, scratch string) (string, error) {
+	commit, err := commitHash(ctx, name)
 	if err != nil {
 		return "", err
 	}
@@ -23,13 +23,13 @@ func (r release) buildProgram(ctx context.Context, scratch string) (string, erro
 	if err != nil {
 		cache = scratch // without a home directory, each comparison builds again
 	}
-	dir := filepath.Join(cache, "stalemate", "releases", commit+"-"+runtime.Version())
+	dir := filepath.Join(cache, "stalemate", "commits", commit+"-"+runtime.Version())
 	program := filepath.Join(dir, "stalemate")
 	if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
 
-	fmt.Println("building", r.name)
+	fmt.Println("building", name)
 	source := filepath.Join(scratch, commit)
 	if err := exportCommit(ctx, commit, source); err != nil {
 		return "", err
@@ -46,11 +46,11 @@ func (r release) buildProgram(ctx context.Context, scratch string) (string, erro
 	return program, os.Rename(partial, program)
 }
 
-// commitHash returns the full hash of the release's commit.
-func (r release) commitHash(ctx context.Context) (string, error) {
-	hash, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", r.name+"^{commit}").Output()
+// commitHash returns the full hash of a commit, branch or tag.
+func commitHash(ctx context.Context, name string) (string, error) {
+	hash, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", name+"^{commit}").Output()
 	if err != nil && ctx.Err() == nil {
-		return "", fmt.Errorf("cannot find the commit %s. In a shallow clone, run git fetch --unshallow: %w", r.name, err)
+		return "", fmt.Errorf("cannot find the commit %s. In a shallow clone, run git fetch --unshallow: %w", name, err)
 	}
 	return strings.TrimSpace(string(hash)), err
 }

@@ -6,15 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// A caseKind says where a case comes from, which decides how it is run and compared.
+// A caseKind says where a case comes from, which decides how it is run.
 type caseKind int
 
 const (
@@ -26,7 +24,7 @@ const (
 // A testCase is one call of stalemate.
 type testCase struct {
 	kind caseKind
-	// name identifies the case in the output and in corrections.txt.
+	// name identifies the case in the output.
 	name string
 	// args follow the command check or run. The first is the file or the system.
 	args []string
@@ -35,16 +33,6 @@ type testCase struct {
 	// folder names the folder directly below the corpus that has the row's file, such as kafka-logs.
 	folder string
 	stdin  string
-	// rightCodes has the right exit codes. If it is nil, a release counts as right if it passes or fails the file.
-	rightCodes []string
-}
-
-// isRight reports whether an exit code is an answer, and a right one. A refusal is no answer.
-func (c *testCase) isRight(code int) bool {
-	if c.rightCodes == nil {
-		return code == cli.ExitHolds || code == cli.ExitViolated
-	}
-	return code != cli.ExitUsage && slices.Contains(c.rightCodes, strconv.Itoa(code))
 }
 
 func describeCases(cases []testCase) string {
@@ -58,17 +46,11 @@ func describeCases(cases []testCase) string {
 
 func generatedCases(n int) (cases []testCase) {
 	for seed := range uint64(n) {
-		file := formatstest.New(seed)
-		right := "1"
-		if file.Holds {
-			right = "0"
-		}
 		cases = append(cases, testCase{
-			kind:       generatedFile,
-			name:       fmt.Sprintf("formatstest.New(%d)", seed),
-			args:       []string{"-"},
-			stdin:      file.Text,
-			rightCodes: []string{right},
+			kind:  generatedFile,
+			name:  fmt.Sprintf("formatstest.New(%d)", seed),
+			args:  []string{"-"},
+			stdin: formatstest.New(seed).Text,
 		})
 	}
 	return cases
@@ -119,13 +101,12 @@ func corpusCases(corpus string) (cases []testCase, err error) {
 		}
 		relativeDir := filepath.Dir(manifest)
 		rows := strings.Split(strings.TrimSpace(string(text)), "\n")
-		hasCodes := strings.HasPrefix(rows[0], "file\tflags\tright exit codes")
+		hasFlags := strings.HasPrefix(rows[0], "file\tflags\tright exit codes")
 		for _, row := range rows[1:] {
 			cells := strings.Split(row, "\t")
 			c := testCase{kind: corpusRow, dir: filepath.Join(corpus, relativeDir), args: []string{cells[0]}}
-			if hasCodes && len(cells) > 2 {
+			if hasFlags && len(cells) > 2 {
 				c.args = append(c.args, strings.Fields(cells[1])...)
-				c.rightCodes = strings.Fields(cells[2])
 			}
 			file := filepath.ToSlash(filepath.Join(relativeDir, cells[0]))
 			c.folder, _, _ = strings.Cut(file, "/")

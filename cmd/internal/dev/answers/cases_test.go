@@ -33,9 +33,9 @@ func TestTheSampleLeavesOutSlowRows(t *testing.T) {
 		"a/small":         "",
 		"a/large/history": strings.Repeat("x", maxSampleFileSize+1),
 	})
-	cases, isComplete, err := options{corpus: corpus, sample: true, only: "check *"}.selectedCases()
-	if err != nil || isComplete {
-		t.Fatalf("got isComplete %v, %v", isComplete, err)
+	cases, err := options{corpus: corpus, sample: true, only: "check *"}.selectedCases()
+	if err != nil {
+		t.Fatal(err)
 	}
 	var names []string
 	for _, c := range cases {
@@ -59,7 +59,7 @@ func TestTheSampleThinsOnlyLargeFolders(t *testing.T) {
 }
 
 func TestAMissingCommitIsAnError(t *testing.T) {
-	_, err := release{name: "no-such-commit"}.buildProgram(t.Context(), t.TempDir())
+	_, err := buildCommit(t.Context(), "no-such-commit", t.TempDir())
 	if err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
 		t.Errorf("got %v, want advice on shallow clones", err)
 	}
@@ -67,7 +67,7 @@ func TestAMissingCommitIsAnError(t *testing.T) {
 
 func TestWithoutTheCorpusTheSimulatedRunsRemain(t *testing.T) {
 	corpus := filepath.Join(t.TempDir(), "corpus")
-	if cases, isComplete, err := (options{corpus: corpus}).selectedCases(); err != nil || isComplete || len(cases) == 0 {
-		t.Errorf("got %d cases, isComplete %v, %v, want the simulated runs", len(cases), isComplete, err)
+	if cases, err := (options{corpus: corpus}).selectedCases(); err != nil || len(cases) == 0 {
+		t.Errorf("got %d cases, %v, want the simulated runs", len(cases), err)
 	}
 }

@@ -31,7 +31,7 @@ func TestAStoredRunInTheCorpusIsNotChanged(t *testing.T) {
 	for range 2 {
 		results, err := r.runAll(t.Context(), program, cases)
 		got := results["run"]
-		_, hasOldField := fieldsOf(got.output)["old"]
+		hasOldField := string(got.output) == `{"old":1}`
 		if err != nil || got.exitCode != cli.ExitViolated || !hasOldField || got.mayBeIncomplete {
 			t.Fatalf("got %+v, %v", got, err)
 		}

@@ -16,7 +16,7 @@ const (
 	maxSampleRowsPerFolder = 60
 )
 
-// sampleCases returns the cases that continuous integration compares. The choice depends only on the corpus, and no
+// sampleCases returns the cases of a quick comparison. The choice depends only on the corpus, and no
 // result depends on the machine's speed: large files and rows with their own --timeout are left out, since they
 // include all the long searches.
 func sampleCases(rows []testCase, generatedFiles int) ([]testCase, error) {

@@ -38,7 +38,6 @@ var steps = []step{
 	{testTier, "zookeeper", "", "make zookeeper", &suite{groups: in(zooKeeperTests), flags: waiting}},
 
 	{ciTier, "lint", "", "make -k lint", nil},
-	{ciTier, "compat", "", "make -k compat test-answers-sample", nil},
 	{ciTier, "slow", "", getTools, &suite{groups: in(slowTests), flags: computing}},
 	{ciTier, "servers", "", getServers, &suite{groups: in(serverTests), flags: waiting}},
 	{ciTier, "browser", "", getBrowser, &suite{groups: in(browserTests), flags: alone}},
@@ -70,7 +69,5 @@ var steps = []step{
 	{longTier, "examples", "in-process", "", &suite{groups: in(quickTests), module: "examples/in-process", flags: fixedSeed, maySkip: true}},
 	{longTier, "examples", "etcd", "", &suite{groups: in(quickTests), module: "examples/in-process/etcd", flags: fixedSeed + patient, maySkip: true}},
 	{longTier, "examples", "nats", "", &suite{groups: in(quickTests), module: "examples/in-process/nats", flags: fixedSeed + patient, maySkip: true}},
-	{longTier, "releases", "answers", "make test-answers", nil},
-	{longTier, "releases", "examples", "make test-released-examples", nil},
 	{longTier, "fuzz", "", "make fuzz-targets FUZZTIME=5s", nil},
 }

@@ -22,7 +22,7 @@
 //  1. Run "make port-go NEXT_GO=<version>". It lists the places that no longer match, the compiler's errors, and each
 //     patched function whose source has changed.
 //  2. Fix those places, and read those functions. Then run it again with RECORD=1, and add the version to testedVersions.
-//  3. Run "make test-next-go NEXT_GO=<version>", and the subjects virtual-plays of "make hunt-bench".
+//  3. Run "make test-long PART=next-go NEXT_GO=<version>", and the subjects virtual-plays of "make hunt-bench".
 package seeded
 
 import (
