@@ -1,9 +1,9 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
@@ -23,15 +23,49 @@ func AskedOfLogs(k forensics.Kind) string {
 	return "no " + string(k)
 }
 
-// JudgeLogs checks the findings in Kafka's logs against a policy, or without one if p is
-// nil. The requirement is always that one order of changes explains the logs: they
-// contain no reads and no times, so levels and limits on staleness do not apply. A policy
-// may allow a kind of divergence. A check that had nothing to compare was not required,
-// and gives no finding. A condition that logs cannot prove, such as stale-leader, is undecided
-// unless they break it.
-func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
-	j := newJudge(p, Request{System: Logs, Now: now})
-	for _, a := range p.requirements() {
+// concernRules says which default requirement each concern is against, and under which name it can be allowed.
+var concernRules = map[forensics.Concern]struct {
+	about     checker.About
+	allowedAs checker.Kind
+}{
+	forensics.LastingLag:          {checker.AboutLastingLag, checker.KindStuck},
+	forensics.SuspectedLastingLag: {checker.AboutLastingLag, checker.KindStuck},
+	forensics.PossibleLoss:        {checker.AboutLostWrites, LostWrites},
+}
+
+// NameToAllow returns the name with which --allow or a policy accepts a concern.
+func NameToAllow(c forensics.Concern) checker.Kind { return concernRules[c].allowedAs }
+
+// JudgeLogs checks the findings in servers' logs against a policy, which may be nil, and against the flags of a request.
+//
+// By default, one order of changes must explain the logs, lag must end, and no loss may be suspected. An allowance
+// excuses a kind of finding, and the level none excuses all. Logs contain no reads, so other levels and limits on
+// staleness do not apply. A check that had nothing to compare gives no finding. A condition that logs cannot prove,
+// such as stale-leader, is undecided unless they break it.
+func (p *Policy) JudgeLogs(r *forensics.Report, request Request) *Ruling {
+	request.System = Logs
+	j := newJudge(p, request)
+	j.addPolicyOnLogs(r)
+	for _, f := range j.defaultsOnLogs(r) {
+		if j.Flags.Level == checker.None && f.Answer != checker.Holds {
+			f.Excused = "--require none requires nothing"
+		}
+		j.add(f)
+	}
+	for _, a := range j.Flags.requirements(&checker.Verdict{}) {
+		if conditions[a.about].defaultForLogs != nil {
+			j.add(a.measureLogs(r))
+		} else {
+			j.add(beyondLogs(a))
+		}
+	}
+	j.ruling.settle()
+	return j.ruling
+}
+
+// addPolicyOnLogs adds the result for each entry of the policy.
+func (j *judge) addPolicyOnLogs(r *forensics.Report) {
+	for _, a := range j.policy.requirements() {
 		switch {
 		case a.system != Logs && a.system != Every:
 			j.addUnapplied(a, checker.StatusOtherSystem, "these are logs of Kafka")
@@ -43,24 +77,40 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 			j.add(beyondLogs(a))
 		}
 	}
+}
+
+// defaultsOnLogs returns the findings on what is required without any flag or policy.
+func (j *judge) defaultsOnLogs(r *forensics.Report) (findings []Finding) {
 	for _, k := range forensics.Kinds() {
-		if r.Compared[k] == 0 && r.Counts[k] == 0 || !k.Divergence() && k != forensics.Differ {
+		isRequired := k.Divergence() || k == forensics.Differ
+		if isRequired && r.Compared[k]+r.Counts[k] > 0 {
+			findings = append(findings, j.onKind(r, k))
+		}
+	}
+	for _, c := range forensics.Concerns() {
+		found := r.FirstWith(c)
+		isImplied := c == forensics.SuspectedLastingLag && r.FirstWith(forensics.LastingLag) != nil
+		if found == nil || isImplied {
 			continue
 		}
-		j.ruling.Findings = append(j.ruling.Findings, j.onKind(r, k))
+		f := newDefaultFinding(concernRules[c].about, nil, c.Answer(), found.Summary)
+		f.Excused = j.allowanceReasons([]checker.Kind{NameToAllow(c)}, []string{""})
+		findings = append(findings, f)
 	}
 	if r.Verdict == forensics.Undecided && r.Counts[forensics.Differ] == 0 {
-		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: OneOrder, From: Promise, Answer: checker.Undecided, Why: r.Because})
+		findings = append(findings, Finding{Asked: OneOrder, From: Promise, Answer: checker.Undecided, Why: r.Because})
 	}
-	j.ruling.settle()
-	return j.ruling
+	return findings
 }
 
 // beyondLogs returns the finding on a requirement that only a history can meet.
 func beyondLogs(a requirement) Finding {
 	remedy := "name the systems for which it is meant, or use --policy none"
-	if a.system == Logs {
+	switch a.system {
+	case Logs:
 		remedy = "remove it from the entry of " + Logs
+	case "":
+		remedy = "leave it out of " + a.source
 	}
 	why := "it was not checked, because logs contain no operations of clients; " + remedy
 	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.source, Answer: checker.Undecided, Why: why}
@@ -78,6 +128,9 @@ func (a requirement) measureLogs(r *forensics.Report) Finding {
 
 // IsBrokenInLogs reports whether something that logs show is against the requirement of a finding.
 func (f *Finding) IsBrokenInLogs(found forensics.Finding) bool {
+	if f.From == Default {
+		return concernRules[found.Concern].about == f.About && found.Concern.Answer() == f.Answer
+	}
 	if breaks := conditions[f.About].isBrokenByLogFinding; breaks != nil {
 		return breaks(found, f.Limit)
 	}
@@ -107,7 +160,22 @@ func (j *judge) onKind(r *forensics.Report, k forensics.Kind) Finding {
 		f.Answer = checker.Undecided
 	default:
 		f.Answer, f.Kinds = checker.Violated, []checker.Kind{checker.Kind(k)}
-		j.applyAllowances(&f)
+		f.Excused = j.excuseForKind(k)
 	}
 	return f
+}
+
+// excuseForKind returns why a kind of divergence is allowed, or "". Lost records are lost writes, so the name
+// LostWrites covers them, and the name Divergence does not.
+func (j *judge) excuseForKind(k forensics.Kind) string {
+	noPath := []string{""}
+	if k != forensics.LostRecords {
+		return j.allowanceReasons([]checker.Kind{checker.Kind(k)}, noPath)
+	}
+	onLosses := *j
+	onLosses.allowances = slices.DeleteFunc(slices.Clone(j.allowances), func(a Allowance) bool { return a.Kind == Divergence })
+	return cmp.Or(
+		onLosses.allowanceReasons([]checker.Kind{checker.Kind(k)}, noPath),
+		onLosses.allowanceReasons([]checker.Kind{LostWrites}, noPath),
+	)
 }

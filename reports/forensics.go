@@ -19,7 +19,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p := newPrinter(o)
 	final := finalOfLogs(r)
 	summary, reservations := logsHeadline(r, final)
-	p.firstLine(logsLabel(r, final.Answer), summary)
+	p.firstLine(Result(final.Answer), summary)
 	p.writeReservations(reservations)
 	p.writeDifferences(r.Differences, r.Remedies)
 	p.labelled("input: ", r.Input)
@@ -77,7 +77,7 @@ func heard(r *forensics.Report) *Table {
 
 func (p *printer) finding(r *forensics.Report, f forensics.Finding) {
 	color := ""
-	if f.Kind.Divergence() {
+	if f.Kind.Divergence() || f.Concern == forensics.LastingLag {
 		color = red
 	}
 	p.title(color, findingHead(r, f))

@@ -32,7 +32,7 @@ func hostileLogs() *JudgedLogs {
 		}
 	}
 	p := &policy.Policy{Name: evil, Allow: []policy.Allowance{{Kind: "fork", System: policy.Logs, Path: policy.Every, Reason: evil, Expires: time.Now().AddDate(1, 0, 0)}}}
-	return &JudgedLogs{Report: r, Ruling: p.JudgeLogs(r, time.Now()), Again: "stalemate check " + evil}
+	return &JudgedLogs{Report: r, Ruling: p.JudgeLogs(r, policy.Request{Now: time.Now()}), Again: "stalemate check " + evil}
 }
 
 func TestJUnitOfHostileLogs(t *testing.T) {
@@ -94,7 +94,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := log.Runs[0]
-	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 17 {
+	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 18 {
 		t.Errorf("expected to be told of each kind of which there are more, and of what was not checked, found %+v", i)
 	}
 	seen := map[string]bool{}

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,7 +61,26 @@ func (j *JudgedLogs) judged(k forensics.Kind) *policy.Finding {
 	return &j.Ruling.Findings[i]
 }
 
-// askedOfLogs reports whether a ruling contains a kind: the others are no faults.
+// worstAgainst returns the requirement with the worst answer that any of some findings is against, or nil.
+func (j *JudgedLogs) worstAgainst(findings ...forensics.Finding) (worst *policy.Finding) {
+	for i := range j.Ruling.Findings {
+		f := &j.Ruling.Findings[i]
+		isAgainst := func(found forensics.Finding) bool {
+			return f.Asked == policy.AskedOfLogs(found.Kind) || f.IsBrokenInLogs(found)
+		}
+		if slices.ContainsFunc(findings, isAgainst) && (worst == nil || policy.Worse(f.Counts(), worst.Counts())) {
+			worst = f
+		}
+	}
+	return worst
+}
+
+// worstAgainstKind is like worstAgainst for all findings of a kind.
+func (j *JudgedLogs) worstAgainstKind(k forensics.Kind) *policy.Finding {
+	return j.worstAgainst(xslices.Filter(j.Report.Findings, func(f forensics.Finding) bool { return f.Kind == k })...)
+}
+
+// askedOfLogs reports whether a kind has a requirement of its own.
 func askedOfLogs(k forensics.Kind) bool { return k.Divergence() || k == forensics.Differ }
 
 // ofRoles reports whether a kind is about the roles of ZooKeeper's servers. Such a finding leaves the verdict undecided.
@@ -73,11 +93,11 @@ func (j *JudgedLogs) blindSpots() []string {
 
 // word returns the result for a kind, in a word or a few.
 func (j *JudgedLogs) word(k forensics.Kind) string {
-	f := j.judged(k)
+	f := cmp.Or(j.worstAgainstKind(k), j.judged(k))
 	switch {
-	case ofRoles(k) && j.Report.Counts[k] > 0:
+	case f == nil && ofRoles(k) && j.Report.Counts[k] > 0:
 		return answerWord(checker.Undecided)
-	case !askedOfLogs(k):
+	case f == nil && !askedOfLogs(k):
 		return "no fault"
 	case f == nil:
 		return "nothing to compare"
@@ -118,7 +138,11 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 		about = f.Why + "."
 	}
 	p.wrap("", 0, fmt.Sprintf("%s: %s is %s. %s", logsTitle, f.Asked, answerWord(f.Answer), english.Capitalized(about)))
-	for _, found := range j.findings(k) {
+	shown := j.findings(k)
+	if i := slices.IndexFunc(j.Report.Findings, f.IsBrokenInLogs); k == "" && i >= 0 {
+		shown = j.Report.Findings[i : i+1]
+	}
+	for _, found := range shown {
 		p.finding(j.Report, found)
 	}
 	if n := j.left(k); n > 0 {

@@ -12,9 +12,9 @@ import (
 )
 
 // ForensicsJUnit writes what Kafka's logs show as test results: a case for each kind
-// of finding. A divergence is a failure, and answers that differ in no known order
-// are an error. Skipped are: what is allowed, what is no fault, and checks that had
-// nothing to compare, so that these do not count as passed.
+// of finding, and one for each further requirement. A broken requirement is a failure, and
+// an undecided one is an error. Skipped are: what is allowed, what is no fault, and checks
+// that had nothing to compare, so that these do not count as passed.
 func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
 	lines := slices.Concat(j.introLines(), j.Report.Input, j.Ruling.Notes, j.Report.Warnings, j.blindSpots())
 	for i := range lines {
@@ -30,7 +30,7 @@ func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
 		s.Add(j.junitCase(k))
 	}
 	for i := range j.Ruling.Findings {
-		// An entry of the policy, or the finding that nothing at all could be compared, belongs to no kind.
+		// A default, a flag, an entry of the policy, or the finding that nothing at all could be compared, belongs to no kind.
 		if f := &j.Ruling.Findings[i]; f.Asked == policy.OneOrder || f.About != "" {
 			s.Add(j.judgedCase(f, ""))
 		}
@@ -51,9 +51,12 @@ func (j *JudgedLogs) properties() *junit.Properties {
 }
 
 func (j *JudgedLogs) junitCase(k forensics.Kind) junit.Case {
+	against := j.worstAgainstKind(k)
 	switch f := j.judged(k); {
 	case f != nil:
 		return j.judgedCase(f, k)
+	case against != nil:
+		return j.skipped(string(k), "part of "+against.Asked+": "+j.found(k))
 	case ofRoles(k):
 		return j.skipped(string(k), "part of "+policy.OneOrder+": "+j.found(k))
 	case askedOfLogs(k):

@@ -15,7 +15,7 @@ import (
 func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
 	summary, reservations := j.headline()
-	m.part(fmt.Sprintf("## %s: %s\n\n", logsLabel(j.Report, j.Ruling.Answer), inline(summary)))
+	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(summary)))
 	m.labelled("- ", reservations)
 	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
 	if len(j.Report.Differences) > 0 {

@@ -12,8 +12,8 @@ import (
 
 // ForensicsSARIF writes what Kafka's logs show as SARIF 2.1.0: each finding is a
 // result at the last of the lines that show it, with all of them as related
-// locations. Divergences are errors, or set aside if they are allowed; answers that
-// differ in no known order are open results; what is no fault is a note.
+// locations. A finding that breaks a requirement is an error, or is set aside if it is
+// allowed. One that leaves a requirement undecided is an open result, and any other is a note.
 func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 	s := newSARIF(forensicsRules(), version)
 	for _, text := range j.introLines() {
@@ -23,6 +23,9 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 		s.forensic(j, f)
 	}
 	for _, f := range j.Ruling.Findings {
+		if f.Excused != "" || f.From == policy.Default { // the results of its findings say so
+			continue
+		}
 		if f.Asked == policy.OneOrder {
 			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Why + ".")}}, f.Asked)
 		}
@@ -55,7 +58,7 @@ func forensicsRules() []sarifRule {
 
 func (s *sarifMaker) forensic(j *JudgedLogs, f forensics.Finding) {
 	r := sarifResult{Level: "note", Message: sarifText{inert.SARIF(f.Text + ".")}}
-	if judged := j.judged(f.Kind); judged != nil {
+	if judged := j.worstAgainst(f); judged != nil {
 		switch {
 		case judged.Excused != "":
 			r.Suppressions = []sarifSuppression{{"external", inert.SARIF(judged.Excused)}}

@@ -111,13 +111,14 @@ func evidence(f kafkalogs.Fact) bool {
 // newAnalysis begins a report with what is known of the files.
 func newAnalysis(files []kafkalogs.Reading) *analysis {
 	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}, transcripts: map[string]*logfact.Transcript{}}
+	a.isServerLog = map[string]bool{}
 	a.reportTranscripts(files)
 	unsupported := map[string][]string{} // places, by what to bring instead
 	notes, told := map[string][]string{}, map[string]bool{}
 	for _, f := range files {
 		a.report.Files = append(a.report.Files, File{f.File, f.Lines, f.Facts, f.Others, f.Cut})
 		if f.Cut {
-			a.warn("%s is compressed and ends too early: what it held after line %d is missing", f.File, f.Lines)
+			a.doubt("%s is compressed and ends too early: what it held after line %d is missing", f.File, f.Lines)
 		}
 		if f.Advice != "" {
 			unsupported[f.Advice] = append(unsupported[f.Advice], fmt.Sprintf("%s:%d", f.File, f.Unread))
@@ -175,6 +176,7 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 	a.seen, a.observers, a.inOrder, a.anew = map[string]map[int32]*kafkalogs.Fact{}, map[string]*observer{}, nil, map[string]bool{}
 	a.ends = map[string][]*kafkalogs.Fact{}
 	a.plainNames = map[string]string{}
+	a.firstLogged = map[epochOf]string{}
 	a.versions = map[version]*kafkalogs.Fact{}
 	saved, dumps := savedIn(facts)
 	dumpSet := a.compareOffsets(dumps)
@@ -210,6 +212,8 @@ type analysis struct {
 	// seen holds every leader epoch that is known of each partition, with one fact that
 	// names its leader.
 	seen map[string]map[int32]*kafkalogs.Fact
+	// firstLogged has the time of the first line about each leader epoch. Saved output has no such times.
+	firstLogged map[epochOf]string
 	// versions holds a fact with the ISR for each version of a partition's state.
 	versions  map[version]*kafkalogs.Fact
 	observers map[string]*observer
@@ -236,6 +240,8 @@ type analysis struct {
 	// whose format was not recognized.
 	transcripts  map[string]*logfact.Transcript
 	unrecognized []string
+	// isServerLog has the files that are logs of servers, and so were not meant to have a saved answer.
+	isServerLog map[string]bool
 }
 
 // version names one state of a partition. Each change of the ISR makes a new one.
@@ -401,6 +407,7 @@ func (a *analysis) epoch(f *kafkalogs.Fact) {
 		epochs = map[int32]*kafkalogs.Fact{}
 		a.seen[f.Partition] = epochs
 	}
+	a.noteTimeOfEpoch(f)
 	other := epochs[f.State.LeaderEpoch]
 	switch {
 	case other == nil || other.State.Leader == kafkalogs.Unknown:
@@ -601,6 +608,7 @@ func (a *analysis) finish() *Report {
 	r := &a.report
 	r.Verdict = OneOrder
 	slices.SortStableFunc(a.findings, stillLeadingFirst)
+	a.findings = withConcernsFirst(a.findings)
 	for _, k := range kinds {
 		for _, f := range a.findings {
 			if f.Kind != k {

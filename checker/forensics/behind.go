@@ -63,7 +63,37 @@ func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact, unrece
 		f.successor = nodeName(newest.State.Leader)
 		f.Summary = fmt.Sprintf("by its last lines, %s still leads %s, although %s has taken over", f.node, has.Partition, f.successor)
 	}
+	if lasted := a.timeBehind(has); lasted >= MaxLag {
+		f.Concern = SuspectedLastingLag
+		f = f.withDetails("; its lines go on for %v after that epoch was replaced", roundedDuration(lasted))
+	}
 	a.findings = append(a.findings, f)
+}
+
+func (a *analysis) noteTimeOfEpoch(f *kafkalogs.Fact) {
+	if f.Time == "" {
+		return
+	}
+	epoch := epochOf{f.Partition, f.State.LeaderEpoch}
+	if first, isKnown := a.firstLogged[epoch]; !isKnown || f.Time < first {
+		a.firstLogged[epoch] = f.Time
+	}
+}
+
+// timeBehind returns for how long a broker's lines go on after any node logged a newer epoch than the one in has. It
+// returns 0 if no times show that.
+func (a *analysis) timeBehind(has *kafkalogs.Fact) time.Duration {
+	t := a.timelines[has.Node]
+	if t == nil {
+		return 0
+	}
+	replaced := endOfTime
+	for epoch := range a.seen[has.Partition] {
+		if first, isKnown := a.firstLogged[epochOf{has.Partition, epoch}]; isKnown && epoch > has.State.LeaderEpoch {
+			replaced = min(replaced, first)
+		}
+	}
+	return t.timeUntilEnd(&kafkalogs.Fact{Time: max(replaced, has.Time)})
 }
 
 // stillLeads reports whether a line that names its own broker as the leader is that broker's last word on its role.

@@ -109,7 +109,7 @@ func TestPartialAnswers(t *testing.T) {
 		{"kcat and grep", texts(kcatAnswer(1, payOnBroker), strings.Replace(kcatAnswer(2, payOnBroker), "broker 2 at", "", 1)), OneOrder, ""},
 		{"kcat and pdsh", texts(lines(mixed...)), oneDifference, "1 in broker 1; 2 in broker 2"},
 		{"no permission", texts(kcatAnswer(1, payOnBroker), kcatAnswer(2, `topic "pay" with 0 partitions: Broker: Topic authorization failed`)), Undecided, "authorization failed"},
-		{"a broker is down", texts(kcatAnswer(1, payOnBroker), payDescribed, "% ERROR: Failed to acquire metadata"), OneOrder, "a copy did not answer&in place of an answer at t2:1"},
+		{"a broker is down", texts(kcatAnswer(1, payOnBroker), payDescribed, "% ERROR: Failed to acquire metadata"), Undecided, "in place of an answer at t2:1"},
 		{"only brokers agree", texts(kcatAnswer(1), kcatAnswer(2)), Undecided, ""},
 	})
 }

@@ -1,7 +1,6 @@
 package forensics
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -147,7 +146,7 @@ func (a *analysis) describeCoverage(c *copyComparison) {
 		a.reserveUncompared(c, coverage.groups)
 	}
 	a.reportRefusedTopics(c)
-	a.reserveFilesWithoutAnswers(c)
+	a.doubtFilesWithoutAnswers(c)
 	a.reserveUnknownBrokers(c)
 	a.reserveUnmatchedAddresses(c.copies)
 	differing := map[string]bool{}
@@ -216,26 +215,12 @@ func (a *analysis) reserveUnknownBrokers(c *copyComparison) {
 	}
 }
 
-// reportRefusedTopics says where an error came in place of a topic. If another copy has that topic, the user meant to
-// compare the two, so the check must not pass.
+// reportRefusedTopics adds a doubt for each error that came in place of a topic.
 func (a *analysis) reportRefusedTopics(c *copyComparison) {
-	var refused []string
 	for _, held := range c.copies {
 		for _, name := range slices.Sorted(maps.Keys(held.RefusedTopics)) {
-			isShownElsewhere := slices.ContainsFunc(c.copies, func(other *metadataCopy) bool {
-				return other.Topics[name] != nil && other.RefusedTopics[name] == ""
-			})
-			if isShownElsewhere {
-				a.doubt("%s answered %q for the topic %s, so that was not compared; ask again when the error is gone", held.Name, held.RefusedTopics[name], name)
-			} else {
-				a.notChecked("the topic %s, for which %s answered %q", name, held.Name, held.RefusedTopics[name])
-				refused = append(refused, fmt.Sprintf("%s in %s", name, held.Name))
-			}
+			a.doubt("%s answered %q for the topic %s, so that was not compared; ask again when the error is gone", held.Name, held.RefusedTopics[name], name)
 		}
-	}
-	if refused != nil {
-		a.report.lacksAnswers = true
-		a.reserve("there is an error in place of the topic %s", some(refused))
 	}
 }
 

@@ -147,6 +147,7 @@ func (a *analysis) describeDeposed(m *leaderTerm, successor *kafkalogs.Fact) (f 
 	f.Text = fmt.Sprintf("%s, and %s%s", text, m.describeOutcome(), why)
 	f = f.withDetails(". Producers with acks=1 get no error for records that a deposed leader takes and then drops")
 	f.DeposedLeader = d
+	f.Concern = m.concern(d)
 	f.node = nodeName(d.Broker)
 	if d.Successor != nil {
 		f.successor = nodeName(*d.Successor)
@@ -156,6 +157,22 @@ func (a *analysis) describeDeposed(m *leaderTerm, successor *kafkalogs.Fact) (f 
 		LostContact: why != nil, LostFollowers: m.missedFollowers,
 	}
 	return f, innocentEndings[logged.Ending()]
+}
+
+// concern returns what prevents a pass after a deposed leader's term, or "" if the term was brief.
+//
+// Any network partition leaves a deposed leader until its session times out, and Kafka documents that producers with acks=1
+// then lose records. So a brief term is lag. Records that were dropped after a longer term, or after one of unknown
+// length, are a possible loss.
+func (m *leaderTerm) concern(d *DeposedLeader) Concern {
+	isBrief := d.OverlapMS != nil && *d.OverlapMS < float64(MaxLag.Milliseconds())
+	switch {
+	case isBrief:
+		return ""
+	case m.truncated == nil:
+		return LastingLag
+	}
+	return PossibleLoss
 }
 
 func (m *leaderTerm) droppedRecords() int64 {

@@ -131,9 +131,17 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 			continue
 		}
 		last := reignEnd{Fact: &kafkalogs.Fact{Node: node, Time: a.timelines[node].lastTime}, epoch: began.ControllerEpoch}
-		if overlap := q.overlapWithSuccessor(last, successor); overlap > assumedClockSkew {
-			a.reserve("no line shows that controller %d gave up the lead, although its lines go on for %v after controller %d took over; its later lines tell",
-				node, roundedDuration(overlap), successor.Node)
+		overlap := q.overlapWithSuccessor(last, successor)
+		text := fmt.Sprintf("no line shows that controller %d gave up the lead, although its lines go on for %v after controller %d took over",
+			node, roundedDuration(overlap), successor.Node)
+		switch {
+		case overlap >= MaxLag:
+			f := newFinding(Behind, "", text, began, successor)
+			f.Concern = SuspectedLastingLag
+			f.node = fmt.Sprint("controller ", node)
+			a.findings = append(a.findings, f)
+		case overlap > assumedClockSkew:
+			a.reserve("%s; its later lines tell", text)
 		}
 	}
 }

@@ -41,6 +41,7 @@ func TestDeposedControllers(t *testing.T) {
 		{"it only starts", with(wins, "12m|[RaftManager id=1] Reading KRaft snapshot and log", "12m|"+transition(1, resigned, "null")), OneOrder, ""},
 		{"it is active", with(wins, "10m30s|"+fences, "10m40s|"+follows), found, "KAFKA-15489&!paused"},
 		{"a version with the fix", with(wins, "10m40s|"+transition(1, follower, "Leader(localReplicaKey=ReplicaKey(id=1), epoch=2)")), found, "paused&!KAFKA-15489"},
-		{"its lines end first", with(wins, "11m|[RaftManager id=1] Node 2 disconnected."), OneOrder, "no line shows that controller 1 gave up"},
+		{"its lines end first", with(wins, "11m|[RaftManager id=1] Node 2 disconnected."), "ordered-lag behind:1", "no line shows that controller 1 gave up"},
+		{"its lines end soon", with(wins, "10m30s|[RaftManager id=1] Node 2 disconnected."), OneOrder, "no line shows that controller 1 gave up"},
 	})
 }

@@ -21,6 +21,8 @@ type copyComparison struct {
 	// caughtUp has the differences that later readings have ended, and advice says how to decide each undecided one.
 	caughtUp []caughtUp
 	advice   map[kafkameta.Item]string
+	// lastingLags has the items on which a copy was still behind after MaxLag, in the last round of saved output.
+	lastingLags map[kafkameta.Item]bool
 	// hasElectionInZooKeeper and hasElectionInQuorum say how the logs show controllers to be elected.
 	hasElectionInZooKeeper, hasElectionInQuorum bool
 	// hasComparedControllers is the result of compareNamedControllers.
@@ -31,6 +33,7 @@ type copyComparison struct {
 // there is no such output.
 func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.SavedCopy, dumps *dumpSet) *copyComparison {
 	c := &copyComparison{copies: dumps.finalStates(), dumps: dumps, bySource: map[kafkameta.Source]*metadataCopy{}, advice: map[kafkameta.Item]string{}}
+	c.lastingLags = map[kafkameta.Item]bool{}
 	for _, s := range saved {
 		c.copies = append(c.copies, copyOfSaved(s, a.transcripts[s.File]))
 	}
@@ -230,10 +233,41 @@ func (a *analysis) reportDifferences(c *copyComparison) {
 	if len(c.unreceivedChanges()) > 0 {
 		a.reserve("the logs may end before the newest change. To see whether the brokers still lack it, add the output of `kcat -L` from each")
 	}
+	a.markLastingLags(c)
 	a.reportCaughtUp(c)
 	a.report.Differences = append(a.report.Differences, c.Differences...)
 	c.hasComparedControllers = a.compareNamedControllers(c)
 	a.describeCoverage(c)
+}
+
+// markLastingLags sets the concern of the findings about copies that may never have caught up.
+func (a *analysis) markLastingLags(c *copyComparison) {
+	isSuspected := map[string]bool{} // by partition
+	for i := range c.Differences {
+		if d := &c.Differences[i]; c.lastingLags[d.Item] || c.mayHaveReachedNoBroker(d) {
+			isSuspected[partitionOf(d.Item)] = true
+		}
+	}
+	for i := range a.findings {
+		if f := &a.findings[i]; f.Kind == Behind && isSuspected[a.plainName(f.Partition)] {
+			f.Concern = SuspectedLastingLag
+		}
+	}
+}
+
+// mayHaveReachedNoBroker reports whether a new leader is in no node's log, and in no broker's saved answer either. A change
+// that leaves no leader does not count, because no broker is left to log it when the last replica stops.
+func (c *copyComparison) mayHaveReachedNoBroker(d *kafkameta.Difference) bool {
+	if c.unreceivedChange(d) == "" {
+		return false
+	}
+	leaderIn := func(held *metadataCopy) int32 { return held.Topics[d.Item.Topic].Partition(d.Item.Number).Leader }
+	newLeader := leaderIn(c.bySource[d.Reference])
+	confirms := func(held *metadataCopy) bool {
+		isAnswerOfBroker := held.Kind == kafkameta.Broker && !held.isFromLogs
+		return isAnswerOfBroker && leaderIn(held) == newLeader
+	}
+	return newLeader >= 0 && !slices.ContainsFunc(c.copiesWithItem(d), confirms)
 }
 
 // adviceOn says what to collect to decide about a difference.

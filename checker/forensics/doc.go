@@ -21,7 +21,8 @@
 //
 // Any of these is a divergence. Anything that one order explains is lag: nodes that were
 // behind the newest known state when their log ends, and changes that were sent to a
-// broker whose log never shows their receipt.
+// broker whose log never shows their receipt. Lag must end, and no records may be lost: see Concern for the
+// findings that prevent a pass without being a divergence.
 //
 // A broker is judged only while it holds a role. A stop, a restart or a reassignment ends that, and
 // life.go infers these from any line that shows one. ZooKeeper's servers are judged apart from Kafka,

@@ -120,7 +120,7 @@ func TestAnswersOfTools(t *testing.T) {
 		{"it was not asked for", texts(kcat(1, all, o, p), kcat(2, "o", o)), OneOrder, ""},
 		{"it is unknown", texts(kcat(1, "o", o), kcat(2, "o", `topic "o" with 0 partitions: Broker: Unknown topic or partition`)), "undecided differ:1", ""},
 		{"another topic id", texts(described("A", ""), described("B", "")), "undecided differ:1", "topic id of o: A in t0; B in t1&!judged for each topic id"},
-		{"an answer without an id or ISR", texts(described("A", "\tIsr: 1,2\tElr: 3"), "Topic: o\tPartition: 0\tLeader: 1", described("A", "\tIsr: 2,1")), OneOrder, ""},
+		{"an answer without an id or ISR", texts(described("A", "\tIsr: 1,2\tElr: 3"), "Topic: o\tPartition: 0\tLeader: 1", described("A", "\tIsr: 2,1")), Undecided, "cut short"},
 		{"an empty ISR", texts(described("A", "\tIsr: 1"), described("A", "\tIsr: \tElr: 1")), "undecided differ:1", ""},
 	})
 }

@@ -100,6 +100,9 @@ func (a *analysis) laggingBrokers() {
 	for _, t := range a.sortedTimelines() {
 		for _, r := range t.refusedFetches() {
 			if f, lasted := a.describeRefusals(t, r); lasted >= maxOrdinaryRefusal {
+				if a.lastsUntilEnd(t, r) {
+					f.Concern = concernOfLag(lasted)
+				}
 				found = append(found, lag{f, lasted})
 			} else if lasted, _ := timeBetween(r.lines[0], r.lines[len(r.lines)-1]); lasted >= maxOrdinaryRefusal {
 				first := r.lines[0]
@@ -118,6 +121,27 @@ func (a *analysis) laggingBrokers() {
 		a.compared(Behind)
 		a.unmatched = "a broker lacked the current leader epoch, and these lines do not show who led meanwhile"
 	}
+}
+
+// lastsUntilEnd reports whether nothing shows that the refusals in a follower's timeline have ended.
+func (a *analysis) lastsUntilEnd(follower *brokerTimeline, r *fetchRefusals) bool {
+	if r.end != nil {
+		return false
+	}
+	last := r.lines[len(r.lines)-1]
+	// A fetcher that retries logs each refusal, but not its success. A fenced follower logs one line, and waits.
+	retries := last.State.LeaderEpoch == kafkalogs.Unknown
+	if retries && follower.timeUntilEnd(last) > maxOrdinaryRefusal {
+		return false
+	}
+	leader := a.timelines[last.State.Leader]
+	if last.Kind != kafkalogs.LeaderBehind || leader == nil {
+		return true
+	}
+	lastRole := &kafkalogs.Fact{Time: leader.life.lastRoles[last.Partition]}
+	sinceLastRole, hasRole := timeBetween(lastRole, last)
+	leaderCaughtUp := hasRole && sinceLastRole < assumedClockSkew
+	return !leaderCaughtUp
 }
 
 // describeRefusals returns a finding if the refusals lasted for more than a moment.

@@ -22,8 +22,8 @@ func (r *Report) setSummaryAndReason() {
 		r.Summary = found[0]
 	case r.Verdict == Undecided:
 		r.Summary = "these files do not show whether the nodes agreed"
-	case r.hasUncomparedCopies || r.lacksAnswers || r.hasUnreadOutput:
-		r.Summary = "one order of changes explains what could be compared" + r.gapsInSummary()
+	case r.hasUncomparedCopies:
+		r.Summary = "one order of changes explains what could be compared"
 		found = []string{r.Summary}
 	default:
 		r.Summary = "one order of changes explains what these nodes wrote"
@@ -31,19 +31,6 @@ func (r *Report) setSummaryAndReason() {
 	}
 	found = xslices.AppendNew(found, r.Because)
 	r.Reason = joinClauses(append(found, r.Reservations...)...)
-}
-
-// gapsInSummary returns the end of a sentence that says what the saved output lacks, or "".
-func (r *Report) gapsInSummary() string {
-	switch {
-	case r.lacksAnswers && r.hasUnreadOutput:
-		return ", but a copy did not answer, and some output was not understood"
-	case r.lacksAnswers:
-		return ", but a copy did not answer"
-	case r.hasUnreadOutput:
-		return ", but some output was not understood"
-	}
-	return ""
 }
 
 // stillLeadingFirst sorts the brokers that still lead a partition before the other nodes that are behind.

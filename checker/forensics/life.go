@@ -19,6 +19,8 @@ type brokerLifecycle struct {
 	connections []string
 	// follows has when it began to follow another leader of each partition.
 	follows map[string][]string
+	// lastRoles has when it last took a role in each partition.
+	lastRoles map[string]string
 	// firstDetail is a copy of its first line that is about more than roles and fetchers, or nil.
 	firstDetail *kafkalogs.Fact
 }
@@ -78,11 +80,12 @@ func isDetail(f *kafkalogs.Fact) bool {
 }
 
 func lifeOf(timeline []*kafkalogs.Fact) brokerLifecycle {
-	l := brokerLifecycle{replicaEnds: map[string][]string{}, follows: map[string][]string{}}
+	l := brokerLifecycle{replicaEnds: map[string][]string{}, follows: map[string][]string{}, lastRoles: map[string]string{}}
 	roles := map[string]*kafkalogs.Fact{}
 	for _, f := range timeline {
 		if f.Kind == kafkalogs.Role {
 			roles[f.Partition] = f
+			l.lastRoles[f.Partition] = f.Time
 		}
 		if l.firstDetail == nil && isDetail(f) {
 			l.firstDetail = new(*f)

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// This file tells the user which saved output is missing or was not understood.
+// Saved output that is missing or was not understood may hide a difference. This file makes each such gap a doubt.
 
 // withoutUnrecognized returns the files that were read, and the names of the others.
 func withoutUnrecognized(all []kafkalogs.Reading) (read []kafkalogs.Reading, unrecognized []string) {
@@ -40,11 +40,14 @@ func (p *placedLines) String() string {
 	return english.Count(p.count, "line") + ", first at " + some(p.places)
 }
 
-// reportTranscripts adds a reservation for each kind of gap in the saved output.
+// reportTranscripts adds a doubt for each kind of gap in the saved output.
 func (a *analysis) reportTranscripts(files []kafkalogs.Reading) {
 	var unanswered []string
 	var notUnderstood, cutShort placedLines
 	for _, f := range files {
+		if f.LastTime != "" && f.Client == nil {
+			a.isServerLog[f.File] = true
+		}
 		if f.Transcript == nil {
 			continue
 		}
@@ -61,23 +64,20 @@ func (a *analysis) reportTranscripts(files []kafkalogs.Reading) {
 	}
 	if unanswered != nil {
 		text := "there is an error or nothing in place of an answer at " + some(unanswered)
-		a.report.lacksAnswers = true
-		a.reserve("%s. That copy may differ from the others", text)
+		a.doubt("%s. That copy may differ from the others, so save it again", text)
 		a.left = append(a.left, text)
 	}
 	if notUnderstood.count > 0 {
-		a.report.hasUnreadOutput = true
-		a.reserve("some output was not understood, and was left out: %s", &notUnderstood)
+		a.doubt("some output was not understood, and was left out: %s", &notUnderstood)
 	}
 	if cutShort.count > 0 {
-		a.report.hasUnreadOutput = true
-		a.reserve("some lines of partitions are cut short, so their ISRs were not compared: %s", &cutShort)
+		a.doubt("some lines of partitions are cut short, so their ISRs were not compared: %s", &cutShort)
 	}
 }
 
-// reserveFilesWithoutAnswers names the files that a failed command may have left. Beside logs such files are normal, because Kafka
+// doubtFilesWithoutAnswers names the files that a failed command may have left. Beside logs such files are normal, because Kafka
 // creates several logs that stay empty.
-func (a *analysis) reserveFilesWithoutAnswers(c *copyComparison) {
+func (a *analysis) doubtFilesWithoutAnswers(c *copyComparison) {
 	if slices.ContainsFunc(c.copies, func(held *metadataCopy) bool { return held.isFromLogs }) {
 		return
 	}
@@ -85,17 +85,14 @@ func (a *analysis) reserveFilesWithoutAnswers(c *copyComparison) {
 	for _, f := range a.report.Files {
 		transcript := a.transcripts[f.Name]
 		isReported := transcript != nil && transcript.Unanswered != nil
-		if f.Facts == 0 && !isReported {
+		if f.Facts == 0 && !isReported && !a.isServerLog[f.Name] {
 			empty = append(empty, f.Name)
-			a.report.lacksAnswers = a.report.lacksAnswers || f.Lines == 0
-			a.report.hasUnreadOutput = a.report.hasUnreadOutput || f.Lines > 0
 		}
 	}
 	if empty != nil {
-		a.reserve("there is no answer to compare in %s", some(empty))
+		a.doubt("there is no answer to compare in %s; save it again, or leave that file out", some(empty))
 	}
 	if a.unrecognized != nil {
-		a.report.hasUnreadOutput = true
-		a.reserve("nothing was understood in %s", some(a.unrecognized))
+		a.doubt("nothing was understood in %s; if that is no saved answer, leave it out with --ignore-files", some(a.unrecognized))
 	}
 }

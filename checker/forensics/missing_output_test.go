@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	plainPass   = "what these nodes wrote&!did not answer&!not understood"
+	plainPass   = "what these nodes wrote&!in place of an answer&!not understood"
 	shellBanner = "Connecting to zk1:2181\nWelcome to ZooKeeper!\nJLine support is disabled\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null"
 )
 
@@ -21,7 +21,7 @@ func topicsCommand(host, options string) string {
 
 func TestErrorsInPlaceOfAnswers(t *testing.T) {
 	const (
-		silent  = "but a copy did not answer"
+		silent  = "in place of an answer"
 		noNode  = "org.apache.zookeeper.KeeperException$NoNodeException: KeeperErrorCode = NoNode for /brokers/ids/2"
 		timeout = "Error while executing topic command : Timed out waiting for a node assignment. Call: listTopics"
 	)
@@ -32,27 +32,27 @@ func TestErrorsInPlaceOfAnswers(t *testing.T) {
 		{"NoNode", besideBrokers("get /brokers/ids/2", shellBanner, noNode), oneDifference, "missing in ZooKeeper"},
 		{"NoNode alone", besideBrokers(noNode), oneDifference, "missing in ZooKeeper"},
 		{"NoNode in a broker's log", besideBrokers("[2025-03-04 09:00:00,000] ERROR x (kafka.X)", noNode), OneOrder, "!ZooKeeper,"},
-		{"NodeExists", besideBrokers(state, "KeeperErrorCode = NodeExists for /brokers/ids/2"), OneOrder, ""},
+		{"NodeExists", besideBrokers(state, "KeeperErrorCode = NodeExists for /brokers/ids/2"), Undecided, silent},
 		{"NoAuth", besideBrokers(get, "KeeperErrorCode = NoAuth for "+statePath), Undecided, "NoAuth"},
-		{"ConnectionLoss", besideBrokers(get, "KeeperErrorCode = ConnectionLoss for "+statePath), OneOrder, silent + "&t0:9 (zk1:2181)"},
-		{"an expired session", besideBrokers(state, "ls /brokers/ids", "KeeperErrorCode = Session expired for /brokers/ids"), OneOrder, silent},
-		{"a wrong chroot", besideBrokers("ls /brokers/ids", "Node does not exist: /brokers/ids"), OneOrder, silent},
-		{"an unknown error", besideBrokers(state, "get /brokers/ids/2", "It went wrong"), OneOrder, silent + "&not understood"},
-		{"one of two servers is silent", besideBrokers(get, state), OneOrder, silent + "&t0:1"},
+		{"ConnectionLoss", besideBrokers(get, "KeeperErrorCode = ConnectionLoss for "+statePath), Undecided, silent + "&t0:9 (zk1:2181)"},
+		{"an expired session", besideBrokers(state, "ls /brokers/ids", "KeeperErrorCode = Session expired for /brokers/ids"), Undecided, silent},
+		{"a wrong chroot", besideBrokers("ls /brokers/ids", "Node does not exist: /brokers/ids"), Undecided, silent},
+		{"an unknown error", besideBrokers(state, "get /brokers/ids/2", "It went wrong"), Undecided, silent + "&not understood"},
+		{"one of two servers is silent", besideBrokers(get, state), Undecided, silent + "&t0:1"},
 		{"a script and the shell show the command", besideBrokers(get, "[zk: zk1:2181(CONNECTED) 0] get "+statePath, stateData(1, 4, "1,2")), OneOrder, plainPass},
 		{"other znodes", besideBrokers(state, "cZxid = 0x24", "get /controller_epoch", "3", "ls /", "[brokers]", "get /cluster/id", `{"id":"x"}`, "quit"), OneOrder, plainPass},
-		{"a timeout", besideBrokers(describe, timeout), OneOrder, silent + "&t0:2 (b3:9092)"},
-		{"a timeout without a command", besideBrokers(payDescribed, timeout), OneOrder, silent},
-		{"no output", besideBrokers(describe, topicsCommand("b1", "--describe"), payDescribed), OneOrder, silent + "&t0:1 (b3:9092)"},
+		{"a timeout", besideBrokers(describe, timeout), Undecided, silent + "&t0:2 (b3:9092)"},
+		{"a timeout without a command", besideBrokers(payDescribed, timeout), Undecided, silent},
+		{"no output", besideBrokers(describe, topicsCommand("b1", "--describe"), payDescribed), Undecided, silent + "&t0:1 (b3:9092)"},
 		{"an old error for a missing topic", besideBrokers(describe, "Error while executing topic command : Topics in [] does not exist"), oneDifference, "missing in a broker via b3"},
 		{"an error of another command", besideBrokers(topicsCommand("b1", "--create --topic pay"), "Error while executing topic command : Topic 'pay' already exists.", payDescribed), OneOrder, plainPass},
 		{"nothing is under-replicated", besideBrokers(payDescribed, topicsCommand("b1", "--describe --under-replicated-partitions")), OneOrder, plainPass},
 		{"output goes to a file", besideBrokers("$ kcat -L -b b1:9092 > b1.txt", "$ cat b1.txt", kcatAnswer(1, payOnBroker)), OneOrder, plainPass},
-		{"kcat is silent", besideBrokers("$ kcat -L -b b3:9092", "$ kcat -b b1:9092 -L", kcatAnswer(1, payOnBroker)), OneOrder, silent + "&(b3:9092)"},
-		{"kcat gives up", besideBrokers("== b3 ==", "%3|1798912045.303|FAIL|rdkafka#producer-1| x", "% ERROR: Failed to acquire metadata: Local: Timed out"), OneOrder, silent + "&(b3)&!not understood"},
-		{"a heading has nothing below it", besideBrokers("== b3 ==", "== b1 ==", kcatAnswer(1, payOnBroker)), OneOrder, silent + "&(b3)"},
+		{"kcat is silent", besideBrokers("$ kcat -L -b b3:9092", "$ kcat -b b1:9092 -L", kcatAnswer(1, payOnBroker)), Undecided, silent + "&(b3:9092)"},
+		{"kcat gives up", besideBrokers("== b3 ==", "%3|1798912045.303|FAIL|rdkafka#producer-1| x", "% ERROR: Failed to acquire metadata: Local: Timed out"), Undecided, silent + "&(b3)&!not understood"},
+		{"a heading has nothing below it", besideBrokers("== b3 ==", "== b1 ==", kcatAnswer(1, payOnBroker)), Undecided, silent + "&(b3)"},
 		{"each heading has an answer", besideBrokers("=== second try ===", "Mon Mar  2 10:00:00 UTC 2026", "== b1 ==", kcatAnswer(1, payOnBroker), "me@host:~$"), OneOrder, plainPass},
-		{"ssh fails", besideBrokers(payDescribed, "ssh: Could not resolve hostname b3"), OneOrder, "but some output was not understood&t0:3"},
+		{"ssh fails", besideBrokers(payDescribed, "ssh: Could not resolve hostname b3"), Undecided, "some output was not understood&t0:3"},
 	})
 }
 
@@ -67,10 +67,10 @@ func TestListsOfTopics(t *testing.T) {
 		{"one agrees with kcat", besideBrokers(list("b1", "pay")), OneOrder, plainPass},
 		{"one lacks a topic of kcat", besideBrokers(list("b1", "Picked up JAVA_TOOL_OPTIONS: x", "audit")), "undecided differ:2", ""},
 		{"an empty list", besideBrokers(list("b1", ""), "$ exit"), oneDifference, "topic pay"},
-		{"an error", besideBrokers(list("b1", "", "Error while executing topic command : Timed out")), OneOrder, "did not answer"},
-		{"the tool is killed", besideBrokers(list("b1", "Killed")), OneOrder, "did not answer"},
+		{"an error", besideBrokers(list("b1", "", "Error while executing topic command : Timed out")), Undecided, "in place of an answer"},
+		{"the tool is killed", besideBrokers(list("b1", "Killed")), Undecided, "in place of an answer"},
 		{"grep", besideBrokers(topicsCommand("b1", "--list | grep x"), "", payDescribed), OneOrder, ""},
-		{"wc", besideBrokers(topicsCommand("b1", "--list | wc -l"), "1", payDescribed), OneOrder, ""},
+		{"wc", besideBrokers(topicsCommand("b1", "--list | wc -l"), "1", payDescribed), Undecided, "not understood"},
 		{"sort", besideBrokers(topicsCommand("b1", "--list 2>&1 | sort"), "audit"), "undecided differ:2", ""},
 		{"marked for deletion", besideBrokers("$ kafka-topics.sh --zookeeper zk:2181 --list", "old - marked for deletion", "pay"), OneOrder, ""},
 		{"hosts between the lists", besideBrokers("b1", list("b1", "pay"), "b2", list("b2", "pay")), OneOrder, "!not understood"},

@@ -43,6 +43,10 @@ func (c *copyComparison) applyRounds(mayProve bool, hasConflict map[string]bool)
 		if d.Class == kafkameta.Undecided {
 			c.decideByDuration(&d, history, mayProve)
 		}
+		if d.Class == kafkameta.Lag {
+			lasted, _ := history.lasting()
+			c.lastingLags[d.Item] = lasted >= MaxLag
+		}
 		remaining = append(remaining, d)
 	}
 	c.Differences = remaining

@@ -73,8 +73,6 @@ type Report struct {
 
 	// hasUncomparedCopies keeps the summary from speaking for all nodes.
 	hasUncomparedCopies bool
-	// lacksAnswers and hasUnreadOutput are gaps in saved output, which the summary of a pass names.
-	lacksAnswers, hasUnreadOutput bool
 }
 
 // MaxFindings is the maximum number of findings of a kind in a Report.
@@ -149,6 +147,8 @@ type Finding struct {
 	Lines     []Quote `json:"lines"`               // The lines that show it.
 	// Summary is the gist of Text, in one sentence.
 	Summary string `json:"summary,omitempty"`
+	// Concern is set if the finding is no divergence, and still prevents a pass unless it is allowed.
+	Concern Concern `json:"concern,omitempty"`
 	// DeposedLeader is set if the kind is Deposed.
 	DeposedLeader *DeposedLeader `json:"deposed_leader,omitempty"`
 	// Records is how many records are gone, if the kind is LostRecords or DroppedRecords and the logs show it.

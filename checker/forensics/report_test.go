@@ -15,9 +15,9 @@ func TestWhatIsSaidOfFiles(t *testing.T) {
 		{File: "json", Lines: 1, Facts: 1, Layout: "JSON"}, {File: "cut", Lines: 7, Facts: 1, Cut: true},
 	})
 	input := []string{"read as JSON: json", "skipped, as it is a folder: folder", "skipped, as no line is about leadership: other"}
-	warnings := []string{"cut is compressed and ends too early: what it held after line 7 is missing"}
-	if !slices.Equal(r.Input, input) || !slices.Equal(r.Warnings, warnings) {
-		t.Errorf("input %q, warnings %q", r.Input, r.Warnings)
+	doubts := []string{"cut is compressed and ends too early: what it held after line 7 is missing"}
+	if !slices.Equal(r.Input, input) || !slices.Equal(r.Doubts, doubts) {
+		t.Errorf("input %q, doubts %q", r.Input, r.Doubts)
 	}
 }
 
@@ -38,8 +38,8 @@ func TestListsAreCutShort(t *testing.T) {
 
 func TestObservers(t *testing.T) {
 	r := judge(t, timeline("f", "Cluster ID = A", leads(1, 1, ""), obey(1, 1), follows(2, 1, 1), "Cluster ID = B", leads(1, 1, ""), leads(1, 2, "")))
-	if want := []Observer{{"broker 1's roles", 2, 3}, {"broker 2's roles", 1, 1}}; !slices.Equal(r.Observers, want) || r.Warnings != nil {
-		t.Errorf("%v, %q", r.Observers, r.Warnings)
+	if want := []Observer{{"broker 1's roles", 2, 3}, {"broker 2's roles", 1, 1}}; !slices.Equal(r.Observers, want) || r.Doubts != nil {
+		t.Errorf("%v, %q", r.Observers, r.Doubts)
 	}
 }
 

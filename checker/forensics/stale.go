@@ -15,6 +15,16 @@ type failedISRChanges struct {
 	end *kafkalogs.Fact
 }
 
+// concern returns the concern for a series without an end. A leader keeps trying for as long as its state is outdated, so
+// only the time up to its last attempt counts.
+func (l *failedISRChanges) concern() Concern {
+	lasted, isTimed := timeBetween(l.first, l.last)
+	if !isTimed {
+		return ""
+	}
+	return concernOfLag(lasted)
+}
+
 // maxISRShrinkDelay is how long a leader that has lost contact may take to miss its followers: one and a half times the default
 // of replica.lag.time.max.ms.
 const maxISRShrinkDelay = 45 * time.Second
@@ -61,6 +71,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 			l.end = f
 		}
 		kind := Fenced
+		var concern Concern
 		lines := []*kafkalogs.Fact{l.first}
 		summary := fmt.Sprintf("%s acted as leader of %s on a state that had been replaced", nodeName(broker), l.first.Partition)
 		text := ", and could not change the ISR: " + l.first.Why
@@ -76,6 +87,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 			text += "; then it became a follower"
 		case own || l.times > 1: // a controller also refuses a single request that was merely slow
 			kind = Behind
+			concern = l.concern()
 			text += "; no line shows that it got a newer state"
 			a.compared(Behind)
 		}
@@ -85,7 +97,9 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 			to, _ := timeOf(l.last)
 			why = a.timelines[broker].causeOf(from.Add(-maxISRShrinkDelay), to)
 		}
-		a.findings = append(a.findings, newFinding(kind, l.first.Partition, summary, append(lines, why...)...).withDetails("%s%s", text, why))
+		found := newFinding(kind, l.first.Partition, summary, append(lines, why...)...).withDetails("%s%s", text, why)
+		found.Concern = concern
+		a.findings = append(a.findings, found)
 		a.unmatched = "a leader acted on a state that had been replaced, and these lines do not show who led meanwhile"
 	}
 }

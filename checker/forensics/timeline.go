@@ -137,6 +137,15 @@ func (t *brokerTimeline) takeRolesFromRequests() {
 	}
 }
 
+// timeUntilEnd returns the time from a line to the broker's last line, or 0 if either has no time.
+func (t *brokerTimeline) timeUntilEnd(f *kafkalogs.Fact) time.Duration {
+	lasted, isTimed := timeBetween(f, &kafkalogs.Fact{Time: t.lastTime})
+	if !isTimed {
+		return 0
+	}
+	return lasted
+}
+
 // sortedTimelines returns the timelines by the ids of their brokers.
 func (a *analysis) sortedTimelines() []*brokerTimeline { return xslices.ValuesByKey(a.timelines) }
 

@@ -240,6 +240,7 @@ func (c *truncation) describeAsDropped(explanation string) recordsGone {
 	switch {
 	case c.resetFrom > 0:
 		explanation = "The log of its leader ended there, as after an unclean election"
+		g.Concern = PossibleLoss
 	case c.restarted:
 		explanation = afterRestart
 	case !c.hadRole:

@@ -28,8 +28,10 @@ func (a *analysis) uncleanElections(facts, logged []kafkalogs.Fact) {
 			witness = nodeName(f.To[0])
 		}
 		summary := fmt.Sprintf("%s took over %s in an unclean election, so committed records may be lost", nodeName(winner.broker), f.Partition)
-		a.findings = append(a.findings, newFinding(UncleanElection, f.Partition, summary, &f).
-			withDetails(". It was not in the ISR. Once %s is back, its server.log and state-change.log show what it had to truncate", witness))
+		found := newFinding(UncleanElection, f.Partition, summary, &f).
+			withDetails(". It was not in the ISR. Once %s is back, its server.log and state-change.log show what it had to truncate", witness)
+		found.Concern = PossibleLoss
+		a.findings = append(a.findings, found)
 	}
 }
 

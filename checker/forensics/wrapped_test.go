@@ -80,7 +80,7 @@ func TestWrappedOutputGivesTheSameAnswer(t *testing.T) {
 				if c.text == shell && strings.Contains(agrees, "/ids/1") && strings.Count(agrees, "/1003") < 2 && r.Verdict == Undecided {
 					continue // the rest of the broker's id might also be a heading
 				}
-				if r.Verdict != OneOrder || r.lacksAnswers || r.hasUnreadOutput {
+				if r.Verdict != OneOrder {
 					t.Errorf("%s, width %d: %s\n%s", name, width, r.Reason, agrees)
 					break
 				}
@@ -97,11 +97,11 @@ func TestWrappedOutputGivesTheSameAnswer(t *testing.T) {
 func TestPiecesThatFitNoLine(t *testing.T) {
 	const start = "Topic: pay\tPartition: 0\tLeader: 1\tReplicas: 1,2"
 	play(t, []scene{
-		{"a line lacks its end", besideBrokers(start), OneOrder, "not understood&cut short"},
-		{"a line ends within the ISR", besideBrokers(start + "\tIsr: 1,"), OneOrder, "cut short"},
+		{"a line lacks its end", besideBrokers(start), Undecided, "cut short"},
+		{"a line ends within the ISR", besideBrokers(start + "\tIsr: 1,"), Undecided, "cut short"},
 		{"a mail marks the break", besideBrokers(start+"\tIsr: 1=", ",2"), OneOrder, plainPass},
 		{"its end comes later", besideBrokers(start, "Sent from my phone", "Isr: 1"), Undecided, "t0:3"},
-		{"a number follows", besideBrokers(start+"\tIsr: 1,2", "3"), OneOrder, "t0:2"},
+		{"a number follows", besideBrokers(start+"\tIsr: 1,2", "3"), Undecided, "t0:2"},
 		{"lines have run together", besideBrokers(strings.ReplaceAll(payDescribed, "\n", " ")), Undecided, "t0:1"},
 		{"lines of kcat have run together", besideBrokers(strings.Replace(kcatAnswer(1, payOnBroker), "partitions:\n", "partitions:", 1)), Undecided, "t0:6"},
 		{"a heading follows a missing topic", besideBrokers("Node does not exist: /brokers/topics/pay", "zk2"), oneDifference, "topic pay"},

@@ -154,8 +154,10 @@ func (a *analysis) laggingServers(rounds []statusRound) {
 		a.compared(Behind)
 		if before := a.sameAnswerWhileBehind(oldest, rounds[:n]); before != nil {
 			summary = fmt.Sprintf("%s looks stuck: it stayed at zxid %#x while %s reached %#x", a.servers[oldest.Server], oldest.Server.Zxid, a.servers[newest.Server], newest.Server.Zxid)
-			a.findings = append(a.findings, newFinding(Behind, "", summary, before, oldest, newest).
-				withDetails("; it still lacks what others had a round earlier, so its clients read old data"))
+			f := newFinding(Behind, "", summary, before, oldest, newest).
+				withDetails("; it still lacks what others had a round earlier, so its clients read old data")
+			f.Concern = SuspectedLastingLag
+			a.findings = append(a.findings, f)
 			return
 		}
 		a.findings = append(a.findings, newFinding(Behind, "", summary, oldest, newest).withDetails("; that is lag, or they were asked at different times"))

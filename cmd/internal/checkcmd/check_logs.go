@@ -44,7 +44,7 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	if err := f.fitForLogs(c); err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)
 	}
-	o, err := cli.JudgeOptions(c, checker.Options{})
+	o, err := cli.JudgeOptions(c, checker.Options{Promise: checker.Level(f.require)})
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,10 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 	}
 	var err error
 	f.eachAsked(func(flag *pflag.Flag) {
-		if flag.Name != "timeout" {
+		switch {
+		case flag.Name == "timeout":
+		case flag.Name == "require" && checker.Level(f.require) == checker.None:
+		default:
 			err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
 		}
 	})

@@ -24,47 +24,26 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 	for _, doubt := range doubts {
 		report.Doubt(doubt.Text)
 	}
-	ruling := o.Policy.JudgeLogs(report, o.Now)
-	ruling.Findings = append(ruling.Findings, o.checkFlagsOnLogs(report)...)
-	for i := range ruling.Findings {
-		f := &ruling.Findings[i]
-		if policy.Worse(f.Counts(), ruling.Answer) {
-			ruling.Answer = f.Counts()
-		}
+	flags := policy.Flags{Level: o.Check.Promise, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow}
+	ruling := o.Policy.JudgeLogs(report, policy.Request{Now: o.Now, Flags: flags})
+	if flags.Level != checker.None { // the report's own doubts are about a divergence
+		doubts = xslices.ConvertAll(report.Doubts, func(text string) checker.Note { return checker.Note{Text: text} })
 	}
-	allDoubts := xslices.ConvertAll(report.Doubts, func(text string) checker.Note { return checker.Note{Text: text} })
-	withholdPass(ruling, policy.OneOrder, nil, allDoubts)
-	report.Summary = cmp.Or(worstFailureSummary(report, ruling), report.Summary)
+	withholdPass(ruling, policy.OneOrder, nil, doubts)
+	report.Summary = cmp.Or(decidingSummary(report, ruling), report.Summary)
 	report.Final = new(finalOfLogs(report, ruling))
 	return ruling
 }
 
-// checkFlagsOnLogs returns a finding for each requirement of --fail-on and --max-overlap. It turns
-// the flags into a temporary policy, so that they mean exactly what they would in a policy file.
-func (o *Options) checkFlagsOnLogs(report *forensics.Report) []policy.Finding {
-	var p policy.Policy
-	for _, about := range slices.Compact(slices.Sorted(slices.Values(o.FailOn))) {
-		p.FailOn = append(p.FailOn, policy.Condition{About: about, System: policy.Logs})
+// decidingSummary returns the summary of the most serious finding in the report that keeps it from
+// passing, or "". The report's findings are sorted with the most serious first.
+func decidingSummary(report *forensics.Report, ruling *policy.Ruling) string {
+	if ruling.Answer == checker.Holds {
+		return ""
 	}
-	if o.MaxOverlap > 0 {
-		p.MaxOverlap = map[string]policy.Limit{policy.Logs: {Limit: o.MaxOverlap}}
-	}
-	// Drop the findings on the default requirements, which Logs already has from the real policy.
-	found := slices.DeleteFunc(p.JudgeLogs(report, o.Now).Findings, func(f policy.Finding) bool { return f.From == policy.Promise })
-	for i := range found {
-		found[i].From = "--fail-on"
-		if found[i].About == checker.AboutOverlap {
-			found[i].From = "--max-overlap"
-		}
-	}
-	return found
-}
-
-// worstFailureSummary returns the summary of the most serious finding in the report that violates a
-// requirement, or "". The report's findings are sorted with the most serious first.
-func worstFailureSummary(report *forensics.Report, ruling *policy.Ruling) string {
 	for _, found := range report.Findings {
-		if slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == checker.Violated && f.IsBrokenInLogs(found) }) {
+		decides := func(f policy.Finding) bool { return f.Counts() == ruling.Answer && f.IsBrokenInLogs(found) }
+		if slices.ContainsFunc(ruling.Findings, decides) {
 			return found.Summary
 		}
 	}
