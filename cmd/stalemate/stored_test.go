@@ -193,6 +193,10 @@ func TestStoredCausesOutliveTheSimulator(t *testing.T) {
 			}
 		}
 
+		// If check has changed the answer, it has kept the original verdict, and would take the causes from there.
+		if err := os.RemoveAll(filepath.Join(run, "verdict.former.json")); err != nil {
+			t.Fatal(err)
+		}
 		replaceInFile(t, run, runs.VerdictFile, `"index": `, `"index": 9`) // as if the checker chose other proofs
 		former := fileIn(t, run, runs.VerdictFile)
 		for range 2 {
@@ -279,8 +283,21 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 	policies := slices.DeleteFunc(stored(t, "stalemate.yaml"), func(name string) bool { return strings.HasPrefix(name, "testdata") })
 	for _, name := range append(policies, "testdata/stored/d1c24cfc/stalemate.yaml") {
 		run := copyOfRun(t, filepath.Join(filepath.Dir(name), "kraft"))
-		if out, code := stalemate(t, "", "check", run, "--policy", name); code != exitHolds || !strings.Contains(out, "quorum: linearizable") {
-			t.Errorf("%s: exit code %d: %s", name, code, out)
+		// The run's own flags apply too, and may fail it. So look only at the requirements of the policy.
+		out, _ := stalemate(t, "", "check", run, "--policy", name, "--json")
+		v, err := checker.ParseVerdict([]byte(firstJSON(t, out)), run)
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		answers := map[string]checker.Answer{}
+		for _, required := range v.Final.Requirements {
+			if strings.Contains(required.From, "stalemate.yaml:") {
+				answers[required.Name()] = required.Answer
+			}
+		}
+		isBroken := slices.Contains(slices.Collect(maps.Values(answers)), checker.Violated)
+		if isBroken || answers["quorum: linearizable"] != checker.Holds {
+			t.Errorf("%s: %v", name, answers)
 		}
 	}
 }
