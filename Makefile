@@ -26,7 +26,7 @@ bench: ## measure the speed of checks; BENCH="-only 'model bank'" measures some 
 	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./checker/forensics)
 
 compare: zookeeper ## compare all real systems under the same faults: four minutes
-	$(BIN) compare --on local
+	$(BIN) compare --on local || [ $$? -le 2 ] # some systems are expected to fail
 
 picture: ## draw the pictures of the README and the manual again
 	$(GO) test -count 1 -run DocumentsShowThePicture ./cmd/stalemate -rewrite

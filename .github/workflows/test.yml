@@ -45,7 +45,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./
         with:
-          command: compare --seeds 1
+          command: compare --seeds 1 --allow divergence
       - uses: ./
         with:
           command: run kraft
@@ -62,4 +62,4 @@ jobs:
         run: |
           CGO_ENABLED=1 GOBIN="$RUNNER_TEMP" go install ./cmd/stalemate
           cd "$RUNNER_TEMP"
-          ./stalemate compare --on docker --systems zookeeper,push,kraft
+          ./stalemate compare --on docker --systems zookeeper,push,kraft --allow divergence

@@ -81,7 +81,11 @@ func checkAtLevel(binary, file, holds string) checkCommand {
 	if holds == violated {
 		return checkCommand{binary: binary, args: []string{file}, exitCode: 1}
 	}
-	return checkCommand{binary: binary, args: []string{file, "--require", holds}}
+	args := []string{file, "--require", holds}
+	if holds == "at-most-once" { // these histories lose messages, which no level excuses
+		args = append(args, "--allow", "lost-writes")
+	}
+	return checkCommand{binary: binary, args: args}
 }
 
 // checkFiles measures stalemate check from file to verdict. It writes the files into dir, and the largest has 4 GB.

@@ -57,7 +57,7 @@ func (r runner) allAttempts() []attempt {
 // is measured is what readers are told to run.
 func scheduleFlags(root string, b bug) ([]string, error) {
 	if b.schedule == "" {
-		return strings.Fields(b.flags), nil
+		return append(strings.Fields(b.flags), "--faults", "none"), nil
 	}
 	text, err := os.ReadFile(filepath.Join(root, b.scheduleFile()))
 	if err != nil {
