@@ -151,10 +151,10 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 // so it is made only if checkLevelApartFrom can test it by checking the history again.
 func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (causes []checker.Kind) {
 	canRecheck := f.Verdict.MayHide && j.Recheck != nil
-	onlyLags := f.Verdict.Levels[checker.OrderedLag] == checker.Holds
+	mayOnlyLag := f.Verdict.Levels[checker.OrderedLag] != checker.Violated
 	for _, k := range f.Kinds {
 		// If one order explains all reads, only stale ones can keep a history from being linearizable.
-		if k == checker.KindNotLinearizable && onlyLags && !isAllowed(k) {
+		if k == checker.KindNotLinearizable && mayOnlyLag && !isAllowed(k) {
 			k = checker.KindStale
 		}
 		specialCase := slices.IndexFunc(narrowerKinds[k], isAllowed)
@@ -197,6 +197,10 @@ func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *rea
 func whyOtherAnomaliesPossible(v *checker.Verdict, level checker.Level, allowed []checker.Kind) string {
 	if v.IsInDoubt() {
 		return "the run did not go as it should; see the warnings"
+	}
+	isUnexplained := v.AnomalyCounts[checker.KindNotLinearizable] > 0 && !slices.Contains(allowed, checker.KindNotLinearizable)
+	if isUnexplained && level.Implies(checker.Linearizable) && v.Levels[checker.OrderedLag] != checker.Holds {
+		return "it is not known whether one order of the writes explains the reads"
 	}
 	// If reads only lag behind one order of the writes, allowing stale reads is not enough. A client
 	// might also have gone back to an older value, or missed its own write. Each of these two

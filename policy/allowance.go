@@ -105,7 +105,7 @@ func (a Allowance) Covers(kind checker.Kind, system, path string) bool {
 // excuse says why an anomaly that the allowance covers does not count.
 func (a Allowance) excuse() string {
 	switch {
-	case a.Reason == "":
+	case a.Reason == "" && a.Expires.IsZero():
 		return a.String() + " is allowed by --allow"
 	case a.Expires.IsZero():
 		return fmt.Sprintf("%s is allowed: %s", a.Kind, a.Reason)
@@ -115,6 +115,7 @@ func (a Allowance) excuse() string {
 
 var lossKinds = []checker.Kind{
 	checker.KindLost, checker.KindLostCommit, checker.KindLogLost, checker.KindRolledBack, checker.Kind(logs.LostWrite), checker.Kind(logs.OffsetReused),
+	checker.Kind(forensics.LostRecords),
 }
 
 // ShowsLoss reports whether an anomaly of a kind is a lost write.

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -160,22 +159,7 @@ func (j *judge) onKind(r *forensics.Report, k forensics.Kind) Finding {
 		f.Answer = checker.Undecided
 	default:
 		f.Answer, f.Kinds = checker.Violated, []checker.Kind{checker.Kind(k)}
-		f.Excused = j.excuseForKind(k)
+		j.applyAllowances(&f)
 	}
 	return f
-}
-
-// excuseForKind returns why a kind of divergence is allowed, or "". Lost records are lost writes, so the name
-// LostWrites covers them, and the name Divergence does not.
-func (j *judge) excuseForKind(k forensics.Kind) string {
-	noPath := []string{""}
-	if k != forensics.LostRecords {
-		return j.allowanceReasons([]checker.Kind{checker.Kind(k)}, noPath)
-	}
-	onLosses := *j
-	onLosses.allowances = slices.DeleteFunc(slices.Clone(j.allowances), func(a Allowance) bool { return a.Kind == Divergence })
-	return cmp.Or(
-		onLosses.allowanceReasons([]checker.Kind{checker.Kind(k)}, noPath),
-		onLosses.allowanceReasons([]checker.Kind{LostWrites}, noPath),
-	)
 }

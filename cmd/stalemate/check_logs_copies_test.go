@@ -28,7 +28,7 @@ func TestSavedCopiesOfMetadata(t *testing.T) {
 		{"harmless-differences --fail-on divergence", exitHolds, "PASS: one order"},
 		{"unpushed --fail-on divergence", exitUndecided, "item ZooKeeper broker 1 broker 2 class leader of orders-0 2 (epoch 1) 1 1 undecided"},
 		{"unpushed/zookeeper.txt unpushed/kcat-1.txt", exitUndecided, "2 (epoch 1) in ZooKeeper; 1 in broker 1"},
-		{"unpushed-logs", exitHolds, "PASS: ZooKeeper has leader epoch 1 of orders-0 (leader 2), and by these logs that change reached no broker"},
+		{"unpushed-logs", exitUndecided, "UNDECIDED: ZooKeeper has leader epoch 1 of orders-0 (leader 2), and by these logs that change reached no broker"},
 		{"controller-and-brokers --fail-on divergence", exitUndecided, "2 (epoch 5) in controller 1's log; 1 in topics-1.txt and topics-3.txt"},
 		{"set-by-hand.txt", exitUndecided, "set by hand without a new leader epoch"},
 		{"topic-id --fail-on divergence", exitViolated, "item the controller broker 1 broker 2 class topic id of orders"},
@@ -42,7 +42,7 @@ func TestSavedCopiesOfMetadata(t *testing.T) {
 		{"two-snapshots", exitHolds, "snapshot 55, snapshot 70"},
 		{"controller-znode.txt", exitFailed, "save `get /brokers/topics/T/partitions/N/state` for each partition"},
 		{"nonode", exitUndecided, "registration of broker 3 missing"},
-		{"zookeeper-unreachable", exitHolds, "what could be compared, but a copy did not answer"},
+		{"zookeeper-unreachable", exitUndecided, "in place of an answer"},
 		{"lists-differ", exitUndecided, "topic invoices exists missing"},
 		{"list-only.txt", exitUndecided, "missing in a broker via kafka-2:9092"},
 		{"wrapped-differs", exitUndecided, "1001,1003 in topics.txt"},
@@ -66,7 +66,7 @@ func TestUnrecognizedFileBesideSavedCopies(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, code := stalemate(t, "", "check", "all-agree")
-	if code != exitHolds || !strings.Contains(out, "Nothing was understood in "+filepath.Join("all-agree", "kcat-3.txt")) {
+	if code != exitUndecided || !strings.Contains(out, filepath.Join("all-agree", "kcat-3.txt")+"; if that is no saved answer") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
