@@ -27,8 +27,6 @@ import (
 // analysis has the facts about a whole history. Nothing in it is shortened.
 type analysis struct {
 	loss.Found
-	// dualLeader is the first epoch in which two nodes acknowledged writes as leader, or nil.
-	dualLeader *leaders.DualLeader
 	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
 	silentReads []int
 	// doubts say why the history shows less than it seems to, whatever is required.
@@ -39,9 +37,6 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 	a := analysis{Found: losses, silentReads: readpath.ReadsOfSilentPaths(h, d)}
 	if recorded.LacksRealTime(h) { // the doubts compare the times of operations
 		return a
-	}
-	if !d.ValuesAreLeaders { // there the check of the order finds two leaders, since epochs are versions
-		a.dualLeader = leaders.FindDualLeader(h, d.RolesIn(h))
 	}
 	if !recorded.Settled(h) {
 		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
@@ -61,7 +56,7 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 // which reads the levels, comes to the same answer as the promise does.
 func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 	v.Facts = &Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
-	v.decideDualLeader(h, a.dualLeader, o)
+	v.decideDualLeader(h, a.DualLeader, o)
 	v.decideLostAtNextLeader(h, a.Misses, o)
 	v.addProvenLosses(a.Proven)
 	if !recorded.LacksRealTime(h) {
@@ -100,7 +95,7 @@ func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeade
 			Text: why.Text + ": " + strings.Join(xslices.ConvertAll(writes, x.Text), "; "),
 		}
 	} else {
-		why.Text += ", which looks like a split brain; if that number does not change with every election, do not record it as the epoch"
+		why.Text += ", and nothing shows that the first stepped down; to tell, record a new epoch for every election, or when each leader resigns"
 	}
 	for _, path := range h.Paths {
 		hasVerdict := len(v.Paths) == 0 || v.Paths[recorded.PathName(path)] != nil

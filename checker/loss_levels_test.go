@@ -51,6 +51,9 @@ func TestOnlyAConcurrentWriteExcusesAMissingOne(t *testing.T) {
 		{"an element of a list", "1: a txn [[:append x 1]]; 2: b txn [[:append x 2]]; 20s final-reads; a txn [[:r x [1]]]; b txn [[:r x [1]]]", proven, proven},
 		{"a suspicion of concurrent writes", "1: a write x 1; 2: b write x 2; 20s 1: a read x 1; 30s 2: b read x 1", suspected, unknown},
 		{"a suspicion of one client's writes", "1: a write x 1; 1: b write x 2; 20s 1: a read x 1; 30s 2: b read x 1", suspected, suspected},
+		{"a stale last read", "1: write x 1; 1: write x 2; 2: read x 1", unknown, unknown},
+		{"a stale last read during a fault", "1: write x 1; 1: write x 2; start-kill; 2: read x 1", suspected, unknown},
+		{"a stale last read after the writer died", "1: a write x 1; 1: a write x 2; start-kill a; 1s 2: b read x 1; 3s 2: b read x 1", suspected, suspected},
 		{"concurrent transactions", "1: txn [[:w x 1]]; 2: txn [[:w x 2]]; 20s 1: txn [[:r x 1]]; 30s 2: txn [[:r x 1]]", suspected, unknown},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -66,5 +69,28 @@ func TestOnlyAConcurrentWriteExcusesAMissingOne(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAReadIsMatchedWithTheNewestStateThatExplainsIt(t *testing.T) {
+	const lagsOnce = "1: a write x 1; 1: a write x 2; 2: b read x 1; 2: b read x 2; final-reads; 2: a read x 2; 2: b read x 2"
+	for name, start := range map[string]string{
+		"a delete":         "1: a delete key=x; 1: a read x nil; ",
+		"a repeated value": "1: a write x 7; 1: a write x 7; 1: a read x 7; ",
+	} {
+		if got := checkAndStore(t, checker.Options{Promise: checker.OrderedLag}, start+lagsOnce).JudgeLoss(); got.Status != checker.LossNone {
+			t.Errorf("%s: got %+v, want no loss", name, got)
+		}
+	}
+}
+
+func TestAStaleCacheBesideALinearizablePathIsNoLoss(t *testing.T) {
+	// Both leaders write to one database, and each caches only its own writes.
+	v := checkAndStore(t, checker.Options{Promise: checker.None},
+		"a leads epoch=1; a write x 1; a write y 1; b leads epoch=2; b write y 2; a write x 2; a claims",
+		"b read x 2 path=db; b read x 1 path=cache; b write x 3; b read x 3 path=cache",
+		"a read y 2 path=db; a read y 1 path=cache; a read y 2 path=cache; b read x 3 path=db; b read y 2 path=db")
+	if got := v.JudgeLoss(); got.Status == checker.LossSuspected || got.Status == checker.LossProven {
+		t.Errorf("got %+v with the warnings %q, want no suspicion", got, v.Warnings)
 	}
 }

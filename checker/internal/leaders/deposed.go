@@ -18,8 +18,11 @@ type DeposedAtEnd struct {
 }
 
 // FindDeposedAtEnd returns the nodes whose last claim came at least minLength after they had been replaced.
-func FindDeposedAtEnd(h *histories.History, minLength time.Duration) (all []DeposedAtEnd) {
-	terms := h.Terms()
+func FindDeposedAtEnd(h *histories.History, terms []histories.Term, minLength time.Duration) (all []DeposedAtEnd) {
+	type nodeOfKey struct {
+		node string
+		key  histories.Value
+	}
 	hasLaterTerm := map[nodeOfKey]bool{}
 	successors := map[histories.Value]*histories.Term{}
 	for i := len(terms) - 1; i >= 0; i-- {
@@ -31,7 +34,7 @@ func FindDeposedAtEnd(h *histories.History, minLength time.Duration) (all []Depo
 		if !isLast || successor == nil || term.Claimed == nil {
 			continue
 		}
-		hasResigned := term.Resigned != nil && term.Resigned.Position > term.Claimed.Position
+		hasResigned := term.Resigned != nil && term.Resigned.Position >= term.Claimed.Position
 		if !hasResigned && term.Claimed.Earliest-successor.Began.Latest >= int64(minLength) {
 			_, hasEpoch := successor.Epoch.Get()
 			all = append(all, DeposedAtEnd{Term: term, Successor: successor, IsProven: hasEpoch || !h.HasRoleAnswers()})

@@ -1,7 +1,7 @@
 package leaders
 
 import (
-	"cmp"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
@@ -10,112 +10,117 @@ import (
 // An epoch fences a leader only if no other leader has the same one. This file finds two nodes that both acknowledged
 // writes as the leader of one epoch:
 //
-//	n1 leads in epoch 3; write 1 at n1; n2 leads in epoch 3; write 2 at n2
+//	n1 leads in epoch 3; write 1 at n1; n2 leads in epoch 3; write 2 at n2; n1 claims; write 3 at n1
+//
+// An equal number alone proves nothing, because recorders sometimes note an outdated epoch for a new leader. So it
+// takes the last write to prove that both led at once. Without that write the history is suspect, unless n1 is seen to
+// give up its role.
 
 // DualLeader is an epoch in which two nodes acknowledged writes as leader.
 type DualLeader struct {
 	// Key is the key or shard that was led, as verdicts print it. It is empty for the cluster.
 	Key   string
 	Epoch int64
-	// Writes has a write of the first node and one of the second. A further write of the first node may follow.
-	Writes []*histories.Operation
-	// IsProven is false if the epochs come from answers, and the first node took no write after the second. The number may
-	// then count something else than elections, and the lead may have moved in the usual way.
+	// Writes has a write of the first node and one of the second. If IsProven is set, another one of the first follows.
+	Writes   []*histories.Operation
 	IsProven bool
 }
 
-// FindDualLeader returns the first proven DualLeader of a history, or else the first unproven one, or nil.
-func FindDualLeader(h *histories.History, roles *recorded.Roles) *DualLeader {
-	terms := h.Terms()
-	if len(terms) < 2 {
-		return nil
-	}
-	type epochOfKey struct {
-		key   histories.Value
-		epoch int64
-	}
-	const valuesAreLeaders = false
-	scopes := ScopesOfTerms(h, terms, valuesAreLeaders)
-	epochs := newEpochTracker(h, terms)
-	writes := map[epochOfKey][]*histories.Operation{}
-	var unproven *DualLeader
-	var keys []histories.Value
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || op.Node == 0 || !roles.Writes(op) {
+// epochWrite is a write that the leader of a term acknowledged.
+type epochWrite struct {
+	*histories.Operation
+	term *Term
+}
+
+// FindDualLeader returns a proven DualLeader if the history has one, or else a suspected one, or nil.
+func (t *Timeline) FindDualLeader() (suspected *DualLeader) {
+	faults := recorded.Faults(t.history.h)
+	for _, term := range t.Terms.all {
+		isFirstOfSeveral := term.previous == nil && term.next != nil
+		if !isFirstOfSeveral {
 			continue
 		}
-		keys = scopes.appendLedKeys(keys[:0], op)
-		for _, key := range keys {
-			version, isRecorded := epochs.ofLeaderThatServed(op, key)
-			epoch, isLeader := version.Get()
-			earlier := writes[epochOfKey{key, epoch}]
-			if !isLeader || (len(earlier) > 0 && earlier[len(earlier)-1].Node == op.Node) || !scopes.writesUnder(op, key) {
-				continue
-			}
-			// A third leader in turn shows no more than the second did.
-			isReturning := len(earlier) > 1 && earlier[0].Node == op.Node
-			if len(earlier) > 1 && !isReturning {
-				continue
-			}
-			earlier = append(earlier, op)
-			writes[epochOfKey{key, epoch}] = earlier
-			if len(earlier) == 1 {
-				continue
-			}
-			dual := &DualLeader{Epoch: epoch, Writes: earlier, IsProven: isRecorded || isReturning}
-			if !key.IsNil() {
-				dual.Key = h.KeyLabel(key)
-			}
-			if dual.IsProven {
-				return dual
-			}
-			unproven = cmp.Or(unproven, dual)
+		dual := t.findDualLeaderOf(term.node.leadership, faults)
+		if dual != nil && dual.IsProven {
+			return dual
+		}
+		if suspected == nil {
+			suspected = dual
 		}
 	}
-	return unproven
+	return suspected
 }
 
-// epochTracker follows the terms of a history while its operations are visited in order.
-type epochTracker struct {
-	h *histories.History
-	// pending has the terms that have not begun yet.
-	pending []histories.Term
-	// current has the last term of each leadership, and own the last one of each node in it.
-	current map[histories.Value]*histories.Term
-	own     map[nodeOfKey]*histories.Term
-}
-
-// nodeOfKey is a node within one leadership.
-type nodeOfKey struct {
-	node string
-	key  histories.Value
-}
-
-func newEpochTracker(h *histories.History, terms []histories.Term) *epochTracker {
-	return &epochTracker{h: h, pending: terms, current: map[histories.Value]*histories.Term{}, own: map[nodeOfKey]*histories.Term{}}
-}
-
-// ofLeaderThatServed returns the epoch in which the node of an operation led a key when it served the operation. The
-// result is empty if the node was not known to lead. isRecorded is false if the epoch comes from the answer.
-func (e *epochTracker) ofLeaderThatServed(op *histories.Operation, key histories.Value) (epoch histories.Version, isRecorded bool) {
-	for ; len(e.pending) > 0 && e.pending[0].Began.Position < op.Invoked; e.pending = e.pending[1:] {
-		term := &e.pending[0]
-		e.current[term.Key] = term
-		e.own[nodeOfKey{term.Node, term.Key}] = term
+func (t *Timeline) findDualLeaderOf(l *leadership, faults []recorded.Fault) (suspected *DualLeader) {
+	// writers has, for each epoch, the last write of each node that may still have the role. The latest comes last.
+	writers := map[int64][]epochWrite{}
+	for _, ack := range l.acks {
+		term, epoch, isLeader := t.leaderEpochOf(l, ack)
+		if !isLeader {
+			continue
+		}
+		write := epochWrite{ack, term}
+		earlier := writers[epoch]
+		if len(earlier) > 0 && earlier[len(earlier)-1].Node == ack.Node {
+			earlier[len(earlier)-1] = write
+			continue
+		}
+		own := slices.IndexFunc(earlier, func(other epochWrite) bool { return other.Node == ack.Node })
+		for n, rival := range earlier {
+			if n == own {
+				continue
+			}
+			dual := &DualLeader{Key: term.KeyName(), Epoch: epoch, Writes: []*histories.Operation{rival.Operation, ack}}
+			gaveUpAt := rival.gaveUpAt(faults)
+			if own >= 0 && own < n && rival.Precedes(ack) && gaveUpAt > ack.Completed {
+				dual.Writes = slices.Insert(dual.Writes, 0, earlier[own].Operation)
+				dual.IsProven = true
+				return dual
+			}
+			if suspected == nil && gaveUpAt == histories.Open {
+				suspected = dual
+			}
+		}
+		isOutdated := func(other epochWrite) bool { return other.Node == ack.Node || other.gaveUpAt(faults) < ack.Completed }
+		writers[epoch] = append(slices.DeleteFunc(earlier, isOutdated), write)
 	}
-	answer := e.h.RoleAnswerOf(op)
-	if _, hasEpoch := answer.Epoch.Get(); hasEpoch && answer.Role == histories.LeaderRole {
-		return answer.Epoch, false
-	}
-	term := e.own[nodeOfKey{e.h.Nodes[op.Node], key}]
+	return suspected
+}
+
+// leaderEpochOf returns the epoch in which a node acknowledged a write as leader, and that node's last term.
+func (t *Timeline) leaderEpochOf(l *leadership, write *histories.Operation) (_ *Term, epoch int64, isLeader bool) {
+	h := t.history.h
+	term := t.Terms.LastTerm(h.Nodes[write.Node], l.key, write.Completed)
+	answer := h.RoleAnswerOf(write)
 	if term == nil || answer.Role == histories.FollowerRole {
-		return histories.Version{}, false
+		return nil, 0, false
 	}
-	hasResigned := term.Resigned != nil && term.Resigned.Position < op.Completed
-	claimsLater := term.Claimed != nil && term.Claimed.Position > op.Completed
-	if hasResigned || (term != e.current[key] && !claimsLater) { // it may have forwarded the write as a follower
-		return histories.Version{}, false
+	if said, hasSaid := answer.Epoch.Get(); hasSaid && answer.Role == histories.LeaderRole {
+		return term, said, true
 	}
-	return term.Epoch, true
+	// A node that no longer has the role may forward writes.
+	hasResigned := term.Resigned != nil && term.Resigned.Position < write.Completed
+	isCurrent := term.next.recordedAt() > write.Completed
+	claimsLater := term.Claimed != nil && term.Claimed.Position >= write.Completed
+	insists := term.Claimed != nil && term.Claimed.Position > term.next.recordedAt() && term.Resigned == nil
+	epoch, hasEpoch := term.Epoch.Get()
+	if !hasEpoch || hasResigned {
+		return nil, 0, false
+	}
+	isShownByEvents := isCurrent || claimsLater || insists
+	return term, epoch, isShownByEvents || t.Blamer.blameOperation(term.node, write).Deposed == term
+}
+
+// gaveUpAt returns the position at which the node of a write resigned or was killed afterwards, or histories.Open.
+func (w epochWrite) gaveUpAt(faults []recorded.Fault) int32 {
+	position := histories.Open
+	if w.term.Resigned != nil && w.term.Resigned.Position > w.Invoked {
+		position = w.term.Resigned.Position
+	}
+	for i := range faults {
+		if f := &faults[i]; f.Start > w.Invoked && f.Kills() && f.MayHit(w.term.Node) {
+			return min(position, f.Start)
+		}
+	}
+	return position
 }

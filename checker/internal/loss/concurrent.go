@@ -39,7 +39,7 @@ const (
 
 func (s Finder) newConflicts() *conflicts {
 	hasLists := s.model.CollectsElements && s.model.Subject == level.OfTransactions
-	hasLeaders := s.model.ValuesAreLeaders || len(s.h.Terms()) > 0
+	hasLeaders := s.model.ValuesAreLeaders || len(s.terms) > 0
 	return &conflicts{h: s.h, index: s.index(), arePossible: !hasLists && !hasLeaders, successors: map[*written.Write]*histories.Operation{}}
 }
 
@@ -118,21 +118,27 @@ type lackingRead struct {
 	write int32
 }
 
-// decideWithConflicts returns the decision for the levels that allow several orders of the writes. It returns nil if
-// conflicts explain neither the proven nor the suspected losses, so that the usual decision stands.
+// decideWithConflicts returns the decision for the levels that allow several orders of the writes, or nil if the usual
+// decision stands.
+//
+// These levels also let any client read an old state. So without the names of nodes, a read that is only briefly stale
+// raises no suspicion. Most of Jepsen's tests end the reads of some key like that.
 func (s Finder) decideWithConflicts(c *conflicts, found Found) *Decision {
 	isProven := found.Proven.Count != nil && found.Proven.Count.Writes > 0
-	if !c.arePossible || found.Evidence.Order.LostInAnomalies > 0 || (isProven && !c.explainAll(found.Proven)) {
+	hasLeaders := s.model.ValuesAreLeaders || len(s.terms) > 0
+	if hasLeaders || found.Evidence.Order.LostInAnomalies > 0 || (isProven && !c.explainAll(found.Proven)) {
 		return nil
 	}
 	isSuspected := slices.ContainsFunc(found.Misses.Unexplained, func(e *missed.Entry) bool {
-		return signOf(e) != noSign && !c.mayBeNewest(e.Key, e.Read)
+		mayBeOtherReplica := e.Read.Node == 0 && e.IsBrief()
+		return signOf(e) != noSign && !mayBeOtherReplica && !c.mayBeNewest(e.Key, e.Read)
 	})
 	switch {
 	case isProven && isSuspected:
 		return new(suspectedLoss(found.Evidence.Remedy))
 	case isProven, found.Evidence.IsSuspected && !isSuspected:
-		return &Decision{Status: StatusUnknown, Reason: "reads lack acknowledged writes, but concurrent writes may have replaced them", Remedy: setOrLogAdvice}
+		const reason = "reads lack acknowledged writes, which concurrent writes or a brief lag may explain"
+		return &Decision{Status: StatusUnknown, Reason: reason, Remedy: found.Evidence.Remedy}
 	}
 	return nil
 }

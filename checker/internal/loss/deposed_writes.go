@@ -22,7 +22,7 @@ import (
 // suspectWritesOfDeposedLeaders adds that suspicion to the evidence, unless that has another one.
 func (s Finder) suspectWritesOfDeposedLeaders(e *Evidence) {
 	isOtherwiseChecked := s.model.Subject == level.OfMessages || s.model.Subject == level.OfCoordination || s.model.ValuesAreLeaders
-	if isOtherwiseChecked || e.IsSuspected || len(s.h.Terms()) < 2 {
+	if isOtherwiseChecked || e.IsSuspected || len(s.terms) < 2 {
 		return
 	}
 	for _, unfenced := range s.timeline().UnfencedWrites() {

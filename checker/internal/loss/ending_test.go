@@ -48,7 +48,8 @@ func TestAWriteThatTheLastReadsLackMayBeLost(t *testing.T) {
 	)
 	checkEndings(t, map[string]string{
 		"1: a OLD":                                         doubtful,
-		"2: b OLD; 2: b OLD":                               doubtful,
+		"2: b OLD; 9s 2: b OLD":                            doubtful,
+		"2: b OLD; 2: b OLD":                               plain,
 		"start-kill a; 2: b OLD":                           doubtful,
 		"1: a FRESH; start-kill a; 2: b OLD":               doubtful,
 		"1: a FRESH path=x; start-kill a; 2: b OLD path=y": doubtful,

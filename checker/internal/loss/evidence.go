@@ -121,11 +121,13 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	// Choose the strongest sign. A node that shows changes of leader may be only a cache of the store.
 	scopes := leaders.ScopesOf(s.h, s.model.ValuesAreLeaders)
 	var wentOn, atEnd, first *missed.Entry
+	endsStale := false
 	for _, entry := range misses.Unexplained {
 		first = cmp.Or(first, entry)
 		if scopes.NamesLeaders(entry.Read) {
 			continue
 		}
+		endsStale = endsStale || (entry.Next == nil && !entry.MayBeFresh())
 		switch signOf(entry) {
 		case noSign:
 		case wentOnWithoutWrite:
@@ -150,7 +152,7 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	}
 	e.IsOnlyAtEnd = lost.unproven == nil && wentOn == nil
 	e.IsSuspected = !e.IsOnlyAtEnd || atEnd != nil
-	isLastRead := (e.IsOnlyAtEnd && atEnd != nil) || (wentOn != nil && wentOn.Next == nil && !s.model.ValuesAreLeaders)
+	isLastRead := (e.IsOnlyAtEnd && endsStale) || (wentOn != nil && wentOn.Next == nil && !s.model.ValuesAreLeaders)
 	if isLastRead && recorded.FinalReads(s.h) == histories.Open {
 		e.Remedy = finalReadsAdvice
 	}
@@ -162,7 +164,8 @@ type sign int
 
 const (
 	noSign sign = iota
-	// endedWithoutWrite means that the last read of a node lacked the write.
+	// endedWithoutWrite means that the last read of a node lacked the write, after a failure or for seconds. Any
+	// history of a replicated store may end with a read that is only slightly stale.
 	endedWithoutWrite
 	// wentOnWithoutWrite means that a node took the write back, or took over without it.
 	wentOnWithoutWrite
@@ -175,7 +178,7 @@ func signOf(e *missed.Entry) sign {
 		return noSign
 	case e.WentBack(), tookOver:
 		return wentOnWithoutWrite
-	case e.Next == nil:
+	case e.Next == nil && (e.IsEndangered || !e.IsBrief()):
 		return endedWithoutWrite
 	}
 	return noSign

@@ -29,6 +29,7 @@ type Finder struct {
 	// maxLag is for how long a node may have been behind when the history ends.
 	maxLag time.Duration
 	// Find sets these.
+	terms  []histories.Term
 	record record
 	stale  *foundStale
 }
@@ -71,6 +72,8 @@ type Found struct {
 	WithConflicts *Decision
 	// LastingLags has the nodes that had been behind, or deposed, for too long when the history ended.
 	LastingLags []LastingLag
+	// DualLeader is an epoch in which two leaders acknowledged writes, so that either may lose the other's. It may be nil.
+	DualLeader *leaders.DualLeader
 }
 
 // Checked is what the checks of the levels pass on, besides their answers.
@@ -96,6 +99,7 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	if recorded.LacksRealTime(s.h) { // all steps compare the times of operations
 		return found
 	}
+	s.terms = s.h.Terms()
 	s.record = s.newRecord(order, log)
 	s.stale = newFoundStale(s.h, checked.Stale)
 	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
@@ -112,6 +116,9 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	conflicts := s.newConflicts()
 	found.WithConflicts = s.decideWithConflicts(conflicts, found)
 	found.LastingLags = s.findLastingLags(conflicts, found)
+	if !s.model.ValuesAreLeaders && len(s.terms) > 1 { // if values are leaders, the check of the order compares their epochs
+		found.DualLeader = s.timeline().FindDualLeader()
+	}
 	return found
 }
 

@@ -66,7 +66,7 @@ func (s Finder) newLagFinder() lagFinder {
 
 // findLastingLags returns the worst lag of each node on each path. The proven ones come first, and then the longest.
 func (s Finder) findLastingLags(c *conflicts, found Found) []LastingLag {
-	deposed := leaders.FindDeposedAtEnd(s.h, s.maxLag)
+	deposed := leaders.FindDeposedAtEnd(s.h, s.terms, s.maxLag)
 	if len(found.Misses.LongStale)+len(deposed) == 0 {
 		return nil
 	}

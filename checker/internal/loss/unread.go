@@ -63,7 +63,7 @@ func (s Finder) failoverPositions() (positions []int32) {
 		}
 	}
 	leaders := map[histories.Value]string{}
-	for _, term := range s.h.Terms() {
+	for _, term := range s.terms {
 		if previous, exists := leaders[term.Key]; exists && previous != term.Node {
 			positions = append(positions, term.Began.Position)
 		}

@@ -70,6 +70,9 @@ type Entry struct {
 	Reader leaders.Succession
 	// WritesOn is set if that node acknowledged a later write before it showed another state.
 	WritesOn bool
+	// IsEndangered is set if something but the reads themselves suggests that the write may be gone: its holder failed or
+	// was replaced before them, or is the reader.
+	IsEndangered bool
 	// IsOnlyCached is set if the reads came from a cache, and a linearizable path shows that the store had the write.
 	IsOnlyCached bool
 	// Lost has the writes that are gone, some perhaps twice.
@@ -90,6 +93,9 @@ func (e *Entry) MayBeFresh() bool {
 	source := e.source.sourceOf(e.Read)
 	return source != nil && !source.Precedes(e.Write()) && !e.source.certainlyLacks(e.Read, e.Lacked[0])
 }
+
+// IsBrief reports whether the reader is known to have been behind only for as long as a slow node may be.
+func (e *Entry) IsBrief() bool { return e.lag() < longLag }
 
 // WentBack reports whether the reader had certainly returned a newer state before. Had alone does not show that if
 // values repeat, since the order that was found may match the two reads with other writes than they returned.

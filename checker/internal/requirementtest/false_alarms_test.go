@@ -1,0 +1,148 @@
+package requirementtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+)
+
+// These limit the healthy stores that do not pass if only ordered lag is required. A history without roles and final
+// reads may end right after a failover, and then rightly leaves a loss suspected.
+const (
+	maxFalseAlarmPercent             = 2
+	maxAlarmPercentWithoutFinalReads = 10
+)
+
+// alarmOf returns why a verdict does not pass under ordered lag without any further flag, or "" if it passes.
+func alarmOf(v *checker.Verdict) string {
+	switch status := v.JudgeLossUnder(checker.OrderedLag).Status; {
+	case v.Answer() != checker.Holds:
+		return "ordered lag is " + string(v.Answer())
+	case status == checker.LossProven, status == checker.LossSuspected:
+		return "a loss is " + string(status)
+	case len(v.KnownFacts().LastingLags) > 0:
+		return "a lag lasts"
+	}
+	return ""
+}
+
+// falseAlarms counts the healthy stores that were checked, and keeps those that did not pass.
+type falseAlarms struct {
+	checked, count int
+	byKind         failures
+}
+
+func (f *falseAlarms) add(v *checker.Verdict, history fmt.Stringer) {
+	f.checked++
+	if alarm := alarmOf(v); alarm != "" {
+		f.count++
+		f.byKind[alarm] = append(f.byKind[alarm], history.String())
+	}
+}
+
+func (f *falseAlarms) requireAtMost(t *testing.T, percent int) {
+	t.Helper()
+	t.Logf("%d of %d healthy stores do not pass", f.count, f.checked)
+	if f.checked == 0 || 100*(f.count-1) > percent*f.checked { // a small sample may have one more
+		t.Errorf("more than %d %% of the healthy stores do not pass", percent)
+		f.byKind.logCounts(t)
+	}
+}
+
+func TestHealthyStoresRaiseFewAlarms(t *testing.T) {
+	t.Parallel()
+	// A plain store has unique values, and its history has roles and final reads.
+	t.Run("plain", func(t *testing.T) {
+		alarms := falseAlarms{byKind: failures{}}
+		for seed := range uint64(scale.Count(t, runsInFull)) {
+			run := asyncstore.Simulate(seed)
+			evidence := run.Recorded
+			evidence.Roles = true
+			evidence.FinalReads = true
+			if story := run.Render(evidence); story.IsHealthy && !run.RepeatedValues {
+				c := newTrial(t, seed, story)
+				alarms.add(c.verdict, c)
+			}
+		}
+		alarms.requireAtMost(t, maxFalseAlarmPercent)
+	})
+	t.Run("any evidence", func(t *testing.T) {
+		alarms := falseAlarms{byKind: failures{}}
+		for seed := range uint64(scale.Count(t, runsInFull)) {
+			run := asyncstore.Simulate(seed)
+			if story := run.Render(run.Recorded); story.IsHealthy {
+				c := newTrial(t, seed, story)
+				alarms.add(c.verdict, c)
+			}
+		}
+		alarms.requireAtMost(t, maxAlarmPercentWithoutFinalReads)
+	})
+	t.Run("with a failover", func(t *testing.T) {
+		alarms := falseAlarms{byKind: failures{}}
+		for seed := range uint64(scale.Count(t, runsInFull)) {
+			if r := simulateStore(seed); r.isHealthy {
+				alarms.add(r.checkOrderedLag(t), r)
+			}
+		}
+		alarms.requireAtMost(t, maxFalseAlarmPercent)
+	})
+	t.Run("steady lag and five values", func(t *testing.T) {
+		alarms := falseAlarms{byKind: failures{}}
+		for seed := range uint64(scale.Count(t, runsInFull/10)) {
+			r := simulateSteadyLag(seed)
+			alarms.add(r.checkOrderedLag(t), r)
+		}
+		alarms.requireAtMost(t, maxFalseAlarmPercent)
+	})
+}
+
+func (r *recording) checkOrderedLag(t *testing.T) *checker.Verdict {
+	t.Helper()
+	verdict, err := checker.Check(script.History(t, r.steps...), checker.Options{Promise: checker.OrderedLag})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, r)
+	}
+	return verdict
+}
+
+// simulateSteadyLag records Jepsen's usual test of a register, with five values, a fault and no names of nodes. Every
+// read returns the value of half a second ago.
+func simulateSteadyLag(seed uint64) *recording {
+	const lagMS = 500
+	random := rand.New(rand.NewPCG(seed, 2))
+	r := &recording{about: fmt.Sprint("steady lag ", seed)}
+	type write struct{ at, value int }
+	var pending []write
+	visible := "nil"
+	now := 0
+	read := func(client int) {
+		for ; len(pending) > 0 && pending[0].at+lagMS <= now; pending = pending[1:] {
+			visible = fmt.Sprint(pending[0].value)
+		}
+		r.record(now, "%d: read %s", client, visible)
+	}
+	clients := 2 + random.IntN(4)
+	operations := 30 + random.IntN(100)
+	for i := range operations {
+		now += 20 + random.IntN(130)
+		switch {
+		case i == operations/3:
+			r.record(now, "start-partition")
+		case i == 2*operations/3:
+			r.record(now, "stop-partition")
+		case chance(random, 40):
+			pending = append(pending, write{at: now, value: random.IntN(5)})
+			r.record(now, "%d: write %d", random.IntN(clients), pending[len(pending)-1].value)
+		default:
+			read(random.IntN(clients))
+		}
+	}
+	now += 2 * lagMS
+	read(0)
+	return r
+}
