@@ -38,7 +38,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	if h.Instances() != nil {
 		v, err := checkElection(h, o)
 		if err == nil {
-			v.doubtInconclusiveLog(h)
+			v.doubtMissingEvidence(h)
 		}
 		return v, err
 	}
@@ -109,7 +109,11 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		v.verifyOutages(h, d)
 		v.verifyLeaders(h, d, o.forChecks(), state, replay)
 	}
-	v.doubtInconclusiveLog(h)
+
+	// 7. Ask whether the history could have failed, and whether all of it was checked.
+	v.Facts.NothingTested = v.whyNothingTested(h, d, &o, state)
+	v.doubtUnansweredFinalReads(h, d)
+	v.doubtMissingEvidence(h)
 	v.setHolds()
 	return v, nil
 }

@@ -20,8 +20,8 @@ const minFailedReadsOfBrokenPath = 10
 //	read on get     ok, 1
 //	read on quorum  fail
 //
-// A silent path gets a warning. If it is broken, and the options require a level or a limit on
-// staleness of it, the promise is undecided. silentReads is the result of ReadsOfSilentPaths.
+// A silent path gets a warning. If it is broken, the promise is undecided, unless the options require
+// the level None of it and set no limit on staleness. silentReads is the result of ReadsOfSilentPaths.
 func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
 	for path, failed := range silentReads {
 		name := h.Paths[path]
@@ -35,7 +35,7 @@ func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *
 		} else {
 			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
 		}
-		hasRequirement := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
+		hasRequirement := cmp.Or(o.Promises[name], o.Promise, Linearizable) != None || o.MaxStaleness > 0
 		if broken && hasRequirement {
 			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
 			v.Warn(CodePromiseUntested, text)

@@ -32,6 +32,13 @@ func TestFinalReadsAgreeWithTheDefinition(t *testing.T) {
 		if v == nil {
 			return
 		}
+		// The definition is also met if no read follows the event, but such a history must not pass.
+		isFinalRead := func(op histories.Operation) bool { return op.F == histories.Read && op.Invoked > int32(at) }
+		lacksFinalAnswer := v.IsInDoubt() && v.Warns(checker.CodeNoFinalAnswer)
+		isAnsweredFinalRead := func(op histories.Operation) bool { return isFinalRead(op) && op.IsAnswered() }
+		if lacksFinalAnswer && !slices.ContainsFunc(h.Operations, isAnsweredFinalRead) {
+			return
+		}
 		for p, v := range byPath(h, v) {
 			answers[v.Kept]++
 			stuck += v.AnomalyCounts[checker.KindStuck]

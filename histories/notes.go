@@ -4,25 +4,47 @@ package histories
 // stay the same from release to release. Texts may change.
 type Code string
 
-// The codes of warnings about reading a history. The codes for checks and runs are in package
-// checker.
+// Doubts about reading a history. A check of such a history may fail, but does not pass. The codes for checks and runs
+// are in package checker.
 const (
-	CodeCutOff        Code = "cut-off"        // The file ends early, or may have been cut off. Everything before the cut was read.
-	CodeMiscounted    Code = "miscounted"     // The closing line of the file gives another number of events than the file has.
-	CodeNoProcess     Code = "no-process"     // No event names a process, so all events count as those of one client.
-	CodeLooksKeyed    Code = "looks-keyed"    // Every value looks like a pair of a key and a value.
-	CodeTimeBackwards Code = "time-backwards" // Some timestamps run backwards. The order of the events was used instead.
-	CodeProcessReused Code = "process-reused" // A process went on after an unknown outcome. From there it counts as a new process.
-	CodeOtherAnswer   Code = "other-answer"   // A write completed with another value than it was invoked with. The invoked value counts as written.
-	CodeStrayInfo     Code = "stray-info"     // A process reported an unknown outcome although it had invoked nothing. The event was ignored.
-	CodeNotFinal      Code = "not-final"      // Some reads are marked as final, but count as ordinary reads because ordinary reads follow them.
-	// CodeNoRealTime marks a history in which only the order of each client's own operations is
-	// known. Checks then cannot decide a consistency level that depends on real time, such as
-	// linearizability.
-	CodeNoRealTime Code = "no-real-time"
-	// CodeInconclusiveLog marks a history whose source shows a sign of a fault that no event can
-	// express. A check of it may fail, but never passes.
+	// CodeTruncated marks a file that ends in the middle of an event, a list or its compressed data. Everything before
+	// the cut was read.
+	CodeTruncated Code = "truncated"
+	// CodeMiscounted marks a file whose closing line gives another number of events than the file has.
+	CodeMiscounted Code = "miscounted"
+	// CodeInconclusiveLog marks a history whose source shows a sign of a fault that no event can express.
 	CodeInconclusiveLog Code = "inconclusive-log"
+)
+
+// Warnings about reading a history. Each comment says why a pass is right despite the warning.
+const (
+	// CodeCutOff marks a file without a closing line or a last line end, which may have been cut off between two events.
+	// A pass stands, because all of the file was read, and most tools write complete files in this way.
+	CodeCutOff Code = "cut-off"
+	// CodeNoProcess marks a history in which no event names a process, so that all count as those of one client. A pass
+	// stands, because that demands more of the order of the operations, and not less.
+	CodeNoProcess Code = "no-process"
+	// CodeLooksKeyed marks a history in which every value looks like a pair of a key and a value. A pass stands, because
+	// every operation was checked, in the way that the text names. Jepsen writes its keys like this.
+	CodeLooksKeyed Code = "looks-keyed"
+	// CodeTimeBackwards marks a history in which some timestamps run backwards, so the order of the events was used. A pass
+	// stands, because clients that share a file cause small inversions, and times that contradict the order are refused.
+	CodeTimeBackwards Code = "time-backwards"
+	// CodeProcessReused marks a process that went on after an unknown outcome, and counts as a new one from there. A pass
+	// stands, because its earlier request may still take effect, so no system promises an order across that point.
+	CodeProcessReused Code = "process-reused"
+	// CodeOtherAnswer marks a write that completed with another value than it was invoked with. A pass stands, because the
+	// reads agree with the invoked value, so the other was only a response such as "OK".
+	CodeOtherAnswer Code = "other-answer"
+	// CodeStrayInfo marks an unknown outcome that was ignored, since its process had invoked nothing. A pass stands, because
+	// an operation of unknown outcome can only explain a read, and never contradict one.
+	CodeStrayInfo Code = "stray-info"
+	// CodeNotFinal marks final reads that count as ordinary ones, since ordinary reads follow them. A pass stands, because
+	// they were checked like any read, and the later reads show the newer state.
+	CodeNotFinal Code = "not-final"
+	// CodeNoRealTime marks a history in which only the order of each client's own operations is known. A pass stands,
+	// because levels that depend on real time, such as linearizability, are undecided, and the others do not need it.
+	CodeNoRealTime Code = "no-real-time"
 )
 
 // A Note is a warning or a doubt, with its code. A doubt is a reason why a pass cannot be trusted.

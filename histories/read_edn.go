@@ -20,7 +20,7 @@ func readEDN(w *window, s *stream) (ending, error) {
 				continue
 			}
 			if len(closers) > 0 {
-				end.warn(CodeCutOff, fmt.Sprintf("the text ends before the %q that closes the history; everything before was read", closers[len(closers)-1]))
+				end.warn(CodeTruncated, fmt.Sprintf("the text ends before the %q that closes the history; everything before was read", closers[len(closers)-1]))
 				return end, nil
 			}
 			end.whole = wrapped
@@ -51,7 +51,7 @@ func readEDN(w *window, s *stream) (ending, error) {
 				return end, err
 			}
 		case isCut(err):
-			end.warn(CodeCutOff, cutWarning)
+			end.warn(CodeTruncated, cutWarning)
 			return end, nil
 		default:
 			return end, w.inputError(err)

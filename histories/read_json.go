@@ -94,7 +94,7 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 				continue
 			}
 			if state == opened || state == item || state == comma {
-				end.warn(CodeCutOff, "the text ends before the ']' that closes the history; everything before was read")
+				end.warn(CodeTruncated, "the text ends before the ']' that closes the history; everything before was read")
 			}
 			if end.whole = state == closed; closing >= 0 && closing != events {
 				end.warn(CodeMiscounted, miscounted(closing, events))
@@ -162,7 +162,7 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 				return end, err
 			}
 		case isCut(err):
-			end.warn(CodeCutOff, cutWarning)
+			end.warn(CodeTruncated, cutWarning)
 			return end, nil
 		default:
 			return end, w.inputError(err)

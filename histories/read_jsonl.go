@@ -160,7 +160,7 @@ func (t *lineTaker) ending() (end ending, err error) {
 	case t.err != nil:
 		return end, t.err
 	case t.cut:
-		end.warn(CodeCutOff, cutWarning)
+		end.warn(CodeTruncated, cutWarning)
 	case t.closing < 0:
 		end.warn(CodeCutOff, "there is no closing line, so the history may be cut off; everything found was read")
 	case t.closing != t.events:

@@ -37,7 +37,6 @@ func readText(w *window, s *stream) (ending, error) {
 				return end, nil
 			}
 			n = len(rest)
-			end.warn(CodeCutOff, "the last line has no line end, so it may be cut off")
 		}
 		next := w.pos + min(n+1, len(rest))
 		line := bytes.TrimSpace(rest[:n])
@@ -49,9 +48,13 @@ func readText(w *window, s *stream) (ending, error) {
 		if err == nil && !found {
 			err = where.other(line, w.line, prose != nil)
 		}
-		if err != nil && w.eof && n == len(rest) {
-			end.warn(CodeCutOff, cutWarning)
+		lacksLineEnd := n == len(rest)
+		if lacksLineEnd && err != nil {
+			end.warn(CodeTruncated, cutWarning)
 			return end, nil
+		}
+		if lacksLineEnd {
+			end.warn(CodeCutOff, "the last line has no line end, so it may be cut off")
 		}
 		switch {
 		case err != nil:

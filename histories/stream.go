@@ -53,7 +53,7 @@ func (end *ending) warn(code Code, text string) { end.notes = append(end.notes, 
 func (end *ending) of(src *Plaintext) {
 	if src.cut {
 		end.whole = false
-		end.warn(CodeCutOff, "the compressed file is cut off; everything before the cut was read")
+		end.warn(CodeTruncated, "the compressed file is cut off; everything before the cut was read")
 	}
 }
 

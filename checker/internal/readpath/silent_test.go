@@ -33,7 +33,8 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			{outcomes: nine + "info", limit: time.Second, want: checker.Undecided, code: checker.CodePromiseUntested},
 			{outcomes: nine, promise: checker.Linearizable, want: checker.Holds, code: checker.CodePathUntested},
 			{outcomes: nine + "info", promise: checker.None, want: checker.Holds, code: checker.CodePathUntested},
-			{outcomes: nine + "fail", want: checker.Holds, code: checker.CodePathUntested},
+			{outcomes: nine + "fail", want: checker.Undecided, code: checker.CodePromiseUntested}, // the default level
+			{outcomes: nine + "fail", ofAll: checker.None, want: checker.Holds, code: checker.CodePathUntested},
 			{outcomes: "fail ok fail", promise: checker.Linearizable, want: checker.Holds},
 			{outcomes: "", promise: checker.Linearizable, want: checker.Holds},
 			{outcomes: "fail", promise: checker.Linearizable, only: []string{"get"}, want: checker.Holds},

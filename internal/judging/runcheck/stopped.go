@@ -9,7 +9,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
@@ -21,7 +23,7 @@ import (
 // returned at 4 s. Either the fault missed some of n1's processes, or the history names the wrong
 // node. In both cases the fault has not tested what it claims.
 //
-// stoppedNodeDoubts applies this check to our own runs, and WarnOfPausedAnswers to the user's
+// stoppedNodeDoubts applies this check to our own runs, and doubtWritesAtStoppedNodes to the user's
 // history files. Both use findActivityWhileStopped.
 
 // stopGracePeriod is how long a node may take to stop after its fault is in force, including the
@@ -54,7 +56,7 @@ func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested)
 	if info.Deployment != string(systems.Connected) || isInContainers(info) {
 		traits |= histories.Kills
 	}
-	for i, why := range findActivityWhileStopped(h, traits, needsNode) {
+	for i, why := range findActivityWhileStopped(h, stoppedPeriodInRun(traits), needsNode) {
 		if why == "" {
 			continue
 		}
@@ -69,17 +71,51 @@ func isInContainers(info *runs.Info) bool {
 	return info.Settings["compose"] != "" || info.Settings["containers"] != ""
 }
 
-// WarnOfPausedAnswers adds a warning to v if a paused node acknowledged writes. It is for a history
+// WarnOfPausedAnswers calls DoubtRecordedFaults.
+func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) { DoubtRecordedFaults(h, v) }
+
+// doubtWritesAtStoppedNodes adds a doubt to v if a paused or dead node acknowledged writes. It is for a history
 // that does not come from a run. Without a run's settings, we do not know which reads may come from
-// a cache, or whether killed nodes stay down. So only writes and pauses count.
-func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) {
+// a cache, so only writes count.
+func doubtWritesAtStoppedNodes(h *histories.History, v *checker.Verdict) {
 	if slices.Contains(modelsWithUnreliableNode, v.Model) {
 		return
 	}
-	found := findActivityWhileStopped(h, histories.Pauses, func(op *histories.Operation) bool { return op.F == histories.Write })
+	named := xslices.ConvertAll(h.Functions, functions.Named)
+	isWrite := func(op *histories.Operation) bool { return named[op.F].Writes() }
+	found := findActivityWhileStopped(h, stoppedPeriodInLog, isWrite)
 	if i := slices.IndexFunc(found, func(why string) bool { return why != "" }); i >= 0 {
-		v.Warn(checker.CodeFaultLeaked, notStoppedNote(h.FaultSpans()[i].Name, found[i]).Text)
+		note := notStoppedNote(h.FaultSpans()[i].Name, found[i])
+		v.Doubt(note.Code, note.Text)
 	}
+}
+
+// A stoppedPeriod returns the times between which the targets of a fault must have been stopped. ok is false if the
+// fault stops no node, or if it is not known when.
+type stoppedPeriod func(f *histories.FaultSpan) (from, to int64, ok bool)
+
+// stoppedPeriodInRun is the stoppedPeriod of the faults that declare one of the given traits.
+func stoppedPeriodInRun(traits histories.Traits) stoppedPeriod {
+	return func(f *histories.FaultSpan) (from, to int64, ok bool) {
+		isOurs := f.Declared && builtInFaultNames()[f.Name] // we do not know what a user's own command did
+		// Leave out the time that it took to inject the fault (Beginning) and to undo it (Healing).
+		return f.From + f.Beginning + stopGracePeriod, f.To - f.Healing, isOurs && f.Traits.Any(traits) && isPlainStop(f)
+	}
+}
+
+// stoppedPeriodInLog is the stoppedPeriod of a history that does not come from a run. A script may record a kill long
+// before the process is gone, and its end long after the restart. So unless a fault is a declared pause, only the middle
+// half of its time counts. A fault without a recorded end does not count then, since a supervisor may have ended it.
+func stoppedPeriodInLog(f *histories.FaultSpan) (from, to int64, ok bool) {
+	from, to, isDeclaredPause := stoppedPeriodInRun(histories.Pauses)(f)
+	if isDeclaredPause {
+		return from, to, true
+	}
+	margin := (to - from) / 4
+	// A name such as kill-compaction has the same guessed traits, and need not stop the node.
+	hasKnownName := builtInFaultNames()[f.Name] || f.Name == "kill" || f.Name == "pause"
+	stopsNodes := hasKnownName && f.Traits.Any(histories.Pauses|histories.Kills) && isPlainStop(f)
+	return from + margin, to - margin, stopsNodes && f.To != histories.OpenTime
 }
 
 func notStoppedNote(fault, why string) checker.Note {
@@ -90,12 +126,13 @@ func notStoppedNote(fault, why string) checker.Note {
 // findActivityWhileStopped returns one text for each fault in h.FaultSpans. The text says how many
 // operations a target of the fault completed while it should have been stopped. It is empty if
 // there were none. isEvidence selects the operations that count.
-func findActivityWhileStopped(h *histories.History, traits histories.Traits, isEvidence func(*histories.Operation) bool) []string {
+func findActivityWhileStopped(h *histories.History, period stoppedPeriod, isEvidence func(*histories.Operation) bool) []string {
 	faults := h.FaultSpans()
 	work := h.Work()
 	found := make([]string, len(faults))
 	for i, f := range faults {
-		if !f.Traits.Any(traits) || !hasKnownEffect(&f) {
+		from, to, ok := period(&f)
+		if !ok {
 			continue
 		}
 		state := "dead"
@@ -103,9 +140,6 @@ func findActivityWhileStopped(h *histories.History, traits histories.Traits, isE
 			state = "paused"
 		}
 		for _, node := range f.Targets {
-			// Leave out the time that it took to inject the fault (Beginning) and to undo it (Healing).
-			from := f.From + f.Beginning + stopGracePeriod
-			to := f.To - f.Healing
 			numCompleted := countAnswersBetween(h, node, from, to, isEvidence) + countWorkBetween(work, node, from, to)
 			if numCompleted > 0 && !mayHaveRevived(faults, i, node) {
 				found[i] = fmt.Sprintf("%s was %s from %s on, but completed %s in that time", node, state, timetext.Time(time.Duration(f.From+f.Beginning)), english.Count(numCompleted, "operation"))
@@ -115,18 +149,9 @@ func findActivityWhileStopped(h *histories.History, traits histories.Traits, isE
 	return found
 }
 
-// hasKnownEffect reports whether we can rely on a fault's traits and times to say when its targets
-// were stopped.
-func hasKnownEffect(f *histories.FaultSpan) bool {
-	switch {
-	case !f.Declared: // the traits were only guessed from the fault's name
-		return false
-	case f.Traits.Any(histories.Removes): // the targets also leave the cluster, so it is no plain stop
-		return false
-	case f.Failed, f.From == histories.UnknownTime: // it never began, or we do not know when
-		return false
-	}
-	return builtInFaultNames()[f.Name] // we do not know what a user's own command did
+// isPlainStop reports whether a fault began at a known time, and left its targets in the cluster.
+func isPlainStop(f *histories.FaultSpan) bool {
+	return !f.Traits.Any(histories.Removes) && !f.Failed && f.From != histories.UnknownTime
 }
 
 var builtInFaultNames = sync.OnceValue(func() map[string]bool {

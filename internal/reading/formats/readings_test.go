@@ -156,7 +156,7 @@ func TestAPipeIsReadAgainWithItsCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := read(convert.Options{}, packed.String())
-	if err != nil || len(got.History.Operations) != 30_000 || !slices.ContainsFunc(got.History.Notes, func(n histories.Note) bool { return n.Code == histories.CodeCutOff }) {
+	if err != nil || len(got.History.Operations) != 30_000 || !slices.ContainsFunc(got.History.Notes, func(n histories.Note) bool { return n.Code == histories.CodeTruncated }) {
 		t.Fatalf("got %v, %v", got.Notes, err)
 	}
 }

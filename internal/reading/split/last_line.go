@@ -4,18 +4,49 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // A program that is killed may leave half a line. JSON shows that by its syntax, but a row of a table or a line of
-// logfmt may look complete. So the only sign is that the line has no end, which some editors leave out too.
+// logfmt may look complete. Such a line has no end, but some editors leave that out too. So it counts as cut off only
+// if it also cannot be read, or lacks its last fields.
 
 // A lineCounter counts the lines that are read through it.
 type lineCounter struct {
 	io.Reader
 	complete int
 	isInLine bool
+	// shortLine is the number of the latest line whose record seemed to lack its last fields, or 0.
+	shortLine int
+}
+
+// watchRecords returns a function that passes records on to take, and sets shortLine. A record is short if it ends
+// in a field, or a part of a field's name, that earlier records have but never end in. Such a record can still be
+// read. Without its end time, for example, a stale read would count as one that never returned.
+func (c *lineCounter) watchRecords(take func(Record) error) func(Record) error {
+	var longest []histories.Field
+	lastNames := map[string]bool{}
+	previousName := "" // saves most lookups
+	return func(rec Record) error {
+		if len(rec.Fields) == 0 {
+			return take(rec)
+		}
+		name := rec.Fields[len(rec.Fields)-1].Name
+		if name != previousName && !lastNames[name] {
+			lastNames[name] = true
+			if slices.ContainsFunc(longest, func(f histories.Field) bool { return strings.HasPrefix(f.Name, name) }) {
+				c.shortLine = rec.Line
+			}
+		}
+		previousName = name
+		if len(rec.Fields) > len(longest) {
+			longest = slices.Clone(rec.Fields)
+		}
+		return take(rec)
+	}
 }
 
 func (c *lineCounter) Read(into []byte) (int, error) {
@@ -33,9 +64,22 @@ func (c *lineCounter) noteOpenLine(summary *Summary, cutLine int) {
 		return
 	}
 	summary.OpenLine = c.complete + 1
-	text := fmt.Sprintf("line %d has no line end, so it may be cut off; if it is, remove it", summary.OpenLine)
-	if cutLine > 0 {
-		text = fmt.Sprintf("line %d has no line end and cannot be read, so it is left out as cut off", cutLine)
+	note := histories.Note{Code: histories.CodeCutOff, Text: fmt.Sprintf("line %d has no line end, so it may be cut off; if it is, remove it", summary.OpenLine)}
+	switch {
+	case c.shortLine == summary.OpenLine:
+		note = histories.Note{Code: histories.CodeTruncated, Text: fmt.Sprintf("line %d has no line end and lacks its last fields, so it is cut off", summary.OpenLine)}
+	case cutLine > 0:
+		note = histories.Note{Code: histories.CodeTruncated, Text: fmt.Sprintf("line %d has no line end and cannot be read, so it is left out as cut off", cutLine)}
 	}
-	summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeCutOff, Text: text})
+	summary.Notes = append(summary.Notes, note)
+}
+
+// noteCutArchive adds to a summary that the compressed file ends early, unless the summary says so already. A parser
+// that reads through a filter, such as the one for a collector's prefixes, sees only an ordinary end.
+func noteCutArchive(t Text, summary *Summary) {
+	isTruncated := func(n histories.Note) bool { return n.Code == histories.CodeTruncated }
+	if t.IsCut() && !slices.ContainsFunc(summary.Notes, isTruncated) {
+		summary.IsWhole = false
+		summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeTruncated, Text: "the compressed file is cut off; everything before the cut was read"})
+	}
 }

@@ -77,6 +77,7 @@ func (s Splitter) Split(t Text) (Summary, error) {
 	s.Take = ahead.add
 	s.Opens = ahead.opensField
 	summary, err := s.splitCollected(t)
+	noteCutArchive(t, &summary)
 	return summary, cmp.Or(ahead.finish(), err) // the receiver's error is about an earlier line
 }
 
@@ -96,10 +97,12 @@ func (s Splitter) splitByFormat(t Text) (Summary, error) {
 		return Summary{}, t.errorAt(header.line+1, "expected at most %d lines above the header, found %d", maxTitleLines, header.line)
 	case isTable:
 		summary := Summary{Format: "csv"}
+		s.Take = lines.watchRecords(s.Take)
 		err := s.splitRows(t, lines, header, &summary)
 		lines.noteOpenLine(&summary, s.CutLine)
 		return summary, err
 	case s.Format == histories.Auto && !s.CSV && style != notLogfmt:
+		s.Take = lines.watchRecords(s.Take)
 		summary, err := s.splitLogfmt(t, lines, style)
 		lines.noteOpenLine(&summary, s.CutLine)
 		return summary, err
@@ -141,9 +144,6 @@ func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	summary.Format = scanned.Format.String()
 	summary.Remarks = filter.blanked
 	summary.Notes = scanned.Notes
-	if isProgramOutput && t.IsCut() {
-		summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeCutOff, Text: "the compressed file is cut off; everything before the cut was read"})
-	}
 	summary.IsWhole = scanned.Whole || declared == count
 	if declared >= 0 && declared != count {
 		miscounted := fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", declared, count)
