@@ -45,11 +45,11 @@ type Experiment struct {
 	// Faults are the kinds of faults to inject, as in nemesis.Parse: one in each
 	// period FaultEvery, for FaultFor, with the system left alone for Healthy
 	// before and after it; 0 means the default for the system's settings. Delay is
-	// the delay of a slow link.
+	// the delay of a slow link. For most systems, New sets Faults to [systems.DefaultFaults].
 	Faults                               string
 	FaultEvery, FaultFor, Healthy, Delay time.Duration
 	// Trouble names faults that aim at one way in which Kafka or a toy diverges, such as write-then-crash. Only
-	// the simulator has the default, storm. On real nodes, a run is undecided unless the trouble's moment comes.
+	// the simulator has the default, storm. A run is undecided unless the trouble's moment comes.
 	// Schedule, or Faults other than the default, take the place of the trouble's own faults there.
 	// The trouble last-replica also needs the settings of the topic that [Experiment.AdjustToGiven] gives it.
 	Trouble string
@@ -91,8 +91,7 @@ type Experiment struct {
 	Pods, Namespace, Context, HelperImage string
 
 	// SimulateFaults makes the simulator play Faults beside Trouble; otherwise it ignores them. It always
-	// ignores Schedule, FaultsAtOnce and SpareClients. A fault that it cannot play is a warning. If it
-	// can play none of them and Trouble is empty, it plays the default trouble.
+	// ignores Schedule, FaultsAtOnce and SpareClients. It refuses faults that it cannot play.
 	SimulateFaults bool
 	// SkipPreflight omits the checks that precede the load of an experiment file: see own.Preflight.
 	SkipPreflight bool
@@ -107,6 +106,7 @@ type Experiment struct {
 	fitted     bool             // Load is what the faults need, and grows if the cluster turns out to be slower
 	// optionalFaults is set if nobody has asked for Faults, so that containers that cannot have them run without.
 	optionalFaults bool
+	isSeedOpen     bool // a simulation may use a later seed than Seed
 	untilPlayed    bool // Load is only a limit: clients stop soon after the schedule has ended
 	// heldFaults is runs.Info.HoldsFaults of the run that is repeated, or nil. The settings cannot tell that, because
 	// run.json has a value for FaultFor even if the user gave none.
@@ -163,12 +163,16 @@ func (x *Experiment) Settings() []systems.Setting {
 	if d.Usual.AnySeed {
 		seed += " (default: random)"
 	}
+	isSimulated := slices.Contains(d.Places, systems.Simulator)
+	if isSimulated {
+		seed += " (default: 1, or in the simulator the first that triggers the race of the trouble)"
+	}
 	all := []systems.Setting{
 		{Name: "on", Group: systems.GroupCluster, Usual: true, To: &x.Place, Given: &x.given.place, Of: on, Usage: "where to run: " + systems.Either(onText)},
 		{Name: "time", Group: systems.GroupLoad, Usual: true, To: &x.Load, Given: &x.given.load, Usage: "how long clients run"},
 		{Name: "settle", Group: systems.GroupLoad, To: &x.Settle, Given: &x.given.settle, Usage: "how long nodes may take to agree again before the final reads"},
 		{Name: "stop-on-violation", Group: systems.GroupLoad, To: &x.StopOnViolation, Given: &x.given.stopOnViolation, Places: real, Usage: "stop soon after clients saw a broken promise"},
-		{Name: "seed", Group: systems.GroupLoad, To: &x.Seed, Given: &x.given.seed, Usage: seed, Unsaid: d.Usual.AnySeed},
+		{Name: "seed", Group: systems.GroupLoad, To: &x.Seed, Given: &x.given.seed, Usage: seed, Unsaid: d.Usual.AnySeed || isSimulated},
 	}
 	if len(does) > 1 {
 		all = append(all, systems.Setting{Name: "workload", Group: systems.GroupLoad, Usual: true, To: &x.Workload, Given: &x.given.workload, Of: does, Usage: "what clients do: " + systems.Either(workloadTexts(does))})
@@ -200,8 +204,13 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		return slices.ContainsFunc(shapes, func(s systems.Shape) bool { return f.Available(s) == nil })
 	}
 	names := xslices.ConvertAll(xslices.Filter(nemesis.Catalog(nemesis.Settings{Own: own}), isPossible), nemesis.Fault.Name)
+	usage := faultsUsage(d.Name, names, own)
+	hasDefaultFaults := x.Faults == systems.DefaultFaults
+	if hasDefaultFaults && len(names) > 0 {
+		usage += " (default: isolate-leader if stalemate starts the cluster and can cut off its leader)"
+	}
 	all := []systems.Setting{
-		{Name: "faults", Usual: true, To: &x.Faults, Given: &x.given.faults, Places: ours, Usage: faultsUsage(d.Name, names, own), Such: names},
+		{Name: "faults", Usual: true, To: &x.Faults, Given: &x.given.faults, Places: ours, Usage: usage, Such: names, Unsaid: hasDefaultFaults},
 		{Name: "fault-every", To: &x.FaultEvery, Given: &x.given.faultEvery, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "time from one fault to the next (default: depends on how fast the cluster recovers)"},
 		{Name: "fault-for", To: &x.FaultFor, Given: &x.given.faultFor, Places: ours, Beside: "faults", Unsaid: true,

@@ -15,6 +15,7 @@ import (
 //
 //   - The simulator injects Faults only if they are given. They then replace its default trouble, but are added to
 //     a trouble that is given too.
+//   - Unless its seed is given, a simulation uses the first seed that triggers the race of its trouble.
 //   - The user's containers get the workload and the faults of [Experiment.UseContainerDefaults].
 //   - The trouble last-replica gives the run's topic two replicas, of which one must be in sync. This changes System.
 //   - Unless its time is given, the run is as long as [Experiment.FitLoad] says.
@@ -25,6 +26,7 @@ func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 			x.Trouble = ""
 		}
 	}
+	x.isSeedOpen = !given("seed")
 	if slices.ContainsFunc([]string{"compose", "containers", "pods"}, given) {
 		x.UseContainerDefaults(given)
 	}

@@ -91,6 +91,8 @@ func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
 	if _, err := x.FindPods(ctx); err != nil {
 		return Result{}, err
 	}
+	x = x.withoutDefaultFaultsIfRunning(ctx)
+	x = x.withSeedThatTriggersRace(ctx)
 	p, in, err := x.plan()
 	if err != nil {
 		return Result{}, err

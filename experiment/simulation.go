@@ -25,10 +25,22 @@ type Simulation struct {
 	Broken error
 }
 
+// withSeedThatTriggersRace gives a simulation whose seed was left open the first seed that triggers the race of its trouble.
+func (x Experiment) withSeedThatTriggersRace(ctx context.Context) Experiment {
+	if !x.isSeedOpen {
+		return x
+	}
+	if p, _, err := x.plan(); err == nil && p.Site.Kind == systems.Simulator { // the run reports the error
+		x.Seed = simulator.SeedThatTriggersRace(ctx, p)
+	}
+	return x
+}
+
 // Simulate is like Run for an experiment in the simulator, but stores nothing. It gives the same
 // verdict, except for two explanations that would need further simulations: the causes of anomalies,
 // and the seed to try if a trouble was not triggered. The Final of the verdict ignores x.Required.
 func Simulate(ctx context.Context, x Experiment) (Simulation, error) {
+	x = x.withSeedThatTriggersRace(ctx)
 	p, _, err := x.plan()
 	if err != nil {
 		return Simulation{}, err

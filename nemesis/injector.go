@@ -199,7 +199,9 @@ func (p *injector) planStep(ctx context.Context, step Step, eventNode string) (_
 		step.nodes = relativeNames(leaderAndFollowers(p.Cluster), d.Targets, leaderName)
 	}
 	step.description = d.What
-	return &activeFault{Disruption: d, step: step, record: d.recorded(step.fault), planningTime: time.Since(started), healed: make(chan struct{})}, nil
+	record := d.recorded(step.fault)
+	record.Deposes = record.Deposes && !p.ExpectsNoFailover
+	return &activeFault{Disruption: d, step: step, record: record, planningTime: time.Since(started), healed: make(chan struct{})}, nil
 }
 
 // knownLeader returns the last leader that was seen, even if it no longer leads. It queries the

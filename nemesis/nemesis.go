@@ -30,6 +30,9 @@ type Nemesis struct {
 	Watch func(what string)
 	// Succession, if not nil, prolongs the windows that are aimed at the leader.
 	Succession *Succession
+	// ExpectsNoFailover is set if no other node can be expected to take a leader's place. The history then does not say
+	// that a fault was meant to depose its target.
+	ExpectsNoFailover bool
 	// AwaitVictims, if not nil, is called when the fault of a window has healed. It returns when the targets are back,
 	// and reports whether more faults may follow.
 	AwaitVictims func(context.Context, histories.Fault) (goOn bool)

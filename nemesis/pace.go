@@ -38,6 +38,11 @@ type Pace struct {
 	AwaitWrite func(ctx context.Context, part float64)
 	// AwaitTick, if not nil, returns just after the leader has checked that it has a majority.
 	AwaitTick func(ctx context.Context)
+	// Missed, if not nil, is asked when the time is up, and returns the faults that have not reached their aim. These are
+	// injected again, and then Missed is asked again, at most three times. No fault begins later than RepeatFor
+	// after Succession.End. The caller has to keep its clients working until Nemesis.Run returns.
+	Missed    func(ctx context.Context) []Fault
+	RepeatFor time.Duration
 }
 
 const (
@@ -50,6 +55,8 @@ const (
 	// leader. That is long enough for the cluster to give the node up, and for the node to fall
 	// behind.
 	failoversPerNodeFault = 4
+	// maxRepeats is how often the faults that missed their aim are injected again.
+	maxRepeats = 3
 	// writeWaitTimeout is how long the start of a fault waits for a write.
 	writeWaitTimeout = 200 * time.Millisecond
 )
@@ -115,6 +122,33 @@ func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 					needsAnotherRound = !s.Pace.Once
 					start = time.Since(p.start)
 				}
+			}
+		}
+		p.repeatMissedFaults(ctx, yield)
+	}
+}
+
+// repeatMissedFaults yields the faults that Pace.Missed names. It postpones Succession.End, so that each has the full
+// time for its failover.
+func (p *injector) repeatMissedFaults(ctx context.Context, yield func(Window) bool) {
+	s := p.Succession
+	if s.Pace.Missed == nil {
+		return
+	}
+	lastStart := s.End + s.Pace.RepeatFor
+	for range maxRepeats {
+		missed := s.Pace.Missed(ctx)
+		if len(missed) == 0 {
+			return
+		}
+		for _, f := range missed {
+			start := time.Since(p.start)
+			if start > lastStart {
+				return
+			}
+			s.End = start + s.Limit + timeAfterFailover
+			if !yield(Window{f, start, start + s.expectedLength(f)}) || !p.restAfterFault(ctx, f) {
+				return
 			}
 		}
 	}

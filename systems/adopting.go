@@ -18,6 +18,9 @@ type Adoption struct {
 	Connect func(context.Context, Adopted) (Running, error)
 	// ReadsFiles is true if the cluster calls Adopted.ReadFile to find its leader.
 	ReadsFiles bool
+	// NeedsFailoverManager is true if only another program, such as Patroni or Sentinel, replaces a leader. A system that
+	// finds one in the cluster sets Usual.Session.
+	NeedsFailoverManager bool
 
 	// CheckFiles, if not nil, reads the files with which clients log in. It is called before anything starts.
 	CheckFiles func() error

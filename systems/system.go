@@ -144,6 +144,10 @@ type Workload struct {
 	Extends string
 }
 
+// DefaultFaults stands in place of a list of faults. A run then partitions the leader if it has started the cluster
+// itself, and if that is possible. Otherwise it injects no fault.
+const DefaultFaults = "default"
+
 // Usual is the default experiment on a system. Zero fields are left to the workload.
 type Usual struct {
 	Clients             int
@@ -153,7 +157,7 @@ type Usual struct {
 	Timeout time.Duration
 	Keys    int
 	Rate    float64
-	Faults  string // as in nemesis.Parse
+	Faults  string // as in nemesis.Parse, or DefaultFaults
 	// FaultFor is how long a fault lasts: longer than the silence that the nodes
 	// tolerate. Healthy is how long the system is left alone before and after each fault.
 	FaultFor, Healthy time.Duration

@@ -16,4 +16,4 @@ reads:
 faults: [pause-node, isolate-node, slow-link]
 fault-for: 2s
 rate: 200
-time: 20s
+time: 25s

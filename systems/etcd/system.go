@@ -101,7 +101,7 @@ By default, three members run as processes on this machine.
 		Failover:   deposedLeader,
 		Guarantees: lexicon.OfConsensus(),
 		Usual: systems.Usual{
-			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
+			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: 2*s.election + time.Second, Healthy: s.election + 500*time.Millisecond, Takeover: s.takeover,
 		},
 	}

@@ -109,7 +109,7 @@ leads your existing topics, use "stalemate watch kafka".`,
 		KeyFailover: partition,
 		Guarantees:  lexicon.OfKafka(),
 		Usual: systems.Usual{
-			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: "none", AnySeed: true,
+			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: 12 * time.Second, Healthy: 3 * time.Second, // by default, a broker's session lasts 9 s
 			Session: k.timeouts.session, Takeover: takeover,
 		},

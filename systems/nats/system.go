@@ -105,7 +105,7 @@ longer than in other systems.`,
 		// A fresh answer through an old leader may be its successor's, and does not show that it has given up.
 		Guarantees: []string{lexicon.ReturnsFollowing, lexicon.Isolation, lexicon.RightfulWrites},
 		Usual: systems.Usual{
-			Clients: 1, Timeout: 2 * time.Second, Load: 45 * time.Second, Settle: time.Minute, Faults: "none", AnySeed: true,
+			Clients: 1, Timeout: 2 * time.Second, Load: 45 * time.Second, Settle: time.Minute, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: 14 * time.Second, Healthy: 10 * time.Second,
 		},
 	}

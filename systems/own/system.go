@@ -102,7 +102,7 @@ commands that are executed, so only run files that you trust.`,
 		Failover:    leader,
 		KeyFailover: keyLeader,
 		Usual: systems.Usual{
-			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
+			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: 4 * time.Second, Healthy: 2 * time.Second,
 		},
 	}

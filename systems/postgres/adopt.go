@@ -13,7 +13,7 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 5432, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster}
+	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 5432, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster, NeedsFailoverManager: true}
 }
 
 func (s *System) checkServes(ctx context.Context, address string) error {

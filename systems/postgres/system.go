@@ -121,7 +121,7 @@ failover faults promote a standby while clients can still reach the old primary.
 		Guarantees: lexicon.OfReplication(),
 		// More operations than it can handle, since the fork only shows if commits overlap.
 		Usual: systems.Usual{
-			Clients: 4, Timeout: time.Second, Keys: 8, Rate: 4000, Load: 20 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
+			Clients: 4, Timeout: time.Second, Keys: 8, Rate: 4000, Load: 20 * time.Second, Settle: 30 * time.Second, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: 4 * time.Second, Healthy: 2 * time.Second,
 			Session: s.timeouts.silence, Takeover: s.timeouts.takeover,
 		},

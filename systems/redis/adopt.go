@@ -16,7 +16,10 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 6379, Serves: s.checkServes, Connect: s.adoptCluster, OtherPorts: []int{sentinelPort}, Roster: s.fetchRoster}
+	return systems.Adoption{
+		CheckFiles: s.access.CheckFiles, Port: 6379, Serves: s.checkServes, Connect: s.adoptCluster, OtherPorts: []int{sentinelPort}, Roster: s.fetchRoster,
+		NeedsFailoverManager: true,
+	}
 }
 
 func (s *System) checkServes(ctx context.Context, address string) error {

@@ -107,7 +107,7 @@ still reach the old master keep using it until it is demoted.`,
 		Failover:   deposedLeader,
 		Guarantees: lexicon.OfReplication(),
 		Usual: systems.Usual{
-			Clients: 1, Timeout: time.Second, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
+			Clients: 1, Timeout: time.Second, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: 5 * s.silence, Healthy: 5 * s.silence,
 			Session: s.timeouts.silence, Takeover: s.timeouts.takeover,
 		},

@@ -99,7 +99,7 @@ By default, three servers run as processes on this machine.
 		Failover:   deposedLeader,
 		Guarantees: append(lexicon.OfConsensus(), lexicon.HeldRequest), // a leader closes its connections when it gives up
 		Usual: systems.Usual{
-			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
+			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: systems.DefaultFaults, AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,
 			Session: s.timeouts.syncTimeout(), Takeover: s.timeouts.takeoverTime(),
 		},

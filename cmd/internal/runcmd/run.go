@@ -33,7 +33,8 @@ Name the system first. These flags are the most common, and "stalemate run
 SYSTEM --help" lists all:
 
   --time 20s                how long clients run
-  --faults isolate-leader   what goes wrong; see "stalemate help faults"
+  --faults kill,pause       what goes wrong; see "stalemate help faults"
+  --faults none             no faults; the default is to partition the leader
   --size 5                  number of servers
   --compose compose.yml     test the cluster of your Docker Compose file
   --on connect --addr HOST:PORT
@@ -49,7 +50,7 @@ Makefile, it contains commands that are executed, so only run files you trust.
 
 Press Ctrl-C once to stop the clients, heal all faults and check what was
 recorded. Press it twice to kill everything at once.`,
-		Example: `  stalemate run zookeeper --faults isolate-leader --time 20s
+		Example: `  stalemate run zookeeper
   stalemate run kafka --compose compose.yml
   stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379
   stalemate run experiment.yaml`,
@@ -109,7 +110,7 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 		case isDryRun(c):
 			return cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()))
 		}
-		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none"}, x.Faults)) && !hasYesFlag(c) {
+		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none", systems.DefaultFaults}, x.Faults)) && !hasYesFlag(c) {
 			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
 			if err == nil {
 				err = askForConfirmation(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")

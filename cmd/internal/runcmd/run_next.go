@@ -3,6 +3,7 @@ package runcmd
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,7 @@ var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for",
 //
 // The result is "" if the run did test such reads, if it stopped early at a violation, or if no
 // fault can depose a leader in this cluster.
-func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Verdict) string {
+func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
 	testedStaleLeader := reports.Untested(v) == ""
 	if testedStaleLeader || v.Warns(checker.CodeStoppedEarly) {
 		return ""
@@ -65,7 +66,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	added := []string{"--faults", fault}
 	// wasUsual is true if the run already had this fault with the default timing. The suggestion
 	// would then only repeat the run, so it also gets a longer --time below.
-	wasUsual := x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(faultPlanFlags, c.Flags().Changed)
+	wasUsual := info.Settings["faults"] == fault && x.Schedule == "" && !slices.ContainsFunc(faultPlanFlags, c.Flags().Changed)
 	// Apply the suggestion to x, which is a copy, to see whether it is valid and how long it takes.
 	load := x.Load
 	x.Faults = fault
@@ -91,9 +92,13 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
 	trouble, _ := troubles.Named(x.Trouble)
 	if v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard) {
-		return cli.ChangedCommand(c, []string{"name", "report", "guards-off", "guards-on"}, []string{"--guards-on", trouble.Guard})
+		added := []string{"--guards-on", trouble.Guard}
+		if info.Seed != x.Seed { // the simulator has searched for it
+			added = append(added, "--seed", strconv.FormatInt(info.Seed, 10))
+		}
+		return cli.ChangedCommand(c, []string{"name", "report", "guards-off", "guards-on"}, added)
 	}
-	return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, v))
+	return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, info, v))
 }
 
 // reorderingCommand suggests a command for a run in which the fault late-push failed to reorder the

@@ -58,6 +58,9 @@ func (p *Plan) DrawFaults() error {
 	}
 	s := nemesis.Schedule{Total: p.Load, Every: p.FaultEvery, For: p.FaultFor, Healthy: p.Healthy}
 	p.Windows, err = s.Windows(faults, workloads.Rand(uint64(p.Seed), "fault times"))
+	if err != nil && p.HasDefaultFaults() {
+		return fmt.Errorf("%w; the default fault is %s, and --faults none runs without it", err, p.Faults)
+	}
 	if err != nil {
 		return err
 	}

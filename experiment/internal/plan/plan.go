@@ -76,6 +76,10 @@ type Site struct {
 	// OwnFaults are the system-specific faults that the place allows.
 	OwnFaults []nemesis.Fault
 
+	// StartsNodes is true if the run starts the nodes itself, so that a fault can harm nobody else.
+	StartsNodes bool
+	// NeedsFailoverManager is as in systems.Adoption.
+	NeedsFailoverManager bool
 	// UsersHosts is true if the nodes are containers or pods of the user.
 	UsersHosts bool
 	// Remote is true if the nodes are only connected to. They may be some of a larger cluster, which
@@ -125,7 +129,7 @@ func makeAt(s Settings, in Deployment, site Site) (*Plan, error) {
 	site.Shape = ShapeUnder(s.Workload, site.System, site.Shape)
 	p := &Plan{Settings: s, Site: site, given: s, place: in}
 	schedule := func() error { return in.Schedule(p) }
-	for _, check := range []func() error{p.findWork, p.checkTimes, p.checkEngine, in.Check, p.checkWork, p.checkTrouble, schedule, p.checkUpgrade} {
+	for _, check := range []func() error{p.findWork, p.checkTimes, p.checkEngine, in.Check, p.checkWork, p.checkTrouble, p.chooseDefaultFaults, schedule, p.checkUpgrade} {
 		err := check()
 		if err != nil && s.OptionalFaults {
 			return makeWithoutFaults(s, in, site, err)

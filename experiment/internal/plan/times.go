@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -62,7 +63,7 @@ func fitRollingRestart(s Settings, in Deployment, site Site) Settings {
 	return s
 }
 
-// fitFailovers gives each fault at a leader the time that the system needs to replace it.
+// fitFailovers gives each fault a turn, and each fault at a leader the time that the system needs to replace it.
 func fitFailovers(s Settings, in Deployment, site Site) Settings {
 	s.Fitted = true
 	usual := s.Usual(site.System)
@@ -70,10 +71,17 @@ func fitFailovers(s Settings, in Deployment, site Site) Settings {
 		s.Load = max(s.Load, silenceThatLosesSession(usual.Session)+2*cmp.Or(s.Healthy, usual.Healthy))
 	}
 	p, err := makeAt(s, in, site)
-	if err != nil || usual.Takeover == 0 || p.DeposeWithin == 0 {
+	if err != nil {
 		return s
 	}
 	faults, _ := p.AskedFaults() // the plan has checked them
+	if usual.Takeover == 0 || p.DeposeWithin == 0 {
+		// One word, such as "all", is served by any of its faults. Of several words, each needs a turn.
+		if strings.Contains(p.RequestedFaults(), ",") && !s.LoadChosen {
+			s.Load = max(s.Load, time.Duration(len(faults))*p.FaultEvery)
+		}
+		return s
+	}
 	var need time.Duration
 	for _, f := range faults {
 		need += p.FaultEvery

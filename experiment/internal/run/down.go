@@ -69,7 +69,7 @@ func lookFor(ctx context.Context, signs []signOfLife) (given, missing []signOfLi
 	return given, missing
 }
 
-// nodesDown returns a warning if nodes no longer give some signs of life.
+// nodesDown returns a doubt if nodes no longer give some signs of life.
 func nodesDown(ctx context.Context, signs []signOfLife) []checker.Note {
 	for try := range signTries {
 		if try > 0 {

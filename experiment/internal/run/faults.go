@@ -35,7 +35,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.awaitRecovery, ShutdownTimedOut: shutdowns.noteTimeout,
 		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
-		Rolled: shutdowns.noteRoll, Reached: r.watch.Reached,
+		Rolled: shutdowns.noteRoll, Reached: r.watch.Reached, ExpectsNoFailover: !r.canElect() || !r.ExpectsFailover(),
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true
@@ -92,7 +92,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		wait.Go(func() { r.stopEarly(breaking, func() { cancel(errStopped) }) })
 	}
 	length := r.Load
-	if r.overlaps != nil {
+	if r.mayOutlastLoad() {
 		length = untilCancelled
 		wait.Go(func() {
 			r.awaitEndOfLoad(breaking, n, played)
@@ -114,6 +114,9 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	return missed, errors.Join(err, schedule.close(), r.warnOfTimedOutWrites(), r.rec.Err())
 }
 
+// mayOutlastLoad reports whether the clients may have to work for longer than planned.
+func (r *activeRun) mayOutlastLoad() bool { return r.overlaps != nil || r.repeatsMissedFaults() }
+
 // restartLimit returns how long a node may take to serve again. One that was slow to start is slow to restart.
 func (r *activeRun) restartLimit() time.Duration {
 	return cmp.Or(r.RestartWithin, max(nemesis.DefaultRestartWithin, (2*r.startTook).Round(time.Second)))
@@ -133,7 +136,7 @@ func (r *activeRun) reportProgress(done <-chan struct{}, w load.Work, cancel con
 				cancel(err)
 			}
 			length := r.Load
-			if r.overlaps != nil { // the load may outlast its time
+			if r.mayOutlastLoad() {
 				length = max(length, now.Sub(start))
 			}
 			if r.watch.Load != nil {

@@ -50,14 +50,16 @@ func (r *activeRun) awaitOverlaps(ctx context.Context) {
 }
 
 // awaitEndOfLoad returns when the time of the load is up and no overlap is left to measure. If the nemesis holds its
-// faults, the last of them may end after that time, and the cluster then still gets its rest. played is closed when the
-// nemesis has finished.
+// faults, the last of them may end after that time, and the cluster then still gets its rest. So may faults that it repeats.
+// played is closed when the nemesis has finished.
 func (r *activeRun) awaitEndOfLoad(ctx context.Context, n *nemesis.Nemesis, played <-chan struct{}) {
 	end := time.Now().Add(r.Load)
 	rest := time.Duration(0)
 	if n.Succession != nil && n.Succession.AwaitOverlaps != nil {
 		<-played
 		rest = r.Healthy
+	} else if r.repeatsMissedFaults() {
+		<-played // the nemesis lets the cluster rest after each fault
 	}
 	if sleep.For(ctx, max(rest, time.Until(end))) {
 		r.awaitOverlaps(ctx)

@@ -60,7 +60,7 @@ type Job struct {
 	WritesInBatches bool
 	// HistoryBegins, if not nil, is called at 0 s of the history.
 	HistoryBegins func()
-	// Judge checks the history so far, for Settings.StopOnViolation.
+	// Judge checks the history so far, for Settings.StopOnViolation and to find the faults that missed their aim.
 	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*checker.Verdict, error)
 }
 

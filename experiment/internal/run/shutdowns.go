@@ -57,7 +57,7 @@ func unfinishedRolls(rolls []nemesis.RollingRestartResult) (warnings []checker.N
 		case roll.IsComplete():
 			continue
 		case !anyRestarted:
-			code = checker.CodeScheduleUnplayed // which keeps the run from passing
+			code = checker.CodeScheduleUnplayed
 		case roll.NotInSync != nil:
 			code = checker.CodeNotBack
 		case !anyComplete:
@@ -66,6 +66,9 @@ func unfinishedRolls(rolls []nemesis.RollingRestartResult) (warnings []checker.N
 			continue
 		}
 		warnings = append(warnings, checker.Note{Code: code, Text: "the rolling restart was cut short: " + roll.Err().Error()})
+		if code == checker.CodeNotBack && !anyComplete {
+			warnings = xslices.AppendNew(warnings, checker.Note{Code: checker.CodeFaultMissed, Text: "no rolling restart reached the last node; look in the nodes' logs for why they did not catch up"})
+		}
 	}
 	return warnings
 }

@@ -42,15 +42,20 @@ func (r *activeRun) stopEarly(ctx context.Context, stop func()) {
 // isPromiseBroken reports whether the history so far breaks a promise. If it cannot be checked yet,
 // nothing is broken.
 func (r *activeRun) isPromiseBroken(ctx context.Context) bool {
-	h, err := folder.HistorySoFar(r.run)
-	if err != nil {
-		return false
-	}
-	v, err := r.job.Judge(ctx, &r.run.Info, h, nil, checker.Options{Timeout: checkTimeout})
+	v, err := r.judgeSoFar(ctx)
 	if err != nil {
 		return false
 	}
 	return isFinal(v) || slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), isFinal)
+}
+
+// judgeSoFar checks the part of the history that has been recorded.
+func (r *activeRun) judgeSoFar(ctx context.Context) (*checker.Verdict, error) {
+	h, err := folder.HistorySoFar(r.run)
+	if err != nil {
+		return nil, err
+	}
+	return r.job.Judge(ctx, &r.run.Info, h, nil, checker.Options{Timeout: checkTimeout})
 }
 
 // isFinal reports whether a verdict has a violation that nothing can explain that happens later.

@@ -11,7 +11,7 @@ import (
 // have a fixed length.
 func (r *activeRun) awaitSuccession(ctx context.Context) *nemesis.Succession {
 	can := r.cluster.Can
-	if r.DeposeWithin == 0 || (can.Elects != nil && !can.Elects()) || len(r.cluster.Nodes()) < 2 {
+	if r.DeposeWithin == 0 || !r.canElect() {
 		return nil
 	}
 	if r.Pace != nil {
@@ -22,11 +22,21 @@ func (r *activeRun) awaitSuccession(ctx context.Context) *nemesis.Succession {
 			r.Pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick) }
 		}
 	}
+	if r.repeatsMissedFaults() {
+		r.Pace.Missed = r.missedFaults
+		r.Pace.RepeatFor = r.timeToRepeatFaults()
+	}
 	s := &nemesis.Succession{Replaced: r.currentServiceMonitor().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
 	if r.HoldsFaults() {
 		s.AwaitOverlaps = r.awaitOverlaps
 	}
 	return s
+}
+
+// canElect reports whether another node may take the leader's place.
+func (r *activeRun) canElect() bool {
+	elects := r.cluster.Can.Elects
+	return (elects == nil || elects()) && len(r.cluster.Nodes()) > 1
 }
 
 // serviceMonitor tells the nemesis when a leader is replaced, and when the cluster works.

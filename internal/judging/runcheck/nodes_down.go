@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file warns of nodes that were still down at the end of a run, after all faults had been
+// This file finds nodes that were still down at the end of a run, after all faults had been
 // healed. The history shows that only through failed reads.
 //
 // Not every failed read is a sign, though. A system may have several read paths, which are ways to
@@ -53,9 +53,9 @@ func (s failureStreak) showsNodeDown(end int64) bool {
 	return s.reads >= minFailedReads && lastedLong && lastedUntilEnd
 }
 
-// nodesDownWarnings returns a warning for each node that was down at the end. It returns nothing if
+// nodesDownDoubts returns a doubt for each node that was down at the end. It returns nothing if
 // the run has already reported such nodes itself.
-func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.Note) {
+func nodesDownDoubts(info *runs.Info, h *histories.History) (notes []checker.Note) {
 	spans := h.FaultSpans()
 	if len(spans) == 0 || hasNote(info, checker.CodeNodesDown) || len(info.NotRestarted) > 0 {
 		return nil

@@ -38,7 +38,7 @@ func TestNodesThatServeNothingAtTheEnd(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := nodesDownWarnings(&runs.Info{}, h)
+		got := nodesDownDoubts(&runs.Info{}, h)
 		if c.down != (got != nil) || (c.down && (len(got) != 1 || !strings.Contains(got[0].Text, ": a, "))) {
 			t.Errorf("%s: got %v", c.name, got)
 		}

@@ -112,8 +112,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	// recorded has the warnings that the run itself saved in run.json. Package former also
 	// understands the warnings of earlier releases, which had no codes.
 	recorded := former.Notes(info.Warnings, info.Notes)
-	addRunWarnings(v, info, h, recorded)
-	addRunDoubts(v, info, h, recorded)
+	addRunNotes(v, info, h, recorded)
 	// If a node came back late after a fault, more nodes were down than the history shows. So
 	// remove the verdict's claims that a majority was connected during an outage.
 	if v.Warns(checker.CodeNotBack) {
@@ -145,24 +144,28 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	return v, nil
 }
 
-// addRunWarnings adds the warnings in recorded to v, and the warnings that follow from the run's
-// settings and history.
-func addRunWarnings(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
-	silenced := silencedLeaderWarnings(info, h, v.Tested)
-	warnings := slices.Concat(
-		guardsOffWarnings(info),
-		recorded,
-		noDeposedLeaderWarnings(info, h, v.Tested),
-		silenced,
-		noRecoveryWarnings(info, v.Tested),
-		nodesDownWarnings(info, h),
-	)
-	for _, n := range warnings {
-		v.Warn(n.Code, n.Text)
-	}
+// addRunNotes adds the notes in recorded to v, and those that follow from the run's settings and history.
+// checker.IsRunDoubt says which of them are doubts. The first doubt becomes the reason of the verdict, so causes come
+// before their consequences. addServerDetails also updates v.Tested, which the later steps read.
+func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
+	silenced := silencedLeaderDoubts(info, h, v.Tested)
 	if len(silenced) > 0 && v.Facts != nil {
 		v.Facts.LeaderWasSilenced = true
 	}
+	addNotes(v, slices.Concat(
+		guardsOffWarnings(info),
+		addServerDetails(v.Tested, info),
+		earlyEndDoubts(info, h),
+		stoppedNodeDoubts(info, h, v.Tested),
+		proxiedCutDoubts(info, v),
+		untestedDoubts(info, v.Tested),
+		recorded,
+		nodesDownDoubts(info, h),
+		silenced,
+		missedAimNotes(info, h, v),
+		noRecoveryWarnings(info, v.Tested),
+	))
+	addTroubleResult(info, v)
 	// The checker may have advised changing the load (CodeTryLoad). Drop that general advice if the
 	// user's own system has a more specific warning (CodeSystemRemark), such as that its programs
 	// are slow, since that warning has its own remedy.
@@ -171,20 +174,14 @@ func addRunWarnings(v *checker.Verdict, info *runs.Info, h *histories.History, r
 	}
 }
 
-// addRunDoubts adds the doubts about a run to v. Some of these steps also update v.Tested, the
-// summary of what was tested, and later steps read it, so the order matters.
-func addRunDoubts(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
-	doubts := slices.Concat(
-		addServerDetails(v.Tested, info),
-		earlyEndDoubts(info, h),
-		stoppedNodeDoubts(info, h, v.Tested),
-		proxiedCutDoubts(info, v),
-		untestedDoubts(info, recorded, v.Tested),
-	)
-	for _, n := range doubts {
-		v.Doubt(n.Code, n.Text)
+func addNotes(v *checker.Verdict, notes []checker.Note) {
+	for _, n := range notes {
+		if checker.IsRunDoubt(n.Code) {
+			v.Doubt(n.Code, n.Text)
+		} else {
+			v.Warn(n.Code, n.Text)
+		}
 	}
-	addTroubleResult(info, v)
 }
 
 // withoutVersions returns h without its versions if the model m would refuse them, and reports

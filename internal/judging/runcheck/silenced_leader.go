@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file warns if a run's own writes kept it from seeing stale reads. Before ZooKeeper 3.6, a
+// This file finds runs whose own writes kept them from seeing stale reads. Before ZooKeeper 3.6, a
 // leader answers no read while a write is pending. A write at a leader that is cut off stays
 // pending, and so silences that leader:
 //
@@ -39,10 +39,10 @@ var (
 // from an earlier failover would seem to be pending in all later ones.
 const maxWriteTime = time.Second
 
-// silencedLeaderWarnings returns at most one warning, about the first failover in which a pending
+// silencedLeaderDoubts returns at most one doubt, about the first failover in which a pending
 // write silenced the old leader. It returns none if the old leader of any failover did answer a
 // read while it was deposed, because the run has then tested stale-leader reads after all.
-func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
+func silencedLeaderDoubts(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
 	version := info.Versions["zookeeper"]
 	if info.System != "zookeeper" || !fourletter.WriteBlocksReads(version) {
 		return nil

@@ -3,16 +3,13 @@ package runcheck
 import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // addTroubleResult records in v whether the run triggered the race that its trouble aims at. A
 // trouble is a named schedule of faults for one race, such as a controller that crashes between a
 // write and its push to the brokers. The names of fields and codes call that race the "moment".
 //
-// A run on real servers that missed the race gets a doubt, and so cannot pass. A simulated run only
-// gets a warning, because pipelines rely on each seed keeping its answer. They can use --fail-on
-// untested to fail on it.
+// A run that missed the race gets a doubt, and so cannot pass.
 func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 	t := info.Trouble
 	if t == nil {
@@ -25,8 +22,6 @@ func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 		// The run has described only the first moment, which need not be the one behind the story.
 		v.Tested.Trouble.Text = "for example, " + t.Text
 	case t.MomentCame: // the run has tested its trouble
-	case info.Deployment == string(systems.Simulator):
-		v.Warn(checker.CodeMomentMissed, text)
 	default:
 		v.Doubt(checker.CodeMomentMissed, text)
 	}

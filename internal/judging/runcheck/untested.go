@@ -3,19 +3,16 @@ package runcheck
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// This file finds runs that did not test what they were meant to: writes never resumed, no fault
-// took effect, or no leader was deposed. The functions return doubts, which turn a pass into
+// This file finds runs that did not test what they were meant to: writes never resumed, or a fault
+// took no effect. The functions return doubts, which turn a pass into
 // undecided, or warnings, which only inform the user.
 
 // If writes were still failing when a run ended, the system may be stuck, or the run may only have
@@ -76,16 +73,11 @@ func hasNote(info *runs.Info, code checker.Code) bool {
 }
 
 // untestedDoubts returns the reasons why a run could not have shown what it was asked to test, each
-// with its remedy. recorded has the warnings in run.json.
-func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested) (doubts []checker.Note) {
+// with its remedy.
+func untestedDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 	if s := t.Stalled; s != nil && writesNeverResumed(s) {
 		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %s to %s, although no fault was in force for %s of that time; "+
 			"look in the nodes' logs for why they did not recover", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)), timetext.Length(timetext.FromMS(s.HealthyMS)))))
-	}
-	for _, n := range recorded {
-		if n.Code == checker.CodeScheduleUnplayed { // a part of the schedule of faults was not carried out
-			doubts = append(doubts, n)
-		}
 	}
 	// A partition has leaked if the nodes that it should have separated still reached each other.
 	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
@@ -98,7 +90,7 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 	return append(doubts, noFaultDoubts(info, t)...)
 }
 
-// noFaultDoubts returns a doubt if the user asked for faults, but none took effect. A run that
+// noFaultDoubts returns a doubt if the user asked for faults that took no effect. A run that
 // failed before its first fault gets none here, since its failure is already a doubt.
 func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 	// Find out what the user asked for.
@@ -111,8 +103,11 @@ func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 	}
 	requested := info.Settings[setting]
 	tookEffect := func(f checker.TestedFault) bool { return f.TookEffect }
-	if requested == "" || requested == "none" || slices.ContainsFunc(t.Faults, tookEffect) {
+	if requested == "" || requested == "none" {
 		return nil
+	}
+	if slices.ContainsFunc(t.Faults, tookEffect) {
+		return idleFaultDoubts(info, t)
 	}
 	switch {
 	// If faults were injected, say why the first had no effect. Otherwise say why none was
@@ -129,59 +124,18 @@ func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 	return doubts
 }
 
-// noDeposedLeaderWarnings returns a warning if the cluster was too small to depose a leader, or if
-// the run tried to depose one and failed.
-func noDeposedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
-	if warnings := singleBrokerWarnings(h); warnings != nil {
-		return warnings
-	}
-	return leaderUnchangedWarnings(info, t)
-}
-
-// leaderUnchangedWarnings returns a warning if faults were aimed at the leader, but none of them
-// deposed it in time. The leader must be replaced while the fault is still in force. Only then can
-// clients read from an old leader that has not heard of its successor.
-func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
-	var faultNames []string
-	what := "the leader never changed under "
+// idleFaultDoubts returns a doubt for each fault that was requested by name and injected, but never took effect.
+func idleFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
+	var seen []string
 	for _, f := range t.Faults {
-		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil { // nil if the history names no leaders
+		if slices.Contains(seen, f.Name) {
 			continue
 		}
-		// One fault that deposed the leader in time is enough.
-		if *f.LeaderChanged && !wasReplacedAfterFault(f, t.LeaderChanges) {
-			return nil
+		seen = append(seen, f.Name)
+		tookEffect := slices.ContainsFunc(t.Faults, func(other checker.TestedFault) bool { return other.Name == f.Name && other.TookEffect })
+		if !tookEffect && isRequestedByName(info, f.Name) {
+			doubts = append(doubts, newNote(checker.CodeNoFault, "the fault "+f.Name+" never took effect: "+f.Why+"; use a longer --time, or leave it out"))
 		}
-		if *f.LeaderChanged {
-			what = "the leader changed only after the end of "
-		}
-		faultNames = xslices.AppendNew(faultNames, f.Name)
 	}
-	if len(faultNames) == 0 {
-		return nil
-	}
-	text := what + strings.Join(faultNames, " and ") + ", so no deposed leader was tested"
-	if advice := adviceToRunLonger(info, "--fault-for or --time", "make these faults longer in the schedule"); advice != "" {
-		text += "; if the system elects leaders, " + advice
-	}
-	return []checker.Note{newNote(checker.CodeLeaderUnchanged, text)}
-}
-
-// wasReplacedAfterFault reports whether the leader was replaced only after the fault f had been
-// healed.
-//
-// A run notices a new leader with some delay. If a fault lasts from 2 s to 6 s, a change that is
-// recorded at 6.1 s may have happened during the fault. So the writes must also show that there was
-// no working leader: they were unavailable for nearly the whole fault, which is taken to mean 90 %.
-func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange) bool {
-	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
-		return false
-	}
-	during := func(at *float64) bool { return at != nil && *f.FromMS <= *at && *at <= *f.ToMS }
-	// A change may have happened during the fault if its time is unknown, or if the takeover or the
-	// new leader's first write falls within the fault.
-	mayBeDuringFault := func(c checker.LeaderChange) bool {
-		return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS)
-	}
-	return !slices.ContainsFunc(changes, mayBeDuringFault)
+	return doubts
 }

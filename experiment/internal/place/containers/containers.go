@@ -45,7 +45,9 @@ func (p Deployment) choiceFor(adoption systems.Adoption) docker.Choice {
 
 func (p Deployment) Describe() plan.Site {
 	named := len(p.Chosen.Services) + len(p.Chosen.Containers)
-	return p.Site("in these containers", systems.Shape{Nodes: max(guest.EnoughNodes, named)})
+	site := p.Site("in these containers", systems.Shape{Nodes: max(guest.EnoughNodes, named)})
+	site.StartsNodes = p.Chosen.Compose != "" // package experiment asks Docker whether the project runs already
+	return site
 }
 
 func (p Deployment) Check() error {
@@ -108,6 +110,9 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	c.Tmpfs = tmpfs
 	c.Hosts.Containers = found.IDs()
 	c.Hosts.AreTemporary = found.Temporary()
+	if c.Shape == nil && found.WhyUnbreakable() != "" { // an experiment file cannot know that, so the run has to plan again
+		c.Shape = new(p.Describe().Shape)
+	}
 	if c.Shape != nil {
 		*c.Shape = Narrow(*c.Shape, found.Count(), found.WhyUnbreakable())
 	}

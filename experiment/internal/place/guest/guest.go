@@ -69,6 +69,7 @@ func (g Guest) Site(where string, hosts systems.Shape) plan.Site {
 	hosts.Administered = site.Shape.Administered
 	site.Shape = hosts
 	site.Guessed = true
+	site.NeedsFailoverManager = g.AdoptionIn("").NeedsFailoverManager
 	site.OwnFaults = nil
 	return site
 }

@@ -59,21 +59,14 @@ func (Deployment) Schedule(p *plan.Plan) error {
 	return nil
 }
 
-// drawPlayable leaves in the plan only the faults that the simulator can play. Other faults are not refused,
-// because releases accepted them. A word that names no fault is.
+// drawPlayable leaves in the plan only the faults that the simulator can play. It refuses a word that
+// stands for none of them.
 func drawPlayable(p *plan.Plan) error {
-	var names, unplayed []string
-	settings := p.NemesisSettings()
-	settings.Own = nemesis.OwnFaultsOf(p.Site.System)
+	var names []string
 	for word := range strings.SplitSeq(p.Faults, ",") {
-		word = strings.TrimSpace(word)
-		faults, err := nemesis.Parse(word, settings)
+		some, err := playableFaultsOfWord(p, word)
 		if err != nil {
-			return fmt.Errorf("--faults: %w", err)
-		}
-		some, err := playableFaults(faults, p.Site.Shape)
-		if err != nil {
-			unplayed = append(unplayed, notTested(word, err))
+			return err
 		}
 		names = append(names, some...)
 	}
@@ -81,26 +74,28 @@ func drawPlayable(p *plan.Plan) error {
 	p.Schedule = ""
 	p.FaultsAtOnce = 1
 	if err := p.DrawFaults(); err != nil {
-		if p.DeposeWithin < 0 || p.Healthy < 0 { // releases refused these in the simulator
-			return err
-		}
-		unplayed = append(unplayed, notTested(p.Faults, err))
-		names = nil
+		return err
 	}
 	p.Pace = nil // which needs real time
 	if len(names) == 0 {
 		p.SimulateFaults = false
 		p.DeposeWithin = 0
 	}
-	if p.Trouble == "" {
-		p.Trouble = noTrouble
-		if len(names) == 0 && len(unplayed) > 0 {
-			p.Trouble = UsualTrouble
-			unplayed[len(unplayed)-1] += "; the trouble " + UsualTrouble + " was played instead"
-		}
-	}
-	p.LeftOut = folder.Notes(checker.CodeFaultUnplayed, unplayed...)
+	p.Trouble = cmp.Or(p.Trouble, noTrouble)
 	return nil
+}
+
+// playableFaultsOfWord is playableFaults for one word of --faults.
+func playableFaultsOfWord(p *plan.Plan, word string) ([]string, error) {
+	faults, err := nemesis.Parse(word, p.NemesisSettings())
+	if err != nil {
+		return nil, fmt.Errorf("--faults: %w", err)
+	}
+	names, err := playableFaults(faults, p.Site.Shape)
+	if err != nil {
+		return nil, fmt.Errorf("--faults %s %s: %w", strings.TrimSpace(word), p.Site.Where, err)
+	}
+	return names, nil
 }
 
 // playableFaults returns the names of the faults that the simulator can play.
@@ -109,7 +104,7 @@ func playableFaults(faults []nemesis.Fault, shape systems.Shape) (names []string
 	for _, f := range faults {
 		why := f.Available(shape)
 		if !simfaults.Playable(f) {
-			why = errors.New("the simulator cannot play it")
+			why = errors.New("the simulator does not have this fault; use --on local")
 		}
 		if why == nil {
 			names = append(names, f.Name())
@@ -120,10 +115,6 @@ func playableFaults(faults []nemesis.Fault, shape systems.Shape) (names []string
 		return names, nil
 	}
 	return nil, err
-}
-
-func notTested(fault string, why error) string {
-	return "the fault " + fault + " was not tested: " + why.Error()
 }
 
 // newPlayer returns what plays the faults in one trial.
@@ -139,16 +130,18 @@ func newPlayer(p *plan.Plan) *simfaults.Player {
 	return player
 }
 
-// unplayedFaults returns a warning for each fault that was asked for, but was not injected.
+// unplayedFaults returns a doubt for each word of --faults of which no fault was injected.
 func unplayedFaults(p *plan.Plan, played []sim.Fault) []checker.Note {
 	if !p.SimulateFaults {
-		return p.LeftOut
+		return nil
 	}
 	var texts []string
-	for _, name := range slices.Compact(slices.Sorted(strings.SplitSeq(p.Faults, ","))) {
-		if !slices.ContainsFunc(played, func(f sim.Fault) bool { return f.Kind == name }) {
-			texts = append(texts, notTested(name, fmt.Errorf("it had no turn in %v; use a longer --time", p.Load)))
+	for word := range strings.SplitSeq(p.RequestedFaults(), ",") {
+		names, _ := playableFaultsOfWord(p, word) // the plan has checked it
+		wasPlayed := slices.ContainsFunc(played, func(f sim.Fault) bool { return slices.Contains(names, f.Kind) })
+		if len(names) > 0 && !wasPlayed {
+			texts = xslices.AppendNew(texts, fmt.Sprintf("the fault %s was not tested: it had no turn in %v; use a longer --time", strings.TrimSpace(word), p.Load))
 		}
 	}
-	return slices.Concat(p.LeftOut, folder.Notes(checker.CodeFaultUnplayed, texts...))
+	return folder.Notes(checker.CodeFaultUnplayed, texts...)
 }

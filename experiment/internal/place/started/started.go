@@ -26,6 +26,7 @@ var _ place.Deployment = Deployment{}
 func (p Deployment) Describe() plan.Site {
 	site := plan.SiteOf(p.System, p.Kind)
 	site.Starting = "starting"
+	site.StartsNodes = true
 	return site
 }
 

@@ -1,0 +1,129 @@
+package runcheck
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// This file finds faults at the leader that missed their aim. A fault that kills the leader aims at an election. One
+// that cuts it off or pauses it also aims at reads from the old leader, after its successor has written.
+
+// missedAimNotes returns at most one note, about the first step of a failover that the faults did not reach.
+func missedAimNotes(info *runs.Info, h *histories.History, v *checker.Verdict) []checker.Note {
+	if notes := singleBrokerWarnings(h); notes != nil {
+		return notes
+	}
+	if hasOnlyFaultsOfTrouble(info) {
+		return nil
+	}
+	// LeaderChanged is nil if the history names no leaders.
+	aimed := xslices.Filter(v.Tested.Faults, func(f checker.TestedFault) bool { return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil })
+	if notes := leaderUnchangedDoubts(info, aimed, v.Tested.LeaderChanges); notes != nil {
+		return notes
+	}
+	return oldLeaderUnaskedDoubts(info, aimed, v)
+}
+
+// hasOnlyFaultsOfTrouble reports whether a trouble has chosen the faults. They then aim at its race, which
+// addTroubleResult judges, or at nothing in particular, as those of storm do.
+func hasOnlyFaultsOfTrouble(info *runs.Info) bool {
+	hasTrouble := info.Trouble != nil || info.Deployment == string(systems.Simulator)
+	faults := info.Settings["faults"]
+	return hasTrouble && (faults == "" || faults == "none")
+}
+
+// isRequestedByName reports whether --faults has the name of this very fault, and not only that of its group.
+func isRequestedByName(info *runs.Info, name string) bool {
+	return slices.ContainsFunc(strings.Split(info.Settings["faults"], ","), func(item string) bool {
+		word, _, _ := strings.Cut(strings.TrimSpace(item), " ") // an argument may follow
+		return word == name
+	})
+}
+
+// leaderUnchangedDoubts returns a doubt if faults did not depose the leader in time. It must be replaced while the
+// fault is still in force. Only then can clients read from an old leader that has not heard of its successor.
+//
+// A fault that was requested by name has to succeed once. Of the faults of a group or a schedule, any one is enough.
+func leaderUnchangedDoubts(info *runs.Info, aimed []checker.TestedFault, changes []checker.LeaderChange) []checker.Note {
+	hits := xslices.Filter(aimed, func(f checker.TestedFault) bool { return *f.LeaderChanged && !wasReplacedAfterFault(f, changes) })
+	var missed []string
+	what := "the leader never changed under "
+	for _, f := range aimed {
+		standsForFault := func(hit checker.TestedFault) bool { return hit.Name == f.Name || !isRequestedByName(info, f.Name) }
+		if slices.ContainsFunc(hits, standsForFault) {
+			continue
+		}
+		if *f.LeaderChanged {
+			what = "the leader changed only after the end of "
+		}
+		missed = xslices.AppendNew(missed, f.Name)
+	}
+	if len(missed) == 0 {
+		return nil
+	}
+	text := what + strings.Join(missed, " and ") + ", so no failover was tested"
+	if len(hits) > 0 {
+		text += " that way"
+	}
+	if advice := adviceToRunLonger(info, limitsOfFault(info), "make these faults longer in the schedule"); advice != "" {
+		text += "; if the system elects leaders, " + advice + "; if not, choose faults at any node, such as isolate-node"
+	}
+	return []checker.Note{newNote(checker.CodeLeaderUnchanged, text)}
+}
+
+// limitsOfFault names the flags that limited the length of the run's faults at the leader.
+func limitsOfFault(info *runs.Info) string {
+	if limit := info.Settings["depose-within"]; limit != "" && limit != "0s" {
+		return "--depose-within and --time"
+	}
+	return "--fault-for or --time"
+}
+
+// wasReplacedAfterFault reports whether the leader was replaced only after the fault f had been
+// healed.
+//
+// A run notices a new leader with some delay. If a fault lasts from 2 s to 6 s, a change that is
+// recorded at 6.1 s may have happened during the fault. So the writes must also show that there was
+// no working leader: they were unavailable for nearly the whole fault, which is taken to mean 90 %.
+func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange) bool {
+	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
+		return false
+	}
+	during := func(at *float64) bool { return at != nil && *f.FromMS <= *at && *at <= *f.ToMS }
+	// A change may have happened during the fault if its time is unknown, or if the takeover or the
+	// new leader's first write falls within the fault.
+	mayBeDuringFault := func(c checker.LeaderChange) bool {
+		return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS)
+	}
+	return !slices.ContainsFunc(changes, mayBeDuringFault)
+}
+
+// oldLeaderUnaskedDoubts returns a doubt if a living leader was replaced, but the run could not have shown that it
+// still acts. Transactions and messages are left out, since their checks have no rule for reads at an old leader.
+func oldLeaderUnaskedDoubts(info *runs.Info, aimed []checker.TestedFault, v *checker.Verdict) []checker.Note {
+	i := slices.IndexFunc(aimed, func(f checker.TestedFault) bool { return f.Traits.Any(histories.Cuts | histories.Pauses) })
+	if i < 0 || !checksOldLeaders(v) {
+		return nil
+	}
+	why := v.WhyUntested()
+	if why == "" {
+		return nil
+	}
+	text := aimed[i].Name + " did not test the old leader: " + why
+	if advice := adviceToRunLonger(info, "--time, which gives more failovers", "run the schedule again"); advice != "" {
+		text += "; " + advice
+	}
+	return []checker.Note{newNote(checker.CodeOldLeaderUnasked, text)}
+}
+
+// checksOldLeaders reports whether the verdict is about an election or about single objects.
+func checksOldLeaders(v *checker.Verdict) bool {
+	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
+	return v.Election != nil || model.Subject() == checker.OfObjects
+}
