@@ -26,7 +26,9 @@ func TestKafkaHasOtherDefaultsInContainers(t *testing.T) {
 		x := New(Named("kafka"))
 		x.Containers = "a,b,c"
 		x.UseContainerDefaults(func(setting string) bool { return setting == given })
-		if got := x.Workload + " " + x.Faults; got != want {
+		p, _, err := x.plan()
+		must(t, err)
+		if got := p.Workload + " " + p.Faults; got != want {
 			t.Errorf("with %q: got %s, want %s", given, got, want)
 		}
 	}

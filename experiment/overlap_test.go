@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -69,21 +68,23 @@ func TestARunThatDidNotHoldItsFaultsIsRepeatedAsItWas(t *testing.T) {
 	}
 }
 
-func TestAMissedMomentIsUntestedAndNamesABetterSeed(t *testing.T) {
+func TestAMissedMomentIsUndecidedAndNamesABetterSeed(t *testing.T) {
 	x := New(Named("push"))
 	x.Store = t.TempDir()
 	x.Trouble = "failover-skew"
-	failsOnUntested := func(v *checker.Verdict) bool {
-		request := policy.Request{Flags: policy.Flags{FailOn: []checker.About{checker.AboutUntested}}}
-		return (*policy.Policy)(nil).Rule(v, request).Answer == checker.Violated
-	}
 	missed := mustRun(t, x)
 	advice := regexp.MustCompile(`try --seed (\d+)`).FindStringSubmatch(missed.Run.Info.Trouble.Text)
-	if advice == nil || !failsOnUntested(missed.Verdict) {
+	if advice == nil || missed.Verdict.Answer() != checker.Undecided {
 		t.Fatalf("%+v", missed.Run.Info.Trouble)
 	}
 	x.Seed, _ = strconv.ParseInt(advice[1], 10, 64)
-	if hit := mustRun(t, x); !hit.Run.Info.Trouble.MomentCame || failsOnUntested(hit.Verdict) {
+	if hit := mustRun(t, x); !hit.Run.Info.Trouble.MomentCame || hit.Verdict.Warns(checker.CodeMomentMissed) {
 		t.Errorf("seed %d: %+v", x.Seed, hit.Run.Info.Trouble)
+	}
+	hitting := x.Seed
+	x.Seed = 1
+	x.AdjustToGiven(func(setting string) bool { return setting == "trouble" })
+	if chosen := mustRun(t, x).Run.Info; chosen.Seed != hitting || !chosen.Trouble.MomentCame {
+		t.Errorf("without a seed, the run chose %d, want %d", chosen.Seed, hitting)
 	}
 }

@@ -39,7 +39,7 @@ type Pace struct {
 	// AwaitTick, if not nil, returns just after the leader has checked that it has a majority.
 	AwaitTick func(ctx context.Context)
 	// Missed, if not nil, is asked when the time is up, and returns the faults that have not reached their aim. These are
-	// injected again, and then Missed is asked again, at most three times. No fault begins later than RepeatFor
+	// injected again, and then Missed is asked again, at most six times. No fault begins later than RepeatFor
 	// after Succession.End. The caller has to keep its clients working until Nemesis.Run returns.
 	Missed    func(ctx context.Context) []Fault
 	RepeatFor time.Duration
@@ -56,7 +56,7 @@ const (
 	// behind.
 	failoversPerNodeFault = 4
 	// maxRepeats is how often the faults that missed their aim are injected again.
-	maxRepeats = 3
+	maxRepeats = 6
 	// writeWaitTimeout is how long the start of a fault waits for a write.
 	writeWaitTimeout = 200 * time.Millisecond
 )

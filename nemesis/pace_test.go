@@ -91,3 +91,32 @@ func TestOnlyAnActionThatWasMeasuredIsShortenedAtOtherNodes(t *testing.T) {
 		t.Error("no pause of a node came after one of the leader")
 	}
 }
+
+func TestMissedFaultsAreRepeatedWithinLimits(t *testing.T) {
+	const end = 28 * time.Second
+	for _, test := range []struct {
+		name            string
+		misses, repeats int
+		repeatFor       time.Duration
+	}{
+		{"a hit", 0, 0, time.Hour},
+		{"two misses", 2, 2, time.Hour},
+		{"only misses", 100, maxRepeats, time.Hour},
+		{"the time is up", 100, 2, 10 * time.Second},
+	} {
+		pace := Pace{For: 4 * time.Second, Rest: 4 * time.Second, RepeatFor: test.repeatFor}
+		planned := len(pacedRun(t, pace, 5*time.Second, 0, "pause-leader"))
+		asked := 0
+		pace.Missed = func(context.Context) []Fault {
+			if asked++; asked > test.misses {
+				return nil
+			}
+			return []Fault{fault(t, "pause-leader")}
+		}
+		spans := pacedRun(t, pace, 5*time.Second, 0, "pause-leader")
+		last := spans[len(spans)-1]
+		if len(spans) != planned+test.repeats || time.Duration(last.To-last.From) < 5*time.Second {
+			t.Errorf("%s: want %d whole faults after the %d that fit into %v, got %v", test.name, test.repeats, planned, end, spans)
+		}
+	}
+}

@@ -16,4 +16,4 @@ reads:
 faults: [pause-node, isolate-node, slow-link]
 fault-for: 2s
 rate: 200
-time: 25s
+time: 20s

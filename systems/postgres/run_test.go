@@ -49,6 +49,7 @@ func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) 
 	t.Setenv("TMPDIR", temp)
 	x := experiment.New(s)
 	x.Store, x.Seed, x.Load = store, 1, 4*time.Second
+	x.Faults = "none"
 	change(&x)
 	r, err := experiment.Run(t.Context(), x, experiment.Watch{Say: func(text string) { t.Log(text) }})
 	if err != nil {

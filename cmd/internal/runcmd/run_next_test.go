@@ -45,7 +45,7 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 	x.Trouble = ""
 	x.Load = 2 * time.Minute
 	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
-	if got := staleLeaderCommand(c, x, untested); got != "stalemate run kraft --faults isolate-leader --time 4m0s" {
+	if got := staleLeaderCommand(c, x, &runs.Info{Settings: map[string]string{"faults": x.Faults}}, untested); got != "stalemate run kraft --faults isolate-leader --time 4m0s" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -64,7 +64,7 @@ func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
 			if err := c.ParseFlags(args); err != nil {
 				t.Fatal(err)
 			}
-			next := staleLeaderCommand(c, x, untested)
+			next := staleLeaderCommand(c, x, new(runs.Info), untested)
 			if place == systems.Connected {
 				if next != "" {
 					t.Errorf("no fault reaches such a cluster, but got %q", next)
@@ -91,7 +91,7 @@ func TestNextNamesAFaultForTheUsersContainers(t *testing.T) {
 		t.Fatal(err)
 	}
 	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
-	if got := staleLeaderCommand(c, x, untested); !strings.HasPrefix(got, "stalemate run etcd --containers a,b,c --faults ") {
+	if got := staleLeaderCommand(c, x, new(runs.Info), untested); !strings.HasPrefix(got, "stalemate run etcd --containers a,b,c --faults ") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -42,7 +43,7 @@ func TestARefusedTroubleNamesCommandsThatWork(t *testing.T) {
 	}
 	alone := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
 	alone.Warn(checker.CodeSingleBroker, "")
-	if got := staleLeaderCommand(c, x, alone); got != "stalemate run kafka-zk" {
+	if got := staleLeaderCommand(c, x, new(runs.Info), alone); got != "stalemate run kafka-zk" {
 		t.Errorf("after a run of a single broker, got %q", got)
 	}
 }

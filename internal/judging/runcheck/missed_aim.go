@@ -1,6 +1,7 @@
 package runcheck
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,12 +23,16 @@ func missedAimNotes(info *runs.Info, h *histories.History, v *checker.Verdict) [
 	if hasOnlyFaultsOfTrouble(info) {
 		return nil
 	}
-	// LeaderChanged is nil if the history names no leaders.
-	aimed := xslices.Filter(v.Tested.Faults, func(f checker.TestedFault) bool { return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil })
-	if notes := leaderUnchangedDoubts(info, aimed, v.Tested.LeaderChanges); notes != nil {
+	if notes := leaderUnchangedDoubts(info, v.Tested); notes != nil {
 		return notes
 	}
-	return oldLeaderUnaskedDoubts(info, aimed, v)
+	return oldLeaderUnaskedDoubts(info, h, v)
+}
+
+// faultsAimedAtLeader returns the faults that were meant to depose a leader and took effect. It returns none if the
+// history names no leaders, in which case LeaderChanged is nil.
+func faultsAimedAtLeader(t *checker.Tested) []checker.TestedFault {
+	return xslices.Filter(t.Faults, func(f checker.TestedFault) bool { return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil })
 }
 
 // hasOnlyFaultsOfTrouble reports whether a trouble has chosen the faults. They then aim at its race, which
@@ -50,8 +55,11 @@ func isRequestedByName(info *runs.Info, name string) bool {
 // fault is still in force. Only then can clients read from an old leader that has not heard of its successor.
 //
 // A fault that was requested by name has to succeed once. Of the faults of a group or a schedule, any one is enough.
-func leaderUnchangedDoubts(info *runs.Info, aimed []checker.TestedFault, changes []checker.LeaderChange) []checker.Note {
-	hits := xslices.Filter(aimed, func(f checker.TestedFault) bool { return *f.LeaderChanged && !wasReplacedAfterFault(f, changes) })
+func leaderUnchangedDoubts(info *runs.Info, t *checker.Tested) []checker.Note {
+	aimed := faultsAimedAtLeader(t)
+	hits := xslices.Filter(aimed, func(f checker.TestedFault) bool {
+		return *f.LeaderChanged && !wasReplacedAfterFault(f, t.LeaderChanges)
+	})
 	var missed []string
 	what := "the leader never changed under "
 	for _, f := range aimed {
@@ -106,12 +114,13 @@ func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange
 
 // oldLeaderUnaskedDoubts returns a doubt if a living leader was replaced, but the run could not have shown that it
 // still acts. Transactions and messages are left out, since their checks have no rule for reads at an old leader.
-func oldLeaderUnaskedDoubts(info *runs.Info, aimed []checker.TestedFault, v *checker.Verdict) []checker.Note {
+func oldLeaderUnaskedDoubts(info *runs.Info, h *histories.History, v *checker.Verdict) []checker.Note {
+	aimed := faultsAimedAtLeader(v.Tested)
 	i := slices.IndexFunc(aimed, func(f checker.TestedFault) bool { return f.Traits.Any(histories.Cuts | histories.Pauses) })
-	if i < 0 || !checksOldLeaders(v) {
+	if i < 0 || !checksOldLeaders(h, v) {
 		return nil
 	}
-	why := v.WhyUntested()
+	why := cmp.Or(v.WhyUntested(), whySyncWasUntested(info, h, v))
 	if why == "" {
 		return nil
 	}
@@ -122,8 +131,49 @@ func oldLeaderUnaskedDoubts(info *runs.Info, aimed []checker.TestedFault, v *che
 	return []checker.Note{newNote(checker.CodeOldLeaderUnasked, text)}
 }
 
-// checksOldLeaders reports whether the verdict is about an election or about single objects.
-func checksOldLeaders(v *checker.Verdict) bool {
+// checksOldLeaders reports whether the run's clients and its check are of a kind that can catch an old leader.
+func checksOldLeaders(h *histories.History, v *checker.Verdict) bool {
+	if v.Election != nil {
+		return true
+	}
 	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
-	return v.Election != nil || model.Subject() == checker.OfObjects
+	return model.Subject() == checker.OfObjects && readsAtLeaders(h)
+}
+
+// readsAtLeaders reports whether a client read from a leader during a fault that was to depose it, or in the pause
+// before. None does if the run reads only from replicas, or if leaders serve no clients, as KRaft's controllers do not.
+func readsAtLeaders(h *histories.History) bool {
+	rest := h.Operations // in the order of their invocations
+	for _, f := range h.FaultSpans() {
+		if !f.Deposes {
+			continue
+		}
+		for ; len(rest) > 0 && rest[0].Invoked < f.Stop; rest = rest[1:] {
+			if rest[0].F == histories.Read && slices.Contains(f.Targets, h.Nodes[rest[0].Node]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// whySyncWasUntested returns a reason if a run of ZooKeeper read on the path sync, but no old leader answered after its
+// successor's first write. That window lasts about a tick, and on a busy machine the election often takes longer. Such
+// a run would show sync as linearizable, which it is known not to be.
+func whySyncWasUntested(info *runs.Info, h *histories.History, v *checker.Verdict) string {
+	readsSync := info.System == "zookeeper" && slices.Contains(v.ReadPaths, "sync")
+	if !readsSync || len(v.KnownFacts().DeposedLeaders) > 0 {
+		return ""
+	}
+	terms := histories.Terms(h.Faults)
+	for _, change := range v.Tested.LeaderChanges {
+		if change.FirstWriteEvent == nil {
+			continue
+		}
+		firstWrite := int32(*change.FirstWriteEvent)
+		if answeredLocalReadBetween(h, change.Old, firstWrite, resignationPosition(terms, change.Old, firstWrite)) {
+			return ""
+		}
+	}
+	return "each old leader had stopped answering before its successor's first write"
 }

@@ -31,7 +31,7 @@ func TestRunsThatTestedNothing(t *testing.T) {
 	} {
 		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
-		got := strings.Join(histories.Texts(slices.Concat(untestedDoubts(info, nil, tested), leaderUnchangedWarnings(info, tested), noRecoveryWarnings(info, tested))), "; ")
+		got := strings.Join(histories.Texts(slices.Concat(untestedDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested))), "; ")
 		if !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
@@ -45,7 +45,7 @@ func TestALeaderThatIsReplacedOnlyAfterItsFaultWasNotDeposed(t *testing.T) {
 	}{{8100, 5100, true}, {7900, 5100, false}, {8100, 2000, false}} {
 		f := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: test.unavailableMS}
 		f.Fault = checker.Fault{Name: "isolate-leader", FromMS: new(3000.0), ToMS: new(8000.0)}
-		got := leaderUnchangedWarnings(new(runs.Info), &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: &test.changeMS}}})
+		got := leaderUnchangedDoubts(new(runs.Info), &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: &test.changeMS}}})
 		if (got != nil) != test.warns {
 			t.Errorf("%+v: %v", test, got)
 		}
@@ -72,7 +72,7 @@ func TestAdviceFitsTheRun(t *testing.T) {
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{test.setting: "kill"}}
 		info.Warn(test.recorded...)
 		tested := &checker.Tested{Faults: test.faults, Stalled: stall}
-		got := histories.Texts(slices.Concat(untestedDoubts(info, test.recorded, tested), leaderUnchangedWarnings(info, tested), noRecoveryWarnings(info, tested)))
+		got := histories.Texts(slices.Concat(untestedDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested)))
 		if len(got) != 2 || strings.Contains(strings.Join(got, " "), test.advice) != test.given {
 			t.Errorf("%+v: %q", test, got)
 		}

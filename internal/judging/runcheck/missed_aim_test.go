@@ -1,0 +1,137 @@
+package runcheck
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func faultAtLeader(name string, traits histories.Traits, deposed bool) checker.TestedFault {
+	return checker.TestedFault{Fault: checker.Fault{Name: name}, Traits: traits, TookEffect: true, AimedAtLeader: true, LeaderChanged: &deposed}
+}
+
+// cutWithReadAt returns a history in which the leader n1 is cut off, and one node is read.
+func cutWithReadAt(node string) *histories.History {
+	h := &histories.History{Nodes: []string{"", node}, Operations: []histories.Operation{{F: histories.Read, Node: 1}}}
+	cut := histories.Fault{Name: "isolate-leader", Targets: []string{"n1"}, Deposes: true}
+	h.Faults = []histories.Event{cut.Event("start-isolate-leader", nil)}
+	return h
+}
+
+func TestARunThatReadsOnlyFromReplicasNeedNotAskTheOldLeader(t *testing.T) {
+	info := &runs.Info{Settings: map[string]string{"faults": "isolate-leader"}}
+	faults := []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, true)}
+	v := &checker.Verdict{Tested: &checker.Tested{Faults: faults, LeaderChanges: []checker.LeaderChange{{}}}}
+	if got := missedAimNotes(info, cutWithReadAt("n2"), v); got != nil {
+		t.Errorf("got %v", got)
+	}
+}
+
+func codesOf(notes []checker.Note) (codes []checker.Code) {
+	for _, n := range notes {
+		codes = append(codes, n.Code)
+	}
+	return codes
+}
+
+func TestFaultsThatMissedTheirAim(t *testing.T) {
+	cut, missedCut := faultAtLeader("isolate-leader", histories.Cuts, true), faultAtLeader("isolate-leader", histories.Cuts, false)
+	kill := faultAtLeader("kill-leader", histories.Kills, true)
+	unchanged, unasked := []checker.Code{checker.CodeLeaderUnchanged}, []checker.Code{checker.CodeOldLeaderUnasked}
+	for _, test := range []struct {
+		name, requested string
+		faults          []checker.TestedFault
+		oldLeaderReads  int
+		want            []checker.Code
+	}{
+		{"a hit", "isolate-leader", []checker.TestedFault{cut}, 1, nil},
+		{"a hit after a miss", "isolate-leader", []checker.TestedFault{missedCut, cut}, 1, nil},
+		{"only misses", "isolate-leader", []checker.TestedFault{missedCut}, 0, unchanged},
+		{"another fault does not stand in for a named one", "kill-leader,isolate-leader", []checker.TestedFault{kill, missedCut}, 1, unchanged},
+		{"one hit is enough for groups", "kill,cut", []checker.TestedFault{kill, missedCut}, 1, nil},
+		{"nobody asked the old leader", "isolate-leader", []checker.TestedFault{cut}, 0, unasked},
+		{"nobody can ask a dead leader", "kill-leader", []checker.TestedFault{kill}, 0, nil},
+		{"a fault that aims at no failover", "isolate-node", []checker.TestedFault{{TookEffect: true, Traits: histories.Cuts, LeaderChanged: new(false)}}, 0, nil},
+	} {
+		info := &runs.Info{Settings: map[string]string{"faults": test.requested}}
+		v := &checker.Verdict{Tested: &checker.Tested{Faults: test.faults, LeaderChanges: []checker.LeaderChange{{Reads: test.oldLeaderReads}}}}
+		if got := codesOf(missedAimNotes(info, cutWithReadAt("n1"), v)); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+func TestTheFaultsOfATroubleAimOnlyAtItsRace(t *testing.T) {
+	v := &checker.Verdict{Tested: &checker.Tested{Faults: []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, false)}}}
+	for _, info := range []*runs.Info{
+		{Trouble: &runs.Trouble{MomentCame: true}, Settings: map[string]string{"faults": "none"}},
+		{Deployment: string(systems.Simulator), Settings: map[string]string{"trouble": "storm"}},
+	} {
+		if got := missedAimNotes(info, new(histories.History), v); got != nil {
+			t.Errorf("%+v: %v", info, got)
+		}
+	}
+}
+
+func TestSyncIsTestedOnlyWhileTheOldLeaderAnswers(t *testing.T) {
+	const firstWrite = 10
+	for _, test := range []struct {
+		name, path string
+		outcome    histories.Outcome
+		isTested   bool
+	}{
+		{"the old leader answered", "sync", histories.Happened, true},
+		{"it had given up", "sync", histories.Failed, false},
+		{"another path needs no answer", "check", histories.Failed, true},
+	} {
+		h := &histories.History{Nodes: []string{"", "zk1"}, Paths: []string{"", test.path}}
+		h.Operations = []histories.Operation{{F: histories.Read, Node: 1, Path: 1, Invoked: firstWrite + 1, Completed: firstWrite + 2, Outcome: test.outcome}}
+		change := checker.LeaderChange{Old: "zk1", FirstWriteEvent: new(firstWrite), Reads: 1}
+		v := &checker.Verdict{ReadPaths: []string{test.path}, Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{change}}}
+		if why := whySyncWasUntested(&runs.Info{System: "zookeeper"}, h, v); (why == "") != test.isTested {
+			t.Errorf("%s: got %q", test.name, why)
+		}
+	}
+}
+
+func TestANamedFaultHasToTakeEffect(t *testing.T) {
+	idle := checker.TestedFault{Fault: checker.Fault{Name: "slow-link"}, Why: "no traffic"}
+	effective := checker.TestedFault{Fault: idle.Fault, TookEffect: true}
+	kill := faultAtLeader("kill-leader", histories.Kills, true)
+	for _, test := range []struct {
+		requested string
+		faults    []checker.TestedFault
+		doubts    int
+	}{
+		{"kill-leader, slow-link 50ms", []checker.TestedFault{idle, kill, idle}, 1},
+		{"kill-leader,slow-link", []checker.TestedFault{idle, kill, effective}, 0},
+		{"all", []checker.TestedFault{idle, kill}, 0},
+	} {
+		info := &runs.Info{Settings: map[string]string{"faults": test.requested}}
+		if got := noFaultDoubts(info, &checker.Tested{Faults: test.faults}); len(got) != test.doubts {
+			t.Errorf("%s: got %v", test.requested, got)
+		}
+	}
+}
+
+func TestARecordedNoteIsADoubtByItsCode(t *testing.T) {
+	for code, want := range map[checker.Code]checker.Answer{
+		checker.CodeFaultMissed: checker.Undecided, checker.CodeNodesDown: checker.Undecided, checker.CodeStoppedEarly: checker.Undecided,
+		checker.CodeRateMissed: checker.Holds, checker.CodeLeftovers: checker.Holds, "a-code-of-another-release": checker.Holds,
+	} {
+		info := &runs.Info{Model: "register", Outcome: runs.Finished}
+		info.Warn(newNote(code, "a note"))
+		v, err := JudgeHistory(t.Context(), info, script.History(t, "a write x 1; b read x 1"), nil, checker.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Answer() != want || !v.Warns(code) {
+			t.Errorf("%s: got %s with %v, want %s", code, v.Answer(), v.Notes, want)
+		}
+	}
+}
