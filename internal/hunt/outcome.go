@@ -18,13 +18,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
 type trialOutcome struct {
 	store     string // a folder of its own
 	dir       string // of the run in it, if there is one
-	result    string // passed, partly, undecided, misread, unformed, failed, ignored or found
+	result    string // passed, partly, undecided, suspected, misread, unformed, failed, ignored or found
 	why       string
 	symptoms  []Symptom
 	ignored   []Symptom
@@ -54,6 +55,7 @@ const (
 	passed    = "passed"
 	partly    = "passed with faults left out"
 	undecided = "undecided"
+	suspected = "with a suspected loss or lasting lag"
 	misread   = "with answers that look like errors"
 	unformed  = "whose cluster did not come up after a crash in a first start"
 	failed    = "failed to run"
@@ -89,7 +91,8 @@ func (h *Hunt) assessTrial(ctx context.Context, o *trialOutcome, x lab.Experimen
 			return
 		}
 	}
-	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, required).Ruling
+	judged := judge.Rule(ctx, judge.OfRun(r.Run), v, required)
+	ruling := judged.Ruling
 	_, died := errors.AsType[*local.DiedError](r.Failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(r.Failure, local.ErrPortTaken))
 	if r.Invariant != "" { // it has ended the run, and explains the rest
@@ -106,10 +109,9 @@ func (h *Hunt) assessTrial(ctx context.Context, o *trialOutcome, x lab.Experimen
 	if h.traits.Undisturbed && v.Tested.Writes.OK > 0 { // the clients' timeout has been enough
 		o.stuck = true
 	}
-	o.setResult(v, ruling.Answer, r.LeftOut)
-	// A short trial may have a single fault. The coverage tells if faults of its kind never take effect.
-	isOnlyIdle := len(v.Doubts) == 1 && v.Doubts[0].Code == checker.CodeNoFault
-	if o.result == undecided && isOnlyIdle && h.traits.Cheap && h.Given == nil {
+	o.setResult(v, ruling, r.LeftOut)
+	// The faults of a short trial often miss their aim. The coverage tells if faults of some kind never take effect.
+	if o.result == undecided && judged.HasOnlyMissedItsAim() && h.Given == nil {
 		o.result = partly
 	}
 	o.recordCoverage(v, x, r.LeftOut)
@@ -122,7 +124,11 @@ func (h *Hunt) assessTrial(ctx context.Context, o *trialOutcome, x lab.Experimen
 }
 
 // setResult classifies a trial once its symptoms are known.
-func (o *trialOutcome) setResult(v *checker.Verdict, answer checker.Answer, leftOut counts) {
+func (o *trialOutcome) setResult(v *checker.Verdict, ruling *policy.Ruling, leftOut counts) {
+	isSuspicion := func(f policy.Finding) bool {
+		isAboutData := f.About == checker.AboutLostWrites || f.About == checker.AboutLastingLag
+		return f.From == policy.Default && isAboutData && f.Counts() == checker.Undecided
+	}
 	switch {
 	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
 		o.symptoms = nil
@@ -131,8 +137,11 @@ func (o *trialOutcome) setResult(v *checker.Verdict, answer checker.Answer, left
 	case o.symptoms != nil:
 		o.result = found
 	case o.result == failed:
-	case answer == checker.Holds:
+	case ruling.Answer == checker.Holds:
 		o.result = passed
+	case slices.ContainsFunc(ruling.Findings, isSuspicion):
+		o.result = suspected
+		o.why = v.Final.Reason
 	case len(v.Doubts) > 0 && v.Doubts[0].Code == checker.CodeScheduleUnplayed:
 		o.result, o.why = partly, leftOut.String()
 	default:

@@ -162,7 +162,7 @@ func (s *State) Decisive() (dirs []string) {
 			dirs = append(dirs, dir)
 		}
 	}
-	if best := cmp.Or(s.Samples[misread], s.Samples[passed], s.Samples[partly], s.Samples[undecided]); len(s.Findings) == 0 && best != "" {
+	if best := cmp.Or(s.Samples[misread], s.Samples[suspected], s.Samples[passed], s.Samples[partly], s.Samples[undecided]); len(s.Findings) == 0 && best != "" {
 		return []string{s.runDir(best)}
 	}
 	return dirs

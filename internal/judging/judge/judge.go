@@ -126,6 +126,9 @@ func (r *Result) checkHistory(ctx context.Context) error {
 // compares the verdict with the requirements. It returns r with the Ruling and the final answer.
 func (r Result) conclude(ctx context.Context) Result {
 	r.addSubjectNotes()
+	if why := r.Verdict.KnownFacts().NothingTested; why != "" {
+		r.Verdict.Doubt(checker.CodeNothingTested, why)
+	}
 	if r.Options.MaxOutage > 0 {
 		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
 	}

@@ -65,7 +65,10 @@ func (r *Result) HasOnlyMissedItsAim() bool {
 	return !slices.ContainsFunc(r.Verdict.Doubts, isOtherDoubt)
 }
 
-var missedAimCodes = []checker.Code{checker.CodeMomentMissed, checker.CodeLeaderUnchanged}
+var missedAimCodes = []checker.Code{
+	checker.CodeMomentMissed, checker.CodeLeaderUnchanged, checker.CodeOldLeaderUnasked, checker.CodeLeaderSilenced,
+	checker.CodeNoFault, checker.CodeFaultMissed, checker.CodeFaultUnplayed,
+}
 
 // CheckOptions returns the options with which the history was checked, including the settings that
 // came from its run or its Jepsen test.
