@@ -91,7 +91,7 @@ func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeade
 		x := &explain.Explainer{History: h}
 		writes := xslices.ConvertAll(dual.Writes, func(write *histories.Operation) int32 { return recorded.IndexOf(h, write) })
 		proof = &Anomaly{
-			Kind: KindDualLeader, Key: dual.Key, Node: h.Nodes[second.Node], Witness: xslices.ConvertAll(x.Witness(writes...), witnessOf),
+			Kind: KindDualLeader, Key: dual.Key, Node: h.Nodes[first.Node], Witness: xslices.ConvertAll(x.Witness(writes...), witnessOf),
 			Text: why.Text + ": " + strings.Join(xslices.ConvertAll(writes, x.Text), "; "),
 		}
 	} else {

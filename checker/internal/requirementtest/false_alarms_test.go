@@ -146,3 +146,22 @@ func simulateSteadyLag(seed uint64) *recording {
 	read(0)
 	return r
 }
+
+func TestAHistoryThatShowsALossRaisesAnAlarm(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	losses := 0
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		run := asyncstore.Simulate(seed)
+		story := run.Render(run.Recorded)
+		if !story.ShowsLoss {
+			continue
+		}
+		losses++
+		if c := newTrial(t, seed, story); alarmOf(c.verdict) == "" {
+			failed.add(t, "ordered lag passes", c.String())
+		}
+	}
+	requireShare(t, "a read shows a loss", losses, 8)
+}

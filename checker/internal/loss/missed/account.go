@@ -88,10 +88,23 @@ type Entry struct {
 // Write returns the first write that the entry lacks.
 func (e *Entry) Write() *histories.Operation { return e.Lacked[0].Operation }
 
-// MayBeFresh reports whether the entry depends on a guess about the order of two overlapping writes.
+// MayBeFresh reports whether the entry depends on a guess about the order of overlapping writes. It does not if the
+// read also lacks a write that began after its own value was acknowledged, or that has a later version.
 func (e *Entry) MayBeFresh() bool {
 	source := e.source.sourceOf(e.Read)
-	return source != nil && !source.Precedes(e.Write()) && !e.source.certainlyLacks(e.Read, e.Lacked[0])
+	if ordered, isOrdered := e.source.(*orderedReads); isOrdered {
+		source = ordered.lastOverwriteBefore(e.Read)
+	}
+	if source == nil {
+		return false
+	}
+	for write := range e.Acknowledged {
+		hasLaterVersion := e.Key >= 0 && source.Version != histories.UnknownVersion && write.Version > source.Version
+		if source.Precedes(write) || hasLaterVersion {
+			return false
+		}
+	}
+	return !e.source.certainlyLacks(e.Read, e.Lacked[0])
 }
 
 // IsBrief reports whether the reader is known to have been behind only for as long as a slow node may be.

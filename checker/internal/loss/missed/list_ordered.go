@@ -142,3 +142,14 @@ func (o *orderedReads) isCertainlyNewer(first, second *histories.Operation) bool
 	hasVersions := first.Version != histories.UnknownVersion && second.Version != histories.UnknownVersion
 	return hasVersions || newer.Begun > older.Known || !(newer.IsAmbiguous() || older.IsAmbiguous())
 }
+
+// lastOverwriteBefore is like sourceOf, but skips appends, which cannot hide an earlier write.
+func (o *orderedReads) lastOverwriteBefore(read *histories.Operation) *histories.Operation {
+	place := int(o.placeOf(read))
+	for _, write := range slices.Backward(o.writes[max(0, place-maxWritesExamined):place]) {
+		if !recorded.IsAppend(o.History, write.Operation) {
+			return write.Operation
+		}
+	}
+	return nil
+}
