@@ -69,13 +69,13 @@ linearizable: every read saw the newest acknowledged write
 linearizable holds, by fast
 1 operations, 1 reads, 0 stale, 0 unknown
 warning: the history has no write, so nothing could be stale
-warning: no two operations overlapped in time, so races between clients were not tested; record several clients at once
+warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
 		{"writes alone", "0ms 1: write x 1 version=1; 10ms 1: write x 2 version=2", checker.Options{}, `
 linearizable: one order of all operations agrees with real time and with what each returned
 linearizable holds, by fast
 2 operations, 0 reads, 0 stale, 0 unknown
-warning: no two operations overlapped in time, so races between clients were not tested; record several clients at once
+warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
 		{"the search finds no order, and nothing more is known", "0ms 1: append x 1; 2ms 1: read x [2]", checker.Options{Model: checker.KeyValue, Engine: checker.EngineWindowed}, `
 divergent: no single order explains what was observed
@@ -87,7 +87,7 @@ counted {"not-linearizable":1}, shown not-linearizable
 linearizable: one order of all operations agrees with real time and with what each returned
 linearizable holds, by fast
 2 operations, 1 reads, 0 stale, 0 unknown
-warning: no two operations overlapped in time, so races between clients were not tested; record several clients at once
+warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
 		{"counters that all are wrong: three are shown", counters, checker.Options{}, `
 divergent: no single order explains what was observed: read of more than had been added
@@ -138,14 +138,14 @@ counted {"monotonic-reads":1,"not-linearizable":2,"regress":1,"stale":2}, shown 
 linearizable: every read saw the newest acknowledged write
 linearizable holds, by windowed
 4 operations, 1 reads, 0 stale, 0 unknown
-warning: no two operations overlapped in time, so races between clients were not tested; record several clients at once
+warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
 		{"two paths that hold what they promise", written + "4ms 1: a read x 2 path=first version=2; 10ms 3: a read x 2 path=second version=2",
 			checker.Options{Promises: map[string]checker.Level{"first": checker.Linearizable, "second": checker.OrderedLag}}, `
 linearizable: every read saw the newest acknowledged write
 linearizable holds, by fast
 4 operations, 2 reads, 0 stale, 0 unknown
-warning: no two operations overlapped in time, so races between clients were not tested; record several clients at once
+warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
 	} {
 		t.Run(c.name, func(t *testing.T) {

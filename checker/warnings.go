@@ -24,7 +24,7 @@ import (
 // addHints adds what a reader of the verdict should know or try.
 func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options, state prepare.State) {
 	if v.Verdict == ClassLinearizable && !hints.Overlaps(h) {
-		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so races between clients were not tested; record several clients at once")
+		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so clients never raced; record several clients at once")
 	}
 	if ctx.Err() != nil {
 		return // the other hints check the history again
