@@ -69,6 +69,7 @@ func TestTheDefaultFaultOfAnExperimentFile(t *testing.T) {
 	}{
 		{"an elected leader", three + "leader: ./who-leads\n", "isolate-leader", false, true},
 		{"a fixed leader", three + "leader: n1\n", "isolate-leader", false, false},
+		{"writes that follow no leader", three + "leader: ./who-leads\nwrites: n1\n", "isolate-leader", false, false},
 		{"no majority without the leader", ownFile + "leader: ./who-leads\n", "isolate-leader", false, false},
 		{"faults of its own", three + "leader: ./who-leads\nfaults: [kill-node]\n", "kill-node", false, true},
 		{"no known leader", three, "none", true, false},

@@ -137,6 +137,9 @@ func (p *injector) repeatMissedFaults(ctx context.Context, yield func(Window) bo
 	}
 	lastStart := s.End + s.Pace.RepeatFor
 	for range maxRepeats {
+		if time.Since(p.start) > lastStart {
+			return
+		}
 		missed := s.Pace.Missed(ctx)
 		if len(missed) == 0 {
 			return

@@ -1,6 +1,6 @@
 # Three ZooKeeper servers. Nothing in this file is specific to stalemate.
 #
-#   stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader
+#   stalemate run zookeeper --compose docker-compose.yml
 #
 # Without a registry, scripts/zookeeper-image builds an image. Then set ZOOKEEPER_IMAGE=stalemate-zookeeper.
 x-settings: &settings

@@ -67,7 +67,7 @@ func (s *System) Describe() systems.Description {
 By default, three members run as processes on this machine.
 "stalemate doctor --get etcd" downloads etcd, and does not need root.`,
 		Example: `  # Test what a member answers while it is partitioned from the others.
-  stalemate run etcd --read linearizable,serializable --faults isolate-leader
+  stalemate run etcd --read linearizable,serializable
 
   # Compare all read paths under three kinds of faults.
   stalemate run etcd --read all --faults isolate-leader,pause-leader,kill-leader

@@ -85,10 +85,10 @@ By default, three servers with JetStream run as processes on this machine.
 A leader election takes 4 to 9 s, and cannot be configured. So faults last
 longer than in other systems.`,
 		Example: `  # Test whether reads go backwards without faults.
-  stalemate run nats
+  stalemate run nats --faults none
 
   # Test what a leader answers while it is partitioned from the others.
-  stalemate run nats --read all --faults isolate-leader
+  stalemate run nats
 
   # Test existing servers, without faults. Log in with NATS_USER and NATS_PASSWORD.
   stalemate run nats --on connect --addr nats1:4222,nats2:4222,nats3:4222

@@ -96,7 +96,7 @@ By default, a primary and one standby run as processes on this machine.
 A commit waits for all standbys, unless --synchronous-commit is local. The
 failover faults promote a standby while clients can still reach the old primary.`,
 		Example: `  # Test what each server shows, and in which order.
-  stalemate run postgres
+  stalemate run postgres --faults none
 
   # Fail over while the old primary still serves. See what is lost, and who read it.
   stalemate run postgres --faults failover-cut --synchronous-commit local

@@ -91,10 +91,10 @@ machine. "stalemate doctor --get redis" downloads Redis, and does not need root.
 The Sentinels promote a replica when they cannot reach the master. Clients that
 still reach the old master keep using it until it is demoted.`,
 		Example: `  # Test which writes are lost when the master is partitioned from the others.
-  stalemate run redis --faults isolate-leader
+  stalemate run redis
 
   # The same, but clients wait for a replica after each write.
-  stalemate run redis --faults isolate-leader --wait 1
+  stalemate run redis --wait 1
 
   # Test existing servers, without faults. REDISCLI_AUTH contains the password.
   stalemate run redis --on connect --addr redis1:6379,redis2:6379

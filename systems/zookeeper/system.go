@@ -73,7 +73,7 @@ By default, three servers run as processes on this machine.
   stalemate run zookeeper --on docker --faults kill,pause,isolate-leader
 
   # Partition the leader of the ensemble in your Compose file.
-  stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader
+  stalemate run zookeeper --compose docker-compose.yml
 
   # Test an existing ensemble, without faults.
   stalemate run zookeeper --on connect --addr zk1:2181,zk2:2181,zk3:2181

@@ -65,5 +65,6 @@ func (p *Plan) ExpectsFailover() bool {
 		return true
 	}
 	lacksKnownManager := p.Site.NeedsFailoverManager && p.Usual(p.Site.System).Session == 0
-	return p.Site.Shape.Nodes >= minNodesForMajority && !lacksKnownManager
+	hasFixedWriters := len(p.Work.Offer.Writers) > 0 // as for a primary with replicas
+	return p.Site.Shape.Nodes >= minNodesForMajority && !lacksKnownManager && !hasFixedWriters
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // This file finds faults at the leader that missed their aim. A fault that kills the leader aims at an election. One
@@ -137,19 +138,27 @@ func checksOldLeaders(h *histories.History, v *checker.Verdict) bool {
 		return true
 	}
 	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
-	return model.Subject() == checker.OfObjects && readsAtLeaders(h)
+	return model.Subject() == checker.OfObjects && readsAtLeaders(h, model)
 }
+
+// brokerPaths are the paths on which Kafka's clients ask a broker who leads. A controller that is also a broker
+// answers there as any other broker does.
+var brokerPaths = []string{string(protocol.ReadBroker), string(protocol.ReadRole)}
 
 // readsAtLeaders reports whether a client read from a leader during a fault that was to depose it, or in the pause
 // before. None does if the run reads only from replicas, or if leaders serve no clients, as KRaft's controllers do not.
-func readsAtLeaders(h *histories.History) bool {
+func readsAtLeaders(h *histories.History, model checker.Model) bool {
+	asksLeader := func(op *histories.Operation, leaders []string) bool {
+		asksBroker := model == checker.Leadership && slices.Contains(brokerPaths, h.Paths[op.Path])
+		return op.F == histories.Read && !asksBroker && slices.Contains(leaders, h.Nodes[op.Node])
+	}
 	rest := h.Operations // in the order of their invocations
 	for _, f := range h.FaultSpans() {
 		if !f.Deposes {
 			continue
 		}
 		for ; len(rest) > 0 && rest[0].Invoked < f.Stop; rest = rest[1:] {
-			if rest[0].F == histories.Read && slices.Contains(f.Targets, h.Nodes[rest[0].Node]) {
+			if asksLeader(&rest[0], f.Targets) {
 				return true
 			}
 		}
@@ -161,7 +170,7 @@ func readsAtLeaders(h *histories.History) bool {
 // successor's first write. That window lasts about a tick, and on a busy machine the election often takes longer. Such
 // a run would show sync as linearizable, which it is known not to be.
 func whySyncWasUntested(info *runs.Info, h *histories.History, v *checker.Verdict) string {
-	readsSync := info.System == "zookeeper" && slices.Contains(v.ReadPaths, "sync")
+	readsSync := info.System == "zookeeper" && slices.Contains(h.Paths, "sync")
 	if !readsSync || len(v.KnownFacts().DeposedLeaders) > 0 {
 		return ""
 	}

@@ -32,6 +32,16 @@ func TestARunThatReadsOnlyFromReplicasNeedNotAskTheOldLeader(t *testing.T) {
 	}
 }
 
+func TestAReadAtABrokerDoesNotAskTheController(t *testing.T) {
+	for path, want := range map[string]bool{"broker": false, "role": false, "leader": true} {
+		h := cutWithReadAt("n1")
+		h.Paths = []string{path}
+		if got := readsAtLeaders(h, checker.Leadership); got != want {
+			t.Errorf("%s: got %v", path, got)
+		}
+	}
+}
+
 func codesOf(notes []checker.Note) (codes []checker.Code) {
 	for _, n := range notes {
 		codes = append(codes, n.Code)
@@ -92,7 +102,7 @@ func TestSyncIsTestedOnlyWhileTheOldLeaderAnswers(t *testing.T) {
 		h := &histories.History{Nodes: []string{"", "zk1"}, Paths: []string{"", test.path}}
 		h.Operations = []histories.Operation{{F: histories.Read, Node: 1, Path: 1, Invoked: firstWrite + 1, Completed: firstWrite + 2, Outcome: test.outcome}}
 		change := checker.LeaderChange{Old: "zk1", FirstWriteEvent: new(firstWrite), Reads: 1}
-		v := &checker.Verdict{ReadPaths: []string{test.path}, Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{change}}}
+		v := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{change}}}
 		if why := whySyncWasUntested(&runs.Info{System: "zookeeper"}, h, v); (why == "") != test.isTested {
 			t.Errorf("%s: got %q", test.name, why)
 		}

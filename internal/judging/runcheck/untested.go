@@ -72,22 +72,27 @@ func hasNote(info *runs.Info, code checker.Code) bool {
 	return slices.ContainsFunc(former.Notes(info.Warnings, info.Notes), func(n checker.Note) bool { return n.Code == code })
 }
 
-// untestedDoubts returns the reasons why a run could not have shown what it was asked to test, each
-// with its remedy.
-func untestedDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
+// neverResumedDoubts returns a doubt if writes did not resume after the faults.
+func neverResumedDoubts(t *checker.Tested) (doubts []checker.Note) {
 	if s := t.Stalled; s != nil && writesNeverResumed(s) {
 		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %s to %s, although no fault was in force for %s of that time; "+
 			"look in the nodes' logs for why they did not recover", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)), timetext.Length(timetext.FromMS(s.HealthyMS)))))
 	}
+	return doubts
+}
+
+// ineffectiveFaultDoubts returns the doubts about faults that leaked, took no effect or were not injected, each with
+// its remedy.
+func ineffectiveFaultDoubts(info *runs.Info, t *checker.Tested) []checker.Note {
 	// A partition has leaked if the nodes that it should have separated still reached each other.
 	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
 		text := t.Faults[i].Name + " did not separate the nodes: " + t.Faults[i].Why
 		if info.Deployment == string(systems.Processes) && !isBuiltIn(info.System) { // containers name their own remedies
 			text += "; give each node its own address with ${ip} (docs/reference/experiment-files.md)"
 		}
-		return append(doubts, newNote(checker.CodeFaultLeaked, text))
+		return []checker.Note{newNote(checker.CodeFaultLeaked, text)}
 	}
-	return append(doubts, noFaultDoubts(info, t)...)
+	return noFaultDoubts(info, t)
 }
 
 // noFaultDoubts returns a doubt if the user asked for faults that took no effect. A run that

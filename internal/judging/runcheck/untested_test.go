@@ -31,7 +31,7 @@ func TestRunsThatTestedNothing(t *testing.T) {
 	} {
 		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
-		got := strings.Join(histories.Texts(slices.Concat(untestedDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested))), "; ")
+		got := strings.Join(histories.Texts(slices.Concat(neverResumedDoubts(tested), ineffectiveFaultDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested))), "; ")
 		if !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
@@ -72,7 +72,7 @@ func TestAdviceFitsTheRun(t *testing.T) {
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{test.setting: "kill"}}
 		info.Warn(test.recorded...)
 		tested := &checker.Tested{Faults: test.faults, Stalled: stall}
-		got := histories.Texts(slices.Concat(untestedDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested)))
+		got := histories.Texts(slices.Concat(neverResumedDoubts(tested), ineffectiveFaultDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested)))
 		if len(got) != 2 || strings.Contains(strings.Join(got, " "), test.advice) != test.given {
 			t.Errorf("%+v: %q", test, got)
 		}
