@@ -102,10 +102,11 @@ func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
 		fake   *fake
 		change func(*Experiment)
 		want   string
+		answer checker.Answer
 	}{
-		{"a rate", &fake{latency: 20 * time.Millisecond}, func(x *Experiment) { x.Rate, x.Load = 5000, 2500*time.Millisecond }, "the rate of 5000 operations per second was not reached"},
-		{"writes", &fake{noCAS: true}, func(*Experiment) {}, "were not sent"},
-		{"a kind of fault", &fake{}, func(x *Experiment) { x.Faults, x.Load = "kill-node,pause,kill-leader", 120*time.Millisecond }, "was never injected"},
+		{"a rate", &fake{latency: 20 * time.Millisecond}, func(x *Experiment) { x.Rate, x.Load = 5000, 2500*time.Millisecond }, "the rate of 5000 operations per second was not reached", checker.Holds},
+		{"writes", &fake{noCAS: true}, func(*Experiment) {}, "were not sent", checker.Holds},
+		{"a kind of fault", &fake{}, func(x *Experiment) { x.Faults, x.Load = "kill-node,pause,kill-leader", 120*time.Millisecond }, "was never injected", checker.Undecided},
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
@@ -116,7 +117,7 @@ func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
 			again, err := Judge(t.Context(), r.Run, checker.Options{})
 			must(t, err)
 			for _, v := range []*checker.Verdict{r.Verdict, again} {
-				if !strings.Contains(strings.Join(v.Warnings, "\n"), test.want) || v.Answer() != checker.Holds {
+				if !strings.Contains(strings.Join(v.Warnings, "\n"), test.want) || v.Answer() != test.answer {
 					t.Errorf("%s, warnings %q", v.Answer(), v.Warnings)
 				}
 			}

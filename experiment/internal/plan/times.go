@@ -76,7 +76,7 @@ func fitFailovers(s Settings, in Deployment, site Site) Settings {
 	}
 	faults, _ := p.AskedFaults() // the plan has checked them
 	if usual.Takeover == 0 || p.DeposeWithin == 0 {
-		// One word, such as "all", is served by any of its faults. Of several words, each needs a turn.
+		// One word, such as "kill", is served by any of its faults. Of several words, each needs a turn.
 		if strings.Contains(p.RequestedFaults(), ",") && !s.LoadChosen {
 			s.Load = max(s.Load, time.Duration(len(faults))*p.FaultEvery)
 		}

@@ -184,5 +184,5 @@ func whySyncWasUntested(info *runs.Info, h *histories.History, v *checker.Verdic
 			return ""
 		}
 	}
-	return "each old leader had stopped answering before its successor's first write"
+	return "each old leader had stopped answering before its successor's first write, as happens with a short tickTime or on a busy machine"
 }

@@ -120,7 +120,7 @@ func TestANamedFaultHasToTakeEffect(t *testing.T) {
 	}{
 		{"kill-leader, slow-link 50ms", []checker.TestedFault{idle, kill, idle}, 1},
 		{"kill-leader,slow-link", []checker.TestedFault{idle, kill, effective}, 0},
-		{"all", []checker.TestedFault{idle, kill}, 0},
+		{"kill,cut", []checker.TestedFault{idle, kill}, 0},
 	} {
 		info := &runs.Info{Settings: map[string]string{"faults": test.requested}}
 		if got := noFaultDoubts(info, &checker.Tested{Faults: test.faults}); len(got) != test.doubts {
