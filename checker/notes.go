@@ -58,9 +58,6 @@ const (
 	// CodeOpenClass means that the history is not linearizable, but may be either lag or a divergence. A pass stands only
 	// for a level that allows both, since every other is undecided or violated.
 	CodeOpenClass Code = "class-open"
-	// CodeNoWrite means that the history has no write. A pass stands only for polls of leaders, which could have disagreed.
-	// Any other such history has the doubt nothing-tested.
-	CodeNoWrite Code = findings.CodeNoWrite
 	// CodeNoOverlap means that no two operations overlapped in time, so no race was tested. A pass stands, because a stale
 	// read or a lost write shows without any overlap.
 	CodeNoOverlap Code = "no-overlap"

@@ -20,7 +20,7 @@ func (j *Judged) conditionSentences() (sentences []string) {
 		}
 	}
 	if missedTrouble(v) != nil && !j.isMissedTroubleTheFinding() {
-		sentences = append(sentences, asSentence(missedTroubleClause(v))+" "+missedTroubleAdvice(v))
+		sentences = append(sentences, asSentence(missedTroubleClause(v))+" "+j.missedTroubleAdvice())
 	}
 	return sentences
 }

@@ -31,7 +31,7 @@ func (j *Judged) adviceOn(f *finding.Finding) advice {
 	var a advice
 	switch answer := j.answer(); {
 	case j.isMissedTroubleTheFinding():
-		a.nextStep = missedTroubleAdvice(v)
+		a.nextStep = j.missedTroubleAdvice()
 	case v.Election != nil:
 		a = j.adviceOnElection(f)
 	case answer == checker.Holds:

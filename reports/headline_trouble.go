@@ -1,9 +1,8 @@
 package reports
 
 import (
-	"slices"
-
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file names the trouble of a run, and explains a run whose faults did not trigger it.
@@ -51,10 +50,10 @@ func missedTroubleClause(v *checker.Verdict) string {
 }
 
 // missedTroubleAdvice says what should have happened, and how to try again. A simulated run has searched for a better
-// seed, and its text names one. On real nodes, where the miss is a doubt, the timing is a matter of luck.
-func missedTroubleAdvice(v *checker.Verdict) string {
-	advice := asSentence(missedTrouble(v).Text)
-	if slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeMomentMissed }) {
+// seed, and its text names one. On real nodes, the timing is a matter of luck.
+func (j *Judged) missedTroubleAdvice() string {
+	advice := asSentence(missedTrouble(j.Verdict).Text)
+	if j.Run != nil && j.Run.Deployment != string(systems.Simulator) {
 		advice += " That takes lucky timing, so run it again with another --seed."
 	}
 	return advice

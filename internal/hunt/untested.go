@@ -27,7 +27,7 @@ const staleLeaders checker.Code = "stale-leader-reads"
 // effect are counted apart.
 var gapCodes = []checker.Code{
 	checker.CodePowerLossMild, checker.CodeFaultLeaked, checker.CodeFaultMissed, checker.CodeFaultUnplayed, checker.CodeTmpfsEmptied,
-	checker.CodeNoRecoverySeen, checker.CodeLeadersAsSeen, checker.CodeVersionsUnused, checker.CodeNoWrite, checker.CodeNoOverlap,
+	checker.CodeNoRecoverySeen, checker.CodeLeadersAsSeen, checker.CodeVersionsUnused, checker.CodeNothingTested, checker.CodeNoOverlap,
 	checker.CodeNoFinalReads, checker.CodeNoFinalAnswer, checker.CodeGuardsOff, checker.CodeUnsent,
 	checker.CodePathUntested, checker.CodePromiseUntested, checker.CodeDoubtfulAnswers,
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // pageView is the data for the template. Each table has its heads in the first row.
@@ -204,5 +205,16 @@ func replay(i *runs.Info) string {
 	if !seeded {
 		words = append(words, "--seed", strconv.FormatInt(i.Seed, 10))
 	}
+	// A run without faults says so, since the default for its place may be another.
+	hasDefaultFault := i.Deployment != string(systems.Connected) && i.Deployment != string(systems.Simulator)
+	if hasDefaultFault && i.Settings["faults"] == "none" && !slices.ContainsFunc(i.Command, choosesFaults) {
+		words = append(words, "--faults", "none")
+	}
 	return strings.Join(words, " ")
+}
+
+// choosesFaults reports whether a word of a command is a flag that says which faults to inject.
+func choosesFaults(word string) bool {
+	flag, _, _ := strings.Cut(word, "=")
+	return slices.Contains([]string{"--faults", "--schedule", "--trouble"}, flag)
 }

@@ -96,7 +96,6 @@ const (
 	CodeNotMeasured    histories.Code = "staleness-not-measured"
 	CodeOpenOrder      histories.Code = "order-open"
 	CodeBoundUndecided histories.Code = "bound-undecided"
-	CodeNoWrite        histories.Code = "no-write"
 	CodeClientsOverlap histories.Code = "clients-overlap"
 	CodeSkew           histories.Code = "skew"
 	CodeLateWrite      histories.Code = "late-write"

@@ -167,9 +167,6 @@ func (j *judgement) warn(v *findings.Path) {
 	if j.lacksClientOrder && v.Levels[level.OrderedLag] != level.Violated && !v.Promise.IsAboutSessions() {
 		v.Warn(findings.CodeClientsOverlap, ClientsOverlapText)
 	}
-	if v.Reads == v.Operations {
-		v.Warn(findings.CodeNoWrite, "the history has no write, so nothing could be stale")
-	}
 	if late := j.lateWrite(); late != "" {
 		v.Warn(findings.CodeLateWrite, late)
 	}

@@ -82,6 +82,7 @@ func scenes() []scene {
 func (s scene) experiment() experiment.Experiment {
 	if s.fault == "" {
 		x := experiment.New(postgres.NewSystem())
+		x.Faults = "none"
 		x.Name, x.Load, x.Read = s.name, s.load, postgres.PathPrimary+","+postgres.PathStandby
 		x.Rate = 4000 // more than it can handle: commits have to overlap
 		return x

@@ -115,7 +115,7 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	runcheck.WarnOfPausedAnswers(s.History, v)
+	runcheck.DoubtRecordedFaults(s.History, v)
 	v.Input = slices.Concat(testNotes, s.Input, finalNotes)
 	r.Verdict = v
 	r.usedCheckOptions = &o

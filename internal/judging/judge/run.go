@@ -150,10 +150,15 @@ func findLostEvidence(stored, v *checker.Verdict) string {
 		return runs.LogFile
 	case v.Operations < stored.Operations:
 		return "a part of " + runs.HistoryFile
-	case v.Warns(histories.CodeCutOff) && !stored.Warns(histories.CodeCutOff): // the file is now truncated
+	case isCutOff(v) && !isCutOff(stored):
 		return "a part of " + runs.HistoryFile
 	}
 	return ""
+}
+
+// isCutOff reports whether the file of a verdict's history lacks its end.
+func isCutOff(v *checker.Verdict) bool {
+	return v.Warns(histories.CodeCutOff) || v.Warns(histories.CodeTruncated)
 }
 
 // producesOwnVerdict reports whether the checker runs with the same settings as for the run's own

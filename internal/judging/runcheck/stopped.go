@@ -71,9 +71,6 @@ func isInContainers(info *runs.Info) bool {
 	return info.Settings["compose"] != "" || info.Settings["containers"] != ""
 }
 
-// WarnOfPausedAnswers calls DoubtRecordedFaults.
-func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) { DoubtRecordedFaults(h, v) }
-
 // doubtWritesAtStoppedNodes adds a doubt to v if a paused or dead node acknowledged writes. It is for a history
 // that does not come from a run. Without a run's settings, we do not know which reads may come from
 // a cache, so only writes count.

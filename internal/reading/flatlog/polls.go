@@ -150,7 +150,7 @@ func (g *flatLog) translatePolls() error {
 	}
 	g.Records = append(g.Records, reads...)
 	if g.MaxStaleness == 0 {
-		g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
+		g.addNote("a node fails once it has been behind for 45 s; for another limit, add a flag such as --max-staleness 10s")
 	}
 	g.LeftOut["polls that failed or show neither a leader nor a lag, which count only for outages"] += failed
 	g.LeftOut["lines that are no polls"] += len(g.lines) - len(polls)

@@ -39,7 +39,6 @@ var released = map[histories.Code][]string{
 		"the order of some writes is open, as there are no versions; the real lags and numbers of versions may be higher",
 	},
 	checker.CodeBoundUndecided: {"the bound on staleness is not decided: in some orders of the writes a read was too stale"},
-	checker.CodeNoWrite:        {"the history holds no write, so that nothing could be stale", "the history has no write, so nothing could be stale"},
 	checker.CodeNoOverlap:      {"no two operations overlapped in time, so this verdict says little; record several clients at once"},
 	checker.CodeLateWrite:      {"1 read returned the value of a write of unknown outcome, which must have taken effect late, after other writes: a; b"},
 	checker.CodeVersionsUnused: {
