@@ -47,6 +47,7 @@ func TestARunOnLeadersStopsToo(t *testing.T) {
 func TestWithoutAPromiseNothingStopsARun(t *testing.T) {
 	x := New(toys.NewPush())
 	x.Place, x.StopOnViolation = systems.Processes, true
+	x.Require = "none"
 	if err := x.Check(); err == nil || !strings.Contains(err.Error(), "needs a promise") {
 		t.Error(err)
 	}

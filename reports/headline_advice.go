@@ -178,9 +178,8 @@ func (j *Judged) weakerLevelThatPasses(f *finding.Finding) string {
 	if j.System != "" || len(v.Doubts) > 0 || v.WithLog != nil || len(j.Ruling.Findings) != 1 || !isDefaultLevel(j.Ruling.Findings[0]) {
 		return ""
 	}
-	switch loss := v.JudgeLoss().Status; {
-	case loss == checker.LossSuspected, loss == checker.LossProven, isAboutLoss(f): // no level excuses that
-	case len(v.KnownFacts().LastingLags) > 0:
+	switch {
+	case j.breaksDefault(), isAboutLoss(f): // no level excuses that
 	case j.onlyLags() && !HadDeposedLeader(v):
 		return "If stale reads are allowed, add " + j.requireSetting(checker.OrderedLag) + "."
 	case subjectOf(v) == checker.OfMessages && v.Levels[checker.AtLeastOnce] == checker.Holds:

@@ -71,7 +71,7 @@ func TestAPassDoesNotAdviseFailingOnKnownBehaviour(t *testing.T) {
 		j := Judged{System: system, Verdict: v, Ruling: (*policy.Policy)(nil).Rule(v, policy.Request{})}
 		o := j.Opening()
 		advisesFailing := strings.Contains(o.NextStep, "--fail-on stale-leader")
-		if o.Label != "PASS, but a stale leader" || strings.Contains(o.Finding, "known behaviour") != isKnown || advisesFailing == isKnown {
+		if o.Label != "PASS" || strings.Contains(o.Finding, "known behaviour") != isKnown || advisesFailing == isKnown {
 			t.Errorf("%s: %q", system, o.FirstLine()+" "+o.NextStep)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // and do not replace them, so a history can keep the user's limit of 2 s and still fail for not being linearizable.
 // It names a flag only if this very history would pass with it.
 func (j *Judged) lowerPromiseAdvice() string {
-	if len(j.Verdict.Doubts) > 0 {
+	if len(j.Verdict.Doubts) > 0 || !j.onlyLags() || j.breaksDefault() {
 		return ""
 	}
 	var held, broken []string
@@ -42,10 +42,15 @@ func (j *Judged) lowerPromiseAdvice() string {
 	if j.hasPaths() {
 		where = " on every path"
 	}
-	if j.onlyLags() {
-		return fmt.Sprintf("%s Add %s to allow stale reads%s.", why, j.requireSetting(checker.OrderedLag), where)
-	}
-	return fmt.Sprintf("%s Add %s to drop the promise%s.", why, j.requireSetting(checker.None), where)
+	return fmt.Sprintf("%s Add %s to allow stale reads%s.", why, j.requireSetting(checker.OrderedLag), where)
+}
+
+// breaksDefault reports whether a history shows or suggests a lost write or lag that does not end. A weaker level would
+// not let it pass.
+func (j *Judged) breaksDefault() bool {
+	v := j.Verdict
+	loss := v.JudgeLoss().Status
+	return loss == checker.LossProven || loss == checker.LossSuspected || len(v.KnownFacts().LastingLags) > 0
 }
 
 // onlyLags reports whether all reads keep ordered lag, on each path and together, and also by the system's own log.

@@ -107,12 +107,12 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 			v.Outages = []checker.Outage{{Of: checker.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []checker.OutageFault{fault}}}
 		}
 	}
-	const passes = "PASS: every read saw the newest acknowledged write."
+	const passes = "PASS: without faults, every read saw the newest acknowledged write."
 	const search = "The history does not show why. Search the logs of a up to 0.9 s for a restart, a restored snapshot or an update that arrived late."
 	const maybeLost = "\n  - 1 acknowledged write appears to be lost. At 0.9 s, x went back from 2 to 1, and the newer values were never read again. " +
 		"To tell, record the event final-reads, and read again after it."
-	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this. " + search + maybeLost
-	const fails = "FAIL: a went back from x = 2 to 1.\n" + search
+	const divergent = "PASS: without faults, a went back from x = 2 to 1, which is allowed.\nAdd --fail-on divergence to fail on this. " + search + maybeLost
+	const fails = "FAIL: without faults, a went back from x = 2 to 1.\n" + search
 	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
@@ -127,13 +127,12 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 		{fresh, outage(checker.MajorityNo, 7000), withOutage},
 		{fresh, outage(checker.MajorityNo, 24000), passes},
 		{regress, unpromised, divergent},
-		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, divergent},
 		{regress, nil, fails + maybeLost},
 		{regress, crash, fails + "\n  - a ended by itself." + maybeLost},
 		{fresh, crash, "UNDECIDED: a ended by itself.\n  - No broken promise was found."},
 		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect."},
 		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
-			"FAIL: no write, or no read, succeeded for 100 ms."},
+			"FAIL: without faults, no write, or no read, succeeded for 100 ms."},
 	} {
 		v := judgedSteps(t, test.steps)
 		if test.change != nil {

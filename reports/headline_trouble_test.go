@@ -16,10 +16,8 @@ func TestEveryReportNamesTheTroubleAndSaysIfItWasMissed(t *testing.T) {
 		want   []string
 	}{
 		{"triggered", func(v *checker.Verdict) { v.Tested.Trouble.MomentCame = true }, nil},
-		{"missed in the simulator", func(v *checker.Verdict) { v.Warn(checker.CodeMomentMissed, missed) },
-			[]string{"PASS, but not tested: the faults did not trigger the trouble lost-push", "Add --fail-on untested to fail on this."}},
-		{"missed on real nodes", func(v *checker.Verdict) { v.Doubt(checker.CodeMomentMissed, missed) },
-			[]string{"UNDECIDED: the faults did not trigger the trouble lost-push", "with another --seed"}},
+		{"missed", func(v *checker.Verdict) { v.Doubt(checker.CodeMomentMissed, missed) },
+			[]string{"UNDECIDED: the faults did not trigger the trouble lost-push", "shows no moment"}},
 	} {
 		v := judgedSteps(t, steps)
 		v.Tested.Trouble = &checker.TestedTrouble{Name: "lost-push", Text: missed}

@@ -8,7 +8,7 @@ import (
 )
 
 // Reads may all have been fine, and writes lost anyway.
-func TestAPassLeadsWithLostWrites(t *testing.T) {
+func TestALostWriteFailsAlthoughEveryPathHeld(t *testing.T) {
 	v := &checker.Verdict{
 		Verdict: checker.ClassLinearizable, Kept: checker.Holds, Reason: "1 of 9 acknowledged writes is lost; every read saw the newest acknowledged write",
 		Paths: map[string]*checker.Verdict{"get": {Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Linearizable}},
@@ -18,7 +18,7 @@ func TestAPassLeadsWithLostWrites(t *testing.T) {
 	if err := Text(&b, "run", v, TextOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"PASS, but divergent: 1 of 9 acknowledged writes is lost. Add --fail-on lost-writes to fail on this.", "lost writes     1 of 9 acknowledged"} {
+	for _, want := range []string{"FAIL: 1 of 9 acknowledged writes is lost.", "lost writes     1 of 9 acknowledged"} {
 		if !strings.Contains(strings.ReplaceAll(b.String(), "\n", " "), want) {
 			t.Errorf("it does not say %q:\n%s", want, b.String())
 		}

@@ -83,7 +83,7 @@ func TestSameSurveySameResult(t *testing.T) {
 	if d := cmp.Diff(a, b, cmpopts.IgnoreUnexported(reports.CompareRow{})); d != "" {
 		t.Errorf("(-1 worker +4 workers):\n%s", d)
 	}
-	if a.Rows[0].Promise != checker.None || a.Rows[2].Promise != checker.OrderedLag {
+	if a.Rows[0].Promise != checker.OrderedLag || a.Rows[2].Promise != checker.OrderedLag {
 		t.Errorf("promises are %v and %v", a.Rows[0].Promise, a.Rows[2].Promise)
 	}
 }

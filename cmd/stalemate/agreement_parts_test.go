@@ -148,7 +148,7 @@ func (o *oracle) checkPath() {
 
 // checkTrouble requires that a run which diverged describes its trouble where that happened.
 func (o *oracle) checkTrouble() {
-	if !strings.HasPrefix(o.headline, "PASS, but divergent") || len(o.steps) == 0 {
+	if !strings.HasPrefix(o.line("verdict"), "divergent") || len(o.steps) == 0 {
 		return
 	}
 	for kind, names := range map[string]map[string]bool{"node": o.history.nodes, "key": o.history.keys} {
@@ -274,7 +274,7 @@ func (o *oracle) checkFormats() {
 	}
 	label, finding, _ := strings.Cut(o.headline, ": ")
 	has(o.headline, "text")
-	has("## "+label, "markdown") // which may add to the label, as in "PASS, with an outage"
+	has("## "+label, "markdown")
 	has(": "+finding, "markdown")
 	for _, step := range o.steps {
 		has(step.when+":** "+step.text, "markdown")

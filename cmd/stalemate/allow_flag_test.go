@@ -19,8 +19,6 @@ func TestAllowAcceptsOnlyWhatItNames(t *testing.T) {
 	t.Parallel()
 	dir := copyOfRun(t, defaultsFolder)
 	for line, want := range map[string]int{
-		"run-divergent --allow divergence":                                    exitHolds,
-		"run-divergent --allow divergence:broker":                             exitHolds,
 		"run-divergent --allow divergence:leader":                             exitViolated,
 		"run-divergent --allow lost-writes":                                   exitViolated,
 		"run-divergent --allow divergence --fail-on divergence":               exitViolated,
@@ -77,7 +75,9 @@ func TestFlagsAddToTheRequirementsOfARun(t *testing.T) {
 		"":                     exitHolds,
 		"--max-outage 1h":      exitHolds,
 		"--fail-on divergence": exitViolated,
-		"--policy none":        exitViolated,
+		"--policy none --allow divergence:broker": exitHolds,
+		"--policy none --allow divergence:leader": exitViolated,
+		"--policy none": exitViolated,
 	} {
 		if out, code := stalemate(t, "", append([]string{"check", run}, strings.Fields(flags)...)...); code != want {
 			t.Errorf("%q: exit code %d, want %d:\n%s", flags, code, want, out)

@@ -118,7 +118,7 @@ func TestOnlyMessagesToABrokerSetItBack(t *testing.T) {
 	for _, flags := range [][]string{{"--seed", "1", "--time", "12s"}, {"--seed", "7"}} {
 		store := runtest.Store(t)
 		out, code := stalemate(t, "", append([]string{"run", "push", "--trouble", "reordered-push", "--store", store}, flags...)...)
-		if code != exitHolds {
+		if code != exitViolated {
 			t.Fatalf("exit code %d: %s", code, out)
 		}
 		anomalies := readVerdict(t, filepath.Join(store, "latest")).Paths["broker"].Anomalies

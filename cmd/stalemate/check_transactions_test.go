@@ -65,7 +65,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		{writeSkew, nil, exitViolated, []string{"FAIL: write skew (key x and key y, event 1).", "verdict not serializable; required and broken: linearizable", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
 		{writeSkew, []string{"--require", "snapshot-isolation"}, exitHolds, []string{"required and held: snapshot-isolation"}},
 		{writeSkew, []string{"--require", "serializable", "--model", "list-append"}, exitViolated, []string{"required and broken: serializable"}},
-		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"Add --fail-on divergence to fail on this.", "verdict divergent; required and held: read-committed", "PASS, but divergent: clients 2 and 3 saw the append of 1 to x and the append of 1 to y in opposite orders.", "weakest broken: repeatable-read, prefix-consistent"}},
+		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"Add --fail-on divergence to fail on this.", "verdict divergent; required and held: read-committed", "PASS: clients 2 and 3 saw the append of 1 to x and the append of 1 to y in opposite orders, which is allowed.", "weakest broken: repeatable-read, prefix-consistent"}},
 		{longFork, []string{"--require", "snapshot-isolation"}, exitViolated, []string{"long-fork", "T1 appended 1 to key x, which T3 read"}},
 		{longFork, []string{"--require", "monotonic-reads"}, exitUsage, []string{"monotonic-reads is about single objects"}},
 		{longFork, []string{"--initial", "0"}, exitUsage, []string{"every key begins empty"}},
@@ -76,7 +76,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), []string{"--model", "rw-register"}, exitUsage, []string{"found 1 written to x by the transactions"}},
 		{misordered, []string{"--require", "serializable"}, exitViolated, []string{"divergent", "weakest broken: read-uncommitted", "misordered-appends"}},
 		{onlyReads, nil, exitViolated, []string{"divergent", "model rw-register"}},
-		{onlyReads, []string{"--initial", `{"x" 1}`}, exitHolds, []string{"model rw-register"}},
+		{onlyReads, []string{"--initial", `{"x" 1}`}, exitUndecided, []string{"the history has no write", "model rw-register"}},
 		{twice, nil, exitUsage, []string{"found 1 appended to x by the transactions at event 0 and at event 2"}},
 		{strings.ReplaceAll(longFork, "append", "add"), []string{"--model", "list-append"}, exitUsage, []string{"expected a list of steps [:append key element]"}},
 	} {

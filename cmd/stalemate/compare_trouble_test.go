@@ -14,7 +14,7 @@ import (
 func compareCrash(t *testing.T, want int, flags ...string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	args := strings.Fields("compare --seeds 1 --time 12s --trouble write-then-crash --fail-on divergence")
+	args := strings.Fields("compare --seeds 1 --time 12s --trouble write-then-crash")
 	for format := range comparecmd.ReportFormats {
 		args = append(args, "--report", format+"="+filepath.Join(dir, format))
 	}
@@ -87,14 +87,14 @@ func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 
 func TestABriefComparisonHasOneTableAndALineForEachDivergence(t *testing.T) {
 	t.Parallel()
-	out, code := stalemate(t, "", strings.Fields("compare --seeds 1 --time 12s --trouble write-then-crash,reordered-push --fail-on divergence")...)
+	out, code := stalemate(t, "", strings.Fields("compare --seeds 1 --time 12s --trouble write-then-crash,reordered-push")...)
 	if code != exitViolated {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
 	text := strings.Join(strings.Fields(out), " ")
 	for phrase, want := range map[string]int{
 		"write-then-crash, push without guard, seed 1: ": 1, "reordered-push, push, seed 1: ": 1, ", seed 1: ": 2,
-		"required by --fail-on": 2, "A dash means": 1, "Add --verbose": 1, "p99 ms": 0, "To repeat it": 0, "Requirements:": 0,
+		"required by the promise": 2, "A dash means": 1, "Add --verbose": 1, "p99 ms": 0, "To repeat it": 0, "Requirements:": 0,
 	} {
 		if got := strings.Count(text, phrase); got != want {
 			t.Errorf("%q occurs %d times, want %d:\n%s", phrase, got, want, out)

@@ -166,7 +166,7 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 			expect("one key changes nothing", deeds(t, "process=0 key=:a", x.write)+deeds(t, "process=1 key=:a", x.fresh), "", "", exitHolds)
 			expect("versions count", deeds(t, "process=0 version=5", x.write)+deeds(t, "process=1 version=3", x.fresh), "", "", exitViolated, exitUsage)
 			expect("a version that contradicts nothing is no obstacle", strings.Replace(write, ":type :ok", ":type :ok :version 1", 1)+fresh, "", "", exitHolds)
-			expect("the initial value is there", fresh, "", "--initial="+x.initial, exitHolds, exitUsage)
+			expect("the initial value is there, though nothing could be stale", fresh, "", "--initial="+x.initial, exitUndecided, exitUsage)
 			expect("and cannot be missed", old, "", "--initial="+x.initial, exitViolated, exitUsage)
 			for _, name := range []string{":final", ":nemesis"} {
 				named := strings.ReplaceAll(old, ":process 1", ":process "+name)
@@ -222,7 +222,7 @@ func TestWhatFinalReadsShow(t *testing.T) {
 		{"without them a missing element may be late", ok("0", "add 1") + ok("1", "read []"), "ordered-lag", exitUndecided},
 		{"an unknown add that was read must stay", script.EDN(t, "0: add 1 info") + ok("1", "read 1") + finalReadsEvent + ok("2", "read 0"), "ordered-lag", exitViolated},
 		{"so must all of such a transaction", halves + first + finalReadsEvent + first + second, "serializable", exitViolated},
-		{"but it may commit between them", halves + finalReadsEvent + second + first, "serializable", exitHolds},
+		{"but it may commit between them", halves + finalReadsEvent + second + first + first, "serializable", exitHolds},
 	} {
 		if out, code := checkHistory(t, c.history, "", "--require", c.level); code != c.code {
 			t.Errorf("%s: exit code %d, want %d:\n%s", c.rule, code, c.code, out)

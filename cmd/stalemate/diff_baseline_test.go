@@ -36,19 +36,19 @@ func TestDiffWithABaselineOfSeveralRuns(t *testing.T) {
 		line, want string
 		code       int
 	}{
-		{"lag/1.json lag/2/verdict.json", "Only staleness got worse", exitViolated},
-		{"lag fresh/1.json", "(baseline: 2 runs)", exitHolds},
-		{"lag staler.json", "10 ms to 100 ms", exitViolated},
+		{"lag/1.json lag/2/verdict.json --levels-only=false", "Only staleness got worse", exitViolated},
+		{"lag fresh/1.json --levels-only=false", "(baseline: 2 runs)", exitHolds},
+		{"lag staler.json --levels-only=false", "10 ms to 100 ms", exitViolated},
 		{"lag staler.json --tolerance=400", "the same", exitHolds},
-		{"lag staler.json --levels-only", "the same (baseline: 2 runs)\n", exitHolds},
+		{"lag staler.json", "the same (baseline: 2 runs)\n", exitHolds},
 		{"fresh lag/1.json --levels-only", "unpromised", exitHolds},
 		{"lag fresh phantom.json --levels-only", "worse (baseline: 3 runs)", exitViolated},
 		{"lag lag/1.json phantom.json --json", `"baseline_runs": 2`, exitViolated},
 		// The new run is no part of its own baseline.
-		{"lag lag/2/verdict.json", "worse\n", exitViolated},
+		{"lag lag/2/verdict.json --levels-only=false", "worse\n", exitViolated},
 		{"lag/1.json phantom.json phantom.json", "worse\n", exitViolated},
 		{"fresh fresh/1.json", "found only the new one", exitUsage},
-		{"lag staler.json --levels-only --floor=1s", "cannot be used together", exitUsage},
+		{"lag staler.json --levels-only --floor=1s", "which --levels-only ignores", exitUsage},
 	} {
 		args := []string{"diff"}
 		for word := range strings.FieldsSeq(test.line) {

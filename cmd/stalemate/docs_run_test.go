@@ -40,9 +40,9 @@ var notRun = map[string]map[string]string{
 // kept holds a run in testdata for commands that print something else each time. The document
 // shows what is printed for this run.
 var kept = map[string]string{
-	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
-	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
-	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read check --rate 50 --keys 2 --time 1m":                              "testdata/tutorial/zookeeper/20270102T030224.164Z",
+	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
+	"stalemate run zookeeper --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
+	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --read check --rate 50 --keys 2 --time 1m":                              "testdata/tutorial/zookeeper/20270102T030224.164Z",
 }
 
 // pictured is the run in the picture of the README.
@@ -58,7 +58,7 @@ func TestDocumentsShowThePictureOfAStoredRun(t *testing.T) {
 
 func TestDocumentsShowThePictureOfADivergence(t *testing.T) {
 	t.Parallel()
-	c := program(t, "run", "push", "--trouble", "write-then-crash", "--seed", "7", "--report", "svg=picture.svg")
+	c := program(t, "run", "push", "--trouble", "write-then-crash", "--seed", "7", "--allow", "divergence,lost-writes", "--report", "svg=picture.svg")
 	comparePicture(t, c, "../../docs/divergence.svg")
 }
 
@@ -127,9 +127,8 @@ func TestDocumentsShowWhatIsPrinted(t *testing.T) {
 					skipped[command] = true
 					return shown
 				}
-				// A check takes the flags from --fail-on on too.
-				if plain, _, _ := strings.Cut(command, " --fail-on "); kept[plain] != "" {
-					command = "stalemate check " + storeAgain(t, dir, kept[plain]) + command[len(plain):]
+				if kept[command] != "" {
+					command = "stalemate check " + storeAgain(t, dir, kept[command])
 				}
 				ran++
 				var stdout, stderr bytes.Buffer

@@ -13,9 +13,9 @@ func TestWhatTheEndOfAHistoryLeavesOpen(t *testing.T) {
 		says, omits string
 	}{
 		{"stuck-replica.jsonl.gz --require ordered-lag", exitUndecided, "whether r2 on path any caught up", "be lost"},
-		{"couchdb.jsonl.gz --require none", exitHolds, "PASS, but divergent", "be lost"},
-		{"counter-one-short.jsonl --require ordered-lag --fail-on lost-writes", exitUndecided, "may be lost", "nil"},
-		{"counter-one-short.jsonl --require ordered-lag", exitHolds, "may be lost", "nil"},
+		{"couchdb.jsonl.gz --require none", exitHolds, "PASS: c3 went back", "be lost"},
+		{"counter-one-short.jsonl --require ordered-lag --allow stuck", exitUndecided, "may be lost", "nil"},
+		{"counter-one-short.jsonl --require ordered-lag", exitViolated, "may be lost", "nil"},
 		{"lost-without-key.jsonl --require none --fail-on lost-writes", exitUndecided, "the value went back from 2 to 1", "nil"},
 	} {
 		out, code := stalemate(t, "", strings.Fields("check testdata/endings/"+test.args)...)

@@ -33,11 +33,11 @@ func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
 func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
 	t.Parallel()
 	store := runtest.Store(t)
-	out, code := stalemate(t, "", "run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", store)
-	if code != exitHolds || !strings.Contains(out, "PASS, but divergent: ") {
+	out, code := stalemate(t, "", "run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--require", "none", "--store", store)
+	if code != exitHolds || !strings.Contains(out, "PASS: broker b1 went back") {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
-	for format, mark := range map[string]string{"html": "PASS, but divergent", "markdown": "PASS, but divergent", "junit": "PASS, but divergent", "sarif": `"warning"`} {
+	for format, mark := range map[string]string{"html": ", which is allowed", "markdown": ", which is allowed", "junit": ", which is allowed", "sarif": `"warning"`} {
 		out, _ := stalemate(t, "", "report", filepath.Join(store, "latest"), "--format", format, "-o", "-")
 		if !strings.Contains(out, mark) || !strings.Contains(out, "went back: read of") {
 			t.Errorf("%s lacks %s or the proof", format, mark)

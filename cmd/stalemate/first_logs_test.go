@@ -63,7 +63,7 @@ func TestAUsersFirstLogGetsTheRightAnswer(t *testing.T) {
 		{"@slog-warning-line.jsonl" + methods, exitViolated, "no requests: 1, first in line 3", ""},
 		{"@slog-method-names.jsonl", exitViolated, "", ""},
 		{"@slog-start.log", exitHolds, "time is the end", ""},
-		{"@drill.log", exitViolated, "may also be lost", "client 11"},
+		{"@drill.log", exitViolated, "whether that is lag or a lost write", "client 11"},
 		{"@drill.log --skip event --field node=host --require ordered-lag --fail-on lost-writes", exitUndecided, "final-reads", "--workload"},
 		{"@drill-final-reads.log --skip event --initial 0 --fail-on lost-writes", exitViolated, "", ""},
 		{"@drill-final-reads.log --field node=host --verbose", exitViolated, "began in line 4", "client 11"},
@@ -201,7 +201,7 @@ func TestAGroupInSeveralFilesDoesNotPassAsOneConsumer(t *testing.T) {
 	}
 }
 
-func TestALastLineThatIsCutOffGetsAWarning(t *testing.T) {
+func TestALastLineThatIsCutOffIsReported(t *testing.T) {
 	t.Parallel()
 	for _, format := range []struct{ head, line string }{
 		{"", `{"client":1,"op":"%s","key":"k","value":"%s","start_ms":%d,"end_ms":%d}`},
@@ -214,7 +214,11 @@ func TestALastLineThatIsCutOffGetsAWarning(t *testing.T) {
 		}
 		last := fmt.Sprintf(format.line, "get", "a b", 500, 600)
 		for length := 1; length < len(last); length++ {
-			if out, code := stalemate(t, whole+last[:length], "check", "-"); code != exitHolds || !strings.Contains(strings.Join(strings.Fields(out), " "), "cut off") {
+			// In a table, the last number may be cut off unnoticed, and the whole operation has then been read.
+			mayLookWhole := !strings.HasPrefix(last, "{") && length > len(last)-len("600")
+			out, code := stalemate(t, whole+last[:length], "check", "-")
+			isRightCode := code == exitUndecided || (mayLookWhole && code == exitHolds)
+			if !isRightCode || !strings.Contains(strings.Join(strings.Fields(out), " "), "cut off") {
 				t.Errorf("exit code %d:\n%s\n%s", code, whole+last[:length], out)
 			}
 		}

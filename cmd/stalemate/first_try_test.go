@@ -45,7 +45,7 @@ func TestTheFirstTry(t *testing.T) {
 		{name: "the client of init", file: "init-client-503", commands: []command{{"init python", exitHolds, ""}, {"run x.yaml", exitHolds, "PASS"}}},
 		{name: "a panic", file: "dies-at-first-write", quick: true, commands: []command{
 			{"run x.yaml", exitFailed, "panic: Invalid nodeID 0"},
-			{"hunt x.yaml --repeat 0 --parallel 1", exitUndecided, "CRASHED: 1 finding in 3 trials"},
+			{"hunt x.yaml --repeat 0 --parallel 1", exitUndecided, "UNDECIDED: 1 finding in 3 trials"},
 		}},
 		{name: "two claim to lead", file: "two-claim-to-lead", edit: []string{" | head -1", "", "depose-within: 5s", "depose-within: 20s", "time: 11s", "time: 30s"},
 			commands: []command{{"run x.yaml", exitHolds, ", isolate-leader n2"}}},

@@ -183,7 +183,7 @@ func TestDiffOfHistoriesIgnoresTheDefaultPolicyWithLevelsOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]int{
-		"diff good.csv good.csv --levels-only": exitHolds, "diff good.csv good.csv": exitUsage,
+		"diff good.csv good.csv": exitHolds, "diff good.csv good.csv --levels-only=false": exitUsage,
 	} {
 		if out, code := runLineIn(t, dir, line); code != want {
 			t.Errorf("%s: exit code %d, want %d: %s", line, code, want, out)

@@ -39,11 +39,10 @@ func TestTheFlagInAHeadlineDoesWhatItSays(t *testing.T) {
 		{"check leader.jsonl --policy limit.yaml", lowered + "ordered-lag", exitViolated, exitHolds},
 		{"check paths.csv --max-staleness 2s", lowered + "ordered-lag to allow stale reads on every path", exitViolated, exitHolds},
 		{"check paths.csv --policy conditions.yaml", lowered + "ordered-lag", exitViolated, exitHolds},
-		{"check back.csv --max-outage 1s", lowered + "none", exitViolated, exitHolds},
-		{"check leader.jsonl --require ordered-lag", "PASS, but a stale leader: the deposed leader n1", exitHolds, exitViolated},
-		{"check back.csv --require none", "PASS, but divergent: b went back", exitHolds, exitViolated},
-		{deposingRun + "--fail-on divergence", "PASS, but a stale leader: ", exitHolds, exitViolated},
-		{"run push --trouble write-then-crash", "PASS, but divergent: ", exitHolds, exitViolated},
+		{"check leader.jsonl --require ordered-lag", "PASS: the deposed leader n1", exitHolds, exitViolated},
+		{"check back.csv --require none", "PASS: b went back", exitHolds, exitViolated},
+		{deposingRun + "--fail-on divergence", "PASS: the deposed leader ", exitHolds, exitViolated},
+		{"run push --trouble write-then-crash --require none", ", which is allowed", exitHolds, exitViolated},
 	} {
 		headline, code := headlineOf(t, test.command)
 		flag := flagInHeadline.FindStringSubmatch(headline)
@@ -62,6 +61,7 @@ func TestTheFlagInAHeadlineDoesWhatItSays(t *testing.T) {
 		"check leader.jsonl --max-staleness 1s",
 		"check leader.jsonl --max-staleness 2s --fail-on stale-leader",
 		"check leader.jsonl --max-staleness 2s --require linearizable",
+		"check back.csv --max-outage 1s",
 		"check back.csv --max-outage 1s --fail-on divergence",
 	} {
 		if headline, code := headlineOf(t, command); code != exitViolated || strings.Contains(headline, "Add --require") {

@@ -35,8 +35,8 @@ func TestFactsAboutLeadersOutrankAssumptions(t *testing.T) {
 		{"small-two-leaders.jsonl", limit, exitViolated, "a still answered on path db 7010 ms after"},
 		{"small-old-writer.jsonl", limit, exitViolated, "a still answered a write as leader 6990 ms after"},
 		{"two-leaders-held.jsonl.gz", limit, exitViolated, "1070 ms after"},
-		// Nothing is lost here, but a cache lacks a write that no read returns, so no evidence clears it.
-		{"cache-called-lost.jsonl.gz", "--fail-on lost-writes", exitUndecided, "which the history does not prove"},
+		// Nothing is lost here, although a cache lacks a write that no read returns.
+		{"cache-called-lost.jsonl.gz", "--fail-on lost-writes", exitHolds, "no lost writes --fail-on held"},
 		{"etcd-open-overlap.jsonl.gz", limit, exitHolds, "no old leader answered as leader"},
 		{"patroni-sync-undecided.jsonl.gz", "", exitHolds, "p1 held the change of k1 to 136 after p3 had taken over"},
 	} {

@@ -67,11 +67,17 @@ func TestOldRunsAreRead(t *testing.T) {
 			if !slices.Contains(exitCodesOfStoredRun(old), code) || lacksCauses {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
+			// A release may have passed a run whose faults missed their aim. That doubt takes back what held, and no more.
+			doubts := readVerdict(t, run).Doubts
+			hasNewDoubt := len(old.Doubts) == 0 && len(doubts) > 0 && checker.IsRunDoubt(doubts[0].Code)
+			if hasNewDoubt {
+				old.Doubt(doubts[0].Code, doubts[0].Text)
+			}
 			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {
 				t.Errorf("check judges it otherwise (-then +now):\n%s", diff)
 			}
 			nothingIsLost(t, before, run)
-			if lossWasUnproven(old, readVerdict(t, run)) { // diff rightly says that the count is no longer known
+			if hasNewDoubt || lossWasUnproven(old, readVerdict(t, run)) { // diff rightly says that less is known
 				return
 			}
 			want, wantCode := "the same\n", exitHolds

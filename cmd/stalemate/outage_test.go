@@ -75,7 +75,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		{"check timed.jsonl --policy zero.yaml", exitUsage, "zero.yaml:2:13: expected a duration above zero"},
 		{"check timed.jsonl --policy writes.yaml", exitUsage, "one limit applies to both"},
 		{"policy check others.yaml", exitHolds, "An outage may last 1s (system etcd)."},
-		{"report timed.jsonl -o - --format markdown", exitHolds, "## PASS, with an outage: every read saw the newest acknowledged write. - " + reservation},
+		{"report timed.jsonl -o - --format markdown", exitHolds, "## PASS: every read saw the newest acknowledged write. - " + reservation},
 		{"report timed.jsonl -o - --format markdown --policy strict.yaml", exitHolds, "| outage at most 5s | strict.yaml:2 | **BROKEN** |"},
 		{"report timed.jsonl -o - --format junit --policy strict.yaml", exitHolds, `<failure type="outage" message="no write succeeded for 10.0 s`},
 		{"report untimed.jsonl -o - --format junit --policy lax.yaml", exitHolds, `<error type="undecided" message="outages were not measured`},

@@ -21,6 +21,15 @@ var answerWords = map[int]string{exitHolds: "PASS", exitViolated: "FAIL", exitUn
 
 var offeredReading = regexp.MustCompile(`(?m)^  ([A-Z][A-Z ]+) if .*:\n    (--.*)$`)
 
+// codeOfLevel returns the exit code that the level alone would give. The smallest histories keep their level, but are
+// undecided because none of their reads could have been stale.
+func codeOfLevel(out string, code int) int {
+	if code == exitUndecided && strings.Contains(strings.Join(strings.Fields(out), " "), "so no read could have been stale") {
+		return exitHolds
+	}
+	return code
+}
+
 // followHints returns the answers that a refusal gives for its readings. It lets a shell split the flags
 // of each, and fails unless they lead to that answer, or to the next question.
 func followHints(t *testing.T, text, refusal string) (answers []string) {
@@ -62,6 +71,7 @@ func TestNoWayOfSavingGivesTheOppositeAnswer(t *testing.T) {
 			built.Stdin = strings.NewReader(c.Text)
 			_, _, code = outcome(t, built)
 		}
+		code = codeOfLevel(out, code)
 		codes[code]++
 		if (code == exitHolds && !c.Holds) || (code == exitViolated && c.Holds) {
 			t.Errorf("seed %d, %s:\n%s%s", seed, c.Style, c.Text, out)

@@ -143,7 +143,7 @@ func TestTheRecipeForK6(t *testing.T) {
 		{file: "k6-healthy.json", code: exitHolds, says: "8 operations"},
 		{file: "k6-redirects.json", code: exitHolds, says: "8 operations"},
 		// The server closed the connection after each write, so k6 reports the status 0.
-		{file: "k6-dropped.json", code: exitHolds, says: "4 of unknown outcome"},
+		{file: "k6-dropped.json", code: exitUndecided, says: "4 of unknown outcome"},
 		{file: "k6-put-302.json", code: exitUsage, says: "write:status:302=unknown"},
 
 		{file: "k6-vanished.json", code: exitViolated, says: "-> nil"},

@@ -35,7 +35,8 @@ func TestOtherQuestionsLeaveARunAsItIs(t *testing.T) {
 	before := files()
 	expectOutcome(t, "check store/latest", exitViolated, "FAIL")
 	expectOutcome(t, "report store/latest --format html,json", exitHolds, "store")
-	expectOutcome(t, "check store/latest --fail-on lost-writes", exitHolds, "its own answer remains FAIL (no stale-leader reads)")
+	expectOutcome(t, "check store/latest --fail-on lost-writes", exitViolated, "no lost writes --fail-on held")
+	expectOutcome(t, "check store/latest --policy none --fail-on lost-writes", exitHolds, "its own answer remains FAIL (no stale-leader reads)")
 	expectOutcome(t, "report store/latest --policy none --format html,json", exitHolds, "its own answer remains FAIL")
 	if files() != before || firstAnswerIn(fileIn(t, ".", "report.html")) != checker.Holds {
 		t.Error("expected the run's files as they were, and the other answer in the working directory")

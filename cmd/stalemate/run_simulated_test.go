@@ -15,9 +15,14 @@ import (
 // run's folder.
 func smallSimulation(t *testing.T, line string) (out, run string) {
 	t.Helper()
+	return smallSimulationWithCode(t, line, exitHolds)
+}
+
+func smallSimulationWithCode(t *testing.T, line string, want int) (out, run string) {
+	t.Helper()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", append(strings.Fields("run "+line+" --size 3 --partitions 2 --clients 8 --settle 4s"), "--store", store)...)
-	if code != exitHolds {
+	if code != want {
 		t.Fatalf("%s: exit code %d: %s", line, code, out)
 	}
 	return strings.Join(strings.Fields(out), " "), filepath.Join(store, "latest")
@@ -49,7 +54,7 @@ func TestTheSimulatorDeposesTheLeaderThatItIsToIsolate(t *testing.T) {
 
 func TestTheSimulatorKeepsTheGivenTimesOfFaults(t *testing.T) {
 	t.Parallel()
-	out, run := smallSimulation(t, "push --faults pause-leader --fault-for 1s --fault-every 2s --fault-rest 500ms --time 4s")
+	out, run := smallSimulationWithCode(t, "push --faults pause-leader --fault-for 1s --fault-every 2s --fault-rest 500ms --time 4s", exitUndecided)
 	want := "at 6.5s for 1s pause-leader\nat 8.5s for 1s pause-leader\n"
 	nodes := strings.NewReplacer(" c1", "", " c2", "", " c3", "")
 	if got := nodes.Replace(fileIn(t, run, "faults.txt")); got != want {
@@ -57,27 +62,19 @@ func TestTheSimulatorKeepsTheGivenTimesOfFaults(t *testing.T) {
 	}
 }
 
-func TestAFaultThatIsNotSimulatedIsInTheHeadline(t *testing.T) {
+func TestAFaultThatIsNotSimulatedGivesNoPass(t *testing.T) {
 	t.Parallel()
-	for _, test := range []struct{ flags, untested, trouble string }{
-		{"--faults kill-node,wipe-disk", "- The fault wipe-disk was not tested: the simulator cannot play it", "none"},
-		{"--faults wipe-disk", "the trouble storm was played instead", "storm"},
-		{"--faults lose-store --trouble cut-off-leader", "- The fault lose-store was not tested: the nodes depend on no other servers", "cut-off-leader"},
-		{"--faults kill-node --fault-for 1h", "- The fault kill-node was not tested: a run of 4s is too short", "storm"},
-		{"--faults kill-node,pause-node", "was not tested: it had no turn in 4s", "none"},
+	for _, test := range []struct {
+		flags, says string
+		code        int
+	}{
+		{"--faults kill-node,wipe-disk", "--faults wipe-disk --on sim: the simulator does not have this fault", exitUsage},
+		{"--faults lose-store --trouble cut-off-leader", "the nodes depend on no other servers", exitUsage},
+		{"--faults kill-node --fault-for 1h", "a run of 4s is too short", exitUsage},
+		{"--faults kill-node,pause-node", "UNDECIDED: the fault pause-node was not tested: it had no turn in 4s", exitUndecided},
 	} {
-		flags := "kraft --time 4s " + test.flags
-		if test.trouble == "cut-off-leader" {
-			flags += " --time 16s" // its faults are rare
-		}
-		out, run := smallSimulation(t, flags)
-		checked, _ := stalemate(t, "", "check", run)
-		headline, _, _ := strings.Cut(checked, "\n\n")
-		if !strings.Contains(out, "warning: the fault ") || !strings.Contains(strings.Join(strings.Fields(headline), " "), test.untested) {
-			t.Errorf("%s: %s\n%s", test.flags, out, headline)
-		}
-		if info := fileIn(t, run, runs.InfoFile); !strings.Contains(info, `"trouble": "`+test.trouble+`"`) {
-			t.Errorf("%s: expected the trouble %s: %s", test.flags, test.trouble, info)
+		if out, _ := smallSimulationWithCode(t, "kraft --time 4s "+test.flags, test.code); !strings.Contains(out, test.says) {
+			t.Errorf("%s: want %q in %s", test.flags, test.says, out)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	needZooKeeper(t)
 	// With many partitions, clients do not repair all that the brokers have missed before they see some of it.
-	v, _ := verdictOfRun(t, "push --on local --trouble write-then-crash --partitions 24 --fail-on divergence --depose-within 2m", exitViolated)
+	v, _ := verdictOfRun(t, "push --on local --trouble write-then-crash --partitions 24 --depose-within 2m", exitViolated)
 	if !v.Tested.Trouble.MomentCame || !v.Warns(checker.CodeGuardsOff) || v.Paths["broker"].Verdict != checker.ClassDivergent {
 		t.Errorf("the path broker is %s, with %+v and %q", v.Paths["broker"].Verdict, v.Tested.Trouble, v.Warnings)
 	}
@@ -45,7 +45,7 @@ func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	t.Parallel()
-	const kraft = "kraft --on local --settle 1m --fail-on divergence "
+	const kraft = "kraft --on local --settle 1m "
 	v, dir := verdictOfRun(t, kraft+"--trouble lost-push --depose-within 2m", exitHolds)
 	if !v.Tested.Trouble.MomentCame || v.Paths["broker"].Verdict != checker.ClassOrderedLag {
 		t.Errorf("the path broker is %s, with %+v", v.Paths["broker"].Verdict, v.Tested.Trouble)
@@ -62,8 +62,8 @@ func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
 
 func TestKafkaOnRealServersDivergesOnlyWithZooKeeper(t *testing.T) {
 	needs.Declare(t, needs.Kafka)
-	verdictOfRun(t, "kafka-kraft --read broker --fail-on divergence --trouble "+troubles.WriteThenCrash, exitHolds)
-	verdictOfRun(t, "kafka-zk --read broker --fail-on divergence --trouble "+troubles.ReorderedPush, exitViolated)
+	verdictOfRun(t, "kafka-kraft --read broker --trouble "+troubles.WriteThenCrash, exitHolds)
+	verdictOfRun(t, "kafka-zk --read broker --trouble "+troubles.ReorderedPush, exitViolated)
 }
 
 func TestKafkaOnRealServersLosesTheLastReplicaOnlyToAnUncleanElection(t *testing.T) {
@@ -76,11 +76,14 @@ func TestKafkaOnRealServersLosesTheLastReplicaOnlyToAnUncleanElection(t *testing
 	verdictOfRun(t, job+" --unclean-leader-election-enable true", exitViolated)
 }
 
-func TestASeedThatMissesItsMomentKeepsItsExitCode(t *testing.T) {
+func TestASimulationPicksASeedThatTriggersItsRace(t *testing.T) {
 	t.Parallel()
-	v, _ := verdictOfRun(t, "push --trouble zombie-controller", exitHolds)
-	if v.Tested.Trouble.MomentCame || !v.Warns(checker.CodeMomentMissed) {
-		t.Errorf("got %+v and %q", v.Tested.Trouble, v.Warnings)
+	missed, _ := verdictOfRun(t, "push --trouble zombie-controller --seed 1", exitUndecided)
+	if missed.Tested.Trouble.MomentCame || !missed.Warns(checker.CodeMomentMissed) {
+		t.Errorf("got %+v and %q", missed.Tested.Trouble, missed.Warnings)
+	}
+	if picked, _ := verdictOfRun(t, "push --trouble zombie-controller", exitViolated); !picked.Tested.Trouble.MomentCame {
+		t.Errorf("got %+v", picked.Tested.Trouble)
 	}
 }
 
@@ -88,7 +91,7 @@ func TestToysTakeTheFlagsOfOtherSystems(t *testing.T) {
 	t.Parallel()
 	const lost = " --trouble lost-push --time 6s "
 	verdictOfRun(t, "kraft"+lost+"--require linearizable", exitViolated)
-	verdictOfRun(t, "kraft"+lost+"--require linearizable --read quorum", exitHolds)
+	verdictOfRun(t, "kraft"+lost+"--require linearizable --read quorum", exitUndecided) // only brokers show a lost update
 	verdictOfRun(t, "kraft"+lost+"--max-staleness 1m", exitHolds)
 	v, dir := verdictOfRun(t, "kraft"+lost+"--read broker,quorum --max-staleness 100ms", exitViolated)
 	if v.Paths["leader"] != nil || v.Paths["quorum"] == nil || v.Warns(checker.CodeCausesUnchecked) {

@@ -29,7 +29,7 @@ func TestScenarioKeepsItsActsAsRuns(t *testing.T) {
 			t.Errorf("%s: the report does not say %s: %v", act, class, err)
 		}
 		out, err := runLine(t, "check", run.Dir)
-		if err != nil || !strings.Contains(out, class) || !strings.Contains(strings.ToLower(out), "cause:") || strings.Contains(out, "causes of anomalies") {
+		if (err != nil) != (class == "divergent") || !strings.Contains(out, class) || !strings.Contains(strings.ToLower(out), "cause:") || strings.Contains(out, "causes of anomalies") {
 			t.Errorf("%s: expected %s with its cause: %v\n%s", act, class, err, out)
 		}
 	}

@@ -338,7 +338,8 @@ func fieldsAreKept(t *testing.T, storedFile, text string) {
 	t.Helper()
 	fields := jsonFields("", []byte(text))
 	for field := range jsonFields("", []byte(fileIn(t, "", storedFile))) {
-		if !fields[field] {
+		isCountOfClass := strings.Contains(field, ".untested_verdicts.") // its key is a value, and no field
+		if !fields[field] && !isCountOfClass {
 			t.Errorf("%s has %s, which is lost", storedFile, field)
 		}
 	}
@@ -486,6 +487,9 @@ func copyOfHunt(t *testing.T, hunt string) string {
 	return dir
 }
 
+// huntsThatMissedTheirAim are stored as passes, but the faults of their only run tested no failover.
+var huntsThatMissedTheirAim = []string{"testdata/stored/49b386f/hunt", "testdata/stored/c6db57f7/hunt"}
+
 func TestStoredHuntsAreMerged(t *testing.T) {
 	t.Parallel()
 	for _, old := range append(stored(t, "hunt"), stored(t, "virtual/hunt")...) {
@@ -495,6 +499,8 @@ func TestStoredHuntsAreMerged(t *testing.T) {
 		case strings.Contains(state, `"findings"`):
 			want = exitViolated
 		case strings.Contains(state, `"of": 2`): // the other shard is missing
+			want = exitUndecided
+		case slices.Contains(huntsThatMissedTheirAim, filepath.ToSlash(old)):
 			want = exitUndecided
 		}
 		if out, code := stalemate(t, "", "hunt", "merge", copyOfHunt(t, old), "--out", to); code != want {

@@ -79,7 +79,7 @@ func TestASavedMappingSatisfiesStrictInput(t *testing.T) {
 		if (code == exitHolds && !c.Holds) || (code == exitViolated && c.Holds) {
 			t.Errorf("seed %d:\n%s%s", seed, c.Text, out)
 		}
-		if code <= exitViolated {
+		if codeOfLevel(out, code) <= exitViolated {
 			answered++
 		}
 	}

@@ -25,7 +25,7 @@ func TestARequirementThatWasNotCheckedIsNotMet(t *testing.T) {
 		{"logs-deposed", "fail-on: [stale-leader, lost-writes]", exitViolated, "deposed leader"},
 		{"logs-deposed", "max-overlap: 1h", exitUndecided, "no longer overlap"},
 		{"logs-deposed", `require: {kafka-logs: {"*": linearizable}}`, exitUndecided, "remove it from the entry"},
-		{"logs-deposed", lag + "}\nfail-on: {kafka: stale-leader, kafka-logs: divergence}", exitHolds, "other system"},
+		{"logs-deposed --allow lost-writes", lag + "}\nfail-on: {kafka: stale-leader, kafka-logs: divergence}", exitHolds, "other system"},
 	} {
 		dir := t.TempDir()
 		write(t, dir, "p.yaml", "version: 1\n"+test.policy)

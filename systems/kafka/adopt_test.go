@@ -141,10 +141,12 @@ func TestTheRosterHasBrokersAndWhatKeepsTheirMetadata(t *testing.T) {
 	}
 }
 
-func TestKRaftPromisesOneOrderOfMetadataButNotOfRoles(t *testing.T) {
+func TestRolesAreOrderedOnlyWithinAPartition(t *testing.T) {
 	leaders, _, _ := brokerWorkloads()
-	if got := systems.Promises(leaders.Paths, 2); got["broker"] != "ordered-lag" || got["role"] != "monotonic-reads" {
-		t.Errorf("the promises are %v", got)
+	for _, path := range leaders.Paths {
+		if path.Promise != "ordered-lag" || path.OrderedPerKey != (path.Name == "role") {
+			t.Errorf("got %+v", path)
+		}
 	}
 }
 

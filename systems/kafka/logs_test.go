@@ -20,7 +20,7 @@ func TestWhatKafkaPromisesMessages(t *testing.T) {
 		{"enable-idempotence=false", "at-least-once", ""},
 		{"acks=1", "ordered-lag", ""},
 		{"acks=0", "ordered-lag", ""},
-		{"unclean-leader-election-enable=true", "none", ""},
+		{"unclean-leader-election-enable=true", "ordered-lag", ""},
 		{"acks=1 enable-idempotence=true", "", "--enable-idempotence true needs --acks all"},
 		{"enable-idempotence=false transactions=true", "", "--transactions true needs --enable-idempotence true"},
 		{"min-insync-replicas=4", "", "--min-insync-replicas 4: expected 1 to 3"},

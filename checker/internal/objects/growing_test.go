@@ -73,6 +73,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 					}
 					holds := hasLaggingOrder(t, h, &s, func(int32) bool { return true })
 					switch got := v.Levels[checker.OrderedLag]; {
+					case got == checker.Undecided && v.IsInDoubt() && v.Warns(checker.CodeNoFinalAnswer): // the final reads all failed
 					case holds && got == checker.Undecided && v.Elements != nil && v.Elements.Lost > 0: // lost, or only late
 					case holds != (got == checker.Holds) || (got == checker.Undecided && v.Elements == nil):
 						t.Fatalf("seed %d: ordered lag is %s (%s), by definition %v:\n%s", seed, got, v.Reason, holds, modeltest.Show(h))

@@ -45,7 +45,7 @@ var CommonFlags = []string{
 	"on", "compose", "pods", "addr", "command-config", "size", "try",
 	"time", "workload", "read", "faults", "schedule", "trouble", "seed",
 	"model", "format", "merge", "explain-input", "require", "max-staleness",
-	"allow", "fail-on", "output", "out", "report",
+	"allow", "output", "out", "report",
 }
 
 const HelpAll = "help-all"

@@ -265,7 +265,10 @@ func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &compared{options: judge.Options{Policy: p}, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{}}
+	c, err := newCompared(NewCompare())
+	if err != nil {
+		t.Fatal(err)
+	}
 	c.add(contender{trouble: "storm", system: "zookeeper"}, 1, p.Judge(v, "zookeeper", cli.Now()))
 	if got := c.ruling(nil).Answer; got != checker.Holds {
 		t.Errorf("without a doubt the answer is %s", got)

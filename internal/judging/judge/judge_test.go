@@ -136,13 +136,18 @@ func TestNoPolicyPassesARequiredPathThatNeverAnswered(t *testing.T) {
 		text := randomHistory(r)
 		o := Options{Policy: randomPolicy(r)}
 		want := Judge(t.Context(), readRun(t, runFiles(text, runs.Finished)), o).Ruling.Answer
-		if o.Policy != nil && want == checker.Holds {
-			for _, path := range []string{policy.Every, checker.Together} {
-				if required, ok := o.Policy.Require[policy.Every][path]; ok && (required.Level != checker.None || required.MaxStaleness > 0) {
-					want = checker.Undecided
-					withheld++
-				}
-			}
+		var entries map[string]policy.Requirement
+		if o.Policy != nil {
+			entries = o.Policy.Require[policy.Every]
+		}
+		// Without an entry for every path, the silent one has the default promise.
+		every := entries[policy.Every]
+		together, hasTogether := entries[checker.Together]
+		isRequiredAlone := every.Level != checker.None || every.MaxStaleness > 0
+		isRequiredTogether := hasTogether && (together.Level != checker.None || together.MaxStaleness > 0)
+		if want == checker.Holds && (isRequiredAlone || isRequiredTogether) {
+			want = checker.Undecided
+			withheld++
 		}
 		first := strings.Count(text, "\n")
 		for n := first; n < first+20; n++ {
