@@ -68,7 +68,6 @@ linearizable holds, by fast
 linearizable: every read saw the newest acknowledged write
 linearizable holds, by fast
 1 operations, 1 reads, 0 stale, 0 unknown
-warning: the history has no write, so nothing could be stale
 warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
 		{"writes alone", "0ms 1: write x 1 version=1; 10ms 1: write x 2 version=2", checker.Options{}, `

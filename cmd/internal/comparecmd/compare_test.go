@@ -1,6 +1,7 @@
 package comparecmd
 
 import (
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -65,12 +66,19 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	var b strings.Builder
 	c := NewCompare()
 	c.SetOut(&b)
-	r := &reports.Comparison{Seeds: 2, First: 7, Rows: rows}
-	printPaths := func(w io.Writer) error { return l.printPaths(w, r) }
-	if err := finishComparison(c, r, false, printPaths, l.describeRuns(r, 100*time.Second)); err != nil {
-		t.Fatal(err)
+	broken := reports.CompareAnswer{
+		Trouble: "pause-leader", System: "kraft", Path: "quorum", Asked: "linearizable", From: policy.Promise, Runs: 2, Broken: 1, Seed: 8, Why: "a read was stale",
 	}
-	const want = `Result: 1 of 2 rows broke a promise.
+	ruling := &reports.CompareRuling{Answer: checker.Violated, Answers: []reports.CompareAnswer{broken}}
+	r := &reports.Comparison{Seeds: 2, First: 7, Rows: rows, Ruling: ruling}
+	printPaths := func(w io.Writer) error { return l.printPaths(w, r) }
+	err := finishComparison(c, r, false, printPaths, l.describeRuns(r, 100*time.Second))
+	if exit, _ := errors.AsType[*cli.ExitError](err); exit == nil || exit.Code != cli.ExitViolated {
+		t.Fatalf("got %v, want the exit code of a failure", err)
+	}
+	const want = `Result: FAIL, kraft breaks “quorum: linearizable” under pause-leader.
+That is required by the promise (1 violated of 2). With seed 8: a read was
+stale.
 
 pause-leader, slow-link: each for 4.5s, in one order for all
   system  path    promise       linear  lag  diverge  stale  worst ms  never
