@@ -29,6 +29,9 @@ var ErrNothingChecked = prepare.ErrNothingChecked
 // invalid, if the history has nothing to check or an operation that the model does not
 // have. It does not change the history, so
 // several histories can be judged at once, or the same one several times.
+//
+// The verdict says whether the promised level held. For a pass or a failure, which also considers lost writes and
+// whether the history could have failed, use [github.com/stalemate-io/stalemate.Check].
 func Check(h *histories.History, o Options) (*Verdict, error) {
 	return CheckContext(context.Background(), h, o)
 }

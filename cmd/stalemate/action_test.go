@@ -135,7 +135,7 @@ func TestTheScriptOfPipelines(t *testing.T) {
 		"what is no input":     {"check missing.jsonl", 254, "exit-code=254\nanswer=usage\n", "ERROR", true},
 		"what is never a word": {"check $(touch${IFS}hacked);touch hacked", 254, "exit-code=254\nanswer=usage\n", "", true},
 		"an experiment file":   {"run own.yaml", 0, "exit-code=0\nanswer=held\n", "## PASS: ", true},
-		"a comparison":         {"compare --seeds 1 --load 5s --settle 5s", 0, "exit-code=0\nanswer=held\njunit=stalemate-reports/junit.xml\n", "every promise held", true},
+		"a comparison":         {"compare --seeds 2 --systems kraft --trouble lost-push", 0, "exit-code=0\nanswer=held\njunit=stalemate-reports/junit.xml\n", "PASS, every requirement held", true},
 		"another command":      {"version", 0, "exit-code=0\nanswer=held\n", "", false},
 		"nothing":              {"", 2, "", "", false},
 	} {

@@ -17,10 +17,11 @@ func TestAComparisonIsHeldAgainstAPolicy(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"without a policy nothing is asked", "", nil, exitHolds, "diverge"},
+		{"a divergence fails without a policy", "", nil, exitViolated, "1 violated of 1"},
+		{"a flag allows it", "", []string{"--allow", "divergence"}, exitHolds, "PASS, all that was found is allowed"},
 		{"what a run violates is a violation", lag, nil, exitViolated, "1 violated of 1"},
-		{"a policy of the working directory can be left aside", lag, []string{"--policy", "none"}, exitHolds, "diverge"},
-		{"what is asked and held", "require: {kraft: {quorum: linearizable}}\n", []string{"--verbose"}, exitHolds, "none violated of 1"},
+		{"a policy of the working directory can be left aside", allowed("divergence"), []string{"--policy", "none"}, exitViolated, "1 violated of 1"},
+		{"what is asked and held", "require: {kraft: {quorum: linearizable}}\n", []string{"--verbose", "--systems", "kraft"}, exitHolds, "none violated of 1"},
 		{"a budget of staleness counts", "require: {kraft: {broker: {max-staleness: 1ms}}}\n", nil, exitViolated, "staleness at most 1ms"},
 		{"what is allowed is no violation", lag + allowed("regress", "stuck", "fork"), []string{"--verbose"}, exitHolds, "1 allowed of 1"},
 		{"it hides no other kind", lag + allowed("regress", "stuck"), nil, exitViolated, "not fork"},

@@ -89,7 +89,7 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if v, err := checker.Check(h, o); err == nil && v.Answer().ExitCode() != code {
+		if v, err := checkAsTheCommand(h, o); err == nil && v.Answer().ExitCode() != code {
 			t.Errorf("%s %s: the command exits with %d, and package histories leads to %s", file, flags, code, v.Answer())
 		}
 		compared++
@@ -100,6 +100,15 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 	}
 }
 
+// checkAsTheCommand is checker.Check with the one doubt that the checks only state as a fact.
+func checkAsTheCommand(h *histories.History, o checker.Options) (*checker.Verdict, error) {
+	v, err := checker.Check(h, o)
+	if err == nil && v.KnownFacts().NothingTested != "" {
+		v.Doubt(checker.CodeNothingTested, v.KnownFacts().NothingTested)
+	}
+	return v, err
+}
+
 // compareWithFromFile fails unless package fromfile leads to the command's verdict, or like it to none.
 func compareWithFromFile(t *testing.T, file string, o checker.Options, command *checker.Verdict) {
 	t.Helper()
@@ -107,7 +116,7 @@ func compareWithFromFile(t *testing.T, file string, o checker.Options, command *
 	var v *checker.Verdict
 	h, err := fromfile.Read(t.Context(), file, fromfile.Options{Check: o, Note: func(text string) { notes = append(notes, text) }})
 	if err == nil {
-		v, err = checker.Check(h, o)
+		v, err = checkAsTheCommand(h, o)
 	}
 	if (err == nil) != (command != nil) {
 		t.Errorf("%s: the library's error is %v, and the command's verdict %v", file, err, command)

@@ -64,6 +64,9 @@ func TestTheProgramAgreesOnQueues(t *testing.T) {
 				holds++
 				class = checker.ClassLinearizable
 			}
+			if legal && v.KnownFacts().NothingTested != "" {
+				class = checker.ClassUndecided
+			}
 			if v.Verdict != class || v.Model != c.model.String() {
 				text, _ := os.ReadFile(args[options+n])
 				t.Fatalf("%s: %s by model %s, trying every order says %s:\n%s", c.model, v.Verdict, v.Model, class, text)

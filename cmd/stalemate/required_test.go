@@ -114,7 +114,8 @@ func TestAProgramWithOnlyTheRootPackageGivesTheAnswersOfTheCommand(t *testing.T)
 		{"unchecked/deposed.jsonl", "--fail-on stale", exitUsage},
 		{"stored/f523b8e/fail-on", "", exitViolated},
 		{"killed", "", exitViolated}, // a run of kraft as processes, with fewer of its reads
-		{"killed", "--fail-on divergence,lost-writes", exitUndecided},
+		{"killed", "--fail-on divergence,lost-writes", exitViolated},
+		{"killed", "--policy none --fail-on divergence,lost-writes", exitUndecided},
 	} {
 		subject := filepath.Join("testdata", test.subject)
 		if filepath.Ext(subject) == "" {

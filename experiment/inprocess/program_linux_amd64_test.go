@@ -99,7 +99,7 @@ func TestACorrectProgramSurvivesAllFaults(t *testing.T) {
 	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "stop the only timer")
 	c.Settings["time"] = "2m"
-	expectLogged(t, c, "kill-node,terminate-node,pause-node,torn-power-loss-node,fill-disk-node,fail-disk-node,stall-disk-node",
+	expectLogged(t, c, "kill-node,terminate-node,pause-node,power-loss-node,fill-disk-node,fail-disk-node,stall-disk-node",
 		"no space left on device", "input/output error")
 }
 
