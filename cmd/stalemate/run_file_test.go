@@ -39,7 +39,7 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 		code         int
 		says         string
 	}{
-		{"followers lag", "", "", []string{"--rate=200"}, exitHolds, "ordered-lag held ordered lag"},
+		{"followers lag", "", "", []string{"--rate=200", "--faults=isolate-node,pause-node"}, exitHolds, "ordered-lag held ordered lag"},
 		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=1m", "--stop-on-violation", "--settle=3s"}, exitViolated, "verdict divergent"},
 		{"a client that ends is started again", "client well", "client crashing", []string{"--faults=none", "--rate=300", "--time=3s", "--verbose"}, exitHolds, "of unknown outcome"},
 		{"no client program is needed for HTTP", "client: " + owntest.Program + " client well ${address}",

@@ -158,6 +158,7 @@ func TestTheEvidenceOfLostWrites(t *testing.T) {
 	}
 	separate(t, cluster.Links().Heal, nodes[0], all)
 	w.await("alarm lost " + w.store)
+	w.code = exitViolated
 	w.shows("two writes were acknowledged with one version")
 }
 

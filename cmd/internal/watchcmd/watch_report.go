@@ -71,10 +71,10 @@ func (v watchVerdict) result() *reports.WatchResult {
 	return &r
 }
 
-// reportVerdict prints the result and writes the requested reports. An interrupted watch cannot
-// pass. The returned error carries the exit code.
+// reportVerdict prints the result and writes the requested reports. A watch that was interrupted
+// before its end cannot pass. The returned error carries the exit code.
 func (f *watching) reportVerdict(c *cobra.Command, v watchVerdict) error {
-	if c.Context().Err() != nil {
+	if c.Context().Err() != nil && f.ends() {
 		v.undecided = append(v.undecided, "interrupted before the time was over")
 	}
 	r := v.result()

@@ -92,8 +92,11 @@ func (f *watching) bind(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("once", "store")
 }
 
-// hasVerdict reports whether the watch ends with a verdict.
-func (f *watching) hasVerdict() bool { return f.once || f.length > 0 || f.judgesInterrupt }
+// ends reports whether the watch ends by itself.
+func (f *watching) ends() bool { return f.once || f.length > 0 }
+
+// hasVerdict reports whether the watch gives a verdict when it ends, by itself or by an interrupt.
+func (f *watching) hasVerdict() bool { return f.ends() || f.judgesInterrupt }
 
 // A watcher asks the nodes of one cluster again and again.
 type watcher interface {
