@@ -133,17 +133,29 @@ func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
 	return findings
 }
 
-// lastingLagsThatCount returns the lasting lags on the paths of which a level is required, as far as that level does not
-// explain them.
+// lastingLagsThatCount returns the lasting lags on the paths of which a level is required, unless that level explains
+// them or a limit on staleness allows them.
 func (j *judge) lastingLagsThatCount(v *checker.Verdict) (lags []checker.LastingLag) {
 	for _, set := range j.judged {
 		level := cmp.Or(set.required.extraLevel.level, set.level())
+		if level == checker.None {
+			continue
+		}
 		for _, lag := range v.LastingLagsUnder(level) {
-			coversPath := lag.Path == "" || len(set.paths) == 0 || slices.Contains(set.paths, lag.Path)
-			if coversPath && level != checker.None {
+			if set.covers(lag.Path) && !j.limitAllows(lag) {
 				lags = append(lags, lag)
 			}
 		}
 	}
 	return lags
+}
+
+// limitAllows reports whether the user has set a limit on the staleness of a path, and a lag on it is within that limit.
+func (j *judge) limitAllows(lag checker.LastingLag) bool {
+	allows := func(req requirement) bool {
+		return req.about == checker.AboutStaleness && !exceeds(&lag.LengthMS, req.limit)
+	}
+	return slices.ContainsFunc(j.judged, func(set *readSet) bool {
+		return set.covers(lag.Path) && slices.ContainsFunc(set.required.limits, allows)
+	})
 }

@@ -46,9 +46,7 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	}
 	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence
 	// anywhere in the history decides the class, whatever the policy required.
-	lagAnswer, _ := checkLagEnds(v)
-	hasDivergedData := v.Verdict == checker.ClassDivergent || hasCountedLosses(v) || lagAnswer == checker.Violated
-	if hasDivergedData || v.Metadata.Differs() {
+	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
 		final.Class = checker.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))

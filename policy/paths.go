@@ -51,6 +51,11 @@ func (set *readSet) level() checker.Level {
 	return cmp.Or(set.required.level, set.clientVerdict.Promise)
 }
 
+// covers reports whether the set has the reads of a path.
+func (set *readSet) covers(path string) bool {
+	return path == "" || len(set.paths) == 0 || slices.Contains(set.paths, path)
+}
+
 // readSetsOf returns the sets of reads that v has verdicts for. v has one of two shapes:
 //
 //   - The checker judged the paths separately, and v.Paths has, say, "get", "sync" and "together".

@@ -64,13 +64,18 @@ func (j *Judged) requirementClause(r *policy.Finding) string {
 func (j *Judged) passClause(f *finding.Finding) string {
 	v := j.Verdict
 	final := j.Final()
-	switch {
+	keptOneLevel := !j.hasPaths() && !j.Excused() && !j.NothingPromised()
+	keptOrderedLag := final.Class == checker.ClassOrderedLag && !j.Excused()
+	isAllowedDefault := func(r policy.Finding) bool { return r.From == policy.Default && r.Level == "" && r.Excused != "" }
+	switch allowed := slices.IndexFunc(j.Ruling.Findings, isAllowedDefault); {
 	case v.Election != nil:
+	case allowed >= 0 && f.Kind < finding.Divergence: // a suspected loss or lasting lag says more than the stale reads do
+		return j.Ruling.Findings[allowed].Why
 	case f.Kind != finding.None && j.ToleratedFinding():
 		return j.findingClause(f)
-	case breaksStrongerLevel(v) && !j.ToleratedFinding() && !j.hasPaths() && !j.Excused() && !j.NothingPromised():
+	case breaksStrongerLevel(v) && keptOneLevel && !j.ToleratedFinding():
 		return fmt.Sprintf("%s held, but %s", j.Paths()[0].Required, final.Reason)
-	case f.Kind == finding.Lag && f.Incident != nil && final.Class == checker.ClassOrderedLag:
+	case f.Kind == finding.Lag && f.Incident != nil && keptOrderedLag:
 		return j.findingClause(f) + ", but one order of the writes explains all reads"
 	case f.Kind != finding.None:
 		return j.findingClause(f)

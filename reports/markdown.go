@@ -29,7 +29,8 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].ToleratedFinding() || outageClause(all[i].Verdict) != "" {
+		isPlainPass := all[i].answer() == checker.Holds && !all[i].ToleratedFinding() && outageClause(all[i].Verdict) == ""
+		if len(all) == 1 || !isPlainPass {
 			m.judged(&all[i])
 		}
 	}

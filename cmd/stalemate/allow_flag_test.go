@@ -64,6 +64,16 @@ func TestAllowingLostWritesHidesNothingElse(t *testing.T) {
 	}
 }
 
+func TestALimitOnStalenessAllowsLongLag(t *testing.T) {
+	t.Parallel()
+	stuck := filepath.Join(defaultsFolder, "replica-stuck.jsonl")
+	policy := policyFile(t, "require: {'*': {'*': {level: ordered-lag, max-staleness: 2h}}}\n")
+	expectOutcome(t, "check "+stuck+" --require ordered-lag", exitViolated, "lag that ends")
+	expectOutcome(t, "check "+stuck+" --require ordered-lag --max-staleness 2h", exitHolds, "PASS")
+	expectOutcome(t, "check "+stuck+" --policy "+policy, exitHolds, "PASS")
+	expectOutcome(t, "check "+stuck+" --require ordered-lag --allow stuck", exitHolds, "PASS: b had been behind for")
+}
+
 func TestFlagsAddToTheRequirementsOfARun(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()

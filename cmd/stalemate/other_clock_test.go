@@ -30,15 +30,15 @@ func inTimeNamespace(t *testing.T, seconds string, args ...string) *exec.Cmd {
 }
 
 // divergentBrokers matches the row of the path broker in the table of paths.
-var divergentBrokers = regexp.MustCompile(`(?m)^broker +none .* divergent `)
+var divergentBrokers = regexp.MustCompile(`(?m)^broker +ordered-lag +BROKEN +divergent `)
 
 func TestContainersWithAnotherClock(t *testing.T) {
 	dockertest.Need(t)
 	const (
-		healthy = "run kraft --on docker --size 3 --clients 4 --faults none --time 3s --fail-on divergence"
+		healthy = "run kraft --on docker --size 3 --clients 4 --faults none --time 3s"
 		// Without --time, the run lasts as long as its faults need, however slow the failover is. With many
 		// partitions, clients do not repair all that the brokers have missed before they see some of it.
-		broken = "run push --on docker --size 3 --partitions 24 --trouble write-then-crash --depose-within 2m --settle 3s --fail-on divergence"
+		broken = "run push --on docker --size 3 --partitions 24 --trouble write-then-crash --depose-within 2m --settle 3s"
 	)
 	// A clock cannot be shifted to before the kernel's start, which may be only a minute ago.
 	for _, seconds := range []string{"90000", "-30"} {

@@ -26,6 +26,9 @@ func holdings(t *testing.T, dir string) string {
 // runLeavingAll runs etcd briefly, and checks its exit code, what it says, and that it changes nothing.
 func runLeavingAll(t *testing.T, dir, args string, code int, wants ...string) string {
 	t.Helper()
+	if !strings.Contains(args, "--faults") && !strings.Contains(args, "--schedule") {
+		args += " --faults none"
+	}
 	before := holdings(t, dir)
 	out, said, got := outcome(t, in(t, dir, strings.Fields("run etcd --time 2s --rate 50 "+args)...))
 	text := strings.Join(strings.Fields(said+out), " ")

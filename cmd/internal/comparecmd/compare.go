@@ -67,7 +67,7 @@ The lines below a row count the runs with each kind of anomaly. Columns that do
 not fit the terminal are left out. --json has them all.
 
 ` + cli.ExitCodesHelp(map[int]string{
-			cli.ExitHolds: "no run failed, and each trouble was triggered", cli.ExitViolated: "a run failed, as those of push do unless you add --allow",
+			cli.ExitHolds: "every run passed, and each trouble was triggered", cli.ExitViolated: "a run diverged, lost a write or broke a requirement; --allow accepts that",
 			cli.ExitUndecided: "a run is undecided, or a real one did not trigger its trouble", cli.ExitFailed: "a run could not be completed",
 		}),
 		Example: `  stalemate compare --seeds 10 --report html=troubles.html

@@ -110,7 +110,8 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 		case isDryRun(c):
 			return cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()))
 		}
-		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none", systems.DefaultFaults}, x.Faults)) && !hasYesFlag(c) {
+		namesFaults := x.Schedule != "" || !slices.Contains([]string{"", "none", systems.DefaultFaults}, x.Faults)
+		if x.Place == systems.Connected && namesFaults && !hasYesFlag(c) {
 			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
 			if err == nil {
 				err = askForConfirmation(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")
