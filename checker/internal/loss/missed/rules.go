@@ -53,10 +53,27 @@ func (s *situation) lagsBehindHealthyHolder() bool {
 	if s.isAtRisk() || s.Reader == leaders.TakesWrites {
 		return false
 	}
-	if s.Reader == leaders.TakesOverLater && (s.lag() >= longLag || !s.holderOutlivedRead()) {
+	succeedsHolder := s.Reader == leaders.TakesOverLater && !s.thirdNodeTakesKeyFirst()
+	if succeedsHolder && (s.lag() >= longLag || !s.holderOutlivedRead()) {
 		return false
 	}
 	return s.isOnlyBehind()
+}
+
+// thirdNodeTakesKeyFirst finds a reader that takes the writes only after the holder's successor, in a history without
+// leaders. Recorded leaders would show the same.
+//
+//	read 1 at n2; write 3 at n1; write 4 at n3; write 5 at n2
+func (s *situation) thirdNodeTakesKeyFirst() bool {
+	if s.nodes.NamesLeaders() || !s.nodes.AcknowledgesNext(s.Write().Node, s.Read.Completed) {
+		return false
+	}
+	for _, write := range written.InvokedBetween(s.Index.Writes(s.Key), s.Read.Completed, histories.Open) {
+		if write.Outcome == histories.Happened && write.Node != s.Write().Node {
+			return write.Node != 0 && write.Node != s.Read.Node
+		}
+	}
+	return false
 }
 
 // holderOutlivedRead is for a holder that is not at risk. With recorded leaders, that already shows it.

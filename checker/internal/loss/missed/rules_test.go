@@ -136,6 +136,21 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 	}
 }
 
+func TestAnOldLeaderThatLeadsAgainLaterIsNotTheSuccessor(t *testing.T) {
+	t.Parallel()
+	const deposed = "1s b write x 1; 2s a write x 2; 9s b read x 1; "
+	for steps, isExplained := range map[string]bool{
+		"10s a write x 3; 11s a read x 3; 20s c write x 4; 30s b write x 5; 31s b read x 5": true,
+		"10s a write x 3; 11s a read x 3; 20s c write y 4; 30s b write x 5; 31s b read x 5": false,
+		"10s a write x 3; 11s a read x 3; 20s b write x 4; 30s c write x 5; 31s b read x 5": false,
+		"20s c write x 4; 30s b write x 5; 31s b read x 5":                                  false, // a may have failed before the read
+	} {
+		if a := NewAccount(inputOf(t, written.Registers, deposed+steps)); (len(a.Unexplained) == 0) != isExplained {
+			t.Errorf("%s: %d entries are unexplained", steps, len(a.Unexplained))
+		}
+	}
+}
+
 func TestWhichNodesLookStuck(t *testing.T) {
 	t.Parallel()
 	const begun = "0s a leads; 1s a write x 1; 1.5s c read x 1; "
