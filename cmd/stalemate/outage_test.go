@@ -108,8 +108,8 @@ func withFirstTry(t *testing.T, args string, files ...string) *exec.Cmd {
 func TestALeaderThatIsNeverReplacedIsAnOutage(t *testing.T) {
 	out, said, code := outcome(t, withFirstTry(t, "run no-failover.yaml --seed 1", "no-failover.yaml", "mock.py"))
 	headline, _, _ := strings.Cut(out, "\n\n")
-	if code != exitHolds || !strings.Contains(inOneLine(headline), "throughout the fault isolate-leader n1, although a majority was connected") ||
-		!strings.Contains(inOneLine(out), "so no deposed leader was tested") {
+	namesOutage := strings.Contains(inOneLine(headline), "throughout the fault isolate-leader n1, although a majority was connected")
+	if code != exitUndecided || !namesOutage || !strings.Contains(inOneLine(headline), "so no failover was tested") {
 		t.Errorf("exit code %d\n%s%s", code, out, said)
 	}
 }

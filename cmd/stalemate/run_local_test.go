@@ -59,7 +59,7 @@ func runForReal(t *testing.T, system, on string) {
 	c := runcmd.NewRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{system, "--on=" + on, "--store", store, "--brokers=3", "--partitions=4", "--clients=9",
-		"--faults=kill-leader", "--fault-for=1s", "--time=3s", "--settle=1m", "--seed=3"})
+		"--faults=kill-leader", "--depose-within=1m", "--settle=1m", "--seed=3"})
 	c.SetOut(io.Discard)
 	c.SetErr(io.Discard)
 	if err := c.ExecuteContext(t.Context()); err != nil {
@@ -77,8 +77,6 @@ func runForReal(t *testing.T, system, on string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// push promises nothing: what its controller had written and not pushed when it
-	// was killed waits for the next one, for as long as its session lasts.
 	if v.Answer() != checker.Holds || v.Reads == 0 {
 		t.Errorf("%s, promise %s, %d reads", v.Verdict, v.Answer(), v.Reads)
 	}

@@ -52,14 +52,15 @@ func isRequestedByName(info *runs.Info, name string) bool {
 	})
 }
 
-// leaderUnchangedDoubts returns a doubt if faults did not depose the leader in time. It must be replaced while the
-// fault is still in force. Only then can clients read from an old leader that has not heard of its successor.
+// leaderUnchangedDoubts returns a doubt if faults did not depose the leader in time. A living leader must be replaced
+// while the fault is still in force. Only then can clients read from an old leader that has not heard of its successor.
+// After a kill, the election may also follow the restart.
 //
 // A fault that was requested by name has to succeed once. Of the faults of a group or a schedule, any one is enough.
 func leaderUnchangedDoubts(info *runs.Info, t *checker.Tested) []checker.Note {
 	aimed := faultsAimedAtLeader(t)
 	hits := xslices.Filter(aimed, func(f checker.TestedFault) bool {
-		return *f.LeaderChanged && !wasReplacedAfterFault(f, t.LeaderChanges)
+		return *f.LeaderChanged && (f.Traits.Any(histories.Kills) || !wasReplacedAfterFault(f, t.LeaderChanges))
 	})
 	var missed []string
 	what := "the leader never changed under "

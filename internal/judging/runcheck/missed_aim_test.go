@@ -76,6 +76,19 @@ func TestFaultsThatMissedTheirAim(t *testing.T) {
 	}
 }
 
+func TestAnElectionAfterTheRestartCountsForAKill(t *testing.T) {
+	for traits, isHit := range map[histories.Traits]bool{histories.Kills: true, histories.Pauses: false} {
+		f := faultAtLeader("fault", traits, true)
+		f.FromMS = new(1000.0)
+		f.ToMS = new(2000.0)
+		f.WritesUnavailableMS = 1900
+		tested := &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: new(2900.0)}}}
+		if got := leaderUnchangedDoubts(new(runs.Info), tested); (got == nil) != isHit {
+			t.Errorf("%v: got %v", traits, got)
+		}
+	}
+}
+
 func TestTheFaultsOfATroubleAimOnlyAtItsRace(t *testing.T) {
 	v := &checker.Verdict{Tested: &checker.Tested{Faults: []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, false)}}}
 	for _, info := range []*runs.Info{
