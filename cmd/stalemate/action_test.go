@@ -209,6 +209,7 @@ func TestTheExamplesOfThePipelineGuide(t *testing.T) {
 // TestTheSnippetsForPipelinesRun runs what the guide has Jenkins and Buildkite run,
 // and looks at the JUnit report that they take.
 func TestTheSnippetsForPipelinesRun(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("a POSIX shell is needed")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 	"github.com/stalemate-io/stalemate/runs"
@@ -75,6 +76,7 @@ func TestALimitOnStalenessAllowsLongLag(t *testing.T) {
 }
 
 func TestFlagsAddToTheRequirementsOfARun(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	store := t.TempDir()
 	run := filepath.Join(store, "latest")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -119,6 +120,7 @@ func TestATimeoutIsNoBadInput(t *testing.T) {
 }
 
 func TestACollectorChangesNoAnswer(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	collectors := []struct{ head, prefix, tail string }{
 		{"", "[pod/drill-0/main] ", ""},

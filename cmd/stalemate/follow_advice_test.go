@@ -103,6 +103,7 @@ func smallLogsIn(root string) (files []string) {
 }
 
 func TestAdviceOnOurSamplesLeadsToAVerdict(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	followAdviceOnFiles(t, slices.Concat(smallLogsIn("testdata/first-logs"), smallLogsIn("testdata/user-logs"), smallLogsIn("testdata/as-saved"), smallLogsIn("../../examples")))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -76,6 +77,7 @@ func simulateJobQueue(random *rand.Rand, defect int) string {
 }
 
 func TestLogsOfJobQueuesGetTheRightAnswer(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	wanted := map[string][defectCount]int{
 		"":                        {exitHolds, exitUndecided, exitViolated, exitViolated},
