@@ -21,7 +21,7 @@ const (
 	// CodeCutOff marks a file without a closing line or a last line end, which may have been cut off between two events.
 	// A pass stands, because all of the file was read, and most tools write complete files in this way.
 	CodeCutOff Code = "cut-off"
-	// CodeNoProcess marks a history in which no event names a process, so that all count as those of one client. A pass
+	// CodeNoProcess marks a history in which no event names a process, so all events count as one client's. A pass
 	// stands, because that demands more of the order of the operations, and not less.
 	CodeNoProcess Code = "no-process"
 	// CodeLooksKeyed marks a history in which every value looks like a pair of a key and a value. A pass stands, because

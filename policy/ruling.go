@@ -139,7 +139,7 @@ type Request struct {
 	// KnownPaths has the read paths of well-known systems. It tells a misspelt name from one that this
 	// history just does not have.
 	KnownPaths map[string][]string
-	// RunNamesLevel is set if the promises of a run are not those of its system, because the user named a level for it.
+	// RunNamesLevel is set if the user named a level for the run, which replaced its system's promises.
 	RunNamesLevel bool
 	// OneOfMany is set if it is enough that any of several histories tests stale-leader reads, and the caller
 	// sees to that.
@@ -264,7 +264,7 @@ type judge struct {
 	policy *Policy
 	ruling *Ruling
 	judged []*readSet
-	// allowances has those of the flags, of the policy and of the built-in system.
+	// allowances come from the flags, the policy and the built-in system.
 	allowances []Allowance
 	// hasLostRegisters is set if the history is about registers, and proves that writes were lost.
 	hasLostRegisters bool

@@ -72,7 +72,9 @@ func (t *Timeline) findDualLeaderOf(l *leadership, faults []recorded.Fault) (sus
 			}
 			dual := &DualLeader{Key: term.KeyName(), Epoch: epoch, Writes: []*histories.Operation{rival.Operation, ack}}
 			gaveUpAt := rival.gaveUpAt(faults)
-			if own >= 0 && own < n && rival.Precedes(ack) && gaveUpAt > ack.Completed {
+			wroteBeforeRival := own >= 0 && own < n
+			rivalStillLeads := gaveUpAt > ack.Completed
+			if wroteBeforeRival && rival.Precedes(ack) && rivalStillLeads {
 				dual.Writes = slices.Insert(dual.Writes, 0, earlier[own].Operation)
 				dual.IsProven = true
 				return dual

@@ -3,7 +3,6 @@ package loss
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -38,9 +37,7 @@ const (
 )
 
 func (s Finder) newConflicts() *conflicts {
-	hasLists := s.model.CollectsElements && s.model.Subject == level.OfTransactions
-	hasLeaders := s.model.ValuesAreLeaders || len(s.terms) > 0
-	return &conflicts{h: s.h, index: s.index(), arePossible: !hasLists && !hasLeaders, successors: map[*written.Write]*histories.Operation{}}
+	return &conflicts{h: s.h, index: s.index(), arePossible: !s.hasLists() && !s.hasLeaders(), successors: map[*written.Write]*histories.Operation{}}
 }
 
 // mayBeNewest reports whether some order of the writes makes the value of a read the newest one.
@@ -124,9 +121,11 @@ type lackingRead struct {
 // These levels also let any client read an old state. So without the names of nodes, a read that is only briefly stale
 // raises no suspicion. Most of Jepsen's tests end the reads of some key like that.
 func (s Finder) decideWithConflicts(c *conflicts, found Found) *Decision {
-	isProven := found.Proven.Count != nil && found.Proven.Count.Writes > 0
-	hasLeaders := s.model.ValuesAreLeaders || len(s.terms) > 0
-	if hasLeaders || found.Evidence.Order.LostInAnomalies > 0 || (isProven && !c.explainAll(found.Proven)) {
+	if s.hasLeaders() || found.Evidence.Order.LostInAnomalies > 0 {
+		return nil
+	}
+	isProven := found.Proven.hasLoss()
+	if isProven && !c.explainAll(found.Proven) {
 		return nil
 	}
 	isSuspected := slices.ContainsFunc(found.Misses.Unexplained, func(e *missed.Entry) bool {

@@ -36,6 +36,8 @@ type Proven struct {
 	proofs []lackingRead
 }
 
+func (p Proven) hasLoss() bool { return p.Count != nil && p.Count.Writes > 0 }
+
 // proveLosses combines the proofs of package missed with the ones that need versions, sums or the event "store-has".
 // A log that has a write overrules no proof, since either may be wrong.
 func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
@@ -152,7 +154,8 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	}
 	e.IsOnlyAtEnd = lost.unproven == nil && wentOn == nil
 	e.IsSuspected = !e.IsOnlyAtEnd || atEnd != nil
-	isLastRead := (e.IsOnlyAtEnd && endsStale) || (wentOn != nil && wentOn.Next == nil && !s.model.ValuesAreLeaders)
+	wentOnUntilEnd := wentOn != nil && wentOn.Next == nil && !s.model.ValuesAreLeaders
+	isLastRead := (e.IsOnlyAtEnd && endsStale) || wentOnUntilEnd
 	if isLastRead && recorded.FinalReads(s.h) == histories.Open {
 		e.Remedy = finalReadsAdvice
 	}

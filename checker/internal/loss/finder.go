@@ -43,6 +43,12 @@ func (s Finder) index() *written.Index { return s.state.IndexOf(s.h, s.model, s.
 
 func (s Finder) timeline() *leaders.Timeline { return s.state.TimelineOf(s.h, s.model, s.given) }
 
+func (s Finder) hasLists() bool {
+	return s.model.CollectsElements && s.model.Subject == level.OfTransactions
+}
+
+func (s Finder) hasLeaders() bool { return s.model.ValuesAreLeaders || len(s.terms) > 0 }
+
 // OrderFacts is what the checks of the levels have found, without the answer to any promise.
 type OrderFacts struct {
 	// Linearizable and OrderedLag are the answers for what the clients saw. logged has the levels after the
@@ -126,7 +132,7 @@ func (s Finder) accountForMisses(ctx context.Context, orders [][]int32, isPathLi
 	search := s.newStaleSearch()
 	in := missed.Input{
 		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.timeline(),
-		Kind: s.model.ValueKind(), HasLists: s.model.CollectsElements && s.model.Subject == level.OfTransactions,
+		Kind: s.model.ValueKind(), HasLists: s.hasLists(),
 		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
 	}

@@ -93,7 +93,7 @@ func withoutProvenLosses(found Found) []missed.LastRead {
 	for _, proof := range found.Proven.proofs {
 		provesLoss[proof.read] = true
 	}
-	hasLoss := found.Evidence.Order.LostInAnomalies > 0 || (found.Proven.Count != nil && found.Proven.Count.Writes > 0)
+	hasLoss := found.Evidence.Order.LostInAnomalies > 0 || found.Proven.hasLoss()
 	return slices.DeleteFunc(slices.Clone(found.Misses.LongStale), func(last missed.LastRead) bool {
 		return hasLoss && (provesLoss[last.Read] || !last.IsFreshElsewhere)
 	})
@@ -103,10 +103,14 @@ func (f lagFinder) lagOfRead(last missed.LastRead, isLeaderOnly func() []bool) (
 	read := last.Read
 	node := f.h.Nodes[read.Node]
 	period := f.periodWithoutFault(node, last.Missed.Return, read.Call)
+	if period.length < f.maxLag {
+		return LastingLag{}, false
+	}
 	isAtEnd := f.isAtEnd(period)
 	// A client may simply have retired, and a former leader no longer answers on a path that only leaders serve.
-	hasBeenRelieved := !last.IsLastOfPath && !isAtEnd && (node == "" || isLeaderOnly()[read.Path])
-	if period.length < f.maxLag || hasBeenRelieved || (isLeaderOnly()[read.Path] && f.resignsAfter(read, last.Key)) {
+	othersWentOn := !last.IsLastOfPath && !isAtEnd
+	hasBeenRelieved := othersWentOn && (node == "" || isLeaderOnly()[read.Path])
+	if hasBeenRelieved || (isLeaderOnly()[read.Path] && f.resignsAfter(read, last.Key)) {
 		return LastingLag{}, false
 	}
 	lag := LastingLag{Node: node, Read: read, Length: period.length, Text: f.describeLag(last, period)}

@@ -37,14 +37,14 @@ func faultsAimedAtLeader(t *checker.Tested) []checker.TestedFault {
 }
 
 // hasOnlyFaultsOfTrouble reports whether a trouble has chosen the faults. They then aim at its race, which
-// addTroubleResult judges, or at nothing in particular, as those of storm do.
+// addTroubleResult judges, or at nothing in particular, as in the trouble storm.
 func hasOnlyFaultsOfTrouble(info *runs.Info) bool {
 	hasTrouble := info.Trouble != nil || info.Deployment == string(systems.Simulator)
 	faults := info.Settings["faults"]
 	return hasTrouble && (faults == "" || faults == "none")
 }
 
-// isRequestedByName reports whether --faults has the name of this very fault, and not only that of its group.
+// isRequestedByName reports whether --faults names the fault itself, and not only its group.
 func isRequestedByName(info *runs.Info, name string) bool {
 	return slices.ContainsFunc(strings.Split(info.Settings["faults"], ","), func(item string) bool {
 		word, _, _ := strings.Cut(strings.TrimSpace(item), " ") // an argument may follow

@@ -140,7 +140,8 @@ func (o *orderedReads) isCertainlyNewer(first, second *histories.Operation) bool
 	newer := register.StateReadBy(written.Entry{Operation: first, Datum: first.Result})
 	older := register.StateReadBy(written.Entry{Operation: second, Datum: second.Result})
 	hasVersions := first.Version != histories.UnknownVersion && second.Version != histories.UnknownVersion
-	return hasVersions || newer.Begun > older.Known || !(newer.IsAmbiguous() || older.IsAmbiguous())
+	areSourcesKnown := !newer.IsAmbiguous() && !older.IsAmbiguous()
+	return hasVersions || newer.Begun > older.Known || areSourcesKnown
 }
 
 // lastOverwriteBefore is like sourceOf, but skips appends, which cannot hide an earlier write.

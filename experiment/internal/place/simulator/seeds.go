@@ -17,8 +17,8 @@ const (
 	maxSearchedLoad = 10 * time.Minute
 )
 
-// SeedThatTriggersRace returns the first seed, from that of the plan on, with which its trouble hits its moment. It
-// returns the plan's seed if there is none within the limits, or if the run aims at no race.
+// SeedThatTriggersRace returns the first seed that triggers the race of the plan's trouble. It starts at the plan's seed, and
+// returns that seed if there is none within the limits, or if the run aims at no race.
 func SeedThatTriggersRace(ctx context.Context, p *plan.Plan) int64 {
 	if _, hasRace := troubles.Named(p.Trouble); !hasRace || p.Workload != toys.Leadership {
 		return p.Seed
