@@ -53,7 +53,7 @@ runs:
         key=stalemate-$RUNNER_OS-$RUNNER_ARCH-$("$SOURCE/scripts/source-hash")
         echo "key=$key" >>"$GITHUB_OUTPUT"
         if [ -z "$VERSION" ] && [ "$(cat "$BIN/key" 2>/dev/null)" != "$key" ]; then echo "missing=yes" >>"$GITHUB_OUTPUT"; fi
-    - uses: actions/cache/restore@v5
+    - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       if: ${{ steps.program.outputs.missing == 'yes' }}
       with:
         path: ${{ runner.temp }}/stalemate-bin
@@ -77,7 +77,7 @@ runs:
         fi
     # With go-version-file it would take exactly the version in go.mod, which lacks Go's later fixes.
     # Its cache cannot depend on a file of an action.
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
       if: ${{ steps.job.outputs.build == 'yes' }}
       with:
         go-version: ${{ steps.job.outputs.go-version }}
@@ -96,7 +96,7 @@ runs:
         CGO_ENABLED=0 GOGC=400 GOWORK=off go build -C "$SOURCE" -gcflags=all=-dwarf=false -ldflags=-w -o "$BIN/" ./cmd/stalemate
         echo "$KEY" >"$BIN/key"
     # It is saved at once, because actions/cache saves nothing in a job that fails.
-    - uses: actions/cache/save@v5
+    - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       if: ${{ steps.job.outputs.build == 'yes' }}
       with:
         path: ${{ runner.temp }}/stalemate-bin
@@ -157,7 +157,7 @@ runs:
       id: first
       if: ${{ always() && inputs.artifact != '' }}
       continue-on-error: true
-      uses: actions/upload-artifact@v6
+      uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
       with:
         name: ${{ steps.names.outputs.first }}
         path: |
@@ -170,7 +170,7 @@ runs:
     - name: Keep them under another name
       id: second
       if: ${{ always() && steps.first.outcome == 'failure' }}
-      uses: actions/upload-artifact@v6
+      uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
       with:
         name: ${{ steps.names.outputs.second }}
         path: |

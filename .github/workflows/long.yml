@@ -19,9 +19,9 @@ jobs:
       # The part platforms downloads ZooKeeper without Maven, which needs the address of Maven Central or of a mirror.
       MVNW_REPOURL: ${{ vars.MVNW_REPOURL }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: 1.26.x
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
       - run: make test-long PART=${{ matrix.part }}

@@ -29,11 +29,11 @@ jobs:
         run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl default-jre-headless gcc git libc6-dev make maven python3
         env:
           DEBIAN_FRONTEND: noninteractive
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       - name: Let Git and Go use a checkout of another user
         if: matrix.container
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: 1.26.x
       - run: make demo

@@ -47,20 +47,21 @@ func (r *runner) use(action, id string, with map[string]string) bool {
 	name := r.fill(with["name"])
 	folder := r.fill(with["path"])
 	cache := filepath.Join(r.caches, r.fill(with["key"]))
-	switch action {
-	case "actions/cache/restore@v5":
+	repository, _, _ := strings.Cut(action, "@")
+	switch repository {
+	case "actions/cache/restore":
 		if _, err := os.Stat(cache); err == nil {
 			return os.CopyFS(folder, os.DirFS(cache)) == nil
 		}
-	case "actions/cache/save@v5":
+	case "actions/cache/save":
 		return os.CopyFS(cache, os.DirFS(folder)) == nil
-	case "actions/setup-go@v6":
+	case "actions/setup-go":
 		if version := r.fill(with["go-version"]); !regexp.MustCompile(`^1\.\d+\.x$`).MatchString(version) {
 			r.t.Errorf("the action asks for Go %q, expected the newest patch of a version", version)
 		}
 		r.exported = append(r.exported, "GOTOOLCHAIN=local")
 		r.path = slices.Insert(r.path, 0, filepath.Join(r.context["runner.temp"], "another-go"))
-	case "actions/upload-artifact@v6":
+	case "actions/upload-artifact":
 		if r.artifacts[name] {
 			return false
 		}

@@ -81,8 +81,8 @@ func TestTheAction(t *testing.T) {
 		if strings.Contains(s.Run, "${{") {
 			t.Errorf("step %q puts an expression into a script", s.Name)
 		}
-		if s.Uses != "" && !regexp.MustCompile(`^actions/[a-z/-]+@v\d+$`).MatchString(s.Uses) {
-			t.Errorf("step uses %s, which is not a pinned action of GitHub's own", s.Uses)
+		if s.Uses != "" && !strings.HasPrefix(s.Uses, "actions/") {
+			t.Errorf("step uses %s, which is not an action of GitHub's own", s.Uses)
 		}
 	}
 	script, err := os.ReadFile(filepath.Join(root, "scripts/run-in-ci"))
@@ -93,6 +93,30 @@ func TestTheAction(t *testing.T) {
 		m := regexp.MustCompile(`^\$\{\{ steps\.([a-z]+)\.outputs\.([a-z-]+) \}\}$`).FindStringSubmatch(out.Value)
 		if m == nil || !ids[m[1]] || !strings.Contains(string(script)+a.text, `echo "`+m[2]+"=") {
 			t.Errorf("output %s comes from %s, which nothing writes", name, out.Value)
+		}
+	}
+}
+
+// An owner on GitHub can require that every action is named by its commit, also within other actions.
+// The comment with the version is what Dependabot updates.
+func TestActionsArePinnedByCommit(t *testing.T) {
+	t.Parallel()
+	workflows, err := filepath.Glob(filepath.Join(root, ".github/workflows/*.y*ml"))
+	if err != nil || len(workflows) == 0 {
+		t.Fatalf("found no workflows: %v", err)
+	}
+	uses := regexp.MustCompile(`\buses: *(.*)`)
+	pinned := regexp.MustCompile(`^[\w./-]+@[0-9a-f]{40} # v\d+\.\d+\.\d+$`)
+	for _, file := range append(workflows, filepath.Join(root, "action.yml")) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range uses.FindAllStringSubmatch(string(text), -1) {
+			used := strings.TrimSpace(match[1])
+			if !strings.HasPrefix(used, "./") && !pinned.MatchString(used) {
+				t.Errorf("%s uses %s; expected OWNER/NAME@COMMIT # vX.Y.Z", file, used)
+			}
 		}
 	}
 }
