@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 
@@ -196,10 +198,10 @@ func (r *Run) Log() (*Log, error) { return ReadLogFile(r.Path(LogFile)) }
 
 // WriteFile writes a file of the run atomically.
 func (r *Run) WriteFile(name string, content []byte) error {
-	return runfolder.WriteFile(r.Dir, name, content)
+	return outfile.Owned(r.Path(name)).Write(content)
 }
 
 // WriteWith is like WriteFile, with the content that write produces.
 func (r *Run) WriteWith(name string, write func(io.Writer) error) error {
-	return runfolder.WriteWith(r.Dir, name, write)
+	return outfile.Owned(r.Path(name)).WriteWith(write)
 }

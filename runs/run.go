@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
@@ -145,11 +147,11 @@ func (r *Run) Log() (log *histories.Log, err error) {
 // WriteFile writes a file of the run atomically: readers see the old content or the new,
 // and after a crash one of the two is complete.
 func (r *Run) WriteFile(name string, content []byte) error {
-	return runfolder.WriteFile(r.Dir, name, content)
+	return outfile.Owned(r.Path(name)).Write(content)
 }
 
 // WriteWith is like WriteFile but for content that is too large to keep in memory. If
 // write returns an error the old file stays.
 func (r *Run) WriteWith(name string, write func(io.Writer) error) error {
-	return runfolder.WriteWith(r.Dir, name, write)
+	return outfile.Owned(r.Path(name)).WriteWith(write)
 }

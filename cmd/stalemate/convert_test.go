@@ -50,23 +50,6 @@ func TestAConvertedHistoryGetsTheSameVerdict(t *testing.T) {
 	}
 }
 
-func TestAHistoryMayBeConvertedInPlace(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	file := filepath.Join(dir, "history")
-	if err := os.WriteFile(file, []byte(lagging), 0o666); err != nil {
-		t.Fatal(err)
-	}
-	if out, code := stalemate(t, "", "convert", file, "--to", "edn", "-o", file); code != exitHolds {
-		t.Fatalf("exit code %d:\n%s", code, out)
-	}
-	text, err := os.ReadFile(file)
-	if err != nil || !strings.HasPrefix(string(text), "{:index 0") && !strings.HasPrefix(string(text), "[") {
-		t.Errorf("expected EDN, found %q, %v", text, err)
-	}
-	alone(t, dir, "history")
-}
-
 func TestAConversionThatFailsLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

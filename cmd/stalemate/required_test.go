@@ -42,7 +42,7 @@ func TestOtherQuestionsLeaveARunAsItIs(t *testing.T) {
 		t.Error("expected the run's files as they were, and the other answer in the working directory")
 	}
 	t.Chdir("store/latest")
-	expectOutcome(t, "report . --policy none", exitFailed, "name another file with -o")
+	expectOutcome(t, "report . --policy none", exitUsage, "name another file with -o")
 	replaceInFile(t, ".", runs.InfoFile, `"stale-leader"`, `"stale-reader"`)
 	expectOutcome(t, "check .", exitUsage, `run.json: required: unknown condition "stale-reader"`)
 }

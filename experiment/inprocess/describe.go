@@ -13,11 +13,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/hunt"
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/runs"
@@ -113,7 +114,7 @@ func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err
 	if run.Info.Error == run.Info.BrokenInvariant { // the result has it all
 		story = ""
 	}
-	return result.String() + story, runfolder.WriteWith(pageDir, testreports.PageFile, result.WriteReport)
+	return result.String() + story, outfile.Owned(filepath.Join(pageDir, testreports.PageFile)).WriteWith(result.WriteReport)
 }
 
 // finishedExperiment is an experiment that has been done.

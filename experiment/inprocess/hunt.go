@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
@@ -248,7 +250,8 @@ func prepareDebugger(t *testing.T, l *bubble.Lab, o Outcome) error {
 	if run, err := runs.Open(o.Findings[0].Dir); err == nil && len(run.Info.Crashes) > 0 {
 		crashed = run.Info.Crashes[0].Node
 	}
-	if err := l.WriteDebugScript(t.Context(), *debugFlag, crashed); err != nil {
+	script := outfile.Named(*debugFlag, outfile.Inputs{Files: []string{*scheduleFlag}})
+	if err := l.WriteDebugScript(t.Context(), script, crashed); err != nil {
 		return err
 	}
 	t.Skip("stalemate: wrote " + *debugFlag)
@@ -303,7 +306,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 		return o, nil
 	case isMistake && mistake.Schedule != "":
 		file := filepath.Join(dir, runs.ScheduleFile)
-		unkept := os.WriteFile(file, []byte(h.Replay.Header(mistake.Flags)+mistake.Schedule), 0o666)
+		unkept := outfile.Owned(file).Write([]byte(h.Replay.Header(mistake.Flags) + mistake.Schedule))
 		return o, errors.Join(fmt.Errorf("%w\nplay  %s", err, h.Replay.Command(file)), unkept)
 	case err != nil:
 		return o, err

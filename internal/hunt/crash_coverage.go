@@ -81,7 +81,7 @@ func (c *Coverage) crashPointTable() string {
 	}
 	_ = table.Flush() // a Builder does not fail
 	if more := len(rows) - maxPointRows; more > 0 {
-		fmt.Fprintf(&text, "  and %s in %s\n", english.Count(more, "more operation"), stateFile)
+		fmt.Fprintf(&text, "  and %s in %s\n", english.Count(more, "more operation"), StateFile)
 	}
 	return text.String()
 }

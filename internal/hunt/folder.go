@@ -10,15 +10,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// What the folder of a hunt holds.
+// StateFile is the file in the folder of a hunt from which it resumes.
+const StateFile = "hunt.json"
+
+// What else the folder of a hunt holds.
 const (
-	stateFile   = "hunt.json"
 	lockFile    = "hunt.lock"
 	scratchDir  = "trial"
 	runsDir     = "runs"
@@ -26,12 +29,12 @@ const (
 	reportFile  = "report.md"
 )
 
-var errNoHunt = errors.New("expected the folder of a hunt, found no " + stateFile)
+var errNoHunt = errors.New("expected the folder of a hunt, found no " + StateFile)
 
 // createAndLockFolder claims a hunt's folder. A hunt deletes files there, so it must hold nothing else.
 func createAndLockFolder(dir string) (*os.File, error) {
 	entries, _ := os.ReadDir(dir)
-	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == stateFile || e.Name() == lockFile }) {
+	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == StateFile || e.Name() == lockFile }) {
 		return nil, refusedErrorf("--out %s: expected an empty folder, or the folder of an earlier hunt", dir)
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
@@ -49,7 +52,7 @@ func createAndLockFolder(dir string) (*os.File, error) {
 
 // Read returns the hunt in a folder.
 func Read(dir string) (*State, error) {
-	file := filepath.Join(dir, stateFile)
+	file := filepath.Join(dir, StateFile)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, refusedErrorf("%s: %w", dir, errNoHunt)
@@ -101,7 +104,7 @@ func (s *State) saveWithRun(o trialOutcome) error {
 func (s *State) save() error {
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err == nil {
-		err = writeIfChanged(s.dir, stateFile, string(text)+"\n")
+		err = writeIfChanged(s.dir, StateFile, string(text)+"\n")
 	}
 	if err != nil {
 		return err
@@ -135,7 +138,9 @@ func (s *State) save() error {
 }
 
 // writeFile is replaced by tests, which would spend their time on syncs.
-var writeFile = runfolder.WriteFile
+var writeFile = func(dir, name string, text []byte) error {
+	return outfile.Owned(filepath.Join(dir, name)).Write(text)
+}
 
 func writeIfChanged(dir, name, text string) error {
 	if old, err := os.ReadFile(filepath.Join(dir, name)); err == nil && string(old) == text {

@@ -194,7 +194,7 @@ func TestShardsDivideTheTrialsAndMerge(t *testing.T) {
 	refused(fake(filepath.Dir(dirs[0]), planted).Run(t.Context()))
 	const head = `{"format":1,"shards":[0],"of":1,`
 	for _, text := range []string{"", "null", `{"format":2}`, `{"format":1}`, head + `"findings":[null]}`, head + `"samples":{"passed":"../x"}}`} {
-		must(t, os.WriteFile(filepath.Join(dirs[0], stateFile), []byte(text), 0o666))
+		must(t, os.WriteFile(filepath.Join(dirs[0], StateFile), []byte(text), 0o666))
 		refused(Read(dirs[0]))
 	}
 }

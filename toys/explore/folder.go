@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/toys"
 )
 
@@ -100,21 +102,46 @@ func (s *Summary) sort() {
 	slices.SortFunc(s.Shards, func(a, b Shard) int { return cmp.Compare(a.Number, b.Number) })
 }
 
-// Write writes the cases and the summary to a folder, and creates that if necessary.
+// CheckFolder returns an error if results must not be written to a folder, because its summary is one of the
+// inputs, or is some other file of that name.
+func CheckFolder(dir string, inputs outfile.Inputs) error { return summaryIn(dir, inputs).Check() }
+
+func summaryIn(dir string, inputs outfile.Inputs) outfile.File {
+	return outfile.Unnamed(filepath.Join(dir, SummaryFile), inputs, isSummary)
+}
+
+func isSummary(content []byte) bool {
+	var s Summary
+	return json.Unmarshal(content, &s) == nil && s.System != "" && len(s.Shards) > 0
+}
+
+func isCase(content []byte) bool {
+	_, err := ParseCase("", string(content))
+	return err == nil
+}
+
+// Write writes the cases and the summary to a folder, and creates that if necessary. It replaces only earlier
+// cases and summaries.
 func (s *Summary) Write(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := CheckFolder(dir, outfile.Inputs{}); err != nil {
 		return err
 	}
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return err
+	}
+	var failed error
 	for _, f := range s.Found {
-		if err := os.WriteFile(filepath.Join(dir, f.File), []byte(f.text), 0o644); err != nil {
-			return err
-		}
+		file := outfile.Unnamed(filepath.Join(dir, f.File), outfile.Inputs{}, isCase)
+		failed = errors.Join(failed, file.Write([]byte(f.text)))
+	}
+	if failed != nil {
+		return failed
 	}
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, SummaryFile), append(text, '\n'), 0o644)
+	return summaryIn(dir, outfile.Inputs{}).Write(append(text, '\n'))
 }
 
 // Read reads a folder written by Write.

@@ -98,7 +98,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags := pflag.NewFlagSet("history", pflag.ContinueOnError)
 	flags.StringVar(&f.model, "model", "", `data model of the history, such as cas-register; see "stalemate help models" (default: detected)`)
 	flags.StringVar(&f.initial, "initial", "nil", "initial value of every key, as EDN; "+firstRead+" takes the first value read before any write")
-	flags.StringVar(&f.log, "log", "", "the system's own log of writes, as JSONL (not for runs, which include it)")
+	flags.StringVar(&f.log, "log", "", "`file` with the system's own log of writes, as JSONL (not for runs, which include it)")
 	f.read.bind(flags)
 	flags.BoolVar(&f.strict, "strict-input", false, "guess nothing: refuse fields, words and files that have no standard name and are not in the mapping")
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see \"stalemate help levels\" (default: linearizable, or the promises of the run)")

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
@@ -24,6 +25,9 @@ import (
 func (f *checkFlags) explainInput(in *inputs, sources []source, parse convert.Options) error {
 	if f.saveMapping != "" && len(sources) > 1 {
 		return cli.ExitWith(cli.ExitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources)))
+	}
+	if err := outfile.New(f.saveMapping).Check(); err != nil {
+		return cli.ExitWith(cli.ExitUsage, fmt.Errorf("--save-mapping: %w", err))
 	}
 	var failed error
 	for i, s := range sources {
@@ -74,21 +78,10 @@ func (f *checkFlags) explainSource(in *inputs, s source, parse convert.Options, 
 	if err != nil {
 		return err
 	}
-	if err := createNewFile(f.saveMapping, text); err != nil {
+	if err := outfile.New(f.saveMapping).Write(text); err != nil {
 		return fmt.Errorf("--save-mapping: %w", err)
 	}
 	return cli.PrintMessage(in.c.ErrOrStderr(), "saved the mapping, and checked nothing; to check, use --mapping "+shell.Word(f.saveMapping))
-}
-
-// createNewFile writes text to a new file. It fails if the file exists, so that a mapping that the
-// user has edited is never overwritten.
-func createNewFile(name string, text []byte) error {
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(text)
-	return errors.Join(err, file.Close())
 }
 
 // explanationText formats the explanation of the file with the given name as tables for a terminal.

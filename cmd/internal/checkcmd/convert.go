@@ -1,11 +1,9 @@
 package checkcmd
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -42,6 +40,9 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 			if err != nil {
 				return cli.ExitWith(cli.ExitUsage, err)
 			}
+			if err := cli.CheckOutputFile(c, out); err != nil {
+				return err
+			}
 			file, err := historyFile(c, args[0], o)
 			if err != nil {
 				return err
@@ -60,7 +61,7 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 	return c
 }
 
-func convertFile(c *cobra.Command, path string, o convert.Options, out string, to histories.Format) (err error) {
+func convertFile(c *cobra.Command, path string, o convert.Options, out string, to histories.Format) error {
 	in, err := cli.OpenInput(c, path)
 	if err != nil {
 		return err
@@ -69,22 +70,14 @@ func convertFile(c *cobra.Command, path string, o convert.Options, out string, t
 	if out == "" {
 		return convertTo(c, in, o, inert.Raw(c.OutOrStdout()), to)
 	}
-	// The file is written completely or not at all, and may be the one that is read.
-	f, err := os.CreateTemp(filepath.Dir(out), filepath.Base(out)+".*.tmp")
-	if err != nil {
-		return cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s: %w", out, errors.Unwrap(err))) // without the name of the temporary file
-	}
-	err = convertTo(c, in, o, f, to)
-	if err == nil {
-		err = f.Chmod(0o644)
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), out)
-	}
-	if err != nil {
-		err = errors.Join(err, os.Remove(f.Name()))
-	}
-	return err
+	code := cli.ExitUsage // for a file that cannot even be created
+	var conversionErr error
+	err = cli.WriteOutputFile(c, out, func(w io.Writer) error {
+		code = cli.ExitFailed
+		conversionErr = convertTo(c, in, o, w, to)
+		return conversionErr
+	})
+	return cmp.Or(conversionErr, cli.ExitOnError(code, err))
 }
 
 func convertTo(c *cobra.Command, in *cli.Input, o convert.Options, out io.Writer, to histories.Format) error {

@@ -48,7 +48,8 @@ ones.
 		Example: `  stalemate diff main/verdict.json store/latest
   stalemate diff baseline store/latest
   stalemate diff store/zookeeper/20261202T081500.000Z store/latest --tolerance 50 --json`,
-		Args: cli.ExpectArguments(2, -1),
+		Annotations: map[string]string{cli.ReadsVerdictsAnnotation: "true"},
+		Args:        cli.ExpectArguments(2, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if tolerance < 0 || floor < 0 {
 				return cli.ExitWith(cli.ExitUsage, errors.New("--tolerance and --floor must not be negative"))

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -61,6 +63,10 @@ fail. Edit it as needed.`,
 		Example: `  stalemate policy init store/latest`,
 		Args:    cli.ExpectArguments(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
+			file := outfile.New(policy.File)
+			if err := file.Check(); err != nil {
+				return cli.ExitWith(cli.ExitUsage, err)
+			}
 			stored, err := cli.StoredRun(c, judge.Subject{Name: args[0]}, judge.Options{})
 			if err != nil {
 				return err
@@ -71,11 +77,7 @@ fail. Edit it as needed.`,
 			if err != nil {
 				return err
 			}
-			err = createNewFile(policy.File, []byte(text))
-			if errors.Is(err, fs.ErrExist) {
-				return cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s already exists; move it away to create another", policy.File))
-			}
-			if err != nil {
+			if err := file.Write([]byte(text)); err != nil {
 				return cli.ExitWith(cli.ExitFailed, err)
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s\nWritten to %s. ", text, policy.File)

@@ -59,7 +59,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
 	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
-	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit, --leader-per and --offset-reset would say")
+	f.set.StringVar(&f.mapping, "mapping", "", "YAML `file` with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit, --leader-per and --offset-reset would say")
 	cli.SetFlagGroup(f.set, cli.GroupInput, "keyed", "time-unit", "duration-unit", "leader-per", "offset-reset", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }

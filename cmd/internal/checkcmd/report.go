@@ -31,8 +31,9 @@ other ending, or without -o, it is HTML. The formats and their usual files are:
 
 ` + cli.FormatTable() + `
 Without -o, a run's reports go to its folder. They go to the working directory
-for a history, and for a run whose result is changed by the flags. "-o -" writes
-to standard output, and "-" reads a history from standard input.
+for a history, and for a run whose result is changed by the flags. There they
+replace only earlier reports. "-o -" writes to standard output, and "-" reads a
+history from standard input.
 
 For a history, report takes the same options as "stalemate check". For a run, it
 uses the stored result. It checks the run first if there is none, or if
@@ -73,21 +74,45 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 	if out != "" && len(formats) != 1 {
 		return cli.ExitWith(cli.ExitUsage, fmt.Errorf("-o takes only one --format, found %d", len(formats)))
 	}
-	r, err := f.reportedArgument(c, name)
+	if out != "-" {
+		if err := cli.CheckOutputFile(c, out); err != nil {
+			return err
+		}
+	}
+	checkPlaces := func(r *cli.Reported) error {
+		if out != "" {
+			return nil
+		}
+		return checkUsualPlaces(c, r, formats)
+	}
+	r, err := f.reportedArgument(c, name, checkPlaces)
 	if err != nil {
 		return err
 	}
+	var failed error
 	for _, name := range formats {
 		if err := r.WriteTo(c, cli.ReportFormats[name], out); err != nil {
-			return cli.ExitWith(cli.ExitFailed, err)
+			failed = errors.Join(failed, err)
+			continue
 		}
 		cli.ReportTarget{Format: name, File: out}.WarnOfMisleadingName(c)
+	}
+	return cli.ExitOnError(cli.ExitFailed, failed)
+}
+
+// checkUsualPlaces returns an error if one of the reports would replace a file that is not an earlier report.
+func checkUsualPlaces(c *cobra.Command, r *cli.Reported, formats []string) error {
+	for _, name := range formats {
+		if err := r.CheckUsualPlace(c, cli.ReportFormats[name]); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // reportedArgument returns the one run or history that an argument stands for, with its verdict.
-func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*cli.Reported, error) {
+// It calls checkPlaces as soon as it is known where the reports go, which for a run depends on the result.
+func (f *checkFlags) reportedArgument(c *cobra.Command, name string, checkPlaces func(*cli.Reported) error) (*cli.Reported, error) {
 	in := newInputs(c, f.timeout)
 	defer in.Close()
 	if err := f.searchFolders(in, []string{name}); err != nil {
@@ -98,9 +123,15 @@ func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*cli.Repor
 		return nil, err
 	}
 	if len(s.Files) > 0 {
+		if err := checkPlaces(&cli.Reported{}); err != nil {
+			return nil, err
+		}
 		return f.reportedHistory(in, s)
 	}
 	r, err := f.reportedFolder(c, s)
+	if err == nil {
+		err = checkPlaces(r)
+	}
 	if err == nil && s.foundInFolder {
 		err = cli.PrintMessage(c.ErrOrStderr(), s.folderSummaries[0]) // its reports show the stored verdict
 	}

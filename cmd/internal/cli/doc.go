@@ -8,5 +8,7 @@
 //	help       help_flags.go and help_text.go lay out pages
 //	results    result.go and result_print.go print them; report_formats.go lists the formats of reports, which
 //	           package reports writes; report_folder.go saves them in a run's folder
+//	files      output_files.go writes what flags name, input_files.go lists what that must not replace, and
+//	           report_recognize.go tells earlier reports from other files
 //	process    exit.go, input.go, output.go, progress.go, interrupt.go and memory.go
 package cli

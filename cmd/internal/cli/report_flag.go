@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 
 	"github.com/spf13/cobra"
 
@@ -68,26 +69,44 @@ func WithJudgingFlags(c *cobra.Command) *cobra.Command {
 // ErrReport reports that everything was judged but a report could not be written.
 var ErrReport = errors.New("a report could not be written")
 
-// WriteReports writes the reports that --report names.
-func WriteReports(c *cobra.Command, all []*Reported) error {
-	for _, t := range ReportsOf(c) {
-		if err := t.Save(ReportFormats[t.Format].Of(all)); err != nil {
-			return err
+// CheckReportFiles refuses reports that would replace an input or each other. The error has the exit code.
+func CheckReportFiles(c *cobra.Command) error {
+	all := ReportsOf(c)
+	for i, t := range all {
+		if err := CheckOutputFile(c, t.File); err != nil {
+			return ExitWith(ExitUsage, fmt.Errorf("--report %s=%s: %w", t.Format, t.File, err))
+		}
+		for _, earlier := range all[:i] {
+			if earlier.Format != t.Format && outfile.Collide(earlier.File, t.File) {
+				return ExitWith(ExitUsage, fmt.Errorf("--report %s=%s and --report %s=%s name the same file; give each its own", earlier.Format, earlier.File, t.Format, t.File))
+			}
 		}
 	}
 	return nil
 }
 
-// Save writes a report to its file. err is why the report could not be created, if
-// so.
-func (t ReportTarget) Save(text []byte, err error) error {
-	if err == nil {
-		err = os.WriteFile(t.File, text, 0o666)
+// WriteReports writes the reports that --report names.
+func WriteReports(c *cobra.Command, all []*Reported) error {
+	return SaveReports(c, func(format string) ([]byte, error) { return ReportFormats[format].Of(all) })
+}
+
+// SaveReports writes what render returns for each report that --report names. One that fails does not prevent
+// the others.
+func SaveReports(c *cobra.Command, render func(format string) ([]byte, error)) error {
+	return ReportsOf(c).save(c, render)
+}
+
+func (r ReportTargets) save(c *cobra.Command, render func(format string) ([]byte, error)) (failed error) {
+	for _, t := range r {
+		text, err := render(t.Format)
+		if err == nil {
+			err = saveOutputFile(c, t.File, text)
+		}
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%w: %s=%s: %w", ErrReport, t.Format, t.File, err))
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("%w: %s=%s: %w", ErrReport, t.Format, t.File, err)
-	}
-	return nil
+	return failed
 }
 
 // ReportFailure writes the reports of a run that failed and has no verdict, in the
@@ -102,14 +121,10 @@ func ReportFailure(c *cobra.Command, err error) error {
 
 // FailedReports writes reports that say why there is no verdict.
 func FailedReports(c *cobra.Command, name string, why error) error {
-	var failed error
-	for _, t := range ReportsOf(c) {
-		if f := ReportFormats[t.Format]; f.Several {
-			text, err := f.Of([]*Reported{{Result: judge.Failed(name, why)}})
-			failed = errors.Join(failed, t.Save(text, err))
-		}
-	}
-	return failed
+	targets := slices.DeleteFunc(slices.Clone(ReportsOf(c)), func(t ReportTarget) bool { return !ReportFormats[t.Format].Several })
+	return targets.save(c, func(format string) ([]byte, error) {
+		return ReportFormats[format].Of([]*Reported{{Result: judge.Failed(name, why)}})
+	})
 }
 
 // ReportWriters are the report formats of a command whose result is not a single
@@ -130,12 +145,13 @@ func (w ReportWriters[T]) Validate(c *cobra.Command, subject string) error {
 // Finish writes the reports that --report names. The error has the exit code, which
 // is that of the result or of a report that could not be written.
 func (w ReportWriters[T]) Finish(c *cobra.Command, judged T, code int) error {
-	for _, t := range ReportsOf(c) {
+	err := SaveReports(c, func(format string) ([]byte, error) {
 		var out bytes.Buffer
-		err := w[t.Format](&out, judged)
-		if err := t.Save(out.Bytes(), err); err != nil {
-			return ExitWith(WorseExitCode(code, ExitFailed), err)
-		}
+		err := w[format](&out, judged)
+		return out.Bytes(), err
+	})
+	if err != nil {
+		return ExitWith(WorseExitCode(code, ExitFailed), err)
 	}
 	return ExitWith(code, nil)
 }

@@ -5,6 +5,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 
 	"github.com/spf13/cobra"
 
@@ -20,7 +24,7 @@ import (
 // or undecided). A run can be checked again with other requirements, such as --fail-on, and may
 // then get another answer. A report of that check must not replace the reports in the folder.
 
-// writeToUsualPlace writes a report for which the user named no output file, and returns its path.
+// usualFolder returns the folder for a report for which the user named no output file.
 // The place depends on how the run was judged this time:
 //
 //	requirements             answer       verdict.json goes to    other reports go to
@@ -29,20 +33,46 @@ import (
 //	others                   different    the working directory   the working directory
 //
 // A history that is not from a run has no folder, and is treated like the last row.
-func (r *Reported) writeToUsualPlace(file string, text []byte) (string, error) {
-	run := r.Subject.Run
-	switch {
-	case r.IsOwn && file == runs.VerdictFile && r.hasSameStoredAnswer():
-		return run.Path(file), nil // the stored verdict is up to date
-	case r.IsOwn || (r.Agrees && file != runs.VerdictFile):
-		return run.Path(file), run.WriteFile(file, text)
-	// The working directory is itself a run's folder, so writing there would replace that run's
-	// report.
-	case run != nil && folders.IsRun("."):
-		return "", fmt.Errorf("%s would replace the run's own report, which was made for other requirements; name another file with -o", file)
+func (r *Reported) usualFolder(f reportFormat) string {
+	if r.IsOwn || (r.Agrees && f.File != runs.VerdictFile) {
+		return r.Subject.Run.Dir
 	}
-	return file, os.WriteFile(file, text, 0o666)
+	return workingDirectory
 }
+
+const workingDirectory = ""
+
+// CheckUsualPlace returns an error with the exit code if a report must not be written to its usual place.
+func (r *Reported) CheckUsualPlace(c *cobra.Command, f reportFormat) error {
+	if r.isOwnVerdict(f) {
+		return nil
+	}
+	folder := r.usualFolder(f)
+	path := filepath.Join(folder, f.File)
+	// If the working directory is itself a run's folder, writing there would replace that run's report.
+	if folder == workingDirectory && r.Subject.Run != nil && folders.IsRun(".") {
+		return ExitWith(ExitUsage, fmt.Errorf("%s would replace the run's own report, which was made for other requirements; name another file with -o", path))
+	}
+	if err := f.UnnamedFile(path, outfile.Inputs{}).Check(); err != nil {
+		return ExitWith(ExitUsage, fmt.Errorf("%w, or name a file with -o", err))
+	}
+	return CheckOutputFile(c, path)
+}
+
+// writeToUsualPlace writes a report for which the user named no output file, and returns its path.
+func (r *Reported) writeToUsualPlace(c *cobra.Command, f reportFormat, text []byte) (string, error) {
+	path := filepath.Join(r.usualFolder(f), f.File)
+	switch {
+	case !r.isOwnVerdict(f):
+		return path, f.UnnamedFile(path, InputFiles(c)).Write(text)
+	case r.hasSameStoredAnswer():
+		return path, nil
+	}
+	return path, runcheck.SaveVerdict(r.Subject.Run, r.Verdict)
+}
+
+// isOwnVerdict reports whether a report in a format is the verdict.json of the run's folder.
+func (r *Reported) isOwnVerdict(f reportFormat) bool { return r.IsOwn && f.File == runs.VerdictFile }
 
 // hasSameStoredAnswer reports whether the run's verdict.json has the same answer as r.
 func (r *Reported) hasSameStoredAnswer() bool {
@@ -60,19 +90,20 @@ func (r *Reported) PrintNotice(c *cobra.Command) error {
 	return PrintMessage(c.ErrOrStderr(), r.Subject.Name+": "+r.Notice)
 }
 
-// RewriteReports regenerates the reports that exist in a run's folder, after a check has changed
+// RewriteReports regenerates stalemate's reports in a run's folder, after a check has changed
 // the run's stored answer. That happens only if the run is checked again by its own requirements,
 // for example with a newer release that corrects the answer.
 func RewriteReports(c *cobra.Command, run *runs.Run) error {
 	r := ReportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
 	var failed error
 	for _, format := range ReportFormats {
-		if _, statErr := os.Stat(run.Path(format.File)); statErr != nil {
+		old, err := os.ReadFile(run.Path(format.File))
+		if err != nil || !format.isOurs(old) {
 			continue
 		}
 		text, err := format.Of([]*Reported{r})
 		if err == nil {
-			_, err = r.writeToUsualPlace(format.File, text)
+			_, err = r.writeToUsualPlace(c, format, text)
 		}
 		failed = errors.Join(failed, err)
 	}
@@ -90,12 +121,12 @@ func (r *Reported) WriteTo(c *cobra.Command, f reportFormat, out string) error {
 		_, err = inert.Raw(c.OutOrStdout()).Write(text)
 	case "":
 		var file string
-		file, err = r.writeToUsualPlace(f.File, text)
+		file, err = r.writeToUsualPlace(c, f, text)
 		if err == nil {
 			_, err = fmt.Fprintln(c.OutOrStdout(), file)
 		}
 	default:
-		err = os.WriteFile(out, text, 0o666)
+		err = saveOutputFile(c, out, text)
 	}
 	return err
 }

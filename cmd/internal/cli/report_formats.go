@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -25,16 +27,18 @@ type reportFormat struct {
 	// that could not be judged.
 	Several bool
 	write   func([]*Reported) ([]byte, error)
+	// isOurs reports whether the content of a file is a report in this format that stalemate wrote.
+	isOurs func(content []byte) bool
 }
 
 // ReportFormats are the formats by name.
 var ReportFormats = map[string]reportFormat{
-	"html":     {File: "report.html", about: "one self-contained page to look at", write: one((*Reported).HTML)},
-	"json":     {File: runs.VerdictFile, about: "the verdict, for programs", write: one((*Reported).json)},
-	"svg":      {File: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*Reported).svg)},
-	"junit":    {File: "junit.xml", about: "test results, as Jenkins and GitLab read them", Several: true, write: several(reports.JUnit)},
-	"markdown": {File: "report.md", about: "text for an issue, or a job summary for GitHub", Several: true, write: several(reports.Markdown)},
-	"sarif":    {File: "report.sarif", about: "results for code scanning", Several: true, write: several(sarif)},
+	"html":     {File: "report.html", about: "one self-contained page to look at", write: one((*Reported).HTML), isOurs: isOurPage},
+	"json":     {File: runs.VerdictFile, about: "the verdict, for programs", write: one((*Reported).json), isOurs: isOurVerdict},
+	"svg":      {File: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*Reported).svg), isOurs: isOurPicture},
+	"junit":    {File: "junit.xml", about: "test results, as Jenkins and GitLab read them", Several: true, write: several(reports.JUnit), isOurs: isOurJUnit},
+	"markdown": {File: "report.md", about: "text for an issue, or a job summary for GitHub", Several: true, write: several(reports.Markdown), isOurs: isOurMarkdown},
+	"sarif":    {File: "report.sarif", about: "results for code scanning", Several: true, write: several(sarif), isOurs: isOurSARIF},
 }
 
 // FormatNamed returns the format with a name.
@@ -54,6 +58,11 @@ func (f reportFormat) Of(all []*Reported) ([]byte, error) {
 		return nil, fmt.Errorf("this format supports only one history, found %d", len(all))
 	}
 	return f.write(all)
+}
+
+// UnnamedFile returns a file for a report in this format, at a path that the user did not name.
+func (f reportFormat) UnnamedFile(path string, inputs outfile.Inputs) outfile.File {
+	return outfile.Unnamed(path, inputs, f.isOurs)
 }
 
 // FormatTable lists what each format is for and the name of its file.

@@ -1,11 +1,14 @@
 package comparecmd
 
 import (
-	"bytes"
 	"errors"
+	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
@@ -16,7 +19,8 @@ import (
 // This file ends the demo with the table of troubles, and saves the page that tells their stories.
 
 // validateReportFlags returns an error if --report has an unsupported format, or if none of the
-// scenes produces the table of troubles that the report shows.
+// scenes produces the table of troubles that the report shows. It also refuses a store in which
+// another file has the name of the page.
 func (d *demo) validateReportFlags(scenes []string) error {
 	if err := pageFormats.Validate(d.c, "demo does"); err != nil {
 		return err
@@ -24,7 +28,10 @@ func (d *demo) validateReportFlags(scenes []string) error {
 	hasTroubles := func(scene string) bool {
 		return scene == leadersScene || scene == divergenceScene || scene == kafkaScene
 	}
-	if len(cli.ReportsOf(d.c)) > 0 && !slices.ContainsFunc(scenes, hasTroubles) {
+	if slices.ContainsFunc(scenes, hasTroubles) {
+		return d.pageInStore().Check()
+	}
+	if len(cli.ReportsOf(d.c)) > 0 {
 		return errors.New("--report needs one of the scenes stale-leaders, divergence and kafka; the others leave report.html in the folder of each run")
 	}
 	return nil
@@ -48,16 +55,14 @@ func (d *demo) printTroubleTable() error {
 	if err := reports.CompareTroubles(out, r, cli.TextStyle(out)); err != nil {
 		return cli.ExitWith(cli.ExitFailed, err)
 	}
-	if err := pageFormats.Finish(d.c, r, cli.ExitHolds); err != nil { // writes the files of --report
-		return err
-	}
-	inStore := cli.ReportTarget{Format: "html", File: filepath.Join(d.store, runfolder.DemoPage)}
-	if err := d.savePage(inStore, r); err != nil {
+	unsaved := d.savePage(r)
+	unreported := pageFormats.Finish(d.c, r, cli.ExitHolds) // writes the files of --report
+	if err := errors.Join(unsaved, unreported); err != nil {
 		return cli.ExitWith(cli.ExitFailed, err)
 	}
 	pages := cli.ReportsOf(d.c)
 	if len(pages) == 0 {
-		pages = cli.ReportTargets{inStore}
+		pages = cli.ReportTargets{{Format: "html", File: d.pageInStore().Path()}}
 	}
 	for _, t := range pages {
 		d.print("\nThe story of each trouble, with pictures: %s", t.File)
@@ -65,12 +70,16 @@ func (d *demo) printTroubleTable() error {
 	return nil
 }
 
+// pageInStore returns the file in which every demo with troubles saves its page.
+func (d *demo) pageInStore() outfile.File {
+	return cli.ReportFormats["html"].UnnamedFile(filepath.Join(d.store, runfolder.DemoPage), outfile.Inputs{})
+}
+
 // savePage writes the page, and marks the demo's runs so that "stalemate serve" lists the page in their place.
-func (d *demo) savePage(page cli.ReportTarget, r *reports.Comparison) error {
-	var text bytes.Buffer
-	err := html.WriteComparison(&text, r)
-	if err := page.Save(text.Bytes(), err); err != nil {
-		return err
+func (d *demo) savePage(r *reports.Comparison) error {
+	err := d.pageInStore().WriteWith(func(w io.Writer) error { return html.WriteComparison(w, r) })
+	if err != nil {
+		return fmt.Errorf("%w: %w", cli.ErrReport, err)
 	}
 	for _, run := range d.runs {
 		if err := run.WriteFile(runfolder.DemoMark, nil); err != nil {

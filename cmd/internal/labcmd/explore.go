@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -111,6 +113,9 @@ func (f *exploreFlags) run(c *cobra.Command, system string) (err error) {
 		if s.Workload == toys.Data {
 			f.out += "-" + s.Workload
 		}
+	}
+	if err := explore.CheckFolder(f.out, outfile.Inputs{}); err != nil {
+		return cli.ExitWith(cli.ExitUsage, err)
 	}
 	summary, interrupted, err := f.find(c)
 	if err == nil {

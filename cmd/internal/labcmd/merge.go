@@ -2,6 +2,9 @@ package labcmd
 
 import (
 	"fmt"
+	"path/filepath"
+
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +27,9 @@ shards of different searches, and a shard that is given twice.
 		}),
 		Args: cli.ExpectArguments(1, -1),
 		RunE: func(c *cobra.Command, dirs []string) error {
+			if err := explore.CheckFolder(out, summariesIn(dirs)); err != nil {
+				return cli.ExitWith(cli.ExitUsage, err)
+			}
 			var parts []*explore.Summary
 			for _, dir := range dirs {
 				p, err := explore.Read(dir)
@@ -57,4 +63,12 @@ shards of different searches, and a shard that is given twice.
 	}
 	c.Flags().StringVar(&out, "out", "store/explore-merged", "folder to write to")
 	return c
+}
+
+// summariesIn returns the summaries of shards as inputs. Their folders may contain the folder for the result.
+func summariesIn(dirs []string) (in outfile.Inputs) {
+	for _, dir := range dirs {
+		in.Files = append(in.Files, filepath.Join(dir, explore.SummaryFile))
+	}
+	return in
 }

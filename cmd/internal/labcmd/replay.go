@@ -1,9 +1,8 @@
 package labcmd
 
 import (
-	"cmp"
 	"fmt"
-	"os"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -30,6 +29,9 @@ byte, unless the code of the system has changed.
 			return withOtherRunsAdvice(cli.ExpectArguments(1, 1)(c, args))
 		},
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := cli.CheckOutputFile(c, history); err != nil {
+				return err
+			}
 			text, err := cli.ReadSmall(c, args[0])
 			if err != nil {
 				return withOtherRunsAdvice(err)
@@ -43,7 +45,8 @@ byte, unless the code of the system has changed.
 				return err // for a plan that cannot be run
 			}
 			if history != "" {
-				if err := writeHistory(history, o.Events); err != nil {
+				write := func(w io.Writer) error { return histories.WriteEvents(w, o.Events) }
+				if err := cli.WriteOutputFile(c, history, write); err != nil {
 					return cli.ExitWith(cli.ExitFailed, err)
 				}
 			}
@@ -102,13 +105,4 @@ func printReplay(c *cobra.Command, name string, o *explore.Outcome, d *explore.D
 	}
 	_, err := fmt.Fprintln(w, same)
 	return err
-}
-
-// writeHistory writes events to a file as JSONL.
-func writeHistory(path string, events []histories.Event) error {
-	file, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	return cmp.Or(histories.WriteEvents(file, events), file.Close())
 }

@@ -69,6 +69,9 @@ It fails if the system broke its promise, the consistency that it should keep.`,
 			if err := runcmd.TolerateIneffectiveFlags(c); err != nil {
 				return err
 			}
+			if err := cli.CheckReportFiles(c); err != nil {
+				return err
+			}
 			for _, report := range cli.ReportsOf(c) {
 				report.WarnOfMisleadingName(c)
 			}

@@ -337,14 +337,14 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	} else {
 		_, err = fmt.Fprintf(out, "%s: %s", huntResultWord(code), s.Summary(cli.TextStyle(out))+describeUnmetRequirement(all[0], cli.TextStyle(out)))
 	}
-	for _, t := range cli.ReportsOf(c) {
-		format := cli.ReportFormats[t.Format]
-		included := all
+	unsaved := cli.SaveReports(c, func(name string) ([]byte, error) {
+		format := cli.ReportFormats[name]
 		if !format.Several {
-			included = all[:1] // this format holds only one result, so it gets the worst
+			return format.Of(all[:1]) // this format holds only one result, so it gets the worst
 		}
-		err = errors.Join(err, t.Save(format.Of(included)))
-	}
+		return format.Of(all)
+	})
+	err = errors.Join(err, unsaved)
 	if err != nil {
 		code = cli.WorseExitCode(code, cli.ExitFailed)
 	}

@@ -1,4 +1,4 @@
-// Package runfolder creates the folders of runs and writes files in them, for package runs and
+// Package runfolder creates the folders of runs, for package runs and
 // for the deprecated names of package histories. It imports nothing from this module.
 package runfolder
 
@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -117,46 +116,3 @@ func replaceSymlink(target, path string) error {
 	}
 	return os.Rename(next, path)
 }
-
-var skipsSyncs bool
-
-// SkipSyncs is called at the start of a process that makes many runs a second, and keeps next to none. Its
-// files are still replaced atomically, but may not survive a power loss.
-func SkipSyncs() { skipsSyncs = true }
-
-// WriteFile writes a file of the run atomically: readers see the old content or the new,
-// and after a crash one of the two is complete.
-func WriteFile(dir, name string, content []byte) error {
-	return WriteWith(dir, name, func(w io.Writer) error {
-		_, err := w.Write(content)
-		return err
-	})
-}
-
-// WriteWith is like WriteFile but for content that is too large to keep in memory. If
-// write returns an error the old file stays.
-func WriteWith(dir, name string, write func(io.Writer) error) (err error) {
-	f, err := os.CreateTemp(dir, name+".*.tmp")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(f.Name()))
-		}
-	}()
-	err = write(f)
-	if err == nil {
-		err = f.Chmod(0o666 &^ umask)
-	}
-	if err == nil && !skipsSyncs {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), filepath.Join(dir, name))
-}
-
-// umask removes the usual permissions from new files; CreateTemp makes them private.
-const umask = 0o022

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 )
 
 // Variable names the folder for the reports of all tests.
@@ -104,7 +104,7 @@ func makeEmptyFolder(dir string) (string, error) {
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o777)); err != nil {
 		return "", err
 	}
-	return dir, os.WriteFile(marker, []byte(markerText), 0o666)
+	return dir, outfile.Owned(marker).Write([]byte(markerText))
 }
 
 // The marker shows that a folder may be replaced, and keeps it out of git.
@@ -146,7 +146,7 @@ func Keep(t testing.TB, run string, write func(io.Writer) error) string {
 		err = copyRun(dir, run)
 	}
 	if err == nil {
-		err = runfolder.WriteWith(dir, PageFile, write)
+		err = outfile.Owned(filepath.Join(dir, PageFile)).WriteWith(write)
 	}
 	if err != nil {
 		return fmt.Sprintf("\nThe report could not be kept: %v", err)
@@ -179,7 +179,7 @@ func copyFile(to, from string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return err
 	}
-	return runfolder.WriteWith(filepath.Dir(to), filepath.Base(to), func(w io.Writer) error {
+	return outfile.Owned(to).WriteWith(func(w io.Writer) error {
 		_, err := io.Copy(w, source)
 		return err
 	})

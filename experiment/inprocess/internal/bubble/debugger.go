@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -135,7 +137,7 @@ const debugAdvice = `Set a breakpoint, and continue. It can wait for a time of t
   break store.go:42 if runtime.historySeconds > 6.2`
 
 // WriteDebugScript writes a script that does the last play again under Delve. crashed names the node that has crashed, or is "".
-func (l *Lab) WriteDebugScript(ctx context.Context, file, crashed string) error {
+func (l *Lab) WriteDebugScript(ctx context.Context, file outfile.File, crashed string) error {
 	advice := debugAdvice
 	program, mains, err := l.withoutOptimizations(ctx)
 	if err != nil {
@@ -152,7 +154,7 @@ func (l *Lab) WriteDebugScript(ctx context.Context, file, crashed string) error 
 	added := slices.DeleteFunc(cmd.Environ(), func(variable string) bool { return slices.Contains(os.Environ(), variable) })
 	added = append(added, "GOMAXPROCS=1", playVariable+"="+string(text))
 	script := fmt.Sprintf(debugScript, l.nodeChoice(crashed), shell.Word(advice), shellWords(added), shell.Word(string(program)), shell.Word(cmd.Dir), shellWords(cmd.Args[1:]))
-	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(script), 0o777))
+	return errors.Join(os.MkdirAll(filepath.Dir(file.Path()), 0o777), file.Executable().Write([]byte(script)))
 }
 
 func shellWords(words []string) string {

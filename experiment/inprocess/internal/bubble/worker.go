@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
@@ -25,7 +27,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
@@ -58,7 +59,7 @@ func serveRequests(t *testing.T, store virtual.System) {
 	if os.Getenv("GOGC") == "" && len(store.Programs) == 0 { // clients make little garbage
 		debug.SetGCPercent(400)
 	}
-	runfolder.SkipSyncs()
+	outfile.SkipSyncs()
 	store.Seeded = seeded.Active()
 	w := &worker{t: t, store: store, virtualTime: newVirtualTime()}
 	requests := make(chan request)
