@@ -2,12 +2,12 @@ package own
 
 import (
 	"embed"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/places"
@@ -73,10 +73,15 @@ func readTemplate(name string) []byte {
 func writeNew(dir string, experiment []byte, programName string, program []byte) ([]string, error) {
 	names := []string{ExperimentFile, programName}
 	for _, name := range names {
-		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return nil, errors.Join(fmt.Errorf("%s already exists: choose an empty folder", filepath.Join(dir, name)), err)
+		if outfile.New(filepath.Join(dir, name)).Check() != nil {
+			return nil, fmt.Errorf("%s already exists: choose an empty folder", filepath.Join(dir, name))
 		}
 	}
-	return names, errors.Join(os.MkdirAll(dir, 0o777), os.WriteFile(filepath.Join(dir, ExperimentFile), experiment, 0o666),
-		os.WriteFile(filepath.Join(dir, programName), program, 0o666))
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return nil, err
+	}
+	if err := outfile.New(filepath.Join(dir, ExperimentFile)).Write(experiment); err != nil {
+		return nil, err
+	}
+	return names, outfile.New(filepath.Join(dir, programName)).Write(program)
 }
