@@ -9,7 +9,7 @@ inputs:
     description: Leave it empty, and the action builds stalemate from its own source, and caches it; later steps keep the job's Go. A tag, or latest, downloads an archive of make release from the server that the environment variable STALEMATE_RELEASES names; there is no public one. The files must be under download/TAG/ or latest/download/ there. The action verifies the checksum.
     default: ""
   reports:
-    description: Folder for junit.xml, report.sarif and summary.md. diff writes diff-junit.xml and diff-summary.md.
+    description: Folder for junit.xml, report.sarif and summary.md. diff writes diff-junit.xml and diff-summary.md. The step fails if another tool's file has one of these names.
     default: stalemate-reports
   store:
     description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports, and so is the folder hunts. The links named latest are left out.

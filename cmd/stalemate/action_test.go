@@ -193,6 +193,39 @@ func TestTheScriptOfPipelines(t *testing.T) {
 	}
 }
 
+func TestTheScriptOfPipelinesReplacesOnlyItsOwnReports(t *testing.T) {
+	needs.Declare(t, needs.Slow)
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("a POSIX shell is needed")
+	}
+	script := fileIn(t, root, "scripts/run-in-ci")
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	write(t, dir, "h.jsonl", lagging)
+	expectExitCode := func(want int) {
+		t.Helper()
+		c := exec.CommandContext(t.Context(), "sh", "-c", script)
+		c.Dir = dir
+		c.Env = append(os.Environ(), runAsCommand+"=1", "STALEMATE="+self, "STALEMATE_COMMAND=check h.jsonl", "STALEMATE_REPORTS=.",
+			"GITHUB_STEP_SUMMARY=", "GITHUB_OUTPUT=")
+		if out, _ := c.CombinedOutput(); c.ProcessState.ExitCode() != want {
+			t.Errorf("exit code %d, expected %d: %s", c.ProcessState.ExitCode(), want, out)
+		}
+	}
+	expectExitCode(exitViolated)
+	expectExitCode(exitViolated)
+	const theirs = `<testsuites name="pytest">`
+	write(t, dir, "junit.xml", theirs)
+	expectExitCode(exitUsage)
+	if fileIn(t, dir, "junit.xml") != theirs {
+		t.Error("another tool's report was replaced")
+	}
+}
+
 // TestTheExamplesOfThePipelineGuide takes every example out of the pages on CI: YAML
 // must be such, the policy a policy, and commands must be known.
 func TestTheExamplesOfThePipelineGuide(t *testing.T) {

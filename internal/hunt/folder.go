@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -99,6 +100,10 @@ func (s *State) saveWithRun(o trialOutcome) error {
 	return s.save()
 }
 
+// keptRunName matches the names that a hunt gives to runs: their start, and the numbers of their trial and shard.
+// Anything else among them was put there by the user.
+var keptRunName = regexp.MustCompile(`^\d{8}T\d{6}\.\d{3}Z(-\d+)*$`)
+
 // save writes the state and the reports. Runs are removed only once the state on disk no longer
 // names them, so the program may be killed at any point.
 func (s *State) save() error {
@@ -130,7 +135,7 @@ func (s *State) save() error {
 	}
 	entries, _ := os.ReadDir(s.runDir(""))
 	for _, e := range entries {
-		if !slices.Contains(s.keptRuns(), e.Name()) {
+		if keptRunName.MatchString(e.Name()) && !slices.Contains(s.keptRuns(), e.Name()) {
 			err = errors.Join(err, os.RemoveAll(s.runDir(e.Name())))
 		}
 	}

@@ -72,7 +72,7 @@ func fake(dir string, bug func(Trial) []Symptom) *Hunt {
 		scratch := filepath.Join(dir, scratchDir)
 		if err = os.MkdirAll(scratch, 0o777); err == nil {
 			o.store, err = os.MkdirTemp(scratch, "")
-			o.dir = filepath.Join(o.store, "run")
+			o.dir = filepath.Join(o.store, "20270101T000000.000Z")
 		}
 		if err != nil {
 			return o, err
@@ -307,5 +307,18 @@ func TestCommandsNameTheFlagsThatHelpLists(t *testing.T) {
 	stored := []Flag{{Name: "seed", Value: "1"}, {Name: "replicas", Value: "3"}, {Name: "redis-image", Value: "redis:8"}}
 	if got, want := formatFlagsAsInHelp("redis", stored), " --seed=1 --size=4 --image=redis:8"; got != want || stored[1].Name != "replicas" {
 		t.Errorf("got %q, want %q; stored: %v", got, want, stored)
+	}
+}
+
+func TestAHuntRemovesOnlyItsOwnRuns(t *testing.T) {
+	t.Parallel()
+	s := &State{dir: t.TempDir()}
+	const obsolete = "20270101T000000.000Z-7"
+	for _, name := range []string{obsolete, obsolete + "-copy"} {
+		must(t, os.MkdirAll(s.runDir(name), 0o777))
+	}
+	must(t, s.save())
+	if left, _ := os.ReadDir(s.runDir("")); len(left) != 1 || left[0].Name() == obsolete {
+		t.Errorf("expected only the user's copy, found %v", left)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -89,13 +90,26 @@ func makeRunDir(parent string, start time.Time) (string, error) {
 	return "", fmt.Errorf("%s: expected a free name for the run's folder, found runs at every millisecond", parent)
 }
 
+// datedName matches the names of our runs, and those of Jepsen, which also has a folder "store".
+var datedName = regexp.MustCompile(`^\d{8}T\d{6}`)
+
+// isLinkToRun reports whether a path is a symbolic link to the folder of a run, which may have been renamed.
+func isLinkToRun(path string) bool {
+	target, err := os.Readlink(path)
+	if err != nil {
+		return false
+	}
+	_, err = os.Stat(filepath.Join(path, "run.json"))
+	return err == nil || datedName.MatchString(filepath.Base(target))
+}
+
 // linking keeps the runs of one process from using the same temporary link at once.
 var linking sync.Mutex
 
 // replaceSymlink points a symbolic link to a target atomically, so that readers see the old one or
-// the new one. An existing file that is not a link is left alone.
+// the new one. An existing file that is not a link to a run is left alone.
 func replaceSymlink(target, path string) error {
-	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSymlink == 0 {
+	if _, err := os.Stat(path); err == nil && !isLinkToRun(path) {
 		return fmt.Errorf("%s: expected a link to the newest run, found something else; move it away", path)
 	}
 	if runtime.GOOS == "windows" {
