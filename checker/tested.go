@@ -232,7 +232,7 @@ func (u *Unfinished) String() string {
 		when += ", before its final steps were done"
 	}
 	if u.Killed {
-		return "the run was killed " + when + ", unless it is still in progress"
+		return "the run was killed " + when + ", unless its disk was full or it is still in progress"
 	}
 	return "the run was interrupted " + when
 }

@@ -63,9 +63,9 @@ func TestHowCrashesAndUnfinishedRunsAreTold(t *testing.T) {
 		"a ended by itself":                            checker.Crash{Node: "a"},
 		"a did not restart after kill (exit status 2)": checker.Crash{Node: "a", Fault: "kill", Exit: "exit status 2"},
 
-		"the run was interrupted after 1 s of 2 s":                                   &checker.Unfinished{RanMS: 1000, PlannedMS: 2000},
-		"the run was interrupted after 2 s of 2 s, before its final steps were done": &checker.Unfinished{RanMS: 2000, PlannedMS: 2000},
-		"the run was killed after 1 s of 2 s, unless it is still in progress":        &checker.Unfinished{Killed: true, RanMS: 1000, PlannedMS: 2000},
+		"the run was interrupted after 1 s of 2 s":                                                 &checker.Unfinished{RanMS: 1000, PlannedMS: 2000},
+		"the run was interrupted after 2 s of 2 s, before its final steps were done":               &checker.Unfinished{RanMS: 2000, PlannedMS: 2000},
+		"the run was killed after 1 s of 2 s, unless its disk was full or it is still in progress": &checker.Unfinished{Killed: true, RanMS: 1000, PlannedMS: 2000},
 	} {
 		if got := told.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)

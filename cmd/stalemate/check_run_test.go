@@ -12,6 +12,6 @@ import (
 
 // checkRun judges a run again, as check does. The error has the exit code if there is no verdict.
 func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	r := judge.Judge(ctx, judge.OfRun(run), judge.Options{Check: o})
+	r := judge.Again(ctx, judge.OfRun(run), judge.Options{Check: o})
 	return r.Verdict, cmp.Or(cli.ErrorOfResult(&r), r.RunErr)
 }

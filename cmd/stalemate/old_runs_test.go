@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/experiment"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -67,6 +69,7 @@ func TestOldRunsAreRead(t *testing.T) {
 			if !slices.Contains(exitCodesOfStoredRun(old), code) || lacksCauses {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
+			saveTodaysVerdict(t, run)
 			// A release may have passed a run whose faults missed their aim. That doubt takes back what held, and no more.
 			doubts := readVerdict(t, run).Doubts
 			hasNewDoubt := len(old.Doubts) == 0 && len(doubts) > 0 && checker.IsRunDoubt(doubts[0].Code)
@@ -117,6 +120,18 @@ func causesNeedNodes(t *testing.T, dir string) bool {
 		t.Fatal(err)
 	}
 	return run.Info.System == "push" && run.Info.Deployment == "local"
+}
+
+// saveTodaysVerdict replaces the verdict of a run, which check does only if the answer has changed.
+func saveTodaysVerdict(t *testing.T, dir string) {
+	t.Helper()
+	run, err := runs.Open(dir)
+	if err == nil {
+		_, err = experiment.Judge(t.Context(), run, checker.Options{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func readVerdict(t *testing.T, run string) *checker.Verdict {

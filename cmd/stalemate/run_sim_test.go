@@ -77,7 +77,7 @@ func TestASimulatedRunKeepsItsVerdict(t *testing.T) {
 			if !strings.Contains(first, `"cause"`) {
 				t.Fatal("the run shows nothing that has a cause")
 			}
-			runLine(t, "check", run)
+			saveTodaysVerdict(t, run)
 			if again := read("verdict.json"); again != first {
 				t.Errorf("checked again the verdict is\n%s\nand was\n%s", again, first)
 			}

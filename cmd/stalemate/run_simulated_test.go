@@ -45,7 +45,7 @@ func TestTheSimulatorDeposesTheLeaderThatItIsToIsolate(t *testing.T) {
 			t.Errorf("%s: %s", system, out)
 		}
 		first := fileIn(t, run, runs.VerdictFile)
-		stalemate(t, "", "check", run)
+		saveTodaysVerdict(t, run)
 		if v.Warns(checker.CodeCausesUnchecked) || fileIn(t, run, runs.VerdictFile) != first {
 			t.Errorf("%s: the run cannot be repeated from its folder", system)
 		}

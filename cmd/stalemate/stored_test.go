@@ -188,6 +188,7 @@ func TestStoredCausesOutliveTheSimulator(t *testing.T) {
 			if out, _ := stalemate(t, "", "check", run); !strings.Contains(out, "those of the stored verdict") {
 				t.Errorf("%s: check does not say where the causes are from:\n%s", old, out)
 			}
+			saveTodaysVerdict(t, run)
 			if diff := cmp.Diff(want, causesByProof("", readVerdict(t, run))); diff != "" {
 				t.Errorf("%s (-then +now):\n%s", old, diff)
 			}
@@ -200,7 +201,7 @@ func TestStoredCausesOutliveTheSimulator(t *testing.T) {
 		replaceInFile(t, run, runs.VerdictFile, `"index": `, `"index": 9`) // as if the checker chose other proofs
 		former := fileIn(t, run, runs.VerdictFile)
 		for range 2 {
-			stalemate(t, "", "check", run)
+			saveTodaysVerdict(t, run)
 			if got := causesByProof("", readVerdict(t, run)); len(got) > 0 {
 				t.Errorf("%s: causes of other anomalies were taken: %v", old, got)
 			}
@@ -217,7 +218,7 @@ func TestStoredRunsStayMarkedAsRecovered(t *testing.T) {
 	run := copyOfRun(t, stored(t, "kraft")[0])
 	replaceInFile(t, run, runs.VerdictFile, `"warnings": []`, `"warnings": ["`+warning+`"]`)
 	for range 2 { // first without its code, then with it
-		stalemate(t, "", "check", run)
+		saveTodaysVerdict(t, run)
 		if got := readVerdict(t, run).Notes; len(got) != 1 || got[0] != (checker.Note{Code: checker.CodeRecovered, Text: warning}) {
 			t.Errorf("expected the warning once, found %v", got)
 		}

@@ -115,9 +115,11 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse conve
 	}
 	defer cli.LimitMemory(o.Check)()
 	defer cli.UseDefaultGCUnlessLarge(subject.History)()
-	r := &cli.Reported{Result: judge.Judge(in.Context(), subject, o), Again: f.again(s.Name)}
+	r := &cli.Reported{Result: judge.Again(in.Context(), subject, o), Again: f.again(s.Name)}
 	if r.Revised {
-		r.RunErr = cli.RewriteReports(in.c, subject.Run)
+		if err := cli.RewriteReports(in.c, subject.Run); err != nil {
+			r.Notice += "; not all of the run's reports could be corrected: " + err.Error()
+		}
 	}
 	return r
 }
@@ -152,7 +154,7 @@ func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse con
 }
 
 // readRunHistory reads the history of a run. If the run ended without writing one, it returns nil
-// and no error: judge.Judge then either recovers the history or explains why there is none.
+// and no error: judge.Again then either recovers the history or explains why there is none.
 func (all *inputs) readRunHistory(run *runs.Run) (*histories.History, error) {
 	text, err := all.take(run.Path(runs.HistoryFile))
 	if errors.Is(err, fs.ErrNotExist) {

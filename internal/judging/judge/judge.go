@@ -2,10 +2,10 @@
 // run. Every command that passes or fails something gets its answer here, and only prints it.
 // Otherwise run, check and report could give three different answers for the same run.
 //
-//	Subject ─► Judge, Stored or Rule ─► Result
+//	Subject ─► Judge, Again, Stored or Rule ─► Result
 //
-// The three functions differ only in where the checker's verdict comes from: a new check, the run's
-// folder, or the caller. The remaining steps are the same:
+// These functions differ only in where the checker's verdict comes from (a new check, the run's folder, or
+// the caller), and in what they save. The remaining steps are the same:
 //
 //   - Add the subject's doubts to the verdict. A doubt is a reason not to trust a pass, such as a
 //     file that could not be read.
@@ -13,7 +13,7 @@
 //     come from flags, from a policy file, or from the system's own promises.
 //   - Turn a pass into undecided if there is any doubt.
 //
-// A run stores the requirements with which it was made. Judge and Stored apply them, together with
+// A run stores the requirements with which it was made. All but Rule apply them, together with
 // those in the options. See question.go.
 package judge
 
@@ -72,7 +72,7 @@ func Judge(ctx context.Context, s Subject, o Options) Result {
 	if s.Run != nil {
 		stored, _ := s.storedVerdict() // if the stored verdict is damaged, this check replaces it
 		const mayReuse = false
-		return judgeRun(ctx, s, stored, o, mayReuse)
+		return judgeRun(ctx, s, stored, o, mayReuse, saveAlways)
 	}
 	r := Result{Subject: s, Options: o}
 	if r.Err = r.checkHistory(ctx); r.Err != nil {

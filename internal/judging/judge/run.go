@@ -19,7 +19,20 @@ import (
 // The folder holds the answer to the run's own question: whether the run meets the requirements
 // with which it was made. A user can ask another question, for example with "check RUN --require
 // linearizable". The answer to that is only returned, and must not overwrite the answer in the
-// folder. question.go decides which question a command asks.
+// folder. question.go decides which question a command asks, and savePolicy whether it may write.
+
+// savePolicy says when the answer to a run's own question is saved in its folder.
+type savePolicy int
+
+const (
+	// saveNever is for commands that only show a run.
+	saveNever savePolicy = iota
+	// saveCorrections is for a run that is checked again. It saves a verdict if there is none, or if the
+	// stored answer is wrong. Otherwise reports would go on showing an answer that check contradicts.
+	saveCorrections
+	// saveAlways is for the program that made the run.
+	saveAlways
+)
 
 // Require saves the requirements in o in a new run's run.json, unless the run already has
 // requirements.
@@ -33,20 +46,27 @@ func Require(run *runs.Run, o Options) error {
 }
 
 // Stored is like Judge for a run, but avoids a new check if it can. For the run's own question, it
-// reuses the verdict in the folder, unless that is missing or out of date.
+// reuses the verdict in the folder, unless that is missing or out of date. It saves no verdict.
 func Stored(ctx context.Context, s Subject, o Options) Result {
 	stored, err := s.storedVerdict()
 	if err != nil {
 		return Result{Subject: s, Options: o, Err: err}
 	}
-	r := judgeRun(ctx, s, stored, o, s.isUpToDate(stored))
-	r.RunErr = nil // failing to save is harmless here, since the next call just checks again
-	return r
+	return judgeRun(ctx, s, stored, o, s.isUpToDate(stored), saveNever)
+}
+
+// Again is like Judge for a run that was made earlier, and perhaps by somebody else. It leaves the folder
+// as it is, unless the verdict is missing or has another answer. If the folder cannot be written, the
+// result is the same.
+func Again(ctx context.Context, s Subject, o Options) Result {
+	stored, _ := s.storedVerdict() // if the stored verdict is damaged, this check replaces it
+	const mayReuse = false
+	return judgeRun(ctx, s, stored, o, mayReuse, saveCorrections)
 }
 
 // judgeRun judges a run. stored is the verdict in its folder, or nil. If mayReuse is set, that
 // verdict may be used instead of a new check.
-func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Options, mayReuse bool) Result {
+func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Options, mayReuse bool, save savePolicy) Result {
 	var final *checker.Final
 	if stored != nil {
 		final = stored.Final
@@ -64,7 +84,7 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 		// Compare the stored verdict with the requirements, without running the checker.
 		r = r.conclude(ctx)
 	default:
-		r = q.checkAndStore(ctx, s, stored)
+		r = q.checkAndStore(ctx, s, stored, save)
 		if mayReuse && errors.Is(r.Err, fs.ErrNotExist) { // the history is gone, and only the verdict was archived
 			r = Rule(ctx, s, stored, q.Options)
 		}
@@ -104,10 +124,10 @@ func (r *Result) restoreStoredAnswer() {
 // checkAndStore runs the checker on the run again, and returns the answer to the question q. stored
 // is the verdict in the run's folder, or nil.
 //
-// If q is the run's own question, or the folder has no verdict yet, it also saves the new verdict.
-// What it saves is always judged by the run's own requirements. So one check may be judged twice:
-// once for the folder, and once for the user.
-func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict) Result {
+// If q is the run's own question, or the folder has no verdict yet, it also saves the new verdict
+// as far as save allows. What it saves is always judged by the run's own requirements. So one check
+// may be judged twice: once for the folder, and once for the user.
+func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict, save savePolicy) Result {
 	v, err := s.checkRun(ctx, q.Check)
 	if err != nil {
 		return Result{Subject: s, Options: q.Options, Err: err}
@@ -119,15 +139,19 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	// Never save if the folder is read-only, if it has lost evidence, or if the checker ran with
 	// other settings than the run's.
 	maySave := s.readOnlyFiles == nil && lost == "" && q.producesOwnVerdict()
-	shouldSave := q.isOwn || stored == nil
+	shouldSave := save != saveNever && (q.isOwn || stored == nil)
 	if !maySave || !shouldSave {
 		return Rule(ctx, s, v, q.Options)
 	}
 	// Judge the verdict for the folder. Leave out the subject's notes and doubts, which are about
 	// files outside the folder.
 	r := Rule(ctx, Subject{Name: s.Name, Run: s.Run, History: s.History, Log: s.Log}, new(*v), q.own)
-	if ctx.Err() == nil { // an interrupted check is not saved
-		r.updateStoredVerdict(stored)
+	switch {
+	case ctx.Err() != nil: // an interrupted check is not saved
+	case save == saveAlways:
+		r.RunErr = r.updateStoredVerdict(stored)
+	case stored == nil || storedAnswer(stored) != r.Answer():
+		_ = r.updateStoredVerdict(stored) // the result's notice says if another answer remains
 	}
 	// Judge the verdict for the user. r already is that result if the user asked the run's own
 	// question, and there is nothing to add: no notes, no doubts, and no exit code for a failure to
@@ -170,10 +194,10 @@ func (q *question) producesOwnVerdict() bool {
 
 // updateStoredVerdict saves r.Verdict in the run's folder. stored is the verdict that is there now,
 // or nil. A check that hit a search limit never replaces one that did not.
-func (r *Result) updateStoredVerdict(stored *checker.Verdict) {
+func (r *Result) updateStoredVerdict(stored *checker.Verdict) error {
 	toStore := *r.Verdict
 	if stored != nil && hitSearchLimit(&toStore) && !hitSearchLimit(stored) {
-		return
+		return nil
 	}
 	if stored != nil && stored.Final != nil {
 		r.Revised = stored.Final.Answer != r.Answer()
@@ -182,8 +206,17 @@ func (r *Result) updateStoredVerdict(stored *checker.Verdict) {
 			toStore.Final.ExitCode = stored.Final.ExitCode
 		}
 	}
-	r.RunErr = runcheck.SaveVerdict(r.Subject.Run, &toStore)
-	r.Revised = r.Revised && r.RunErr == nil
+	err := runcheck.SaveVerdict(r.Subject.Run, &toStore)
+	r.Revised = r.Revised && err == nil
+	return err
+}
+
+// storedAnswer returns the answer of a stored verdict. The first releases saved no final answer.
+func storedAnswer(stored *checker.Verdict) checker.Answer {
+	if stored.Final == nil {
+		return stored.Answer()
+	}
+	return stored.Final.Answer
 }
 
 // hitSearchLimit reports whether the checker ran out of time, steps or memory.

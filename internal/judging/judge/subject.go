@@ -94,7 +94,9 @@ func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Ver
 	case s.History != nil:
 		return runcheck.JudgeRead(ctx, s.Run, s.History, o)
 	}
-	return runcheck.Judge(ctx, s.Run, o)
+	h, v, err := runcheck.RecoverAndJudge(ctx, s.Run, o)
+	s.History = h
+	return v, err
 }
 
 // AddDoubt adds a doubt. It does not affect other copies of the subject.

@@ -32,23 +32,20 @@ import (
 const leadersAsSeenWarning = "what the system committed is not known, so a leader counts from when a client first saw it: " +
 	"real lags may be longer, and changes that no client saw are not checked"
 
-// Judge checks a stored run. The options take precedence over the run's own settings. If they set a
-// promise (the required consistency level), it applies to every read path.
+// RecoverAndJudge checks a stored run, and also returns its history. The options take precedence over the
+// run's own settings. If they set a promise (the required consistency level), it applies to every read path.
 //
-// If the run was killed before it had written its history, Judge first recovers the history.
-func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	justRecovered, err := builtIn.CompleteHistory(ctx, run)
+// If the run was killed before it had written its history, that is recovered first.
+func RecoverAndJudge(ctx context.Context, run *runs.Run, o checker.Options) (*histories.History, *checker.Verdict, error) {
+	h, justRecovered, err := readOrRecoverHistory(ctx, run)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	h, err := run.History()
-	if err != nil {
-		return nil, err
-	}
-	return judgeAndExplain(ctx, run, h, o, justRecovered)
+	v, err := judgeAndExplain(ctx, run, h, o, justRecovered)
+	return h, v, err
 }
 
-// JudgeRead is like Judge for a run whose history the caller has already read.
+// JudgeRead is like RecoverAndJudge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
 	const justRecovered = false
 	return judgeAndExplain(ctx, run, h, o, justRecovered)

@@ -101,7 +101,9 @@ func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 		return err
 	}
 	stored, text := readStoredVerdict(run, runs.VerdictFile)
-	if stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer {
+	isOfFirstReleases := text != nil && stored.Final == nil
+	changesAnswer := stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer
+	if isOfFirstReleases || changesAnswer {
 		return run.WriteFile(formerVerdictFile, text)
 	}
 	for _, a := range allAnomalies(stored) {

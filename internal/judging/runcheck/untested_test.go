@@ -90,7 +90,7 @@ func TestHowFarARunGot(t *testing.T) {
 		{runs.Interrupted, "30s", 3e9, "the run was interrupted after 4.1 s of 30 s"},
 		{runs.Interrupted, "30s", 0, "the run was interrupted after 6.1 s of 30 s"},
 		{runs.Interrupted, "4s", 3e9, "the run was interrupted after 4 s of 4 s, before its final steps were done"},
-		{runs.Running, "1m0s", 3e9, "the run was killed after 4.1 s of 60 s, unless it is still in progress"},
+		{runs.Running, "1m0s", 3e9, "the run was killed after 4.1 s of 60 s, unless its disk was full or it is still in progress"},
 		{runs.Finished, "30s", 3e9, ""},
 		{runs.Running, "", 0, ""}, // of a watch
 	} {

@@ -196,7 +196,7 @@ func (l *Lab) runTrial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.E
 		}
 	}
 	if ended.Failure == nil {
-		ended.Verdict, ended.Failure = runcheck.Judge(ctx, ended.Run, checker.Options{Timeout: job.CheckTimeout})
+		_, ended.Verdict, ended.Failure = runcheck.RecoverAndJudge(ctx, ended.Run, checker.Options{Timeout: job.CheckTimeout})
 	}
 	return ended
 }

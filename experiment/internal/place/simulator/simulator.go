@@ -234,6 +234,9 @@ func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdic
 			return nil
 		}
 	}
+	if run.Info.Outcome != runs.Finished {
+		return errors.New("the simulator cannot repeat the run exactly: it did not finish, so its history may be incomplete")
+	}
 	return errors.New("the simulator cannot repeat the run exactly: another version of stalemate made it")
 }
 
