@@ -94,6 +94,10 @@ func killAndCheck(t *testing.T, system, on string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	out, code := stalemate(t, "", "report", run.Dir, "--format", "markdown", "-o", "-")
+	if _, err := os.Stat(run.Path(runs.HistoryFile)); err == nil || code != exitHolds {
+		t.Errorf("expected a report that leaves the folder as it is, found code %d: %s", code, out)
+	}
 	v, err := checkRun(t.Context(), run, checker.Options{})
 	if err != nil {
 		t.Fatal(err)

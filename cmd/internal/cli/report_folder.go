@@ -122,9 +122,10 @@ func (r *Reported) WriteTo(c *cobra.Command, f reportFormat, out string) error {
 	case "":
 		var file string
 		file, err = r.writeToUsualPlace(c, f, text)
-		if err == nil {
-			_, err = fmt.Fprintln(c.OutOrStdout(), file)
+		if err != nil {
+			return fmt.Errorf("%w; name another file with -o", err)
 		}
+		_, err = fmt.Fprintln(c.OutOrStdout(), file)
 	default:
 		err = saveOutputFile(c, out, text)
 	}

@@ -46,7 +46,7 @@ func Require(run *runs.Run, o Options) error {
 }
 
 // Stored is like Judge for a run, but avoids a new check if it can. For the run's own question, it
-// reuses the verdict in the folder, unless that is missing or out of date. It saves no verdict.
+// reuses the verdict in the folder, unless that is missing or out of date. It saves nothing.
 func Stored(ctx context.Context, s Subject, o Options) Result {
 	stored, err := s.storedVerdict()
 	if err != nil {
@@ -128,7 +128,7 @@ func (r *Result) restoreStoredAnswer() {
 // as far as save allows. What it saves is always judged by the run's own requirements. So one check
 // may be judged twice: once for the folder, and once for the user.
 func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict, save savePolicy) Result {
-	v, err := s.checkRun(ctx, q.Check)
+	v, err := s.checkRun(ctx, q.Check, save)
 	if err != nil {
 		return Result{Subject: s, Options: q.Options, Err: err}
 	}

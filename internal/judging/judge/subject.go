@@ -87,15 +87,17 @@ func (s *Subject) load() (err error) {
 
 // checkRun runs the checker on the subject's run, and reads from its folder whatever is not loaded
 // yet.
-func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
+func (s *Subject) checkRun(ctx context.Context, o checker.Options, save savePolicy) (v *checker.Verdict, err error) {
 	switch {
 	case s.readOnlyFiles != nil:
 		return runcheck.JudgeHistory(ctx, &s.Run.Info, s.History, s.Log, o)
 	case s.History != nil:
 		return runcheck.JudgeRead(ctx, s.Run, s.History, o)
+	case save == saveNever:
+		s.History, v, err = runcheck.JudgeWithoutWriting(ctx, s.Run, o)
+	default:
+		s.History, v, err = runcheck.RecoverAndJudge(ctx, s.Run, o)
 	}
-	h, v, err := runcheck.RecoverAndJudge(ctx, s.Run, o)
-	s.History = h
 	return v, err
 }
 

@@ -29,6 +29,11 @@ func readOrRecoverHistory(ctx context.Context, run *runs.Run) (h *histories.Hist
 	return h, recovered, err
 }
 
+func lacksHistory(run *runs.Run) bool {
+	_, err := os.Stat(run.Path(runs.HistoryFile))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 func isUnwritable(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC)
 }

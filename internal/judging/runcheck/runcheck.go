@@ -45,6 +45,20 @@ func RecoverAndJudge(ctx context.Context, run *runs.Run, o checker.Options) (*hi
 	return h, v, err
 }
 
+// JudgeWithoutWriting is like RecoverAndJudge, but does not save a history that it has recovered.
+func JudgeWithoutWriting(ctx context.Context, run *runs.Run, o checker.Options) (*histories.History, *checker.Verdict, error) {
+	if !lacksHistory(run) {
+		return RecoverAndJudge(ctx, run, o)
+	}
+	h, err := recoverInTemporaryFolder(ctx, run)
+	if err != nil {
+		return RecoverAndJudge(ctx, run, o) // whose errors name the run's own files
+	}
+	const justRecovered = true
+	v, err := judgeAndExplain(ctx, run, h, o, justRecovered)
+	return h, v, err
+}
+
 // JudgeRead is like RecoverAndJudge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
 	const justRecovered = false
