@@ -149,6 +149,7 @@ func TestNothingWritesAroundTheEscaping(t *testing.T) {
 		}
 		return false
 	}, "experiment/watchdog.go", "places/internal/disk/wrapper.go", "places/internal/netns/inside_linux.go", // whose output is a log file
+		"internal/machine/outfile/stream.go",                                             // which writes to /dev/stdout what it would write to a file
 		"places/internal/helper/serve_linux.go", "experiment/inprocess/internal/bubble/", // whose output only this program reads
 		"toys/guards/") // a program for development
 }
