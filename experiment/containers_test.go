@@ -106,9 +106,9 @@ func TestAFaultKillsByItsTraitsWhateverItsName(t *testing.T) {
 		"power-loss-node":             false,
 		"pause-leader,isolate-leader": false,
 	} {
-		x := New(Named("postgres"))
-		x.Faults = faults
-		if got := x.killsNodes(); got != want {
+		parsed, err := nemesis.Parse(faults, nemesis.Settings{Own: nemesis.OwnFaultsOf(Named("postgres"))})
+		must(t, err)
+		if got := containers.Kills(parsed); got != want {
 			t.Errorf("%s: kills is %v, want %v", faults, got, want)
 		}
 	}

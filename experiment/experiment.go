@@ -90,6 +90,10 @@ type Experiment struct {
 	// for each word of kubernetes.Choice, which also explains the other three.
 	Pods, Namespace, Context, HelperImage string
 
+	// Confirmed allows faults on nodes that the run did not start, as --yes does: see [Experiment.Harm]. It is
+	// no setting, so neither an experiment file nor a stored run can give it.
+	Confirmed bool
+
 	// SimulateFaults makes the simulator play Faults beside Trouble; otherwise it ignores them. It always
 	// ignores Schedule, FaultsAtOnce and SpareClients. It refuses faults that it cannot play.
 	SimulateFaults bool

@@ -90,16 +90,14 @@ func (x Experiment) podsPlace() (in pods.Deployment, err error) {
 	return pods.Deployment{Guest: g, Pods: x.pods}, nil
 }
 
-// PodNeeds returns what a run may do to its pods, and whether it has any fault. Further faults count
-// beside its own.
-func (x Experiment) PodNeeds(further ...nemesis.Fault) (n kubernetes.Needs, hasFaults bool, err error) {
+// PodNeeds returns what a run may do to its pods. Further faults count beside its own.
+func (x Experiment) PodNeeds(further ...nemesis.Fault) (n kubernetes.Needs, err error) {
 	p, in, err := x.plan()
 	if err != nil {
-		return n, false, err
+		return n, err
 	}
-	faults := append(p.PossibleFaults(), further...)
 	if inPods, ok := in.(pods.Deployment); ok {
-		n = inPods.NeedsOf(faults)
+		n = inPods.NeedsOf(append(p.PossibleFaults(), further...))
 	}
-	return n, len(faults) > 0, nil
+	return n, nil
 }

@@ -26,8 +26,8 @@ func TestARunAsksOnlyForWhatItsFaultsNeed(t *testing.T) {
 		"kill,delete-leader":     {Kills: true, Deletes: true},
 	} {
 		want.Port = 2379
-		if got, hasFaults, err := inPods("etcd", faults).PodNeeds(); got != want || hasFaults != want.HasFaults() || err != nil {
-			t.Errorf("%s: got %+v, %v, %v", faults, got, hasFaults, err)
+		if got, err := inPods("etcd", faults).PodNeeds(); got != want || err != nil {
+			t.Errorf("%s: got %+v, %v", faults, got, err)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestEachFaultOfPodsHasANeedAndAPlan(t *testing.T) {
 		var plan strings.Builder
 		must(t, x.Rehearse(t.Context(), []string{"a", "b"}, &plan))
 		touchesPods := f.Family() != nemesis.Topics // faults of topics only send requests to Kafka
-		if needs, _, _ := x.PodNeeds(); needs.HasFaults() != touchesPods || !strings.Contains(plan.String(), f.Name()) {
+		if needs, _ := x.PodNeeds(); needs.HasFaults() != touchesPods || !strings.Contains(plan.String(), f.Name()) {
 			t.Errorf("%s needs %+v, and has the plan:\n%s", f.Name(), needs, &plan)
 		}
 	}

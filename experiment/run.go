@@ -97,8 +97,11 @@ func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	if err := x.refuseUnconfirmedHarm(ctx); err != nil {
+		return Result{}, err
+	}
 	recorded, err := run.Record(ctx, run.Job{
-		Plan: p, Place: in, Store: x.Store, Watch: run.Watch(w), Info: x.runInfo, Preflight: x.preflightFor(p), Judge: JudgeHistory,
+		Plan: p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: run.Watch(w), Info: x.runInfo, Preflight: x.preflightFor(p), Judge: JudgeHistory,
 	})
 	r := Result{Run: recorded.Run, Counts: recorded.Counts, OffsetsBehind: recorded.OffsetsBehind}
 	if _, refused := errors.AsType[*plan.RefusedError](err); refused {

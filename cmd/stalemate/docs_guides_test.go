@@ -85,7 +85,7 @@ var (
 		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader": {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml":                             {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml --trouble reordered-push":    {composed("testdata/guides/kafka-compose.yml"), "", `took effect: reorder-updates`},
-		"stalemate run etcd --containers e1,e2,e3 --faults pause-leader":               {etcdContainers, "--time 10s", anyVerdict},
+		"stalemate run etcd --containers e1,e2,e3 --faults pause-leader --yes":         {etcdContainers, "--time 10s", anyVerdict},
 		"stalemate run zookeeper --on docker --faults kill,pause,isolate-leader":       {says: anyVerdict},
 	}
 )

@@ -143,17 +143,26 @@ func TestComposeProjectWithItsDataOnTmpfs(t *testing.T) {
 	write(t, dir, "docker-compose.override.yml", "services:\n  e2: {tmpfs: [/run, /tmp]}\n  e3: {tmpfs: /data/member}\n")
 	write(t, dir, "kill.txt", "at 1s for 1s kill-node e1\n")
 	const args = "--compose docker-compose.yml --schedule kill.txt --time 20s"
+	compose("up", "--detach")
 	runLeavingAll(t, dir, args, exitUsage, "(/data of e1, /data/member of e3)", "--yes")
-	compose("create")
-	runLeavingAll(t, dir, args, exitUsage, "(/data of e1, /data/member of e3)")
 	compose("down", "--volumes")
 	if err := os.Remove(filepath.Join(dir, "docker-compose.override.yml")); err != nil {
 		t.Fatal(err)
 	}
-	said := runLeavingAll(t, dir, args+" --yes", exitUndecided, "emptied the tmpfs /data of e1")
+	said := runLeavingAll(t, dir, args, exitUndecided, "emptied the tmpfs /data of e1")
 	if v := latestVerdict(t, dir); strings.Contains(said, "had a crash") || v.Doubts[0].Code != checker.CodeTmpfsEmptied {
 		t.Error(said)
 	}
+}
+
+func TestAMemberThatRunsOutsideTheStartedServicesNeedsAConfirmation(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
+	dir, compose := members(t)
+	write(t, dir, "docker-compose.override.yml", "services: {e3: {profiles: [extra]}}\n")
+	compose("up", "--detach", "e3")
+	t.Cleanup(func() { compose("--profile", "extra", "down", "--volumes", "--timeout", "0") })
+	write(t, dir, "pause.txt", "at 1s for 500ms pause-node e3\n")
+	runLeavingAll(t, dir, "--compose docker-compose.yml --schedule pause.txt", exitUsage, "did not start", "--yes")
 }
 
 func TestComposeProjectIsRestoredAfterAKill(t *testing.T) {
@@ -163,7 +172,7 @@ func TestComposeProjectIsRestoredAfterAKill(t *testing.T) {
 	killWhen := func(status string) {
 		t.Helper()
 		before := holdings(t, dir)
-		run := in(t, dir, "run", "etcd", "--compose", "docker-compose.yml", "--schedule", "long.txt")
+		run := in(t, dir, "run", "etcd", "--compose", "docker-compose.yml", "--schedule", "long.txt", "--yes")
 		if err := run.Start(); err != nil {
 			t.Fatal(err)
 		}

@@ -92,8 +92,13 @@ func TestAComposeProjectInContainersIsLeftAsItWas(t *testing.T) {
 	}
 	compose("up", "--detach", "--wait")
 	before := compose("ps", "--all", "--quiet")
+	for _, args := range []string{"run shop.yaml", "run shop.yaml --faults=kill-leader", "hunt shop.yaml --faults=pause"} {
+		if _, said, code := outcome(t, in(t, dir, strings.Fields(args)...)); code != exitUsage || !strings.Contains(said, "--yes") {
+			t.Errorf("%s does not ask: exit code %d\n%s", args, code, said)
+		}
+	}
 	// All is kept in memory: when the leader was killed it counts versions from the start.
-	out, said, code = outcome(t, in(t, dir, "run", "shop.yaml", "--faults=kill-leader", "--time=10s"))
+	out, said, code = outcome(t, in(t, dir, "run", "shop.yaml", "--faults=kill-leader", "--time=10s", "--yes"))
 	if code != exitViolated || !strings.Contains(out, "kill-leader db") {
 		t.Errorf("exit code %d\n%s%s", code, out, said)
 	}

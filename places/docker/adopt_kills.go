@@ -2,7 +2,13 @@ package docker
 
 import (
 	"fmt"
+	"slices"
 )
+
+// NotStartedByRun lists the members of the cluster that were running before they were adopted.
+func (a *Adopted) NotStartedByRun() []string {
+	return slices.DeleteFunc(slices.Clone(a.cluster.Members()), func(name string) bool { return a.undo.wasStartedByRun(a.all[name].id) })
+}
 
 // Killable returns an error if a container would not come back after Kill.
 func (a *Adopted) Killable() error {

@@ -143,20 +143,19 @@ func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 		}
 		h.Faults = nemesis.Canonical(h.Faults, nemesis.Settings{Own: nemesis.OwnFaultsOf(x.System)})
-		// Ask for confirmation once, for all faults that the trials may choose.
-		withHuntFaults := x
-		withHuntFaults.Faults = hunt.FaultsAskedFor(h.Faults)
-		withHuntFaults.Schedule = ""
-		if err := confirmKills(c, withHuntFaults); err != nil {
-			return err
-		}
+		// Each trial chooses its own faults.
+		x.Faults = "none"
+		x.Schedule = ""
 		// All trials share the user's pods, which are set up once.
 		if x.Pods != "" {
-			end, err := prepareHuntInPods(c, &h, &trials, x)
+			end, err := prepareHuntInPods(c, &h, &trials, &x)
 			if end == nil { // an error, or --dry-run
 				return err
 			}
 			defer end()
+		}
+		if err := confirmHunt(c, &h, &trials, &x); err != nil {
+			return err
 		}
 		// Choose the hunt's default folder, such as hunts/zookeeper-3.9.3-0-of-4. A shard is the
 		// share of the trials that one machine runs.

@@ -1,7 +1,6 @@
 package runcmd
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -39,27 +38,25 @@ func isDryRun(c *cobra.Command) bool {
 	return dry
 }
 
-// prepareRunInPods finds and confirms the pods of a run. goOn reports whether the run should start.
+// prepareRunInPods finds and shows the pods of a run. goOn reports whether the run should start.
 // It is true for a run without --pods, and false after an error or a dry run.
 func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err error) {
 	if x.Pods == "" {
 		return true, nil
 	}
-	pods, _, err := findAndConfirmPods(c, x)
+	pods, _, err := findAndShowPods(c, x)
 	if err != nil || !isDryRun(c) {
 		return err == nil, err
 	}
 	return false, cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), pods.Names(), c.OutOrStdout()))
 }
 
-// prepareHuntInPods finds and confirms the pods of a hunt, and makes all its trials share these
+// prepareHuntInPods finds and shows the pods of a hunt, and makes all its trials share these
 // pods and their helpers. The caller must call end after the hunt, to stop the helpers. end is nil
 // if the hunt should not start, after an error or a dry run.
-func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
+func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x *experiment.Experiment) (end func(), err error) {
 	// Each trial (one run of the hunt) chooses its own faults. So check the pods' permissions for
-	// all faults that a trial may choose, and ignore the faults in x.
-	x.Faults = "none"
-	x.Schedule = ""
+	// all faults that a trial may choose.
 	// A shape says which faults a cluster allows. The pods have not been found yet, so use the last
 	// of the system's shapes, which describes the user's containers or pods in general.
 	shapes := experiment.Shapes(x.System)
@@ -67,7 +64,7 @@ func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x ex
 	if err != nil {
 		return nil, err
 	}
-	pods, needs, err := findAndConfirmPods(c, &x, faults...)
+	pods, needs, err := findAndShowPods(c, x, faults...)
 	if err != nil {
 		return nil, err
 	}
@@ -99,13 +96,11 @@ func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x ex
 	}, nil
 }
 
-// findAndConfirmPods finds the pods of an experiment, and prints them. It checks that Kubernetes
-// permits the experiment's faults and extraFaults, and returns what these faults need. If there is
-// any fault, it asks for confirmation, except with --yes or --dry-run.
-func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
-	var hasFaults bool
+// findAndShowPods finds the pods of an experiment, and prints them. It checks that Kubernetes
+// permits the experiment's faults and extraFaults, and returns what these faults need.
+func findAndShowPods(c *cobra.Command, x *experiment.Experiment, extraFaults ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
 	if pods, err = x.FindPods(c.Context()); err == nil {
-		needs, hasFaults, err = x.PodNeeds(extraFaults...)
+		needs, err = x.PodNeeds(extraFaults...)
 	}
 	if err == nil {
 		err = pods.Check(c.Context(), needs)
@@ -118,12 +113,7 @@ func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults 
 		return pods, needs, nil
 	}
 	printPods(c.ErrOrStderr(), pods, needs)
-	if !hasFaults || hasYesFlag(c) {
-		return pods, needs, nil
-	}
-	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), "injects faults into these pods", "--dry-run lists the faults"); err != nil {
-		return nil, needs, cli.ExitWith(cli.ExitUsage, err)
-	}
+
 	return pods, needs, nil
 }
 

@@ -3,8 +3,6 @@ package runcmd
 import (
 	"cmp"
 	"context"
-	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -110,16 +108,6 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 		case isDryRun(c):
 			return cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()))
 		}
-		namesFaults := x.Schedule != "" || !slices.Contains([]string{"", "none", systems.DefaultFaults}, x.Faults)
-		if x.Place == systems.Connected && namesFaults && !hasYesFlag(c) {
-			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
-			if err == nil {
-				err = askForConfirmation(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")
-			}
-			if err != nil {
-				return cli.ExitWith(cli.ExitUsage, err)
-			}
-		}
 		return run(c, args)
 	}
 	return c
@@ -147,10 +135,10 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 				return err
 			}
 			x.Required = o.Required()
-			if err := confirmKills(c, *x); err != nil {
+			if goOn, err := prepareRunInPods(c, x); !goOn {
 				return err
 			}
-			if goOn, err := prepareRunInPods(c, x); !goOn {
+			if err := confirmHarm(c, x); err != nil {
 				return err
 			}
 			r, err := Conduct(c.Context(), cli.NewProgress(c.ErrOrStderr()), *x)

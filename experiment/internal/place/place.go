@@ -13,6 +13,7 @@ package place
 
 import (
 	"context"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
@@ -39,6 +40,8 @@ type Needs struct {
 	// Faults lists the faults that may be injected, and Hardware is what the nodes need for them.
 	Faults   []nemesis.Fault
 	Hardware systems.Hardware
+	// Confirmed is set if the faults may hit nodes that the run did not start.
+	Confirmed bool
 	// Accepts, if not nil, returns an error if the run cannot be done on a cluster of some shape. A place
 	// that learns of a limit early asks this before it waits for the nodes.
 	Accepts func(systems.Shape) error
@@ -51,6 +54,14 @@ type Needs struct {
 // NeedsOf returns the needs of a plan, without Dir and Say.
 func NeedsOf(p *plan.Plan) Needs {
 	return Needs{Faults: p.PossibleFaults(), Hardware: p.Hardware(), Accepts: p.Accepts}
+}
+
+// HowToConfirm ends the error of a run that would break nodes which it did not start.
+const HowToConfirm = "--yes allows it, or Experiment.Confirmed in Go"
+
+// HasFault reports whether a list has a real fault. The step of a schedule that only waits has the zero Fault.
+func HasFault(faults []nemesis.Fault) bool {
+	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() != "" })
 }
 
 // Cluster is a system that runs in a place. A place adds its own abilities to the system's abilities. Each

@@ -48,6 +48,8 @@ import (
 type Job struct {
 	Plan  *plan.Plan
 	Place place.Deployment
+	// Confirmed is as in place.Needs.
+	Confirmed bool
 	// Store is where the run's folder is created.
 	Store string
 	Watch Watch
@@ -107,6 +109,7 @@ type activeRun struct {
 // created if the place lacks something, and none is left if the cluster turns out not to allow the experiment.
 func Record(ctx context.Context, job Job) (Result, error) {
 	needs := place.NeedsOf(job.Plan)
+	needs.Confirmed = job.Confirmed
 	if job.Watch.Reached != nil {
 		needs.Hardware |= systems.Disks
 	}

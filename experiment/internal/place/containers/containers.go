@@ -3,8 +3,10 @@
 package containers
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/guest"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -100,7 +103,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err == nil && Kills(needs.Faults) {
 		err = found.Killable()
 	}
-	if err != nil {
+	if err := cmp.Or(err, refuseUnconfirmed(found, needs)); err != nil {
 		return nil, errors.Join(err, found.Close())
 	}
 	c, err := p.Connect(ctx, adoption, hosts{found, adoption})
@@ -119,14 +122,24 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	return c, nil
 }
 
+// refuseUnconfirmed covers what the Compose file could not show before the start: a container that was
+// running already may turn out to be a member of the cluster.
+func refuseUnconfirmed(found *docker.Adopted, needs place.Needs) error {
+	others := found.NotStartedByRun()
+	if needs.Confirmed || !place.HasFault(needs.Faults) || len(others) == 0 {
+		return nil
+	}
+	return &plan.RefusedError{Err: fmt.Errorf("this injects faults into %s, which stalemate did not start. %s", english.List(others), place.HowToConfirm)}
+}
+
 // BreaksLinks reports whether the containers need links. A run that leaves the network alone has none.
 func BreaksLinks(needs place.Needs) bool {
 	networked := func(f nemesis.Fault) bool { return f.Family() == nemesis.Network }
 	return needs.Hardware&systems.Dials != 0 || slices.ContainsFunc(needs.Faults, networked)
 }
 
-// Kills reports whether one of some faults ends a container, which needs the user's consent and empties
-// its tmpfs. A shutdown counts too. A power loss does not, since a run refuses it here.
+// Kills reports whether one of some faults ends a container, which empties its tmpfs.
+// A shutdown counts too. A power loss does not, since a run refuses it here.
 func Kills(faults []nemesis.Fault) bool {
 	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool {
 		isPlainKill := f.Traits().Any(histories.Kills) && !f.Traits().Any(histories.CutsPower|histories.Wipes)

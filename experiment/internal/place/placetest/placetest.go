@@ -125,7 +125,7 @@ func (s suite) recordRun(ctx context.Context, t *testing.T, faults []string, len
 	info := func(p *plan.Plan) runs.Info {
 		return runs.Info{Name: "suite", Deployment: string(p.Site.Kind), Model: p.Work.Offer.Model, Versions: map[string]string{}}
 	}
-	r, err := run.Record(ctx, run.Job{Plan: p, Place: s.place, Store: runtest.Store(t), Watch: watch, Info: info})
+	r, err := run.Record(ctx, run.Job{Plan: p, Place: s.place, Confirmed: true, Store: runtest.Store(t), Watch: watch, Info: info})
 	must(t, err)
 	return r
 }
