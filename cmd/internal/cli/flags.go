@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -118,9 +119,21 @@ func FlagError(c *cobra.Command, err error) error {
 		case "bool":
 			expected = "expected true or false"
 		}
-		return fmt.Errorf("--%s %s: %s", invalid.GetFlag().Name, invalid.GetValue(), expected)
+		return fmt.Errorf("--%s %s: %s", invalid.GetFlag().Name, quotableValue(invalid), expected)
 	}
 	return err
+}
+
+var afterKey = regexp.MustCompile(`(?s)([^\w.-]).+`)
+
+// quotableValue leaves out what follows the key of a server's or a client's setting, since that may be a secret.
+func quotableValue(invalid *pflag.InvalidValueError) string {
+	setting, _ := invalid.GetFlag().Value.(systems.Setting)
+	switch setting.To.(type) {
+	case *systems.Overrides, *systems.Repeated:
+		return afterKey.ReplaceAllString(invalid.GetValue(), "$1…")
+	}
+	return invalid.GetValue()
 }
 
 // similarFlag suggests the flag that resembles a name, or else the help page.
