@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/systems"
@@ -28,6 +29,7 @@ import (
 // others read it on every node and path.
 type Canary struct {
 	*canary.Report
+	gate     *inflight.Gate
 	given    Experiment
 	work     load.Spec
 	evidence evidence
@@ -56,6 +58,8 @@ type CanaryOptions struct {
 	Allow []policy.Allowance
 	// Store is the folder in which Record keeps the minutes around alarms; empty for none.
 	Store string
+	// Gate has the requests in flight, if other parts of a watch use the same nodes. Close closes it.
+	Gate *inflight.Gate
 }
 
 // CanarySettings returns the settings of an experiment that have an effect on a canary.
@@ -88,7 +92,7 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 		then = "not removed, since clients of an experiment file cannot delete"
 	}
 	say(fmt.Sprintf("%g operations a second, a fifth of them writes\nonly keys with %s in their names are written; they are %s", p.Rate, name, then))
-	c = &Canary{name: name, given: x.planned(p), work: p.Work, Report: &canary.Report{MaxStaleness: o.MaxStaleness}}
+	c = &Canary{gate: cmp.Or(o.Gate, inflight.New()), name: name, given: x.planned(p), work: p.Work, Report: &canary.Report{MaxStaleness: o.MaxStaleness}}
 	if o.Store != "" {
 		c.evidence = evidence{store: o.Store, name: "watch-" + x.System.Describe().Name}
 		c.Keep = evidenceAround + p.Timeout + 5*time.Second
@@ -121,7 +125,7 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 		c.Paths = append(c.Paths, canaryPath(system, path, o.Allow))
 	}
 	c.AllowsLostWrites = !slices.ContainsFunc(c.Paths, func(path canary.Path) bool { return !path.Allows(canary.Lost) })
-	return c, c.begin(ctx, p.Work.KeyOptions(canaryWrites))
+	return c, c.begin(inflight.ForWatch(ctx), p.Work.KeyOptions(canaryWrites))
 }
 
 // canaryPath returns what a canary requires of a read path.
@@ -161,8 +165,9 @@ func (c *Canary) begin(ctx context.Context, o workloads.Options) error {
 	})
 	for i := range c.agents {
 		a := &c.agents[i]
-		cached := slices.ContainsFunc(c.work.Paths, func(p systems.Path) bool { return p.Name == a.Path && p.Cached })
-		a.Client = &canaryReader{lateClient: c.client(a.Node, a.Path), of: c, node: a.Node, cached: cached}
+		client := c.client(a.Node, a.Path)
+		client.readsCache = slices.ContainsFunc(c.work.Paths, func(p systems.Path) bool { return p.Name == a.Path && p.Cached })
+		a.Client = &canaryReader{canaryClient: client, of: c, node: a.Node}
 	}
 	w := &canaryWriter{of: c, nodes: o.WritingNodes(c.Nodes)}
 	for _, node := range w.nodes {
@@ -200,6 +205,7 @@ func (c *Canary) Run(ctx context.Context, stop <-chan struct{}) { c.load.Run(ctx
 
 // Close ends the clients and removes the keys. The system goes on.
 func (c *Canary) Close() error {
+	c.gate.Close()
 	errs := []error{workloads.Disconnect(c.agents)}
 	if c.tried {
 		err := load.RemoveKeys(c.running.ClusterWithAbilities, c.keys.Remove, c.name, load.RemoveTimeout, c.created.Load())
@@ -221,7 +227,7 @@ func (c *Canary) Close() error {
 type canaryWriter struct {
 	of      *Canary
 	nodes   []string
-	clients []*lateClient
+	clients []*canaryClient
 	at      int
 }
 
@@ -264,31 +270,30 @@ func (w *canaryWriter) Close() (err error) {
 
 // canaryReader reads through one node.
 type canaryReader struct {
-	*lateClient
-	of       *Canary
-	node     string
-	cached   bool // it reads from a cache
-	identity string
-	as       *canary.Client
+	*canaryClient
+	of      *Canary
+	node    string
+	knownAs string // the identity of as
+	as      *canary.Client
 }
 
 // Invoke reads the register. Until that exists, it only connects.
 func (r *canaryReader) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	created := r.of.created.Load()
 	o := systems.Outcome{Type: histories.Fail}
-	if created || !r.cached { // a cache has to know the register
+	if created || !r.readsCache { // a cache has to know the register
 		o.Err = r.connect(ctx)
 	}
 	if !created && o.Err == nil {
 		return o
 	}
-	if id := r.Identity(); r.as == nil || id != r.identity { // to the system it is a new client
-		r.as, r.identity = new(canary.Client), id
+	if id := r.Identity(); r.as == nil || id != r.knownAs { // to the system it is a new client
+		r.as, r.knownAs = new(canary.Client), id
 	}
 	read := canary.Op{Node: r.node, Path: op.Path, Begun: time.Now()}
 	asked := r.of.Ask(read, r.as)
 	if o.Err == nil {
-		o = r.client.Invoke(ctx, op)
+		o = r.canaryClient.Invoke(ctx, op)
 	}
 	if errors.Is(o.Err, systems.ErrNoRegister) { // it exists, so this answer is as wrong as an old value
 		o = systems.Outcome{Type: histories.OK, Node: o.Node}
@@ -299,6 +304,9 @@ func (r *canaryReader) Invoke(ctx context.Context, op systems.Op) systems.Outcom
 		o.Err = fmt.Errorf("expected a number, found %s: does another program write this key?", o.Value)
 	}
 	if o.Err != nil || o.Type != histories.OK {
+		if unanswered, isUnanswered := errors.AsType[inflight.UnansweredError](o.Err); isUnanswered {
+			asked.Node = unanswered.Node // to which the client has routed the read
+		}
 		r.of.Silent(asked, read.Done, o.Err)
 		return o
 	}
@@ -311,82 +319,4 @@ func versionOf(o systems.Outcome) int64 {
 		return version
 	}
 	return canary.NoVersion
-}
-
-// lateClient is a client that connects with its first operation, and tries again with each one
-// until that succeeds.
-type lateClient struct {
-	open    func(context.Context) (systems.Client, error)
-	client  systems.Client // nil until it is connected
-	opening chan opened    // nil if it is not connecting
-	cancel  context.CancelFunc
-}
-
-type opened struct {
-	client systems.Client
-	err    error
-}
-
-// client returns a client that is not connected yet.
-func (c *Canary) client(node, path string) *lateClient {
-	// The reason for a failure is to be known before the operation that waits for it ends.
-	patience := c.patience(c.load.Timeout * 9 / 10)
-	return &lateClient{open: func(ctx context.Context) (systems.Client, error) {
-		ctx, cancel := context.WithTimeout(ctx, patience)
-		defer cancel()
-		return c.keys.Open(ctx, node, path)
-	}}
-}
-
-// connect waits until the client is connected or ctx is over.
-func (c *lateClient) connect(ctx context.Context) error {
-	if c.client != nil {
-		return nil
-	}
-	if c.opening == nil {
-		done := make(chan opened, 1)
-		opening, cancel := context.WithCancel(context.WithoutCancel(ctx))
-		c.opening, c.cancel = done, cancel
-		go func() {
-			client, err := c.open(opening)
-			done <- opened{client, err}
-		}()
-	}
-	select {
-	case o := <-c.opening:
-		c.cancel()
-		if c.opening = nil; o.err == nil {
-			c.client = o.client
-		}
-		return o.err
-	case <-ctx.Done():
-		return fmt.Errorf("not connected yet: %w", context.Cause(ctx))
-	}
-}
-
-func (c *lateClient) Prepare(context.Context, *systems.Op) error { return nil }
-
-func (c *lateClient) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
-	if err := c.connect(ctx); err != nil {
-		return systems.Outcome{Type: histories.Fail, Err: err}
-	}
-	return c.client.Invoke(ctx, op)
-}
-
-func (c *lateClient) Identity() string {
-	if c.client == nil {
-		return ""
-	}
-	return c.client.Identity()
-}
-
-func (c *lateClient) Close() error {
-	if c.opening != nil {
-		c.cancel()
-		c.client = (<-c.opening).client
-	}
-	if c.client == nil {
-		return nil
-	}
-	return c.client.Close()
 }

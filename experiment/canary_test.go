@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
@@ -23,7 +24,7 @@ func TestANodeWithoutTheKeyBreaksItsPromise(t *testing.T) {
 	c := &Canary{Report: &canary.Report{Nodes: []string{"n1"}, Paths: []canary.Path{{Name: "get", Promise: "linearizable", Breaks: stale}}}}
 	c.Wrote(canary.Op{Node: "n1", Value: c.Next(canary.Op{})}, 1)
 	c.created.Store(true)
-	reader := &canaryReader{lateClient: &lateClient{client: emptied{}}, of: c, node: "n1"}
+	reader := &canaryReader{canaryClient: &canaryClient{client: emptied{}, gate: inflight.New()}, of: c, node: "n1"}
 	reader.Invoke(t.Context(), systems.Op{F: "read", Key: canaryKey, Path: "get"})
 	if wrong, _ := c.Verdict(); len(wrong) != 1 || !strings.Contains(wrong[0], "it did not have the key") {
 		t.Errorf("found %q", wrong)

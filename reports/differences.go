@@ -7,14 +7,33 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
+// The labels of the sentences that follow a finding.
 const (
-	remedyLabel  = "Usual remedy"
-	remedyPrefix = remedyLabel + ": "
+	explanationLabel = "Note"
+	remedyLabel      = "Remedy"
 )
 
+// closingNotesOn returns the closingNotes for some differences, or nothing if there are none.
+func closingNotesOn(differences []kafkameta.Difference, hazards ...kafkameta.Hazard) []string {
+	if len(differences) == 0 {
+		return nil
+	}
+	return closingNotes(kafkameta.Explanations(differences, hazards...)...)
+}
+
+// closingNotes returns the last sentences about findings for which no live cluster can show that a remedy is safe.
+func closingNotes(explanations ...string) (notes []string) {
+	for _, explanation := range explanations {
+		if explanation != "" {
+			notes = append(notes, explanation)
+		}
+	}
+	return append(notes, kafkameta.NoSafeRemedy)
+}
+
 // differencesTable returns the table of differences between the copies of Kafka's metadata, and the sentences below it, which
-// end with some remedies.
-func differencesTable(differences []kafkameta.Difference, remedies []string) (table *Table, notes []string) {
+// end with some closing ones.
+func differencesTable(differences []kafkameta.Difference, closing []string) (table *Table, notes []string) {
 	rows := kafkameta.NewTable(differences)
 	table = NewTable(rows.Heads...)
 	for _, row := range rows.Rows {
@@ -26,19 +45,16 @@ func differencesTable(differences []kafkameta.Difference, remedies []string) (ta
 	for _, reason := range kafkameta.Reasons(differences) {
 		notes = append(notes, english.Capitalized(reason)+".")
 	}
-	for _, remedy := range remedies {
-		notes = append(notes, remedyPrefix+remedy)
-	}
-	return table, notes
+	return table, append(notes, closing...)
 }
 
 // writeDifferences writes the table of differences for a terminal, after an empty line. It writes
 // nothing if there are no differences.
-func (p *printer) writeDifferences(differences []kafkameta.Difference, remedies []string) {
+func (p *printer) writeDifferences(differences []kafkameta.Difference, closing []string) {
 	if len(differences) == 0 {
 		return
 	}
-	table, notes := differencesTable(differences, remedies)
+	table, notes := differencesTable(differences, closing)
 	p.WriteByte('\n')
 	p.table(table)
 	p.WriteByte('\n')
@@ -46,8 +62,8 @@ func (p *printer) writeDifferences(differences []kafkameta.Difference, remedies 
 }
 
 // writeDifferences writes the table of differences in Markdown.
-func (m *markdown) writeDifferences(differences []kafkameta.Difference, remedies []string) {
-	table, notes := differencesTable(differences, remedies)
+func (m *markdown) writeDifferences(differences []kafkameta.Difference, closing []string) {
+	table, notes := differencesTable(differences, closing)
 	m.table(table)
 	m.paragraphs(notes...)
 }

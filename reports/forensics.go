@@ -21,7 +21,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	summary, reservations := logsHeadline(r, final)
 	p.firstLine(Result(final.Answer), summary)
 	p.writeReservations(reservations)
-	p.writeDifferences(r.Differences, r.Remedies)
+	p.writeDifferences(r.Differences, closingNotesOn(r.Differences))
 	p.labelled("input: ", r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {

@@ -149,7 +149,7 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 		fmt.Fprintf(p, "\n%s not shown.\n", counted(n, "more finding"))
 	}
 	differences := j.differencesOf(k)
-	p.writeDifferences(differences, kafkameta.Remedies(differences))
+	p.writeDifferences(differences, closingNotesOn(differences))
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
 }

@@ -22,7 +22,7 @@ func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
 	}
 	if len(j.Report.Differences) > 0 {
 		table := newPrinter(TextOptions{Width: 100})
-		table.writeDifferences(j.Report.Differences, j.Report.Remedies)
+		table.writeDifferences(j.Report.Differences, closingNotesOn(j.Report.Differences))
 		lines = append(lines, strings.TrimRight(table.String(), "\n"))
 	}
 	s := junit.Suite{Name: logsTitle, Properties: j.properties(), Out: strings.Join(lines, "\n")}

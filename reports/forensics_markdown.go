@@ -19,7 +19,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m.labelled("- ", reservations)
 	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
 	if len(j.Report.Differences) > 0 {
-		m.writeDifferences(j.Report.Differences, j.Report.Remedies)
+		m.writeDifferences(j.Report.Differences, closingNotesOn(j.Report.Differences))
 	}
 	m.labelled("> input: ", j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")

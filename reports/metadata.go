@@ -24,7 +24,7 @@ type MetadataSection struct {
 	Caption string
 	Table   *Table
 	Notes   []string
-	// Hazards are paragraphs on what stayed wrong with the controllers, and on what to do.
+	// Hazards are paragraphs on what stayed wrong with the controllers, and on the nodes that hang.
 	Hazards []string
 }
 
@@ -37,7 +37,7 @@ func Metadata(v *checker.Verdict) (section MetadataSection) {
 	section.Compared = comparedText(m)
 	for _, cause := range kafkameta.Causes(m.Hazards, nil) {
 		text := "After all faults were healed, " + sentenceEnd(strings.Join(append([]string{cause.Text}, cause.Effects...), "; "))
-		section.Hazards = append(section.Hazards, text+" "+remedyPrefix+cause.Remedy)
+		section.Hazards = append(section.Hazards, text+" "+strings.Join(closingNotes(cause.Explanation), " "))
 	}
 	if len(m.Differences) == 0 {
 		return section
@@ -48,7 +48,7 @@ func Metadata(v *checker.Verdict) (section MetadataSection) {
 		section.Caption += fmt.Sprintf(", for at least %v", lasted)
 	}
 	section.Caption += ":"
-	section.Table, section.Notes = differencesTable(m.Differences, m.Remedies())
+	section.Table, section.Notes = differencesTable(m.Differences, closingNotesOn(m.Differences, m.Hazards...))
 	return section
 }
 
@@ -87,7 +87,7 @@ func (p *printer) metadataDifferences(v *checker.Verdict) {
 	p.printParagraphs(section.Hazards)
 	if section.Table != nil {
 		p.printParagraphs([]string{section.Caption})
-		p.writeDifferences(v.Metadata.Differences, v.Metadata.Remedies())
+		p.writeDifferences(v.Metadata.Differences, closingNotesOn(v.Metadata.Differences, v.Metadata.Hazards...))
 	}
 }
 
@@ -108,7 +108,7 @@ func (m *markdown) metadataDifferences(v *checker.Verdict) {
 	m.paragraphs(section.Hazards...)
 	if section.Table != nil {
 		m.part(inline(section.Caption) + "\n\n")
-		m.writeDifferences(v.Metadata.Differences, v.Metadata.Remedies())
+		m.writeDifferences(v.Metadata.Differences, closingNotesOn(v.Metadata.Differences, v.Metadata.Hazards...))
 	}
 }
 

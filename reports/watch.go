@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 )
@@ -37,10 +36,11 @@ type WatchResult struct {
 
 // WatchReservation is something that is stuck, or a check that could not be made.
 type WatchReservation struct {
-	Kind   string      `json:"kind"`             // What is stuck, or "unchecked".
-	Text   string      `json:"text"`             // The reservation in words.
-	Remedy string      `json:"remedy,omitempty"` // What to do about it.
-	Items  []StuckItem `json:"items,omitempty"`  // Everything that is stuck in this way.
+	Kind        string      `json:"kind"`                  // What is stuck, or "unchecked".
+	Text        string      `json:"text"`                  // The reservation in words.
+	Explanation string      `json:"explanation,omitempty"` // What is known of its cause or its danger.
+	Remedy      string      `json:"remedy,omitempty"`      // A tested remedy, or that no safe remedy is known.
+	Items       []StuckItem `json:"items,omitempty"`       // Everything that is stuck in this way.
 }
 
 // StuckItem is a partition, a topic or a node, with how long it has been stuck at least.
@@ -51,7 +51,7 @@ type StuckItem struct {
 
 // WatchHeadline is one of the sentences with which the result of a watch begins.
 type WatchHeadline struct {
-	// Label is the result, such as "FAIL" or "PASS, but", or else "Also". "Effect" and "Usual remedy" belong to the headline above.
+	// Label is the result, such as "FAIL" or "PASS, but", or else "Also". "Effect", "Note" and "Remedy" belong to the headline above.
 	Label, Text string
 }
 
@@ -82,9 +82,10 @@ func (r *WatchResult) Headlines() (lines []WatchHeadline) {
 	var reservations []kafkameta.Cause
 	for _, reservation := range r.Reservations {
 		if i := slices.IndexFunc(reasons, func(c kafkameta.Cause) bool { return c.Text == reservation.Text }); i >= 0 {
+			reasons[i].Explanation = reservation.Explanation
 			reasons[i].Remedy = reservation.Remedy
 		} else {
-			reservations = append(reservations, kafkameta.Cause{Text: reservation.Text, Remedy: reservation.Remedy})
+			reservations = append(reservations, kafkameta.Cause{Text: reservation.Text, Explanation: reservation.Explanation, Remedy: reservation.Remedy})
 		}
 	}
 	result := Result(r.Answer)
@@ -102,6 +103,9 @@ func (r *WatchResult) Headlines() (lines []WatchHeadline) {
 		for _, effect := range finding.Effects {
 			lines = append(lines, WatchHeadline{effectLabel, effect})
 		}
+		if finding.Explanation != "" {
+			lines = append(lines, WatchHeadline{explanationLabel, finding.Explanation})
+		}
 		if finding.Remedy != "" {
 			lines = append(lines, WatchHeadline{remedyLabel, finding.Remedy})
 		}
@@ -113,21 +117,12 @@ func (r *WatchResult) Headlines() (lines []WatchHeadline) {
 type WatchHazard struct {
 	Kind   string `json:"kind"`   // The kind of the hazard.
 	Text   string `json:"text"`   // What is wrong, in words.
-	Remedy string `json:"remedy"` // What to do about it.
+	Remedy string `json:"remedy"` // A tested remedy, or that no safe remedy is known.
 }
 
 // Table returns the table of the differences, and the sentences that follow it.
 func (r *WatchResult) Table() (table *Table, notes []string) {
-	return differencesTable(r.Differences, r.unplacedRemedies())
-}
-
-// unplacedRemedies returns the remedies of a failure that has no Causes, as in the JSON of an earlier release.
-func (r *WatchResult) unplacedRemedies() (remedies []string) {
-	if len(r.Causes) > 0 || r.Answer != checker.Violated {
-		return nil
-	}
-	remedies = xslices.ConvertAll(r.Hazards, func(hazard WatchHazard) string { return hazard.Remedy })
-	return append(remedies, kafkameta.Remedies(r.Differences)...)
+	return differencesTable(r.Differences, nil)
 }
 
 // Context returns the lines with which a report ends: the phase, the effects of a rollback, and what was not checked.
@@ -154,15 +149,15 @@ func WatchText(w io.Writer, r *WatchResult, o TextOptions) error {
 func (p *printer) watchResult(r *WatchResult) {
 	for _, headline := range r.Headlines() {
 		switch headline.Label {
-		case effectLabel:
+		case effectLabel, remedyLabel: // a command must stay on one line
 			fmt.Fprintln(p, " ", headline)
-		case remedyLabel:
+		case explanationLabel:
 			p.wrap("  ", 4, headline.String())
 		default:
 			fmt.Fprintln(p, headline)
 		}
 	}
-	p.writeDifferences(r.Differences, r.unplacedRemedies())
+	p.writeDifferences(r.Differences, nil)
 	if len(r.Differences) > 0 {
 		p.WriteByte('\n')
 	}
@@ -179,7 +174,7 @@ func WatchMarkdown(w io.Writer, r *WatchResult) error {
 	for _, headline := range headlines[1:] {
 		m.part(inline(headline.String()) + "\n\n")
 	}
-	m.writeDifferences(r.Differences, r.unplacedRemedies())
+	m.writeDifferences(r.Differences, nil)
 	m.part("- cluster: " + inline(r.Cluster) + "\n")
 	for _, line := range r.Context() {
 		m.part("- " + inline(line) + "\n")

@@ -635,7 +635,9 @@ func (a *analysis) finish() *Report {
 		r.Verdict = OrderedLag
 	}
 	slices.SortStableFunc(r.Differences, kafkameta.CompareDifferences)
-	r.Remedies = kafkameta.Remedies(r.Differences)
+	if len(r.Differences) > 0 {
+		r.Remedies = []string{kafkameta.NoSafeRemedy}
+	}
 	r.setSummaryAndReason()
 	r.Incident = incidentOf(r.Findings)
 	return r

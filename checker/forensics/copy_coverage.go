@@ -204,7 +204,7 @@ func (a *analysis) reserveUnknownBrokers(c *copyComparison) {
 	isFromAnyBroker := func(held *metadataCopy) bool { return held.IsFromAnyBroker }
 	for i := range c.Differences {
 		if slices.ContainsFunc(c.Differences[i].Differing, func(s kafkameta.Source) bool { return isFromAnyBroker(c.bySource[s]) }) {
-			a.reserve(anyBroker + "Before you restart a broker, find the one that differs with `kcat -L`, which names the broker that answered")
+			a.reserve(anyBroker + "Find the broker that differs with `kcat -L`, which names the broker that answered")
 			return
 		}
 	}

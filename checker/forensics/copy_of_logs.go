@@ -134,7 +134,7 @@ func (a *analysis) copyOfLogs(facts []kafkalogs.Fact, deletedIDs map[string]bool
 	return c
 }
 
-// sourceOfLogs names the writers of some lines. The kind decides which remedy is suggested.
+// sourceOfLogs names the writers of some lines. The kind decides which explanation is given.
 func sourceOfLogs(lines []*kafkalogs.Fact) kafkameta.Source {
 	first := lines[0]
 	source := kafkameta.Source{Kind: kafkameta.Controller, Name: fmt.Sprintf("controller %s's log", id(first.Node))}

@@ -50,7 +50,7 @@ type Report struct {
 	// Differences are the items on which the copies of Kafka's metadata disagree: ZooKeeper, the metadata log, the
 	// controller and the brokers. In Go, their JSON is stable, but their Go type is not part of the API.
 	Differences []kafkameta.Difference `json:"differences,omitempty"`
-	// Remedies say what is usually done about those differences.
+	// Remedies say that no safe remedy is known for those differences, since files cannot show that one is safe.
 	Remedies []string `json:"remedies,omitempty"`
 	// Counts is how many findings there are of each kind; Findings holds no
 	// more than MaxFindings of each.

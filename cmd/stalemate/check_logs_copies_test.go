@@ -78,8 +78,8 @@ func TestEachReportHasTheDifferences(t *testing.T) {
 		t.Fatalf("exit code %d:\n%s", code, out)
 	}
 	for report, parts := range map[string][]string{
-		"junit":    {"leader of orders-0  2 (epoch 1)", "Usual remedy"},
-		"markdown": {"| leader of orders-0 |", "Usual remedy"},
+		"junit":    {"leader of orders-0  2 (epoch 1)", "No safe remedy is known"},
+		"markdown": {"| leader of orders-0 |", "No safe remedy is known"},
 		"json":     {`"differences"`, `"item": "leader of orders-0"`, `"remedies"`},
 	} {
 		text, err := os.ReadFile(report)

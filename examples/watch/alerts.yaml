@@ -7,7 +7,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: Broker {{ $labels.broker }} has named old leaders for {{ $value | humanizeDuration }}
-          description: Clients that ask this broker are sent to the wrong leaders. Check whether it can reach the controller; if it can, restart it.
+          description: Clients that ask this broker are sent to the wrong leaders. It may not reach the controller.
 
       - alert: KafkaBrokerWentBack
         expr: stalemate_kafka_broker_partitions{state="went_back"} > 0
@@ -15,14 +15,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: Broker {{ $labels.broker }} went back to old leaders on {{ $value }} partitions
-          description: An old update reached it late. Restart the broker, or elect new leaders for these partitions.
+          description: An old update reached it late. Clients that ask it are sent to the wrong leaders.
 
       - alert: KafkaTwoLeaders
         expr: stalemate_kafka_partitions_two_leaders > 0
         labels: {severity: page}
         annotations:
           summary: Brokers name two leaders in the same epoch for {{ $value }} partitions
-          description: Both may accept writes, and some of these writes will be lost. Stop one of the two leaders.
+          description: Both may accept writes, and some of these writes will be lost.
 
       - alert: KafkaGhostTopic
         expr: stalemate_kafka_broker_partitions{state=~"ghost|missing"} > 0
@@ -30,7 +30,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: Broker {{ $labels.broker }} lists other topics than most brokers
-          description: It missed that a topic was created or deleted. Restart the broker.
+          description: It missed that a topic was created or deleted.
+
+      - alert: KafkaNodeHangs
+        expr: stalemate_kafka_hung_nodes > 0
+        labels: {severity: page}
+        annotations:
+          summary: A node of Kafka leaves a request unanswered, while it answers others
+          description: The output of this watch names the node. Each new watch would block one more of its request handlers.
 
       # The next five need --all-metadata, --zookeeper or --controllers. The watch has already waited for --page-after.
       - alert: KafkaMetadataDiffers
@@ -38,14 +45,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: The copies of Kafka's metadata differ on {{ $value }} items of the kind {{ $labels.field }}
-          description: Run the same watch with --once to see the differences and the usual remedy.
+          description: Run the same watch with --once to see the differences.
 
       - alert: KafkaClusterHazard
         expr: stalemate_kafka_cluster_hazard > 0
         labels: {severity: page}
         annotations:
           summary: A controller is missing, a node exists twice, or the store has gone back ({{ $labels.kind }})
-          description: Run the same watch with --once to see the cause and the usual remedy.
+          description: Run the same watch with --once to see the cause.
 
       - alert: KafkaStuck
         expr: stalemate_kafka_stuck{kind!="catching-up"} > 0
@@ -53,7 +60,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: Something in Kafka is stuck ({{ $labels.kind }})
-          description: Run the same watch with --once to see its name and the usual remedy.
+          description: Run the same watch with --once to see its name.
 
       - alert: KafkaMigrationHazard
         expr: stalemate_kafka_migration_hazard > 0

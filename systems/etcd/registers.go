@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -215,6 +216,9 @@ func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
 func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	m := c.members[c.asked%len(c.members)]
 	c.asked++
+	if err := inflight.Redirect(ctx, m.name); err != nil {
+		return systems.Outcome{Type: histories.Fail, Node: m.name, Err: err}
+	}
 	switch op.F {
 	case "read":
 		o := c.read(ctx, m, op.Key, op.Path != pathLinearizable)

@@ -185,10 +185,8 @@ func TestLogins(t *testing.T) {
 			must(t, err)
 			_, port, err := net.SplitHostPort(l.Addr().String())
 			must(t, err)
-			w := &Watcher{options: WatchOptions{Access: access}}
-			b := w.newBroker("b1", net.JoinHostPort(tt.host, port))
+			b := newGatedNode(newGate(t), net.JoinHostPort(tt.host, port), access, time.Minute)
 			defer b.Close()
-			b.timeout = time.Minute
 			_, err = requestVersions(context.Background(), b)
 			if (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) {
 				t.Errorf("%v, want %q", err, tt.err)

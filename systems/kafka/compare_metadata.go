@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems"
@@ -138,6 +139,7 @@ func (e *existing) brokerCopies(run string) kafkacompare.Cluster {
 // topic that the run creates begins with mainTopic.
 func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string) kafkacompare.Cluster {
 	copies := kafkacompare.Cluster{Brokers: map[int32]string{}}
+	copies.Gate = inflight.New()
 	copies.BrokerNames = map[int32]string{}
 	for id, address := range at {
 		copies.Brokers[id.Number()] = address
@@ -145,7 +147,7 @@ func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string
 	}
 	copies.OwnTopics = func(name string) bool { return strings.HasPrefix(name, mainTopic) }
 	copies.ConnectBroker = func(address string) kafkacompare.Connection {
-		return NewReadConnection(address, access, access.scaleTimeout(connectTimeout))
+		return NewReadConnection(copies.Gate, address, access, access.scaleTimeout(connectTimeout))
 	}
 	return copies
 }
@@ -154,7 +156,7 @@ func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string
 func addControllers(copies *kafkacompare.Cluster, addresses []string, access *Access) {
 	copies.Controllers = addresses
 	copies.ConnectController = func(address string) kafkacompare.Connection {
-		return NewReadConnection(address, access, askTimeout)
+		return NewReadConnection(copies.Gate, address, access, askTimeout)
 	}
 }
 
@@ -162,6 +164,8 @@ func addControllers(copies *kafkacompare.Cluster, addresses []string, access *Ac
 func addZooKeeper(copies *kafkacompare.Cluster, servers []string) {
 	ensemble := zookeeper.NewSystem()
 	ensemble.Addresses = servers
-	copies.ConnectZooKeeper = kafkacompare.ConnectTo(ensemble.Inspect)
+	copies.ConnectZooKeeper = kafkacompare.ConnectTo(func(ctx context.Context) (*zookeeper.Inspector, error) {
+		return ensemble.Inspect(ctx, copies.Gate)
+	})
 	copies.ZnodeRate = kafkacompare.DefaultZnodeRate
 }

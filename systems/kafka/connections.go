@@ -35,6 +35,8 @@ type connection struct {
 	// setupDuration is how long it took to connect, including TLS and the login.
 	setupDuration time.Duration
 	idleSince     time.Time
+	// awaitsResponse means that the last exchange has stopped waiting, so its response may still arrive.
+	awaitsResponse bool
 }
 
 // receiveResponses passes each response to c.responses until the connection ends. The pool runs it
@@ -97,6 +99,27 @@ func (c *connection) send(frame []byte, deadline time.Time) error {
 	return nil
 }
 
+// exchange sends a request frame by a deadline, and waits for the response until ctx is over.
+func (c *connection) exchange(ctx context.Context, frame []byte, sendDeadline time.Time) ([]byte, error) {
+	c.awaitsResponse = false
+	if err := c.send(frame, sendDeadline); err != nil {
+		return nil, err
+	}
+	select {
+	case response, open := <-c.responses:
+		switch {
+		case open:
+			return response, nil
+		case c.oversize > 0:
+			return nil, fmt.Errorf("its response has %d MiB, and stalemate reads at most %d MiB, or about a million partitions", c.oversize>>20, maxResponseSize>>20)
+		}
+		return nil, protocol.ErrReset
+	case <-ctx.Done():
+		c.awaitsResponse = true
+		return nil, context.Cause(ctx)
+	}
+}
+
 // connections is one client's access to all brokers. The client sends one request at a time.
 type connections struct {
 	addresses map[protocol.ID]string
@@ -142,31 +165,20 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 		return nil, err
 	}
 	deadline, _ := ctx.Deadline()
-	if err := c.send(frame, deadline); err != nil {
-		_ = c.Close() // the failure is already reported
-		return nil, err
-	}
-	select {
-	case response, open := <-c.responses:
-		if !open && c.oversize > 0 {
-			return nil, fmt.Errorf("its response has %d MiB, and stalemate reads at most %d MiB, or about a million partitions", c.oversize>>20, maxResponseSize>>20)
-		}
-		if !open { // the connection has ended, and the pool closes it
-			return nil, protocol.ErrReset
-		}
+	response, err := c.exchange(ctx, frame, deadline)
+	if err == nil {
 		cs.lastUsed = c
 		cs.pool.put(c)
 		return response, nil
-	case <-ctx.Done():
 	}
-	// The request has timed out. Keep the connection only if a new one would need a TLS handshake
-	// or a login.
-	if cs.access.secured() {
+	// Keep the connection of a request that has timed out only if a new one would need a TLS
+	// handshake or a login.
+	if c.awaitsResponse && cs.access.secured() {
 		cs.timedOutRequests[to] = cs.pool.putWhenAnswered(c, cs.access.scaleTimeout(lateResponseTimeout))
 	} else {
-		_ = c.Close()
+		_ = c.Close() // the failure is already reported
 	}
-	return nil, context.Cause(ctx)
+	return nil, err
 }
 
 // Close ends the connections, unless they are shared.

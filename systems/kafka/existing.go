@@ -280,7 +280,9 @@ func (e *existing) meet(ctx context.Context, w *Watcher) error {
 		err       error
 	}
 	answers := background.Map(ids, func(id int32) (a answer) {
-		if a.pace, a.supported, a.err = w.brokers[id].measureLatency(ctx); a.err != nil {
+		b := brokerAt(w.options.Access, w.brokers[id].address)
+		defer b.Close()
+		if a.pace, a.supported, a.err = b.measureLatency(ctx); a.err != nil {
 			a.err = e.access.explainBrokerFailure(ctx, w.brokers[id].address, a.err)
 		}
 		return a
@@ -293,8 +295,8 @@ func (e *existing) meet(ctx context.Context, w *Watcher) error {
 		if err := checkVersion(a.supported); err != nil {
 			return fmt.Errorf("broker %d at %s %w", ids[i], b.address, err)
 		}
-		e.Foreign = append(e.Foreign, string(b.to))
-		e.at[b.to] = b.address
+		e.Foreign = append(e.Foreign, brokerName(ids[i]))
+		e.at[protocol.ID(brokerName(ids[i]))] = b.address
 		e.versions["kafka"] = guessVersion(a.supported)
 		e.roles = e.roles && kafkacompare.NewestVersion(a.supported, kmsg.Fetch) >= roleVersion
 		e.ignoresUnclean = e.ignoresUnclean && kafkacompare.NewestVersion(a.supported, kmsg.Fetch) < uncleanKRaftFetchVersion

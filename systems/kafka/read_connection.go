@@ -2,32 +2,29 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // ReadConnection reads metadata from one broker or controller, one request at a time. "stalemate
 // watch" and the comparison at the end of a run use it. It refuses every request that could change
 // the cluster, so a mistake in its caller cannot harm production.
 type ReadConnection struct {
-	node    *broker
-	address string
+	node *gatedNode
 	// hasCoordinatorTopic says, by key type, whether the node has listed the coordinators' topic in its latest response about that.
 	hasCoordinatorTopic [2]bool
 }
 
-// NewReadConnection returns a connection that is opened by its first request. access may be nil.
-func NewReadConnection(address string, access *Access, requestTimeout time.Duration) *ReadConnection {
-	name := protocol.ID(address)
-	requests := newRequests(map[protocol.ID]string{name: address}, access, watcherName)
-	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address}
+// NewReadConnection returns a connection that is opened by its first request. All connections to one cluster must share a
+// gate. access may be nil.
+func NewReadConnection(gate *inflight.Gate, address string, access *Access, requestTimeout time.Duration) *ReadConnection {
+	return &ReadConnection{node: newGatedNode(gate, address, access, requestTimeout)}
 }
 
 // Request sends a request in the version that is set in it. If the client's settings are the cause
@@ -37,13 +34,9 @@ func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kms
 		return nil, fmt.Errorf("refused to send %s, because it could change the cluster", kmsg.NameForKey(request.Key()))
 	}
 	response, err := c.node.Request(ctx, request)
-	// Retry once, since a broker resets a connection whose login has expired.
-	if errors.Is(err, protocol.ErrReset) {
-		response, err = c.node.Request(ctx, request)
-	}
 	if err != nil {
 		const allowController = true
-		return nil, c.node.access.explainFailure(ctx, c.address, err, allowController)
+		return nil, c.node.access.explainFailure(ctx, c.node.address, err, allowController)
 	}
 	if metadata, isMetadata := response.(*kmsg.MetadataResponse); isMetadata {
 		c.noteInternalTopics(metadata)
@@ -69,28 +62,6 @@ func (c *ReadConnection) noteInternalTopics(metadata *kmsg.MetadataResponse) {
 // supports.
 func (c *ReadConnection) Versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
 	return requestVersions(ctx, c)
-}
-
-// Leads reports, by partition index, whether the broker acts as the leader of each partition,
-// whatever its metadata says. Partitions for which the response is inconclusive are left out.
-//
-// Deprecated: send a ListOffsets request through Request, which can name many topics at once.
-func (c *ReadConnection) Leads(ctx context.Context, topic string, indexes []int32) (map[int32]bool, error) {
-	var partitions []protocol.Partition
-	for _, index := range indexes {
-		partitions = append(partitions, protocol.Partition{Topic: topic, Index: index})
-	}
-	roles, err := c.node.queryPartitionRoles(ctx, topic, partitions)
-	if err != nil {
-		return nil, err
-	}
-	leads := map[int32]bool{}
-	for i, role := range roles {
-		if role.Known {
-			leads[indexes[i]] = role.Leads
-		}
-	}
-	return leads, nil
 }
 
 // Close ends the connection.

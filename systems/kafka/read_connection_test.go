@@ -13,7 +13,7 @@ import (
 
 func TestAReadConnectionSendsNothingThatCouldChangeTheCluster(t *testing.T) {
 	cluster := pretend(t, 1)
-	connection := NewReadConnection(cluster.bootstrap(0)[0], nil, time.Minute)
+	connection := NewReadConnection(newGate(t), cluster.bootstrap(0)[0], nil, time.Minute)
 	defer connection.Close()
 	asVoter := kmsg.NewPtrFetchRequest()
 	asVoter.ReplicaID = 1
@@ -54,7 +54,7 @@ func TestAResponseAboveTheLimitIsNamedWithItsSize(t *testing.T) {
 				conn.Close()
 			}
 		}()
-		connection := NewReadConnection(listener.Addr().String(), nil, time.Minute)
+		connection := NewReadConnection(newGate(t), listener.Addr().String(), nil, time.Minute)
 		_, err = connection.Versions(t.Context())
 		must(t, connection.Close())
 		if err == nil || strings.Contains(err.Error(), "has 200 MiB, and stalemate reads at most 128 MiB") != isNamed {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
@@ -28,6 +29,8 @@ type WatchOptions struct {
 	Bootstrap []string
 	// Access is how to connect to brokers; nil for plain connections.
 	Access *Access
+	// Gate has the requests in flight, if others ask the same brokers. The watcher closes it.
+	Gate *inflight.Gate
 	// Topics, if not nil, selects by name the topics to compare.
 	Topics *regexp.Regexp
 	// Interval is the time from one round of requests to the next, 1 s by default. On large
@@ -58,10 +61,9 @@ type Watcher struct {
 
 // watched is a broker with its own connection for requests.
 type watched struct {
-	*broker
-	address string // empty if unknown
-	silence string // in the last round
-	heard   time.Time
+	*gatedNode        // whose address is empty if it is unknown
+	silence    string // in the last round
+	heard      time.Time
 	// identified is the connection that was last found to lead to this broker, at identifiedAt.
 	identified   *connection
 	identifiedAt time.Time
@@ -74,9 +76,8 @@ const (
 	watcherName = "stalemate"
 	// watchTimeout is how long to wait for a broker.
 	watchTimeout = 1500 * time.Millisecond
-	// secondTimeout is how long the second try to find the brokers waits, and lastTimeout the third.
-	secondTimeout = 10 * time.Second
-	lastTimeout   = 20 * time.Second
+	// startTimeout is how long to wait for a bootstrap address if none answers within the first timeout.
+	startTimeout = 20 * time.Second
 	// goneAfter is the silence after which a broker that no other broker names is considered
 	// removed.
 	goneAfter = time.Minute
@@ -92,15 +93,14 @@ const (
 // NewWatcher finds the brokers of a cluster.
 func NewWatcher(ctx context.Context, o WatchOptions) (*Watcher, error) {
 	o.Interval = cmp.Or(o.Interval, time.Second)
+	if o.Gate == nil {
+		o.Gate = inflight.New()
+	}
 	w := &Watcher{options: o, judge: watch.Judge{PageAfter: o.PageAfter}, Began: time.Now(), brokers: map[int32]*watched{}}
-	err := w.find(ctx)
+	err := w.find(ctx, 0)
 	// A busy broker, or one with very many partitions, needs longer.
-	for _, timeout := range []time.Duration{secondTimeout, lastTimeout} {
-		if errors.Is(err, protocol.ErrTimeout) && o.FirstTimeout < timeout {
-			w.options.FirstTimeout = timeout
-			err = w.find(ctx)
-			w.options.FirstTimeout = o.FirstTimeout
-		}
+	if errors.Is(err, protocol.ErrTimeout) {
+		err = w.find(ctx, startTimeout)
 	}
 	if err != nil {
 		return nil, errors.Join(err, w.Close())
@@ -125,10 +125,13 @@ func (w *Watcher) sharing() map[string][]int32 {
 	return at
 }
 
-// find asks the bootstrap addresses for the brokers.
-func (w *Watcher) find(ctx context.Context) error {
+// find asks the bootstrap addresses for the brokers. It waits for up to patience for the late responses to an earlier
+// call, and at least as long for its own.
+func (w *Watcher) find(ctx context.Context, patience time.Duration) error {
 	answers, errs := background.Try(w.options.Bootstrap, func(address string) (*told, error) {
-		b := w.newBroker("bootstrap", address)
+		w.options.Gate.AwaitIdle(ctx, address, patience)
+		b := w.newBroker(address)
+		b.timeout = max(b.timeout, patience)
 		defer b.Close()
 		answer, err := b.everything(ctx, nil)
 		if err != nil {
@@ -170,8 +173,8 @@ func (w *Watcher) find(ctx context.Context) error {
 	return fmt.Errorf("no broker answers: %w", errors.Join(errs...))
 }
 
-func (w *Watcher) newBroker(name protocol.ID, address string) *broker {
-	return &broker{newRequests(map[protocol.ID]string{name: address}, w.options.Access, watcherName), name, cmp.Or(w.options.FirstTimeout, watchTimeout)}
+func (w *Watcher) newBroker(address string) *gatedNode {
+	return newGatedNode(w.options.Gate, address, w.options.Access, cmp.Or(w.options.FirstTimeout, watchTimeout))
 }
 
 // meet adds the brokers that an answer names, and returns all of them.
@@ -194,12 +197,12 @@ func (w *Watcher) meet(t *told) map[int32]bool {
 func (w *Watcher) know(id int32, address string) {
 	b := w.brokers[id]
 	if b == nil {
-		b = &watched{broker: w.newBroker(protocol.ID(brokerName(id)), address), address: address, heard: time.Now()}
+		b = &watched{gatedNode: w.newBroker(address), heard: time.Now()}
 		w.brokers[id] = b
 	}
 	if address != "" && address != b.address && (b.address == "" || b.silence != "") {
 		_ = b.Close() // no broker answers there
-		b.broker, b.address = w.newBroker(b.to, address), address
+		b.gatedNode = w.newBroker(address)
 	}
 }
 
@@ -218,6 +221,17 @@ func (w *Watcher) Addresses() map[int32]string {
 		}
 	}
 	return addresses
+}
+
+// BrokerAt returns the broker that the watcher asks at an address. While Run is running, call it only from the function that
+// Run was given.
+func (w *Watcher) BrokerAt(address string) (id int32, isKnown bool) {
+	for id, b := range w.brokers {
+		if b.address == address {
+			return id, true
+		}
+	}
+	return 0, false
 }
 
 // Run asks all brokers in rounds, until each returns true or ctx is over.
@@ -280,7 +294,7 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 	}
 	s = w.judge.RoundAbout(part, asked, arrived, answers)
 	if !w.follow(ids, answers, told, part == nil) {
-		_ = w.find(ctx) // all brokers may have moved; the state reports that none answers
+		_ = w.find(ctx, 0) // all brokers may have moved; the state reports that none answers
 		size = w.turns.total * perPartition
 	} else {
 		w.turns.heard(time.Now(), part, answers, perPartition)
@@ -325,7 +339,7 @@ type told struct {
 }
 
 // everything asks a broker for everything that it knows about a part of the topics.
-func (b *broker) everything(ctx context.Context, part watch.Part) (*told, error) {
+func (b *gatedNode) everything(ctx context.Context, part watch.Part) (*told, error) {
 	v, err := requestVersions(ctx, b)
 	if err != nil {
 		return nil, err
@@ -366,9 +380,6 @@ type roundRequest struct {
 // tell asks a broker and records its answer in a.
 func (b *watched) tell(ctx context.Context, a *watch.Answer, q roundRequest, suspects []watch.Suspect) *told {
 	t, err := b.everything(ctx, q.part)
-	if errors.Is(err, protocol.ErrReset) { // brokers reset connections whose login has expired
-		t, err = b.everything(ctx, q.part)
-	}
 	if err == nil {
 		err = b.checkIdentity(ctx, a, t, q.cluster)
 	}
@@ -408,5 +419,6 @@ func (w *Watcher) Close() (err error) {
 	for _, b := range w.brokers {
 		err = errors.Join(err, b.Close())
 	}
+	w.options.Gate.Close()
 	return err
 }

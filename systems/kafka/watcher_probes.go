@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -27,7 +28,11 @@ func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, c
 	case b.lastUsed == b.identified && time.Since(b.identifiedAt) < identityLifetime:
 		return nil
 	default:
-		err = kafkacompare.CheckIdentity(ctx, b.broker, a.Broker, t.supported, t.metadata)
+		err = kafkacompare.CheckIdentity(ctx, b.gatedNode, a.Broker, t.supported, t.metadata)
+	}
+	// The metadata of a broker that hangs is needed most. The next round checks again, and the hang prevents a pass.
+	if inflight.IsUnanswered(err) {
+		return nil
 	}
 	if err == nil {
 		b.identified = b.lastUsed
@@ -44,7 +49,7 @@ func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, c
 
 // addUnlistedTopics asks by name for those of some topics that a list of all topics lacks. That list silently leaves out the
 // topics that the user may no longer describe, which would look as if they had been deleted.
-func (b *broker) addUnlistedTopics(ctx context.Context, t *told, names []string) error {
+func (b *gatedNode) addUnlistedTopics(ctx context.Context, t *told, names []string) error {
 	unlisted := watch.Part{}
 	for _, name := range names {
 		unlisted[name] = true
@@ -65,7 +70,7 @@ func (b *broker) addUnlistedTopics(ctx context.Context, t *told, names []string)
 }
 
 // addRoles asks whether a broker still serves some partitions as their leader in an old epoch.
-func (b *broker) addRoles(ctx context.Context, a *watch.Answer, newestVersion int16, suspects []watch.Suspect) error {
+func (b *gatedNode) addRoles(ctx context.Context, a *watch.Answer, newestVersion int16, suspects []watch.Suspect) error {
 	asked := map[kafkameta.PartitionName]watch.Suspect{}
 	epochs := map[kafkameta.PartitionName]int32{}
 	for _, s := range suspects {
@@ -74,7 +79,7 @@ func (b *broker) addRoles(ctx context.Context, a *watch.Answer, newestVersion in
 		epochs[name] = s.Epoch
 	}
 	roles, err := kafkacompare.ReadRoles(ctx, b, newestVersion, epochs)
-	if err != nil {
+	if err != nil && !inflight.IsUnanswered(err) {
 		return err
 	}
 	for name, suspect := range asked {

@@ -224,6 +224,10 @@ func (r *registers) read(ctx context.Context) (*histories.Log, error) {
 	return log, nil
 }
 
+// dropTimeout is when a request counts as dropped, as in the library's own calls. While a stream has no leader, NATS drops
+// requests without an answer, so even a watch cannot wait for one.
+const dropTimeout = 5 * time.Second
+
 // fetch asks the stream's leader for a message, whatever the bucket says about direct reads.
 func (r *registers) fetch(ctx context.Context, conn *nats.Conn, which map[string]any) (string, systems.Outcome) {
 	request, _ := json.Marshal(which)
@@ -235,6 +239,8 @@ func (r *registers) fetch(ctx context.Context, conn *nats.Conn, which map[string
 			Data     []byte `json:"data"`
 		} `json:"message"`
 	}
+	ctx, cancel := launch.UnlessLimited(ctx, dropTimeout)
+	defer cancel()
 	reply, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+r.stream(), request)
 	if err == nil {
 		err = json.Unmarshal(reply.Data, &answer)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -95,7 +96,7 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		if !c.of.runsPrograms() { // a node may pass it on to a leader that is gone; a program may be slow to start
 			try, giveUp = context.WithTimeout(patience, probeAttemptTimeout)
 		}
-		out := c.doOnce(try, op)
+		out := c.doOnce(inflight.WithoutTimeout(try), op)
 		giveUp()
 		if tries == 0 {
 			c.noteStart(start, out.broke)
@@ -211,6 +212,9 @@ func (c *client) invoke(ctx context.Context, op systems.Op) exchange {
 		asked.Value = histories.List(op.Expected, op.Value)
 	case "txn":
 		asked.Key, asked.Value = "", rename(op.Value, func(key string) string { return c.of.prefix + key })
+	}
+	if err := inflight.Redirect(ctx, c.node); err != nil {
+		return exchange{Outcome: systems.Outcome{Type: histories.Fail, Err: err}}
 	}
 	o := c.doOnce(ctx, asked)
 	if c.scout != nil {

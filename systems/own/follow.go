@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
@@ -99,7 +100,11 @@ func (s *leaderProber) probeUntilDone(ctx context.Context, c *client) {
 	for ctx.Err() == nil {
 		c.Identity()
 		limited, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
-		a, err := c.tryLeaderOperation(limited)
+		try := limited
+		if inflight.IsForWatch(ctx) { // the next try must wait until this one has ended
+			try = ctx
+		}
+		a, err := c.tryLeaderOperation(try)
 		if limited.Err() == nil {
 			s.recordAttempt(a)
 		}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 )
 
 // keyLeaderRefreshInterval is how old the knowledge of a key's leader must be for a refusal to renew it.
@@ -83,6 +85,9 @@ func (r *router) ask(ctx context.Context, op operation) (answer, error) {
 	}
 	r.said = said{}
 	c, err := r.clientFor(ctx, key)
+	if err == nil {
+		err = inflight.Redirect(ctx, c.node)
+	}
 	if err != nil {
 		return answer{}, unsentError{err}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -60,6 +61,10 @@ func (c *connection) open(ctx context.Context) (*pgconn.PgConn, error) {
 		if errors.Is(err, errNoPrimary) {
 			c.directory.lost()
 		}
+		return nil, err
+	}
+	if err := inflight.Redirect(ctx, to.name); err != nil {
+		c.directory.lost()
 		return nil, err
 	}
 	if c.conn != nil && !c.conn.IsClosed() && c.at == to {

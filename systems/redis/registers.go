@@ -14,6 +14,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems"
@@ -207,6 +208,9 @@ func (c *client) connect(ctx context.Context) (redis.Conn, string, error) {
 	to, err := c.route(c.node, c.path, c.asked)
 	if c.stays {
 		to, err = c.node, nil
+	}
+	if err == nil {
+		err = inflight.Redirect(ctx, to)
 	}
 	if err != nil {
 		return nil, "", err

@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,10 @@ type hosts struct {
 	addresses []string
 	pause     time.Duration
 	turns     *reconnectLimiter // which the sessions of one server may share
+
+	// failsQueued makes queued requests fail after all. A watch needs that, since it would take a request that waits for
+	// the connection for one that hangs in the server.
+	failsQueued atomic.Bool
 
 	mu       sync.Mutex
 	tried    int
@@ -62,7 +67,7 @@ func (h *hosts) Next() (server string, retryStart bool) {
 	case <-h.released:
 		return server, true
 	default:
-		return server, false
+		return server, attempt > 0 && h.failsQueued.Load()
 	}
 }
 

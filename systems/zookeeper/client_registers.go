@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -187,6 +188,7 @@ func (r *Registers) clientOf(ctx context.Context, s *Session, node, path string)
 	if err := s.ready(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+	s.hosts.failsQueued.Store(inflight.IsForWatch(ctx))
 	if path == PathWrite {
 		r.mu.Lock()
 		r.noops++

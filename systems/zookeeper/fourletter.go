@@ -78,25 +78,33 @@ func ask(ctx context.Context, access *systems.Credentials, addr string) (Status,
 // fourLetterWord sends a command word and reads the answer until the server closes
 // the connection.
 func fourLetterWord(ctx context.Context, access *systems.Credentials, addr, word string) (string, error) {
+	return sendWord(ctx, access, addr, word, wordTimeout(access, word))
+}
+
+// wordTimeout returns how long to wait for the answer to a command word.
+func wordTimeout(access *systems.Credentials, word string) time.Duration {
 	if word == "mntr" {
-		return sendWord(ctx, access, addr, word, mntrTimeout)
+		return mntrTimeout
 	}
 	timeout := askTimeout
 	if access != nil && access.TLS != nil {
 		timeout *= 4 // a server's first handshake is slow
 	}
-	began := time.Now()
-	answer, err := sendWord(ctx, access, addr, word, access.Patience(timeout))
-	if err == nil {
-		access.Answered(addr, time.Since(began))
-	}
-	return answer, err
+	return access.Patience(timeout)
 }
 
 func sendWord(ctx context.Context, access *systems.Credentials, addr, word string, limit time.Duration) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	conn, err := access.Dial(ctx, "tcp", addr)
+	return exchangeWord(ctx, access, addr, word, limit)
+}
+
+// exchangeWord waits for the answer until ctx is over.
+func exchangeWord(ctx context.Context, access *systems.Credentials, addr, word string, dialTimeout time.Duration) (string, error) {
+	began := time.Now()
+	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	conn, err := access.Dial(dialing, "tcp", addr)
 	if err != nil {
 		return "", err
 	}
@@ -117,6 +125,9 @@ func sendWord(ctx context.Context, access *systems.Credentials, addr, word strin
 		return "", fmt.Errorf("%s to %s: %w", word, addr, access.Explain(err))
 	case len(answer) == 0:
 		return "", fmt.Errorf("%s to %s: the server closed the connection without an answer: %w", word, addr, access.Explain(io.EOF))
+	}
+	if word != "mntr" {
+		access.Answered(addr, time.Since(began))
 	}
 	return string(answer), nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/places"
 )
 
@@ -160,7 +161,7 @@ func TestALongAnswerToMntrIsReadWhole(t *testing.T) {
 			_, _ = io.WriteString(conn, want)
 		}
 	}()
-	if got, err := new(Inspector).Send(t.Context(), l.Addr().String(), "mntr"); got != want {
+	if got, err := (&Inspector{gate: inflight.New()}).Send(t.Context(), l.Addr().String(), "mntr"); got != want {
 		t.Errorf("got %d of %d bytes: %v", len(got), len(want), err)
 	}
 }

@@ -2,7 +2,10 @@ package zookeeper
 
 import (
 	"context"
+	"fmt"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 )
 
 // Inspector queries individual servers of an ensemble that the user runs. "stalemate watch" and the
@@ -12,15 +15,17 @@ type Inspector struct {
 	access      login
 	root        string
 	quietLeader string
+	gate        *inflight.Gate
 }
 
-// Inspect returns an Inspector for s.Addresses, once one of the servers accepts a client.
-func (s *System) Inspect(ctx context.Context) (*Inspector, error) {
+// Inspect returns an Inspector for s.Addresses, once one of the servers accepts a client. All its requests
+// go through a gate.
+func (s *System) Inspect(ctx context.Context, gate *inflight.Gate) (*Inspector, error) {
 	r, err := s.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &Inspector{addresses: r.Nodes(), access: r.access, root: r.path, quietLeader: r.quietLeader}, nil
+	return &Inspector{addresses: r.Nodes(), access: r.access, root: r.path, quietLeader: r.quietLeader, gate: gate}, nil
 }
 
 // QuietLeader returns the address of a leader that serves no clients because of leaderServes=no, or
@@ -39,11 +44,19 @@ func (i *Inspector) Root() string { return i.root }
 
 // Send sends a four-letter command such as srvr to a server, and returns the response.
 func (i *Inspector) Send(ctx context.Context, server, word string) (string, error) {
-	return fourLetterWord(ctx, i.access.Credentials, server, word)
+	access := i.access.Credentials
+	request := inflight.Request{Node: server, Kind: word, Name: "the command " + word, Timeout: wordTimeout(access, word)}
+	answer, err := inflight.Send(ctx, i.gate, request, func(ctx context.Context) (string, error) {
+		return exchangeWord(ctx, access, server, word, request.Timeout)
+	})
+	if inflight.IsUnanswered(err) {
+		err = fmt.Errorf("%s to %s: %w", word, server, err)
+	}
+	return answer, err
 }
 
 // Open opens a session with one server. The session can read znodes of any size.
-func (i *Inspector) Open(ctx context.Context, server string) (*Session, error) {
+func (i *Inspector) Open(ctx context.Context, server string) (*ReadSession, error) {
 	s := newSession([]string{server}, i.access)
 	s.answerLimit = 0 // no limit on the size of a response
 	if err := s.connect(DefaultSession, nil); err != nil {
@@ -53,5 +66,6 @@ func (i *Inspector) Open(ctx context.Context, server string) (*Session, error) {
 		_ = s.Close()
 		return nil, err
 	}
-	return s, nil
+	s.hosts.failsQueued.Store(true)
+	return newReadSession(s, server, i.gate), nil
 }

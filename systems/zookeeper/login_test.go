@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -92,7 +93,7 @@ func TestAServerThatOffersSASL(t *testing.T) {
 	if err := accesstest.Use(t, as("bob", "only for digest"), PathGet); err != nil {
 		t.Fatal(err)
 	}
-	servers, err := as("alice", "secret").Inspect(t.Context())
+	servers, err := as("alice", "secret").Inspect(t.Context(), inflight.New())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +106,7 @@ func TestAServerThatOffersSASL(t *testing.T) {
 		"/sasl":   {{Perms: zk.PermAll, Scheme: "sasl", ID: "alice"}},
 		"/digest": zk.DigestACL(zk.PermAll, "alice", "secret"),
 	} {
-		if _, err := s.Create(path, nil, 0, acl); err != nil {
+		if _, err := s.session.Create(path, nil, 0, acl); err != nil {
 			t.Fatal(err)
 		}
 		if _, _, err := s.Get(path); err != nil {

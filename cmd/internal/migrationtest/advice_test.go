@@ -98,7 +98,7 @@ func TestAdviceAboutLoginsWorksWhenItIsFollowed(t *testing.T) {
 		"write into a new file for --controller-config:\n    security.protocol=SSL\n    ssl.truststore.location=", "ssl.keystore.location=")
 	advised := merged(properties{"security.protocol": "SSL"}, trustStore, keyStore)
 	flags = with(controllers, "--controller-config="+c.writeFile(filepath.Join(c.dir, "controller.properties"), advised.String()))
-	watchOnce(t, pass, flags...).expectRemedy(t, "Grant the controllers' login the ACL Describe on the cluster")
+	watchOnce(t, pass, flags...).expectText(t, "the controllers' login lacks the ACL Describe on the cluster")
 	c.createACLs(allow("CN=watcher", kadm.OpDescribe).Clusters())
 	expectCleanPass(t, flags...)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Each test of this file breaks a cluster with KRaft, applies the remedy that the watch prints, and sees the watch pass.
+// Each test of this file breaks a cluster with KRaft, sees the watch name the defect, repairs it, and sees the watch pass.
 
 // viaBroker1 returns the flags of a watch that is told of no other broker.
 func (c *cluster) viaBroker1(more ...string) []string {
@@ -49,21 +49,13 @@ func TestBrokenLinks(t *testing.T) {
 		watchOnce(t, undecided, c.viaBroker1()...).expectText(t, "broker 3 was not asked")
 
 		// No other broker names broker 3 once its replicas are gone.
-		c.await("the replicas to leave broker 3", func(ctx context.Context) error {
-			topics, err := c.admin.ListTopics(ctx)
-			topics.EachPartition(func(p kadm.PartitionDetail) {
-				if slices.Contains(p.Replicas, 3) {
-					err = errors.Join(err, errors.New("it still has one"), c.tryReassign(ctx, p.Topic, p.Partition, []int32{1, 2}))
-				}
-			})
-			return err
-		})
+		c.moveReplicasOffBroker3()
 		c.produce(c.broker(3), "contested", kgo.LeaderAck(), 1)
 		c.bothWays(func(flags ...string) {
 			r := watchOnce(t, fail, append(flags, shortDelay)...)
 			r.expectDifference(t, deposed)
 			r.expectNoDivergence(t)
-			r.expectRemedy(t, "Check that the broker that differs reaches the controller")
+			r.expectNoSafeRemedy(t)
 		})
 		heal()
 		c.awaitFullISRs()
@@ -74,7 +66,7 @@ func TestBrokenLinks(t *testing.T) {
 		c.bothWays(func(flags ...string) {
 			r := watchOnce(t, pass, flags...)
 			r.expectReservations(t, "registration")
-			r.expectRemedy(t, "kafka-cluster.sh unregister")
+			r.expectText(t, "kafka-cluster.sh unregister --bootstrap-server "+c.broker(1).address+" --id 3")
 		})
 		c.runTool(clusterTool, "unregister", "--bootstrap-server", c.broker(1).address, "--id", "3")
 		c.expectCleanPasses()
@@ -85,7 +77,7 @@ func TestBrokenLinks(t *testing.T) {
 		watchOnce(t, fail, c.viaBroker1("--all-metadata", shortDelay)...).expectHazards(t, "no-active-controller")
 		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
 		r.expectHazards(t, "log-not-followed")
-		r.expectRemedy(t, "Check that the brokers reach the active controller")
+		r.expectNoSafeRemedy(t)
 		heal()
 		c.awaitFullISRs()
 		c.expectCleanPasses()
@@ -97,7 +89,7 @@ func TestBrokenLinks(t *testing.T) {
 		c.awaitPartition(c.broker(1), "unreplicated", func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) == 1 })
 		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag())...)
 		r.expectDifference(t, difference{"short-isr", "unreplicated", "divergent", []string{"broker 3"}})
-		r.expectRemedy(t, "Check that the broker that is out of sync reaches the leader")
+		r.expectNoSafeRemedy(t)
 		heal()
 		c.expectCleanPasses()
 	})
@@ -131,13 +123,13 @@ func TestBrokenQuorum(t *testing.T) {
 		c.bothWays(func(flags ...string) {
 			r := watchOnce(t, pass, flags...)
 			r.expectText(t, fmt.Sprintf("PASS, but the quorum has no spare voter: controller %d has not fetched", followers[0].id))
-			r.expectRemedy(t, "Start or reconnect that controller")
+			r.expectNoSafeRemedy(t)
 		})
 		c.must("pause the other follower", followers[1].process.Pause())
 		c.bothWays(func(flags ...string) {
 			r := watchOnce(t, fail, append(flags, shortDelay)...)
 			r.expectHazards(t, "no-active-controller")
-			r.expectRemedy(t, "until a majority of the voters reach each other")
+			r.expectNoSafeRemedy(t)
 		})
 		c.must("resume the followers", errors.Join(followers[0].process.Resume(), followers[1].process.Resume()))
 		c.awaitQuorum()
@@ -160,7 +152,7 @@ func TestBrokenQuorum(t *testing.T) {
 		c.startController(spare.id)
 		r := watchOnce(t, fail, c.viaBroker1(c.controllersFlag(), shortDelay)...)
 		r.expectHazards(t, "several-active-controllers")
-		r.expectRemedy(t, "Stop each controller that leads without the brokers")
+		r.expectNoSafeRemedy(t)
 		c.stopController(spare.id)
 		expectCleanPass(t, c.viaBroker1(c.controllersFlag())...)
 	})
@@ -192,7 +184,7 @@ func TestBrokenDiskAndAReplacedVoter(t *testing.T) {
 			r := watchOnce(t, undecided, flags...)
 			r.expectReservations(t, "no-leader", "unchecked")
 			r.expectText(t, "UNDECIDED: "+partition, "had no leader for at least")
-			r.expectRemedy(t, "repair its disk and restart it")
+			r.expectNoSafeRemedy(t)
 		})
 		c.whileStopped(owner.id, func(*broker) {
 			c.must("repair the disk", errors.Join(os.Remove(secondDisk), os.Rename(secondDisk+".failed", secondDisk)))
@@ -245,10 +237,8 @@ func TestBrokenByAnOldMetadataLog(t *testing.T) {
 		if slices.ContainsFunc(r.Differences, func(d difference) bool { return !slices.Equal(d.Differing, []string{"broker 3"}) }) {
 			t.Error("a healthy broker is blamed")
 		}
-		r.expectRemedy(t, "move its folder __cluster_metadata-0 away")
-		if strings.Count(r.printed, "Usual remedy") != 1 {
-			t.Error("there is a second remedy")
-		}
+		r.expectText(t, "has kept other records")
+		r.expectNoSafeRemedy(t)
 	})
 	c.whileStopped(3, c.removeFiles("__cluster_metadata-0"))
 	c.expectCleanPasses()
@@ -267,7 +257,7 @@ func TestBrokenByAReplacedBrokerThatStillRuns(t *testing.T) {
 	flags := []string{c.addrFlag(), c.firstControllerFlag()}
 	r := watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectHazards(t, "duplicate-broker")
-	r.expectRemedy(t, "Stop the process that the other brokers do not list")
+	r.expectNoSafeRemedy(t)
 	c.kill(old.node)
 	expectCleanPass(t, flags...)
 }

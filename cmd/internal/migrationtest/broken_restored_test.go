@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -35,13 +34,6 @@ func (c *cluster) restoreZooKeeper(name string) {
 	c.startZooKeeper()
 }
 
-func (r result) expectNothingToDelete(t *testing.T) {
-	t.Helper()
-	if strings.Contains(r.printed, "folder") {
-		t.Error("the result gives advice about a folder")
-	}
-}
-
 func TestBrokenByARestoredZooKeeper(t *testing.T) {
 	c := start(t, options{})
 	flags := []string{c.addrFlag(), c.zooKeeperFlag()}
@@ -56,8 +48,7 @@ func TestBrokenByARestoredZooKeeper(t *testing.T) {
 	c.restoreZooKeeper("old")
 	r := watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic invoices and the newest leader of orders-0")
-	r.expectRemedy(t, "restore ZooKeeper's newest data")
-	r.expectNothingToDelete(t)
+	r.expectNoSafeRemedy(t)
 	c.restoreZooKeeper("new")
 	c.awaitFullISRs()
 	expectCleanPass(t, flags...)
@@ -68,8 +59,7 @@ func TestBrokenByARestoredZooKeeper(t *testing.T) {
 	c.startBroker(1)
 	r = watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic invoices")
-	r.expectRemedy(t, "stop all brokers, write the missing topics with their ids and the newer leader epochs")
-	r.expectNothingToDelete(t)
+	r.expectNoSafeRemedy(t)
 	for _, b := range c.brokers {
 		c.kill(b.node)
 	}
@@ -101,7 +91,7 @@ func TestBrokenByARestoredMetadataLog(t *testing.T) {
 	c.startController(voter.id)
 	r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
 	r.expectCauses(t, "the metadata log has gone back")
-	r.expectRemedy(t, "restore their newest metadata log")
+	r.expectNoSafeRemedy(t)
 	c.killController(voter.id)
 	c.restoreData(voter.node, "new")
 	c.startController(voter.id)
@@ -129,7 +119,7 @@ func TestBrokenByAnAddressThatLeadsElsewhere(t *testing.T) {
 	for _, flags := range [][]string{c.viaBroker1(), c.viaBroker1(c.firstControllerFlag(), shortDelay)} {
 		r := watchOnce(t, fail, flags...)
 		r.expectCauses(t, "the address of broker 2 leads to broker 1")
-		r.expectRemedy(t, "Correct the DNS record, Service or proxy")
+		r.expectNoSafeRemedy(t)
 		if len(r.Differences) > 0 {
 			t.Errorf("a healthy broker is blamed: %+v", r.Differences)
 		}
@@ -145,7 +135,7 @@ func TestBrokenByAnAddressThatLeadsElsewhere(t *testing.T) {
 		c.awaitPartition(c.broker(1), "unreplicated", func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) == 1 })
 		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag())...)
 		r.expectCauses(t, "broker 2 and broker 3 copy no records from their leader, broker 1")
-		r.expectRemedy(t, "Check that the other brokers reach broker 1")
+		r.expectNoSafeRemedy(t)
 		heal()
 		c.awaitFullISRs()
 		c.expectCleanPasses()

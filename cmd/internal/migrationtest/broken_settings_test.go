@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Each test of this file makes brokers differ in what they know besides topics, applies the remedy, and sees the watch pass.
+// Each test of this file makes brokers differ in what they know besides topics, repairs that, and sees the watch pass.
 
 const (
 	offsetsTopic      = "__consumer_offsets"
@@ -91,8 +91,8 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 			r.expectDifference(t, difference{"broker-config", "", "divergent", []string{"broker 2"}})
 			r.expectDifference(t, difference{"coordinator", offsetsTopic, "divergent", []string{"broker 1", "broker 3"}})
 			r.expectCauses(t, "broker 2 runs with 1 as the config num.replica.fetchers", "split brain")
-			r.expectRemedy(t, "write it into server.properties too")
-			r.expectRemedy(t, "Then restart broker 1 and broker 3")
+			r.expectText(t, "KAFKA-14418", "KAFKA-20890")
+			r.expectNoSafeRemedy(t)
 		})
 		for _, b := range c.brokers {
 			b.overrides["num.replica.fetchers"] = "4"
@@ -108,7 +108,7 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 			r := watchOnce(t, fail, append(flags, shortDelay)...)
 			r.expectDifference(t, difference{"coordinator", transactionsTopic, "divergent", []string{"broker 1", "broker 2"}})
 			r.expectCauses(t, "transaction")
-			r.expectRemedy(t, "Then restart broker 1 and broker 2")
+			r.expectNoSafeRemedy(t)
 		})
 		c.restartBroker(1)
 		c.restartBroker(2)
@@ -120,7 +120,7 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 		c.awaitQuotasOnAllBrokers(2)
 		r := watchOnce(t, pass, c.viaBroker1("--all-metadata")...)
 		r.expectReservations(t, "unchecked")
-		r.expectRemedy(t, "Raise this client's quota")
+		r.expectText(t, "a quota throttles this client")
 		c.setQuota(allClients, consumerByteRate, 1<<20)
 		c.expectCleanPasses()
 	})
@@ -158,7 +158,7 @@ func TestBrokenByAnInheritedTopicConfig(t *testing.T) {
 	c.bothWays(func(flags ...string) {
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, difference{"topic-config", "reused", "divergent", []string{"broker 2"}})
-		r.expectRemedy(t, "To remove one that the store lacks, set it first")
+		r.expectNoSafeRemedy(t)
 	})
 	for _, change := range []kadm.AlterConfig{{Name: name, Value: new("99999999")}, {Op: kadm.DeleteConfig, Name: name}} {
 		c.must("change the config", configError(c.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{change}, "reused")))
@@ -178,7 +178,7 @@ func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
 	r := watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectDifference(t, difference{"acl", "", "divergent", allBrokers})
 	r.expectDifference(t, difference{"broker-config", "", "divergent", allBrokers})
-	r.expectRemedy(t, "instead restart broker 1, broker 2 and broker 3")
+	r.expectNoSafeRemedy(t)
 	c.restartBroker(1)
 	watchOnce(t, fail, c.addrFlag(), "--all-metadata", shortDelay).expectText(t, "Allow User:alice Read")
 	c.restartBroker(2)

@@ -18,7 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// Each test of this file breaks a cluster with ZooKeeper, applies the remedy that the watch prints, and sees the watch pass.
+// Each test of this file breaks a cluster with ZooKeeper, sees the watch name the defect, repairs it, and sees the watch pass.
 
 // whileStopped stops a broker, changes its files, and starts it again.
 func (c *cluster) whileStopped(id int32, change func(*broker)) {
@@ -70,7 +70,7 @@ func TestBrokenTopicIDs(t *testing.T) {
 		c.whileStopped(3, func(*broker) {})
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, mismatch)
-		r.expectRemedy(t, "move partition.metadata")
+		r.expectNoSafeRemedy(t)
 		for _, b := range c.brokers {
 			c.whileStopped(b.id, c.removeFiles("orders-*/partition.metadata"))
 		}
@@ -83,7 +83,7 @@ func TestBrokenTopicIDs(t *testing.T) {
 		})
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, difference{"replica-topic-id", "events", "divergent", []string{"broker 3"}})
-		r.expectRemedy(t, "move those whole folders")
+		r.expectNoSafeRemedy(t)
 		c.whileStopped(3, c.removeFiles("events-*"))
 		expectCleanPass(t, flags...)
 	})
@@ -99,12 +99,12 @@ func TestBrokenZnodes(t *testing.T) {
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, difference{"replicas", "edited", "divergent", allBrokers})
 		r.expectDifference(t, difference{"isr", "edited", "divergent", allBrokers})
-		r.expectRemedy(t, "restart the active controller")
+		r.expectNoSafeRemedy(t)
 		c.restartBroker(c.zooKeeperController())
 
 		r = watchOnce(t, pass, flags...)
 		r.expectText(t, "PASS, but broker 3 has kept a log of edited-0")
-		r.expectRemedy(t, "move the folder of the partition")
+		r.expectNoSafeRemedy(t)
 		c.whileStopped(3, c.removeFiles("edited-0"))
 		expectCleanPass(t, flags...)
 	})
@@ -117,7 +117,7 @@ func TestBrokenZnodes(t *testing.T) {
 		c.createZnode("/brokers/ids/8", string(registration))
 		r := watchOnce(t, undecided, flags...)
 		r.expectReservations(t, "registration")
-		r.expectRemedy(t, "znode in /brokers/ids, and delete it")
+		r.expectNoSafeRemedy(t)
 		c.must("delete the registration", c.zooKeeper.Delete("/brokers/ids/8", anyVersion))
 		c.awaitUnlisted(8)
 		expectCleanPass(t, flags...)
@@ -128,7 +128,7 @@ func TestBrokenZnodes(t *testing.T) {
 		c.must("replace /controller", err)
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectHazards(t, "no-active-controller")
-		r.expectRemedy(t, "Delete the znode /controller")
+		r.expectNoSafeRemedy(t)
 		c.must("delete /controller", c.zooKeeper.Delete("/controller", anyVersion))
 		expectCleanPass(t, flags...)
 	})
@@ -142,7 +142,7 @@ func TestBrokenZnodes(t *testing.T) {
 		r := watchOnce(t, undecided, flags...)
 		r.expectReservations(t, "reassignment", "deletion")
 		r.expectText(t, "broker 9 was not asked", "and waits for broker 9")
-		r.expectRemedy(t, "start an empty one with its id")
+		r.expectNoSafeRemedy(t)
 		empty := c.newBroker(9, c.unusedAddress(), c.unusedAddress())
 		c.launchBroker(empty)
 		c.awaitBroker(empty)
@@ -178,7 +178,7 @@ func TestBrokenRoles(t *testing.T) {
 		c.must("apply LeaderAndIsr", kerr.ErrorForCode(response.ErrorCode))
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, difference{"acting-leader", "contested", "divergent", []string{"broker 2"}})
-		r.expectRemedy(t, "Restart the broker that has the wrong role")
+		r.expectNoSafeRemedy(t)
 		c.restartBroker(2)
 		expectCleanPass(t, flags...)
 	})
@@ -196,7 +196,7 @@ func TestBrokenRoles(t *testing.T) {
 		c.must("apply UpdateMetadata", kerr.ErrorForCode(response.ErrorCode))
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectHazards(t, "several-active-controllers")
-		r.expectRemedy(t, "restart it")
+		r.expectNoSafeRemedy(t)
 		c.restartBroker(claimant.id)
 		expectCleanPass(t, flags...)
 	})

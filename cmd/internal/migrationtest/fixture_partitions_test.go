@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -74,4 +75,18 @@ func (c *cluster) inFolders(b *broker, pattern string) []string {
 		c.t.Fatalf("%s has no %s: %v", b.name, pattern, err)
 	}
 	return paths
+}
+
+// moveReplicasOffBroker3 assigns each of its partitions to the other two brokers.
+func (c *cluster) moveReplicasOffBroker3() {
+	c.t.Helper()
+	c.await("the replicas to leave broker 3", func(ctx context.Context) error {
+		topics, err := c.admin.ListTopicsWithInternal(ctx)
+		topics.EachPartition(func(p kadm.PartitionDetail) {
+			if slices.Contains(p.Replicas, 3) {
+				err = errors.Join(err, errors.New("it still has one"), c.tryReassign(ctx, p.Topic, p.Partition, []int32{1, 2}))
+			}
+		})
+		return err
+	})
 }

@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // The exit codes of the program.
@@ -127,12 +130,21 @@ func (r result) expectCauses(t *testing.T, want ...string) {
 	}
 }
 
-// expectRemedy checks that the result advises what the test does next.
-func (r result) expectRemedy(t *testing.T, advice string) {
+// remedies returns the printed remedies, each once.
+func (r result) remedies() (texts []string) {
+	for line := range strings.Lines(r.printed) {
+		if text, isRemedy := strings.CutPrefix(strings.TrimSpace(line), "Remedy: "); isRemedy {
+			texts = xslices.AppendNew(texts, text)
+		}
+	}
+	return texts
+}
+
+// expectNoSafeRemedy checks that the result advises nothing, and says so.
+func (r result) expectNoSafeRemedy(t *testing.T) {
 	t.Helper()
-	_, remedies, _ := strings.Cut(strings.Join(strings.Fields(r.printed), " "), "Usual remedy:")
-	if !strings.Contains(remedies, advice) {
-		t.Errorf("no remedy says %q", advice)
+	if got := r.remedies(); !slices.Equal(got, []string{kafkameta.NoSafeRemedy}) {
+		t.Errorf("the remedies are %q", got)
 	}
 }
 

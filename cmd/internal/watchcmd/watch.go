@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +17,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -72,7 +75,7 @@ supports Kafka 2.1 to 4.x.
 
 ` + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
-			cli.ExitViolated:  "the copies disagree, a broker acts against them, there is not exactly one controller, or a migration is unsafe",
+			cli.ExitViolated:  "the copies disagree, a broker acts against them or hangs, there is not exactly one controller, or a migration is unsafe",
 			cli.ExitUndecided: "undecided", cli.ExitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
 		}),
 		Example: `  stalemate watch kafka --addr broker1:9092 --all-metadata
@@ -102,7 +105,7 @@ supports Kafka 2.1 to 4.x.
 	fs.StringVar(&f.commandConfig, "command-config", "", "`file` with the client's settings, as for Kafka's own tools")
 	fs.StringArrayVarP(&f.properties, "property", "X", nil, "client setting as `key=value`, as for kcat; repeatable")
 	fs.DurationVar(&f.options.Interval, "interval", time.Second, "time between two requests to a broker")
-	fs.DurationVar(&f.options.PageAfter, "page-after", 45*time.Second, "how long a broker or another copy may be behind before an alarm is raised")
+	fs.DurationVar(&f.options.PageAfter, "page-after", defaultPageAfter, "how long a broker or another copy may be behind or hang before an alarm is raised")
 	fs.StringVar(&f.topics, "topics", "", "watch only the topics that match this `regexp`")
 	cli.SetFlagGroup(fs, systems.GroupConnection, "addr", "command-config", "property")
 	cli.SetFlagGroup(fs, cli.GroupWatch, "interval", "page-after", "topics")
@@ -125,6 +128,7 @@ type kafkaWatcher struct {
 	evidence *experiment.KafkaEvidence
 	story    watch.Story
 	alarms   watch.Alarms
+	hangs    hangAlarms
 	rounds   int
 	last     *watch.State
 	// copies compares all metadata beside the rounds. It is nil unless a flag asks for that.
@@ -136,6 +140,7 @@ func (f *watchFlags) watch(c *cobra.Command) (err error) {
 	if f.store != "" {
 		f.options.Heard = func(r watch.Round) { w.evidence.Heard(r) }
 	}
+	f.options.Gate = inflight.New()
 	comparison, err := f.check(c)
 	if err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)
@@ -147,8 +152,22 @@ func (f *watchFlags) watch(c *cobra.Command) (err error) {
 		w.copies = newCopyWatch(*comparison, w.brokers)
 		f.patient = true
 	}
+	w.hangs = hangAlarms{
+		gate: f.options.Gate, pageAfter: f.options.PageAfter, system: "kafka", cluster: w.brokers.Cluster, nameOf: w.nameOfNode,
+		metricsWriter: func(to io.Writer) *prometheus.Writer {
+			return prometheus.NewWriter(to, "stalemate_kafka_", "cluster", w.hangs.cluster)
+		},
+	}
 	w.evidence = experiment.NewKafkaEvidence(f.store, w.brokers, f.options.PageAfter)
 	return f.watchWith(c, w)
+}
+
+// nameOfNode returns the name of a broker, and the address of any other node.
+func (w *kafkaWatcher) nameOfNode(address string) string {
+	if id, isBroker := w.brokers.BrokerAt(address); isBroker {
+		return fmt.Sprint("broker ", id)
+	}
+	return address
 }
 
 func (w *kafkaWatcher) run(ctx context.Context, next func(step) bool) {
@@ -180,6 +199,7 @@ func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 	if w.copies != nil {
 		w.copies.addToStep(&now, s.At)
 	}
+	w.hangs.addToStep(&now)
 	return now
 }
 
@@ -221,10 +241,12 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 	} else {
 		v.notChecked = append(v.notChecked, "the rest of what the brokers know, what they do, and their controller (--all-metadata)")
 	}
-	v.setCauses(addFindings(compared.Causes, findings))
+	hung, mayHang := w.hangs.verdict()
+	v.undecided = slices.Concat(mayHang, v.undecided)
+	v.setCauses(slices.Concat(v.addHangs(hung), addFindings(compared.Causes, findings)))
 	// A failure does not print what is undecided.
 	if len(v.violations) > 0 {
-		v.notChecked = append(compared.Gaps, v.notChecked...)
+		v.notChecked = slices.Concat(mayHang, compared.Gaps, v.notChecked)
 	}
 	if w.flags.copies.isPasswordRefused.Load() {
 		v.notChecked = append(v.notChecked, "znodes that need a login with SASL, because ZooKeeper has refused the password of --user")
@@ -275,7 +297,8 @@ func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error
 	if err := f.validateReportFlags(c); err != nil {
 		return nil, err
 	}
-	return f.copies.options(c, f.options)
+	hasClientSettings := f.commandConfig != "" || len(f.properties) > 0
+	return f.copies.options(c, f.options, hasClientSettings)
 }
 
 // screen returns the text for a terminal.

@@ -14,6 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
+	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -43,7 +45,7 @@ func newWatchOf(x *experiment.Experiment) *cobra.Command {
 	x.Rate = watchedRate
 	var compare *dataComparison
 	moreHelp := ""
-	violated := "a promise was broken, a write was lost, a node is stuck"
+	violated := "a promise was broken, a write was lost, a node is stuck or hangs"
 	if ensemble, ok := x.System.(*zookeeper.System); ok {
 		compare = &dataComparison{system: ensemble}
 		moreHelp = dataComparisonHelp
@@ -56,8 +58,9 @@ func newWatchOf(x *experiment.Experiment) *cobra.Command {
 every node and read path. A node that does not answer yet is watched once it does.
 
 An alarm is raised if a read breaks the promise of its path, if acknowledged
-writes are lost, or if a node is 45 s behind. Shorter lag on a path that allows
-it is shown, but is no alarm.
+writes are lost, if a node is 45 s behind, or if it leaves a request unanswered for
+45 s while it answers others. Shorter lag on a path that allows it is shown, but
+is no alarm.
 
 ` + moreHelp + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds: "every promise was kept", cli.ExitViolated: violated,
@@ -123,6 +126,7 @@ type storeWatcher struct {
 	// key is that of the keyProbe, or nil.
 	key          *experiment.Canary
 	comparesData bool
+	hangs        hangAlarms
 }
 
 // watchStore watches a system with registers. compare is nil unless that is ZooKeeper.
@@ -134,16 +138,23 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 		}
 		f.patient = compare.subtree != ""
 	}
+	gate := inflight.New()
 	if compare == nil || compare.subtree == "" {
 		var err error
-		w.key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Allow: cli.AllowancesOf(c), Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
+		w.key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Allow: cli.AllowancesOf(c), Store: f.store, Gate: gate}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
 		if err != nil {
 			return cli.ExitWith(cli.FailureCode(err), err)
 		}
 		w.probes = append(w.probes, keyProbe{w.key})
 	}
+	w.hangs = hangAlarms{
+		gate: gate, pageAfter: defaultPageAfter, system: w.system, nameOf: func(node string) string { return node },
+		metricsWriter: func(to io.Writer) *prometheus.Writer {
+			return prometheus.NewWriter(to, "stalemate_canary_", "system", w.system)
+		},
+	}
 	if compare != nil {
-		data, err := compare.open(c.Context())
+		data, err := compare.open(c.Context(), gate)
 		if err != nil {
 			w.close(c)
 			return cli.ExitWith(cli.FailureCode(err), err)
@@ -163,6 +174,9 @@ func (w *storeWatcher) verdict() (all watchVerdict) {
 			all.holds = append(all.holds, text)
 		}
 	}
+	hung, mayHang := w.hangs.verdict()
+	all.violations = append(all.violations, hung...)
+	all.undecided = append(all.undecided, mayHang...)
 	if !w.comparesData {
 		all.notChecked = append(all.notChecked, "whether the nodes hold the same data in other keys")
 	}
@@ -171,6 +185,7 @@ func (w *storeWatcher) verdict() (all watchVerdict) {
 
 // close also removes the key.
 func (w *storeWatcher) close(c *cobra.Command) {
+	w.hangs.gate.Close()
 	if w.key == nil {
 		return
 	}
@@ -196,7 +211,9 @@ func (w *storeWatcher) run(ctx context.Context, next func(step) bool) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			if next(stepOf(ctx, w.system, w.probes)) {
+			now := stepOf(ctx, w.system, w.probes)
+			w.hangs.addToStep(&now)
+			if next(now) {
 				close(stop)
 				return
 			}

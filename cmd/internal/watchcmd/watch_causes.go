@@ -4,11 +4,26 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 )
 
-const remedyForMisrouted = "Correct the DNS record, Service or proxy behind that address, or the broker's advertised.listeners. Both brokers may be healthy."
+const (
+	misroutedExplanation = "Both brokers may be healthy. A DNS record, a Service, a proxy or advertised.listeners is wrong."
+	hangExplanation      = "That request occupies one of the node's handlers, and a thread dump shows what it waits for. " +
+		"This watch sends no further one, but each new watch would block one more handler."
+)
+
+// addHangs adds a hazard for each hang, and returns their causes.
+func (v *watchVerdict) addHangs(texts []string) (causes []kafkameta.Cause) {
+	for _, text := range texts {
+		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(kafkacompare.HungNode), Text: text, Remedy: kafkameta.NoSafeRemedy})
+		causes = append(causes, kafkameta.Cause{Text: text, Explanation: hangExplanation, Remedy: kafkameta.NoSafeRemedy})
+	}
+	return causes
+}
 
 // addFindings adds the findings of the rounds to the causes that the comparison has found. The rounds often see the same defect.
 func addFindings(compared []kafkameta.Cause, findings []watch.Finding) []kafkameta.Cause {
@@ -27,12 +42,12 @@ func addFindings(compared []kafkameta.Cause, findings []watch.Finding) []kafkame
 		}
 		switch {
 		case f.Kind == watch.Misrouted:
-			causes = append(causes, kafkameta.Cause{Text: f.String(), Remedy: remedyForMisrouted})
+			causes = append(causes, kafkameta.Cause{Text: f.String(), Explanation: misroutedExplanation, Remedy: kafkameta.NoSafeRemedy})
 		case position >= 0:
 			causes[position].Effects = append(slices.Clone(causes[position].Effects), f.String())
 		default:
 			causeOfBroker[f.Broker] = len(causes)
-			causes = append(causes, kafkameta.Cause{Text: f.String()})
+			causes = append(causes, kafkameta.Cause{Text: f.String(), Remedy: kafkameta.NoSafeRemedy})
 		}
 	}
 	return causes

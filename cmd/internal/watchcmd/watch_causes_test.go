@@ -10,7 +10,7 @@ import (
 )
 
 func TestEachDefectHasOneHeadline(t *testing.T) {
-	noController := kafkameta.Causes([]kafkameta.Hazard{{Text: "there is no controller", Remedy: "Start one.", ExplainsDifferences: true}}, nil)
+	noController := kafkameta.Causes([]kafkameta.Hazard{{Text: "there is no controller", ExplainsDifferences: true}}, nil)
 	behind := watch.Finding{Kind: watch.Behind, Broker: 2, Count: 1}
 	deposed := watch.Finding{Kind: watch.DeposedServes, Broker: 2, Count: 1}
 	otherBehind := watch.Finding{Kind: watch.Behind, Broker: 3, Count: 1}
@@ -20,10 +20,10 @@ func TestEachDefectHasOneHeadline(t *testing.T) {
 		findings []watch.Finding
 		want     string
 	}{
-		{nil, []watch.Finding{deposed, behind}, "FAIL, Effect"},
-		{nil, []watch.Finding{deposed, behind, otherBehind}, "FAIL, Effect, FAIL"},
-		{noController, []watch.Finding{deposed, otherBehind}, "FAIL, Effect, Effect, Usual remedy"},
-		{noController, []watch.Finding{misrouted}, "FAIL, Usual remedy, FAIL, Usual remedy"},
+		{nil, []watch.Finding{deposed, behind}, "FAIL, Effect, Remedy"},
+		{nil, []watch.Finding{deposed, behind, otherBehind}, "FAIL, Effect, Remedy, FAIL, Remedy"},
+		{noController, []watch.Finding{deposed, otherBehind}, "FAIL, Effect, Effect, Remedy"},
+		{noController, []watch.Finding{misrouted}, "FAIL, Remedy, FAIL, Note, Remedy"},
 	} {
 		var v watchVerdict
 		v.setCauses(addFindings(test.compared, test.findings))
@@ -37,7 +37,7 @@ func TestEachDefectHasOneHeadline(t *testing.T) {
 func TestAPassWithReservationsHasOneHeadline(t *testing.T) {
 	v := watchVerdict{holds: []string{"they agree"}}
 	v.details.Reservations = []reports.WatchReservation{{Text: "a voter is gone", Remedy: "Start it."}, {Text: "a log is stray"}}
-	if got := labelsOf(v.result()); got != "PASS, but, Usual remedy, Also, Also" {
+	if got := labelsOf(v.result()); got != "PASS, but, Remedy, Also, Also" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -48,4 +48,11 @@ func labelsOf(result *reports.WatchResult) string {
 		labels = append(labels, headline.Label)
 	}
 	return strings.Join(labels, ", ")
+}
+
+func TestStoredAdviceIsNotPrintedAgain(t *testing.T) {
+	causes := kafkameta.Causes([]kafkameta.Hazard{{Text: "there is no controller", Remedy: "Delete the znode."}}, nil)
+	if causes[0].Remedy != kafkameta.NoSafeRemedy {
+		t.Errorf("got %q", causes[0].Remedy)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -127,10 +128,10 @@ func (v *watchVerdict) addComparison(compared kafkacompare.Verdict) {
 	v.details.Rollback = compared.Rollback
 	v.details.Differences = compared.Differences
 	for _, h := range compared.Hazards {
-		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: h.Remedy})
+		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: kafkameta.NoSafeRemedy})
 	}
 	for _, r := range compared.Reservations {
-		reservation := reports.WatchReservation{Kind: string(r.Kind), Text: r.Text, Remedy: r.Remedy}
+		reservation := reports.WatchReservation{Kind: string(r.Kind), Text: r.Text, Explanation: r.Explanation, Remedy: r.Remedy}
 		for _, item := range r.Items {
 			reservation.Items = append(reservation.Items, reports.StuckItem{Name: item.Name, Seconds: item.Age.Round(time.Second).Seconds()})
 		}

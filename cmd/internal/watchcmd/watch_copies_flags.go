@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
@@ -66,7 +67,7 @@ func (f *copyFlags) bind(c *cobra.Command) {
 
 // options validates the flags, and returns the options for the comparison, or nil if none was
 // requested. ClusterID is left for newCopyWatch to set.
-func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafkacompare.Options, error) {
+func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions, hasClientSettings bool) (*kafkacompare.Options, error) {
 	// Test whether the flags were given, not whether they have a value. An empty value is usually a
 	// variable that a script forgot to set. It must be an error, since a pass without that copy
 	// would mislead.
@@ -77,16 +78,17 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafk
 	}
 	o := &kafkacompare.Options{
 		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate, NamedAddresses: brokers.Bootstrap,
+		HasClientSettings: hasClientSettings,
 		ConnectBroker: func(address string) kafkacompare.Connection {
-			return kafka.NewReadConnection(address, brokers.Access, metadataRequestTimeout)
+			return kafka.NewReadConnection(brokers.Gate, address, brokers.Access, metadataRequestTimeout)
 		},
 	}
 	var err error
 	if hasZooKeeper {
-		err = f.addZooKeeper(o)
+		err = f.addZooKeeper(o, brokers.Gate)
 	}
 	if err == nil && hasControllers {
-		err = f.addControllers(o, brokers.Access)
+		err = f.addControllers(o, brokers.Gate, brokers.Access)
 	}
 	return o, err
 }
@@ -110,7 +112,7 @@ func parseAddresses(flag string, texts []string) (addresses []string, err error)
 
 // addZooKeeper parses --zookeeper, which has the syntax of Kafka's zookeeper.connect, and sets up
 // the connection in o.
-func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
+func (f *copyFlags) addZooKeeper(o *kafkacompare.Options, gate *inflight.Gate) (err error) {
 	if !(f.znodeRate >= 1) { // also refuses NaN
 		return errors.New("--compare-rate must be at least 1")
 	}
@@ -126,12 +128,12 @@ func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
 	if err != nil {
 		return err
 	}
-	o.ConnectZooKeeper = kafkacompare.ConnectTo(f.inspectZooKeeper)
+	o.ConnectZooKeeper = kafkacompare.ConnectTo(func(ctx context.Context) (*zookeeper.Inspector, error) { return f.inspectZooKeeper(ctx, gate) })
 	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
 }
 
-func (f *copyFlags) inspectZooKeeper(ctx context.Context) (*zookeeper.Inspector, error) {
-	inspector, err := f.zooKeeper.Inspect(ctx)
+func (f *copyFlags) inspectZooKeeper(ctx context.Context, gate *inflight.Gate) (*zookeeper.Inspector, error) {
+	inspector, err := f.zooKeeper.Inspect(ctx, gate)
 	if err == nil {
 		f.isPasswordRefused.Store(inspector.RefusesPassword())
 	} else if ctx.Err() != nil { // a port for TLS waits for a handshake, and never answers
@@ -142,7 +144,7 @@ func (f *copyFlags) inspectZooKeeper(ctx context.Context) (*zookeeper.Inspector,
 
 // addControllers parses --controllers, and sets up the connections in o. They use the brokers'
 // login, access, unless --controller-config is given.
-func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access) (err error) {
+func (f *copyFlags) addControllers(o *kafkacompare.Options, gate *inflight.Gate, access *kafka.Access) (err error) {
 	addresses := slices.Clone(f.controllers)
 	for i, voter := range addresses {
 		addresses[i] = voter[strings.IndexByte(voter, '@')+1:] // controller.quorum.voters has ID@host:port
@@ -159,7 +161,7 @@ func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access
 	}
 	access = access.ForControllers(f.controllerConfig != "")
 	o.ConnectController = func(address string) kafkacompare.Connection {
-		return kafka.NewReadConnection(address, access, metadataRequestTimeout)
+		return kafka.NewReadConnection(gate, address, access, metadataRequestTimeout)
 	}
 	return nil
 }

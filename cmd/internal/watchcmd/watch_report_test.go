@@ -42,7 +42,7 @@ func TestEveryReportOfAWatchHasTheTableAndKeepsTextAsText(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{"html", "junit", "markdown"} {
 		report := string(writeWatchReport(t, format, verdictWithQuota()))
-		for _, want := range []string{"FAIL", "1048576", "metadata log", "Usual remedy", "a rollback now would bring back the quota", "the records"} {
+		for _, want := range []string{"FAIL", "1048576", "metadata log", "a rollback now would bring back the quota", "the records"} {
 			if !strings.Contains(report, want) {
 				t.Errorf("%s lacks %q:\n%s", format, want, report)
 			}
@@ -102,7 +102,7 @@ func TestEveryReportOfAWatchHasItsReservations(t *testing.T) {
 	for _, format := range []string{"html", "junit", "markdown"} {
 		report := string(writeWatchReport(t, format, pass))
 		but := strings.Index(report, "PASS, but")
-		if but < 0 || but > strings.Index(report, "all agree") || !strings.Contains(report, "Usual remedy: Start it.") {
+		if but < 0 || but > strings.Index(report, "all agree") || !strings.Contains(report, "Remedy: Start it.") {
 			t.Errorf("%s does not begin with the reservation:\n%s", format, report)
 		}
 		report = string(writeWatchReport(t, format, failure))

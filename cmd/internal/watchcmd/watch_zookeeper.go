@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/zkcompare"
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -64,8 +65,8 @@ func (f *dataComparison) validate(c *cobra.Command) error {
 
 // open connects to the servers, and returns the comparison. The subtree is relative to the root
 // path (chroot) of the connection.
-func (f *dataComparison) open(ctx context.Context) (*zkcompare.Watch, error) {
-	servers, err := f.system.Inspect(ctx)
+func (f *dataComparison) open(ctx context.Context, gate *inflight.Gate) (*zkcompare.Watch, error) {
+	servers, err := f.system.Inspect(ctx, gate)
 	if err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func TestWhatElseBrokersKnow(t *testing.T) {
 				v := c.watchFor(50, c.tick)
 				got := strings.Join(v.Holds, "; ")
 				if len(v.Causes) > 0 || v.Open != nil || v.Reservations != nil {
-					got = strings.Join(slices.Concat(v.Wrong, v.Open, kafkameta.Remedies(v.Differences)), "; ")
+					got = strings.Join(slices.Concat(v.Wrong, v.Open, kafkameta.Explanations(v.Differences)), "; ")
 				}
 				for _, d := range v.Differences {
 					got += d.Values()
@@ -93,7 +93,7 @@ func TestWhatElseBrokersKnow(t *testing.T) {
 	}
 }
 
-func TestTheBrokerWithTheOldPartitionCountIsToBeRestarted(t *testing.T) {
+func TestTheBrokerWithTheOldPartitionCountIsNamed(t *testing.T) {
 	for _, stale := range [][]string{nil, {"b1:9092"}, {"b2:9092"}, {"b1:9092", "b2:9092"}} {
 		inBubble(t, strings.Join(stale, ","), func(t *testing.T) {
 			c := newFakeCluster(t)
@@ -108,8 +108,8 @@ func TestTheBrokerWithTheOldPartitionCountIsToBeRestarted(t *testing.T) {
 				return
 			}
 			expectCauses(t, v, "split brain")
-			if want := "Then restart broker " + stale[0][1:2] + "."; !strings.HasSuffix(v.Causes[0].Remedy, want) {
-				t.Errorf("got %q, want %q", v.Causes[0].Remedy, want)
+			if cause := v.Causes[0]; !strings.Contains(cause.Text, "broker "+stale[0][1:2]) || cause.Remedy != kafkameta.NoSafeRemedy {
+				t.Errorf("got %+v", cause)
 			}
 		})
 	}

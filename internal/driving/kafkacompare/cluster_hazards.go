@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -44,18 +43,8 @@ func sortByDepth(hazards []Hazard) {
 	}
 }
 
-const (
-	remedyForNoQuorum = "Start or reconnect the controllers until a majority of the voters reach each other, and the brokers reach them. " +
-		"If they do, search their logs for RaftManager."
-	remedyForNoZooKeeperController = "Delete the znode /controller if it exists, so that the brokers elect a controller. " +
-		"If none is elected, read their controller.log."
-	remedyForSeveralLeaders = "Stop each controller that leads without the brokers; kafka-metadata-quorum.sh --bootstrap-server names the one " +
-		"that they follow. Controllers that were each formatted with --standalone never join."
-	remedyForDeposedController = "Check that the broker that wrongly claims the role reaches ZooKeeper and the controller. If it does, restart it."
-
-	// minMissedRecords is how many records the brokers must lack. An idle log may end with a few of Raft's own, which they do not count.
-	minMissedRecords = 10
-)
+// minMissedRecords is how many records the brokers must lack. An idle log may end with a few of Raft's own, which they do not count.
+const minMissedRecords = 10
 
 // hazardWatcher follows the clusterHazardKinds from pass to pass. An election or a restart may cause them for a moment.
 type hazardWatcher struct {
@@ -118,7 +107,8 @@ func (r *passData) findSeveralLeaders() *suspicion {
 	if len(claims) < 2 {
 		return nil
 	}
-	hazard := Hazard{Kind: SeveralActiveControllers, Text: "there is more than one active controller: " + english.List(claims), Remedy: remedyForSeveralLeaders}
+	hazard := Hazard{Kind: SeveralActiveControllers, Text: "there is more than one active controller: " + english.List(claims)}
+	hazard.Explanation = "Controllers that were each formatted with --standalone never join."
 	return &suspicion{Hazard: hazard, canTell: func(later *passData) bool { return !later.controllers.mayHideLeader() }}
 }
 
@@ -128,7 +118,7 @@ func (r *passData) showsQuorum() bool {
 }
 
 func (r *passData) findMissingQuorum() *suspicion {
-	found := &suspicion{Hazard: Hazard{Kind: NoActiveController, Remedy: remedyForNoQuorum}, canTell: (*passData).showsQuorum}
+	found := &suspicion{Hazard: Hazard{Kind: NoActiveController}, canTell: (*passData).showsQuorum}
 	if r.quorum != nil {
 		// Before Kafka 3.7, a leader does not resign when it loses its majority.
 		fetching, _ := r.quorum.countVoters()
@@ -157,12 +147,12 @@ func (r *passData) findUnfollowedLog() *suspicion {
 		return nil
 	}
 	text := fmt.Sprintf("no broker follows the metadata log: it has reached offset %d, and they stand at %d", committed-1, r.brokers.highestOffset()-1)
-	return &suspicion{Hazard: Hazard{Kind: LogNotFollowed, Text: text, Remedy: kafkameta.RemedyForAllBrokersBehindLog}, canTell: (*passData).showsQuorum}
+	return &suspicion{Hazard: Hazard{Kind: LogNotFollowed, Text: text}, canTell: (*passData).showsQuorum}
 }
 
 func (r *passData) findZooKeeperControllerHazard() *suspicion {
 	elected := r.zooKeeper.controller
-	found := &suspicion{Hazard: Hazard{Kind: NoActiveController, Remedy: remedyForNoZooKeeperController}}
+	found := &suspicion{Hazard: Hazard{Kind: NoActiveController}}
 	found.canTell = func(later *passData) bool {
 		return later.zooKeeperErr == nil && (later.zooKeeper == nil || !later.brokers.isUnread(later.zooKeeper.controller))
 	}
@@ -183,7 +173,7 @@ func (r *passData) findZooKeeperControllerHazard() *suspicion {
 	for _, broker := range r.brokers.sessions {
 		if claimant := broker.id; claimant != elected && broker.controller == claimant {
 			text := fmt.Sprintf("there is more than one active controller: broker %d claims that role, but /controller names broker %d", claimant, elected)
-			found.Hazard = Hazard{Kind: SeveralActiveControllers, Text: text, Remedy: remedyForDeposedController}
+			found.Hazard = Hazard{Kind: SeveralActiveControllers, Text: text}
 			found.canTell = func(later *passData) bool { return later.zooKeeperErr == nil && !later.brokers.isUnread(claimant) }
 			return found
 		}

@@ -20,14 +20,16 @@ type passCoverage struct {
 	hidden       []error
 	deniedTopics []string
 	// lacksListing means that a broker has failed to list all its logs. Only another full pass can make up for that.
-	lacksListing     bool
-	usesKRaft        bool
-	unsettledTopics  []string
-	lowVersions      []string
-	skippedAddresses bool
-	listener         string
-	otherListeners   []string
-	finishedAt       time.Time
+	lacksListing bool
+	// hasUnappliedSettings means that a broker uses another config or coordinator than it would after a restart.
+	hasUnappliedSettings bool
+	usesKRaft            bool
+	unsettledTopics      []string
+	lowVersions          []string
+	skippedAddresses     bool
+	listener             string
+	otherListeners       []string
+	finishedAt           time.Time
 }
 
 func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
@@ -39,6 +41,7 @@ func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
 	denied := slices.Sorted(maps.Keys(r.brokers.deniedTopics))
 	c.deniedTopics = denied
 	c.lacksListing = r.brokers.lacksListing()
+	c.hasUnappliedSettings = slices.ContainsFunc(r.brokers.copies, func(held *kafkameta.Copy) bool { return len(held.Unapplied) > 0 })
 	if len(denied) > 0 {
 		c.hidden = append(c.hidden, fmt.Errorf("this user may not describe %s, such as %s; grant the ACL Describe on all topics, or choose others with --topics",
 			english.Count(len(denied), "topic"), denied[0]))

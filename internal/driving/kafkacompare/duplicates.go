@@ -8,12 +8,12 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // A broker that is cut off is often replaced by a new one with the same id. No copy has the old address then, although the old
 // process may go on acting as a leader. This file finds such a process among the addresses that the user has named.
-
-const remedyForDuplicate = "Stop the process that the other brokers do not list. Until then, it may accept messages with acks=1 that no consumer sees."
 
 // duplicate is a second process that answers as a broker.
 type duplicate struct {
@@ -83,5 +83,5 @@ func (r *passData) findDuplicateHazard() *suspicion {
 	d := r.duplicates[i]
 	text := fmt.Sprintf("two processes act as broker %d, at %s and %s", d.id, d.otherAddress, d.address)
 	canTell := func(later *passData) bool { return len(later.duplicates) == 0 }
-	return &suspicion{Hazard: Hazard{Kind: DuplicateBroker, Text: text, Remedy: remedyForDuplicate}, canTell: canTell}
+	return &suspicion{Hazard: Hazard{Kind: DuplicateBroker, Text: text, Explanation: kafkameta.DeposedLeaderExplanation}, canTell: canTell}
 }

@@ -127,7 +127,7 @@ func (s *passStatus) describeUnknown(weight kafkameta.Weight, minAge time.Durati
 		if len(checks.fields) == 1 && checks.fields[wholeCopy] {
 			text = subject + " was not compared, because " + reason.Text
 		}
-		sentences = append(sentences, Reservation{Kind: Unchecked, Text: text, Remedy: reason.Remedy, subject: subject, reason: reason.Text})
+		sentences = append(sentences, Reservation{Kind: Unchecked, Text: text, subject: subject, reason: reason.Text})
 	}
 	slices.SortFunc(sentences, func(a, b Reservation) int { return cmp.Compare(a.Text, b.Text) })
 	return sentences

@@ -37,7 +37,6 @@ func findLeftover(z *zooKeeperState, phase Phase) *Hazard {
 		Kind: MigrationLeftover,
 		Text: fmt.Sprintf("/migration is left over from an earlier migration, with offset %d; "+
 			"a new KRaft controller would skip the copy, and overwrite ZooKeeper with its empty metadata", z.migrationOffset),
-		Remedy: "Before you try the migration again, stop all KRaft controllers, save a copy of the znode /migration, and delete it.",
 	}
 }
 
@@ -61,12 +60,7 @@ func findEpochAhead(z *zooKeeperState, newest partitionStamp, phase Phase) *Haza
 	if epoch <= allowed {
 		return nil
 	}
-	remedy := fmt.Sprintf("Set the znode /controller_epoch to a number above %d, and then delete /controller.", max(epoch, z.kraftEpoch))
-	if phase.writesToBoth() {
-		remedy = "If you roll back, stop the KRaft controllers first. Then set the znode /controller_epoch to a number above " +
-			"kraftControllerEpoch in /controller, and only then delete /controller. Finalizing the migration is safe."
-	}
-	return &Hazard{Kind: ControllerEpochAhead, Text: "unsafe controller epoch: " + text, Remedy: remedy}
+	return &Hazard{Kind: ControllerEpochAhead, Text: "unsafe controller epoch: " + text, Explanation: "This is KAFKA-20488. It affects only a controller with ZooKeeper."}
 }
 
 // stallDetector notices that the offset in /migration stands still. The controller appends an empty record twice a
@@ -154,5 +148,5 @@ func (d *stallDetector) stallHazard(r *passData) *Hazard {
 	if r.log != nil {
 		text += fmt.Sprintf(", while the log has reached %d", r.log.Copy().NextOffset-1)
 	}
-	return &Hazard{Kind: MigrationStalled, Text: text, Remedy: kafkameta.RemedyForZooKeeperInMigration}
+	return &Hazard{Kind: MigrationStalled, Text: text, Explanation: "The active controller may not reach ZooKeeper, or there may be none."}
 }

@@ -22,6 +22,8 @@ type Options struct {
 	ConnectBroker func(address string) Connection
 	// NamedAddresses are those at which the user has said that brokers are.
 	NamedAddresses []string
+	// HasClientSettings means that the brokers may need TLS or a login.
+	HasClientSettings bool
 	// BrokerNames has what reports call the brokers, by id. The default is "broker 1" and so on.
 	BrokerNames map[int32]string
 

@@ -158,8 +158,8 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	sortByDepth(s.hazards)
 	stuck := r.findStuck(c.options, r.buildObservation(c.options).Authority, c.unlisted)
 	addCatchingUp(stuck, s.differences)
-	addReplicas(stuck, StrayLog, result.StrayLogs, kafkameta.RemedyForStrayLog)
-	addReplicas(stuck, Observer, result.Observers, "")
+	addReplicas(stuck, StrayLog, result.StrayLogs)
+	addReplicas(stuck, Observer, result.Observers)
 	s.stuck = c.stuckWatcher.next(stuck, r)
 	s.isFull = r.scope.isFull
 	s.unchecked = r.findUncheckedControllers()

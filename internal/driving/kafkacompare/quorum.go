@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 )
 
@@ -73,7 +74,7 @@ func describeQuorum(ctx context.Context, node Connection, supported *kmsg.ApiVer
 	defer cancel()
 	response, err := request.RequestWith(ctx, node)
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, inflight.IsUnanswered(err):
 		return nil, errNoAnswerInTime
 	case err != nil:
 		return nil, err

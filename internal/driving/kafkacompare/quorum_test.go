@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -243,16 +244,16 @@ func TestASecondLeaderRaisesAnAlarmOnlyIfItStays(t *testing.T) {
 	})
 }
 
-func TestABrokerWithAnotherLogGetsItsOwnRemedy(t *testing.T) {
+func TestABrokerWithAnotherLogGetsItsOwnExplanation(t *testing.T) {
 	// Of two brokers alone, either may have the other log.
 	for hasControllers, want := range map[bool]string{true: "__cluster_metadata-0", false: "The cause is unknown"} {
 		inBubble(t, fmt.Sprint("controllers: ", hasControllers), func(t *testing.T) {
 			c := newFakeKRaft(t, hasControllers)
 			c.b2().topics = nil
 			c.b2().logs = map[string]int64{}
-			remedies := kafkameta.Remedies(c.watchFor(50, c.tick).Differences)
-			if len(remedies) != 1 || !strings.Contains(remedies[0], want) {
-				t.Errorf("got %q", remedies)
+			explanations := kafkameta.Explanations(c.watchFor(50, c.tick).Differences)
+			if len(explanations) != 1 || !strings.Contains(explanations[0], want) {
+				t.Errorf("got %q", explanations)
 			}
 		})
 	}
@@ -273,14 +274,14 @@ func TestTheControllerWithZooKeeper(t *testing.T) {
 	}
 }
 
-func TestBrokersAreNotToldToDeleteTheirLogsIfTheControllerHasLostItsOwn(t *testing.T) {
+func TestBrokersAreNotBlamedIfTheControllerHasLostItsOwn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeKRaft(t, true)
 		c.b1().addTopic("forgotten")
 		c.b2().addTopic("forgotten")
-		remedies := kafkameta.Remedies(c.watchFor(50, c.tick).Differences)
-		if len(remedies) != 1 || !strings.Contains(remedies[0], "Delete nothing on the brokers") {
-			t.Errorf("got %q", remedies)
+		explanations := kafkameta.Explanations(c.watchFor(50, c.tick).Differences)
+		if len(explanations) != 1 || !strings.Contains(explanations[0], "This controller has lost its log") {
+			t.Errorf("got %q", explanations)
 		}
 	})
 }
@@ -359,7 +360,7 @@ func TestTheQuorumAtTheEndOfARun(t *testing.T) {
 		inBubble(t, test.name, func(t *testing.T) {
 			c := newFakeKRaft(t, test.hasControllers)
 			c.otherControllers = map[string]*fakeController{"c3:9093": {t: t, id: 3, epoch: 7, follows: &kmsg.FetchResponseBroker{NodeID: 1}}}
-			r := &endedRun{Cluster: Cluster{Options: c.options(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}}
+			r := &endedRun{Cluster: Cluster{Options: c.options(), Gate: inflight.New(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}}
 			r.OwnTopics = func(string) bool { return true }
 			if test.hasControllers {
 				r.Controllers = append(r.Controllers, "c3:9093")

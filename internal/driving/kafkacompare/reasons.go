@@ -19,10 +19,8 @@ var (
 )
 
 var (
-	lacksDescribeOnCluster = kafkameta.Reason{
-		Text: errQuorumDenied.Error(), Remedy: "Grant this user the ACL Describe on the cluster.", Weight: kafkameta.NeedsReservation,
-	}
-	lacksDescribeConfigs = reasonForNote("this user lacks the ACL DescribeConfigs on the cluster and on topics")
+	lacksDescribeOnCluster = kafkameta.Reason{Text: errQuorumDenied.Error(), Weight: kafkameta.NeedsReservation}
+	lacksDescribeConfigs   = reasonForNote("this user lacks the ACL DescribeConfigs on the cluster and on topics")
 
 	// missingPermissions has the reason for each field whose request was denied.
 	missingPermissions = map[kafkameta.Field]kafkameta.Reason{
@@ -54,9 +52,9 @@ func reasonFor(field kafkameta.Field, err error) kafkameta.Reason {
 	case isDenial(err) && needsPermission:
 		return permission
 	case errors.Is(err, kerr.KafkaStorageError):
-		return kafkameta.Reason{Text: "a log folder is offline", Remedy: "Repair the disk, and restart the broker.", Weight: kafkameta.NeedsReservation}
+		return kafkameta.Reason{Text: "a log folder is offline", Weight: kafkameta.NeedsReservation}
 	case errors.Is(err, errThrottled):
-		return kafkameta.Reason{Text: err.Error(), Remedy: "Raise this client's quota, or choose fewer topics with --topics.", Weight: kafkameta.NeedsReservation}
+		return kafkameta.Reason{Text: err.Error(), Weight: kafkameta.NeedsReservation}
 	case field == kafkameta.FieldACL && errors.Is(err, kerr.SecurityDisabled):
 		return kafkameta.Reason{Weight: kafkameta.NeedsNoMention} // there is no authorizer
 	case errors.Is(err, errUnsupported), field.IsSetting() && isAnyOf(err, kerr.UnsupportedVersion, kerr.InvalidRequest, kerr.PolicyViolation):

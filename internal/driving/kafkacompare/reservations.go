@@ -1,21 +1,23 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Reservation is something that a pass must not hide: a thing that is stuck, or a check that could not be made.
 type Reservation struct {
 	Kind ReservationKind
-	// Text can follow "PASS, but". Remedy may be empty.
-	Text, Remedy string
-	Items        []StuckItem
+	// Text can follow "PASS, but". Explanation and Remedy are as in kafkameta.Cause, and may be empty.
+	Text, Explanation, Remedy string
+	Items                     []StuckItem
 	// subject and reason are the two parts of Text, for checks that were not made.
 	subject, reason string
 }
@@ -91,6 +93,22 @@ var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
 	},
 }
 
+// stuckExplanations say what is known of the cause or the danger of some kinds.
+var stuckExplanations = map[ReservationKind]string{
+	NoLeader: "The controller's log says why it elects none. A replica that is empty or out of sync would lose messages as the leader.",
+	StrayLog: kafkameta.StrayLogExplanation,
+}
+
+// reservationFor returns the reservation for some things that are stuck in one way.
+func reservationFor(way stuckThing, items []StuckItem) Reservation {
+	r := Reservation{Kind: way.kind, Text: describeStuck(way, items), Explanation: stuckExplanations[way.kind], Items: items}
+	mayBeNormal := way.kind == CatchingUp || way.kind == Observer
+	if !mayBeNormal {
+		r.Remedy = cmp.Or(way.remedy, kafkameta.NoSafeRemedy)
+	}
+	return r
+}
+
 const maxNamesInSentence = 5
 
 // abbreviateNames replaces the end of a long list by a count.
@@ -118,20 +136,19 @@ func describeStuck(way stuckThing, items []StuckItem) string {
 
 // findUncheckedControllers returns the checks of the controllers that a pass could not make.
 func (r *passData) findUncheckedControllers() (reservations []Reservation) {
-	add := func(remedy, format, detail string) {
-		reservations = append(reservations, Reservation{Kind: Unchecked, Text: fmt.Sprintf(format, detail), Remedy: remedy})
+	add := func(format, detail string) {
+		reservations = append(reservations, Reservation{Kind: Unchecked, Text: fmt.Sprintf(format, detail)})
 	}
 	if errors.Is(r.quorumErr, errQuorumDenied) && r.log != nil {
-		add("Grant the controllers' login the ACL Describe on the cluster.",
-			"the voters of the quorum were not checked, because %s", "the controllers' login lacks the ACL Describe on the cluster")
+		add("the voters of the quorum were not checked, because %s", "the controllers' login lacks the ACL Describe on the cluster")
 	}
 	if r.hasUnexplainedQuorumError() || errors.Is(r.quorumErr, errQuorumUnsupported) {
-		add("", "the voters of the quorum were not checked: %s", r.quorumErr.Error())
+		add("the voters of the quorum were not checked: %s", r.quorumErr.Error())
 	}
 	// If the leader has described its voters, they show better than this whether a controller is missing.
 	if r.quorum == nil && r.log != nil {
 		for _, address := range r.controllers.unread() {
-			add(remedyForLateVoter, "the controller at %s gave no usable answer", address)
+			add("the controller at %s gave no usable answer", address)
 		}
 	}
 	return reservations

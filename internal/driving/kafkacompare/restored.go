@@ -12,11 +12,8 @@ import (
 // gone back, for example to a backup. Their metadata is then the only record of what was lost, and a restart would discard it.
 
 const (
-	remedyForRestoredZooKeeper = "Restart no broker and delete no log yet: the brokers have the only copy of what ZooKeeper lacks. " +
-		"Save the output of kafka-topics.sh --describe, and back up ZooKeeper and the brokers' log.dirs. Then restore ZooKeeper's newest data. " +
-		"If there is none, stop all brokers, write the missing topics with their ids and the newer leader epochs into /brokers/topics, and start the brokers again."
-	remedyForRestoredLog = "Restart no broker yet: it would drop the replicas that the controllers do not know. " +
-		"Back up the controllers' folders and the brokers' log.dirs. Then stop the controllers, and restore their newest metadata log."
+	restoredZooKeeperExplanation = "The brokers have the only copy of what ZooKeeper lacks, and a restart would discard it."
+	restoredLogExplanation       = "A broker that restarts would drop the replicas that the controllers do not know."
 )
 
 // findLostInZooKeeper returns the items of the confirmed differences in which ZooKeeper lacks what it once had.
@@ -81,7 +78,7 @@ func restoredZooKeeperHazard(lost []kafkameta.Item) Hazard {
 		}
 	}
 	text := "ZooKeeper has gone back, as after a restore: it lacks " + english.List(abbreviateNames(names))
-	return Hazard{Kind: StoreWentBack, Text: text, Remedy: remedyForRestoredZooKeeper}
+	return Hazard{Kind: StoreWentBack, Text: text, Explanation: restoredZooKeeperExplanation}
 }
 
 // findRestoredLog reports a log that grows, but ends before the offset of every broker. A controller that is merely deposed
@@ -95,5 +92,5 @@ func (r *passData) findRestoredLog(previousEnd int64) *suspicion {
 		r.outdatedLogEnd-1, r.brokers.highestOffset()-1)
 	// The new log soon passes the brokers' offset, so only brokers that follow it show that this is over.
 	canTell := func(later *passData) bool { return later.brokersAdvance }
-	return &suspicion{Hazard: Hazard{Kind: StoreWentBack, Text: text, Remedy: remedyForRestoredLog}, canTell: canTell}
+	return &suspicion{Hazard: Hazard{Kind: StoreWentBack, Text: text, Explanation: restoredLogExplanation}, canTell: canTell}
 }

@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
@@ -28,6 +30,8 @@ type Cluster struct {
 	Options
 	// Brokers has the address of each broker that should be up.
 	Brokers map[int32]string
+	// Gate has the requests of all connections. CompareSettled closes it.
+	Gate *inflight.Gate
 	// IsStoreForeign means that nothing shows whether ZooKeeper or the controllers let this program in. One that never
 	// answers is then left out, and does not make the result undecided.
 	IsStoreForeign bool
@@ -55,6 +59,7 @@ func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOpt
 	s := &settledComparison{cluster: cluster, ownPartitions: partitionSet{}, answered: map[kafkameta.Source]bool{}}
 	s.result.NotCompared = slices.Clone(cluster.NotCompared)
 	s.comparer = newComparer(cluster.Options)
+	defer cluster.Gate.Close()
 	defer s.close()
 	s.tracker.IsHealed = true
 	s.tracker.HealedFor = o.HealedFor
@@ -156,7 +161,7 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 	case status.at < s.options.MaxDelay && (status.awaitsAnswers() || status.stuck.hasYoungLeaderless()):
 		return "a check has no answer yet"
 	}
-	return s.awaitedQuorumProblem(r, status)
+	return cmp.Or(s.awaitedHang(), s.awaitedQuorumProblem(r, status))
 }
 
 func unconfirmedDifferences(status *passStatus) []kafkameta.Difference {
@@ -188,6 +193,7 @@ func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkam
 		result.NotCompared = append(result.NotCompared, reservation.subject+", because "+reservation.reason)
 	}
 	result.NotCompared = append(result.NotCompared, j.notes...)
+	s.addHangs()
 	s.addQuorumResult(r, status)
 	return result
 }

@@ -13,8 +13,6 @@ import (
 // The quorum has fewer voters than it should. Only a run reports this hazard, because a watch does not know the right number.
 const missingVoter HazardKind = "missing-voter"
 
-const remedyForMissingVoter = "Find the missing controller with kafka-metadata-quorum.sh describe --status, and add it with add-controller."
-
 // findQuorumProblems returns all that is wrong with the controllers in a pass, however briefly.
 func (s *settledComparison) findQuorumProblems(r *passData, status *passStatus) []suspicion {
 	found := slices.Clone(status.suspicions)
@@ -27,11 +25,11 @@ func (s *settledComparison) findQuorumProblems(r *passData, status *passStatus) 
 		age := status.stuck[thing]
 		text := describeStuck(thing, []StuckItem{{thing.name, age}})
 		// The leader's clock also counts the time of the fault, so only what this comparison has seen is used.
-		found = append(found, suspicion{Hazard: Hazard{Kind: HazardKind(thing.kind), Text: text, Remedy: thing.remedy}, lasted: r.began - s.stuckWatcher.firstSeen[thing]})
+		found = append(found, suspicion{Hazard: Hazard{Kind: HazardKind(thing.kind), Text: text}, lasted: r.began - s.stuckWatcher.firstSeen[thing]})
 	}
 	if r.quorum != nil && len(r.quorum.voters) < s.cluster.VoterCount {
 		text := fmt.Sprintf("the quorum has %d voters instead of %d", len(r.quorum.voters), s.cluster.VoterCount)
-		found = append(found, suspicion{Hazard: Hazard{Kind: missingVoter, Text: text, Remedy: remedyForMissingVoter}, lasted: r.began})
+		found = append(found, suspicion{Hazard: Hazard{Kind: missingVoter, Text: text}, lasted: r.began})
 	}
 	return found
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -27,7 +28,7 @@ type endedRun struct {
 func newEndedRun(t *testing.T) *endedRun {
 	c := newFakeCluster(t)
 	r := &endedRun{fakeCluster: c, b1: c.brokers["b1:9092"], b2: c.brokers["b2:9092"], betweenPasses: func(time.Duration) {}}
-	r.Cluster = Cluster{Options: c.options(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}
+	r.Cluster = Cluster{Options: c.options(), Gate: inflight.New(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}
 	r.ClusterID = ""
 	r.BrokerNames = map[int32]string{1: "b1", 2: "b2"}
 	r.OwnTopics = func(name string) bool { return strings.HasPrefix(name, "orders") }
@@ -177,7 +178,7 @@ func expectSameAfterStoring(t *testing.T, result *kafkameta.Settled) {
 		err = json.Unmarshal(text, &stored)
 	}
 	shown := func(s *kafkameta.Settled) []any {
-		return []any{outcomeOf(s), kafkameta.NewTable(s.Differences), kafkameta.Remedies(s.Differences)}
+		return []any{outcomeOf(s), kafkameta.NewTable(s.Differences), kafkameta.Explanations(s.Differences)}
 	}
 	if err != nil || !reflect.DeepEqual(shown(&stored), shown(result)) {
 		t.Errorf("got %v and %v from run.json, want %v", shown(&stored), err, shown(result))

@@ -49,7 +49,7 @@ type stuckThing struct {
 	// name is what a sentence calls it. If it is of a topic, the next pass must read partition, and the rest of that topic.
 	name      string
 	partition kafkameta.PartitionName
-	// detail is the part of the sentence that says why, and remedy what to do.
+	// detail is the part of the sentence that says why, and remedy is a tested one, if any applies.
 	detail, remedy string
 }
 
@@ -75,17 +75,6 @@ func (w *stuckWatcher) next(found stuckThings, r *passData) stuckThings {
 	return found
 }
 
-const (
-	remedyForNoLeader = "Bring back a replica that was in sync last: start its broker, or repair its disk and restart it. " +
-		"The controller's log says why it elects no other."
-	remedyForMissingBroker = "Start the missing broker. If it is lost, start an empty one with its id."
-	remedyForSlowDeletion  = "No remedy is known. Search controller.log on the controller for the name of the topic."
-	remedyForOrphanedZnode = "Save a copy of the broker's znode in /brokers/ids, and delete it. Clients are sent to its address until then."
-	remedyForLeftover      = "If the broker is gone for good, remove it with kafka-cluster.sh unregister. Its registration can block an upgrade."
-	remedyForFencedBroker  = "No remedy is known. Search the broker's server.log for BrokerLifecycleManager."
-	remedyForLateVoter     = "Start or reconnect that controller before you restart another. If it runs, search its log for RaftManager."
-)
-
 // findStuck returns what one pass shows to be stuck. authority may be nil.
 func (r *passData) findStuck(o Options, authority *kafkameta.Copy, unlisted *unlistedBrokers) stuckThings {
 	since := newWaitingSince()
@@ -98,7 +87,7 @@ func (r *passData) findStuck(o Options, authority *kafkameta.Copy, unlisted *unl
 	}
 	found := stuckThings{}
 	r.addLeaderless(found, o, authority, &since)
-	r.addRegistrations(found, &since, unlisted)
+	r.addRegistrations(found, o, &since, unlisted)
 	r.addLateVoters(found)
 	if authority != nil {
 		addReassignments(found, o, authority, &since)
@@ -124,7 +113,7 @@ func (r *passData) addLeaderless(found stuckThings, o Options, authority *kafkam
 			return other != nil && other.Leader >= 0
 		}
 		if p.Leader == kafkameta.NoLeader && !slices.ContainsFunc(copies, knowsLeader) {
-			found[stuckThing{kind: NoLeader, name: name.String(), partition: name, remedy: remedyForNoLeader}] = since.age(since.leaderless[name])
+			found[stuckThing{kind: NoLeader, name: name.String(), partition: name}] = since.age(since.leaderless[name])
 		}
 	}
 }
@@ -151,7 +140,7 @@ func addReassignments(found stuckThings, o Options, authority *kafkameta.Copy, s
 		targets := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(move.removing, id) })
 		missing := describeMissingBrokers(authority, targets)
 		if missing != "" {
-			found[stuckThing{kind: Reassignment, name: name.String(), partition: name, detail: missing, remedy: remedyForMissingBroker}] = since.age(move.began)
+			found[stuckThing{kind: Reassignment, name: name.String(), partition: name, detail: missing}] = since.age(move.began)
 		}
 	}
 }
@@ -168,7 +157,7 @@ func (r *passData) addUnsettledTopics(found stuckThings, o Options) {
 		for _, p := range topic.Partitions {
 			replicas = append(replicas, p.Replicas...)
 		}
-		thing := stuckThing{kind: Creation, name: name, partition: kafkameta.PartitionName{Topic: name}, remedy: remedyForMissingBroker}
+		thing := stuckThing{kind: Creation, name: name, partition: kafkameta.PartitionName{Topic: name}}
 		thing.detail = describeMissingBrokers(&z.Copy, replicas)
 		began, isDeleted := z.since.deletions[name]
 		if isDeleted {
@@ -179,13 +168,12 @@ func (r *passData) addUnsettledTopics(found stuckThings, o Options) {
 			found[thing] = age
 		} else if age >= o.MaxDelay {
 			thing.detail = "the controller"
-			thing.remedy = remedyForSlowDeletion
 			found[thing] = age
 		}
 	}
 }
 
-func (r *passData) addRegistrations(found stuckThings, since *waitingSince, unlisted *unlistedBrokers) {
+func (r *passData) addRegistrations(found stuckThings, o Options, since *waitingSince, unlisted *unlistedBrokers) {
 	add := func(kind ReservationKind, id int32, detail, remedy string) {
 		found[stuckThing{kind: kind, name: fmt.Sprint("broker ", id), detail: detail, remedy: remedy}] = since.age(since.registrations[id])
 	}
@@ -193,19 +181,19 @@ func (r *passData) addRegistrations(found stuckThings, since *waitingSince, unli
 		for _, id := range r.brokers.silent {
 			_, hasNoSession := since.registrations[id]
 			if hasNoSession {
-				add(Registration, id, "no process holds the znode", remedyForOrphanedZnode)
+				add(Registration, id, "no process holds the znode", "")
 			}
 		}
 		return
 	}
 	for id := range unlisted.silent {
 		if !slices.Contains(r.brokers.silent, id) {
-			add(Registration, id, "no replica is assigned there", remedyForLeftover)
+			add(Registration, id, "no replica is assigned there", r.remedyForLeftoverRegistration(o, id))
 		}
 	}
 	for _, broker := range r.brokers.sessions {
 		if broker.usesKRaft() && !broker.listsItself() {
-			add(FencedBroker, broker.id, "", remedyForFencedBroker)
+			add(FencedBroker, broker.id, "", "")
 		}
 	}
 }
@@ -223,7 +211,7 @@ func (r *passData) addLateVoters(found stuckThings) {
 		detail = "the quorum has lost its majority"
 	}
 	for _, v := range r.quorum.voters {
-		thing := stuckThing{kind: VoterGone, name: fmt.Sprint("controller ", v.id), detail: detail, remedy: remedyForLateVoter}
+		thing := stuckThing{kind: VoterGone, name: fmt.Sprint("controller ", v.id), detail: detail}
 		if v.isBehind {
 			thing.kind = VoterBehind
 		}
@@ -246,9 +234,9 @@ func addCatchingUp(found stuckThings, differences []kafkameta.Difference) {
 	}
 }
 
-func addReplicas(found stuckThings, kind ReservationKind, replicas []kafkameta.Replica, remedy string) {
+func addReplicas(found stuckThings, kind ReservationKind, replicas []kafkameta.Replica) {
 	for _, replica := range replicas {
-		found[stuckThing{kind: kind, name: replica.Partition.String(), partition: replica.Partition, detail: replica.Broker.Name, remedy: remedy}] = 0
+		found[stuckThing{kind: kind, name: replica.Partition.String(), partition: replica.Partition, detail: replica.Broker.Name}] = 0
 	}
 }
 
@@ -314,7 +302,7 @@ func (things stuckThings) reservations() (reservations []Reservation) {
 	}
 	for way, items := range groups {
 		slices.SortFunc(items, func(a, b StuckItem) int { return cmp.Compare(a.Name, b.Name) })
-		reservations = append(reservations, Reservation{Kind: way.kind, Text: describeStuck(way, items), Remedy: way.remedy, Items: items})
+		reservations = append(reservations, reservationFor(way, items))
 	}
 	slices.SortFunc(reservations, func(a, b Reservation) int {
 		return cmp.Or(cmp.Compare(slices.Index(stuckKinds, a.Kind), slices.Index(stuckKinds, b.Kind)), cmp.Compare(a.Text, b.Text))

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -238,7 +239,7 @@ func TestNoReplacedResponseLetsARunClaimWhatIsBroken(t *testing.T) {
 	t.Parallel()
 	forEachTampering(t, func(t *testing.T, broken brokenCluster, tamper *tampering) {
 		c := broken.start(t, tamper)
-		cluster := Cluster{Options: c.options(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}
+		cluster := Cluster{Options: c.options(), Gate: inflight.New(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}
 		cluster.OwnTopics = func(string) bool { return true }
 		// A comparison that is still waiting after a while has not passed.
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)

@@ -100,6 +100,9 @@ func (w *Watch) addFindings(v *Verdict, sinceStart bool) {
 		}
 		v.Causes = append(kafkameta.Causes(v.Hazards, selectDifferences(true)), kafkameta.Causes(nil, selectDifferences(false))...)
 	}
+	if remedy := s.remedyForStaleACLs(w.options); remedy != "" && len(v.Causes) == 1 {
+		v.Causes[0].Remedy = remedy
+	}
 	isOver := s.hazards == nil && !slices.Contains(slices.Collect(maps.Values(s.openItems)), true)
 	for i := range v.Causes {
 		if isOver {

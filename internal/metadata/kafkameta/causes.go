@@ -10,11 +10,12 @@ import (
 // One defect usually shows in many differences. A broker that is cut off from the controller names old leaders, goes on
 // leading, and leaves its followers out of sync. This file groups findings by the defect that explains them.
 
-// Cause is one defect, with its remedy and with the findings that follow from it.
+// Cause is one defect, with the findings that follow from it.
 type Cause struct {
-	Text    string   `json:"text"`              // The defect, in words.
-	Remedy  string   `json:"remedy,omitempty"`  // What to do about it.
-	Effects []string `json:"effects,omitempty"` // The other findings that the defect explains.
+	Text        string   `json:"text"`                  // The defect, in words.
+	Explanation string   `json:"explanation,omitempty"` // What is known of its cause or its danger.
+	Remedy      string   `json:"remedy,omitempty"`      // A tested remedy, or that no safe remedy is known.
+	Effects     []string `json:"effects,omitempty"`     // The other findings that the defect explains.
 
 	// suspects are the copies that the defect makes wrong about topics or leaders. explainsAll is set if any may be.
 	suspects    []Source
@@ -30,6 +31,7 @@ func (c *Cause) Suspects(broker Source) bool {
 }
 
 // Causes groups hazards and differences by defect. If several hazards explain differences, the first explains the others too.
+// Every cause has NoSafeRemedy, since only the state of a live cluster can show that another one is safe.
 func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 	root := -1
 	for _, h := range hazards {
@@ -40,7 +42,7 @@ func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 		if h.ExplainsDifferences {
 			root = len(causes)
 		}
-		causes = append(causes, Cause{Text: h.Text, Remedy: h.Remedy, explainsAll: h.ExplainsDifferences})
+		causes = append(causes, Cause{Text: h.Text, Explanation: h.Explanation, Remedy: NoSafeRemedy, explainsAll: h.ExplainsDifferences})
 	}
 	var explained, others []Difference
 	for _, d := range differences {
@@ -59,20 +61,20 @@ func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 	return causes
 }
 
-// Remedies returns the remedies for some differences, each once. It leaves out the differences that one of the hazards explains.
-func Remedies(differences []Difference, hazards ...Hazard) (remedies []string) {
+// Explanations returns the explanations of some differences, each once. It leaves out the differences that one of the hazards explains.
+func Explanations(differences []Difference, hazards ...Hazard) (texts []string) {
 	for _, cause := range Causes(hazards, differences) {
 		isOfHazard := slices.ContainsFunc(hazards, func(h Hazard) bool { return h.Text == cause.Text })
-		if cause.Remedy != "" && !isOfHazard && !slices.Contains(remedies, cause.Remedy) {
-			remedies = append(remedies, cause.Remedy)
+		if cause.Explanation != "" && !isOfHazard {
+			texts = xslices.AppendNew(texts, cause.Explanation)
 		}
 	}
-	return remedies
+	return texts
 }
 
-// defect has the differences that one remedy ends. The remedy is meant for the roots, and the effects follow from those.
+// defect has the differences that have one cause. The roots show it, and the effects follow from those.
 type defect struct {
-	remedy         remedy
+	kind           defectKind
 	roots, effects []Difference
 	suspects       []Source
 	topics         map[string]bool
@@ -101,8 +103,8 @@ func groupByDefect(differences []Difference) (defects []*defect) {
 	sorted := bySeriousness(differences)
 	slices.SortStableFunc(sorted, func(a, b Difference) int { return cmp.Compare(depth(&a), depth(&b)) })
 	for _, d := range sorted {
-		usual := d.usualRemedy()
-		hasSameRoot := func(known *defect) bool { return known.remedy == usual && known.overlaps(&d) }
+		kind := d.defectKind()
+		hasSameRoot := func(known *defect) bool { return known.kind == kind && known.overlaps(&d) }
 		if i := slices.IndexFunc(defects, func(known *defect) bool { return known.explains(&d) && !hasSameRoot(known) }); i >= 0 {
 			defects[i].effects = append(defects[i].effects, d)
 			continue
@@ -110,7 +112,7 @@ func groupByDefect(differences []Difference) (defects []*defect) {
 		i := slices.IndexFunc(defects, hasSameRoot)
 		if i < 0 {
 			i = len(defects)
-			defects = append(defects, &defect{remedy: usual, topics: map[string]bool{}, isOfMetadata: depth(&d) == 0, isOfAllBrokers: d.allBrokersDiffer()})
+			defects = append(defects, &defect{kind: kind, topics: map[string]bool{}, isOfMetadata: depth(&d) == 0, isOfAllBrokers: d.allBrokersDiffer()})
 		}
 		defects[i].addRoot(d)
 	}
@@ -147,17 +149,16 @@ func (f *defect) explains(d *Difference) bool {
 func (f *defect) asCause() Cause {
 	slices.SortFunc(f.suspects, compareSources)
 	sentences := append(Summaries(f.roots), Summaries(f.effects)...)
-	cause := Cause{Text: sentences[0], Remedy: f.remedy.naming(f.suspects), Effects: sentences[1:]}
+	cause := Cause{Text: sentences[0], Explanation: explanations[f.kind], Remedy: NoSafeRemedy, Effects: sentences[1:]}
 	if f.isOfMetadata || f.roots[0].Item.Field == FieldActingLeader {
 		cause.suspects = f.suspects
-		cause.explainsAll = f.remedy == remedyForTie
+		cause.explainsAll = f.kind == tie
 	}
 	// One leader that nobody reaches is more likely than several followers that fail at once.
 	leader := f.roots[0].Leader
 	hasOneLeader := leader.Name != "" && !slices.ContainsFunc(f.roots, func(d Difference) bool { return d.Leader != leader })
 	if hasOneLeader && len(f.suspects) > 1 {
 		cause.Text = "divergent: " + nameSources(f.suspects) + " copy no records from their leader, " + leader.Name
-		cause.Remedy = remedyForUnreachableLeader.naming([]Source{leader})
 		cause.Effects = sentences
 	}
 	return cause

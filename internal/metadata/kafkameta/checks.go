@@ -13,9 +13,9 @@ type Subject struct {
 
 // Reason says why checks are unknown.
 type Reason struct {
-	// Text completes "were not checked, because". Remedy may be empty.
-	Text, Remedy string
-	Weight       Weight
+	// Text completes "were not checked, because".
+	Text   string
+	Weight Weight
 	// IsTemporary means that the same request may get an answer in a moment.
 	IsTemporary bool
 }

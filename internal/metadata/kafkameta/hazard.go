@@ -5,9 +5,12 @@ type HazardKind string
 
 // Hazard is a state that breaks the cluster, a migration or its rollback, although all copies may agree.
 type Hazard struct {
-	Kind   HazardKind `json:"kind"`   // The kind of the hazard. A late voter is "voter-gone" or "voter-behind".
-	Text   string     `json:"text"`   // What is wrong, in words.
-	Remedy string     `json:"remedy"` // What to do about it.
+	Kind HazardKind `json:"kind"` // The kind of the hazard. A late voter is "voter-gone" or "voter-behind".
+	Text string     `json:"text"` // What is wrong, in words.
+	// Explanation is what is known of its cause or its danger.
+	Explanation string `json:"explanation,omitempty"`
+	// Remedy is the advice in a run that an earlier release has stored. It may be unsafe, so no report shows it.
+	Remedy string `json:"remedy,omitempty"`
 	// ExplainsDifferences means that the hazard keeps changes from reaching the copies, so that their differences follow from it.
 	ExplainsDifferences bool `json:"explains_differences,omitempty"`
 }

@@ -71,7 +71,7 @@ func (k *Kind) UnmarshalText(name []byte) error {
 	return nil
 }
 
-// UnmarshalJSON gives the sources in the differences their kinds again, on which the table and the remedies depend.
+// UnmarshalJSON gives the sources in the differences their kinds again, on which the table and the explanations depend.
 func (s *Settled) UnmarshalJSON(text []byte) error {
 	type withoutMethods Settled
 	err := json.Unmarshal(text, (*withoutMethods)(s))
@@ -146,9 +146,6 @@ func (s *Settled) FindingKind() string {
 	}
 	return string(s.Differences[0].Item.Field)
 }
-
-// Remedies returns the remedies for the differences that no hazard explains.
-func (s *Settled) Remedies() []string { return Remedies(s.Differences, s.Hazards...) }
 
 // Lasted returns for how long all differences were seen. There must be one.
 func (s *Settled) Lasted() time.Duration {

@@ -37,7 +37,4 @@ func TestALargeDifferenceGivesASmallTable(t *testing.T) {
 	if diff := cmp.Diff([]string{"broker 10 is behind ZooKeeper on the leader of orders-0 and 99 more items"}, Summaries(differences)); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff([]string{remedyForSomeBrokers}, Remedies(differences)); diff != "" {
-		t.Error(diff)
-	}
 }

@@ -1,0 +1,64 @@
+package kafkacompare
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
+)
+
+// This file decides when a row of kafkameta's table of remedies applies. Each condition keeps it to the situation that its
+// test has followed.
+
+// remedyForStaleACLs returns the restart of a broker, or "".
+//
+// That needs one broker whose ACLs differ from those of ZooKeeper and of all other brokers. If more differ, ZooKeeper may be the
+// one that has lost an ACL, and restarts would spread the loss.
+func (s *passStatus) remedyForStaleACLs(o Options) string {
+	if len(s.differences) == 0 || !s.isSafeToRestart(o) {
+		return ""
+	}
+	stale := s.differences[0].Differing[0]
+	for _, d := range s.differences {
+		isOfACL := d.Item.Field == kafkameta.FieldACL && d.Reference == zooKeeperSource
+		isOnlyBroker := slices.Equal(d.Differing, []kafkameta.Source{stale})
+		if !isOfACL || !isOnlyBroker || !d.IsConfirmed {
+			return ""
+		}
+	}
+	return kafkameta.RestartToReloadACLs.Text(stale.Name, "")
+}
+
+// isSafeToRestart reports whether a pass has shown that a broker with ZooKeeper can stop and rejoin, apart from its differences.
+func (s *passStatus) isSafeToRestart(o Options) bool {
+	const zooKeeperAndTwoBrokers = 3
+	switch {
+	case s.phase != PhaseZooKeeper, len(s.copies) < zooKeeperAndTwoBrokers:
+		return false
+	case s.hazards != nil, s.suspicions != nil, len(s.stuck) > 0:
+		return false
+	case o.Topics != nil, s.hidden != nil, s.needsFullPass, s.isIncomplete():
+		return false
+	case s.hasUnappliedSettings: // a restart would apply them, and could move groups away from their offsets
+		return false
+	}
+	for group := range s.unknown {
+		// A broker with ZooKeeper never shows its own copy of these.
+		if group.Field != kafkameta.FieldTopicConfig && group.Field != kafkameta.FieldQuota {
+			return false
+		}
+	}
+	return true
+}
+
+// remedyForLeftoverRegistration returns the command that unregisters a broker without replicas, or "". With a login, the
+// command would need a file of settings whose name is not known.
+func (r *passData) remedyForLeftoverRegistration(o Options, id int32) string {
+	mayHaveReplicas := len(r.brokers.deniedTopics) > 0
+	if o.HasClientSettings || mayHaveReplicas || r.phase.writesToBoth() || !r.brokers.hasKRaftBroker() {
+		return ""
+	}
+	address := r.brokers.sessions[0].address
+	return kafkameta.UnregisterBroker.Text(strconv.Itoa(int(id)), shell.Word(address))
+}
