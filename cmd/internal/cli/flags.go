@@ -107,6 +107,8 @@ func FlagError(c *cobra.Command, err error) error {
 		return errors.New("no flag --trouble here; it works with compare, and with run of push, kraft and Kafka, as in: stalemate run push --trouble write-then-crash --on local")
 	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() == "":
 		return fmt.Errorf("no flag --%s; %s", unknown.GetSpecifiedName(), similarFlag(c, unknown.GetSpecifiedName()))
+	case errors.As(err, &unknown): // the rest of the word may be a password, as in -pSECRET
+		return fmt.Errorf("no flag -%s; see %s --help", unknown.GetSpecifiedName(), c.CommandPath())
 	case errors.As(err, &invalid):
 		expected := invalid.Unwrap().Error()
 		switch invalid.GetFlag().Value.Type() {
