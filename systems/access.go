@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 )
 
 // Access are the settings with which clients reach a cluster that somebody else runs: with or
@@ -186,7 +188,7 @@ func (c *Credentials) For(address string) *tls.Config {
 
 // Dial connects to a server, with TLS if it is configured.
 func (c *Credentials) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
+	conn, err := inflight.Dial(ctx, network, address)
 	config := c.For(address)
 	if err != nil || config == nil {
 		return conn, err

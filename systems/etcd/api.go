@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -28,7 +29,7 @@ type member struct {
 // newMember returns a connection, which is made when it is needed. access may be nil.
 func newMember(name, address string, access *systems.Credentials) *member {
 	return &member{name: name, address: address, access: access, client: &http.Client{
-		Transport: &http.Transport{MaxConnsPerHost: 1, TLSClientConfig: access.For(address)},
+		Transport: &http.Transport{MaxConnsPerHost: 1, DialContext: inflight.Dial, TLSClientConfig: access.For(address)},
 	}}
 }
 

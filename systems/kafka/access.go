@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -241,7 +242,9 @@ func (a *Access) connect(ctx context.Context, address string) (_ net.Conn, err e
 			return nil, err
 		}
 	}
-	conn, err := (&net.Dialer{Timeout: reachTime}).DialContext(ctx, "tcp", way)
+	dialer := inflight.NewDialer(ctx)
+	dialer.Timeout = reachTime
+	conn, err := dialer.DialContext(ctx, "tcp", way)
 	if err != nil || a.tls == nil {
 		return conn, err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/stalemate-io/stalemate/internal/driving/inflight"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -42,7 +42,8 @@ type gatedNode struct {
 }
 
 func newGatedNode(gate *inflight.Gate, address string, access *Access, timeout time.Duration) *gatedNode {
-	return &gatedNode{address: address, access: access, gate: gate, timeout: timeout, pool: newPool()}
+	ownPool := newPoolWithin(inflight.ForWatch(context.Background()))
+	return &gatedNode{address: address, access: access, gate: gate, timeout: timeout, pool: ownPool}
 }
 
 // describeForGate decides the kind of a request. A node answers ApiVersions and Metadata from a snapshot, without a lock. It

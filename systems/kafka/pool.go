@@ -43,8 +43,11 @@ type connectionResult struct {
 	err error
 }
 
-func newPool() *pool {
-	ctx, cancel := context.WithCancel(context.Background())
+func newPool() *pool { return newPoolWithin(context.Background()) }
+
+// newPoolWithin returns a pool that opens its connections with the values of ctx.
+func newPoolWithin(ctx context.Context) *pool {
+	ctx, cancel := context.WithCancel(ctx)
 	return &pool{ctx: ctx, close: cancel, brokers: map[string]*brokerPool{}}
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/places"
 )
 
@@ -80,7 +81,7 @@ func (c *cluster) dial(ctx context.Context, network, address string) (net.Conn, 
 	if c.network != nil {
 		return c.network.Dial(ctx, address)
 	}
-	return new(net.Dialer).DialContext(ctx, network, address)
+	return inflight.Dial(ctx, network, address)
 }
 
 // commandStarter returns the local.Command.Starter for a command that has to reach the nodes.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/driving/inflight"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 )
 
 // keyLeaderRefreshInterval is how old the knowledge of a key's leader must be for a refusal to renew it.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/internal/driving/inflight"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -73,6 +73,7 @@ func (c *connection) open(ctx context.Context) (*pgconn.PgConn, error) {
 	if c.login == nil || c.login.to != to {
 		_ = c.Close()
 		config := to.config.Copy()
+		config.DialFunc = inflight.NewDialer(ctx).DialContext
 		config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) {
 			if n.Code == standbyCanceled {
 				c.canceled.Store(true)

@@ -12,6 +12,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -50,7 +51,9 @@ type masters struct {
 
 // dial connects to a server, and logs in.
 func (d *directory) dial(ctx context.Context, address string) (redis.Conn, error) {
-	options := []redis.DialOption{redis.DialConnectTimeout(askTimeout)}
+	dialer := inflight.NewDialer(ctx)
+	dialer.Timeout = askTimeout
+	options := []redis.DialOption{redis.DialContextFunc(dialer.DialContext)}
 	if d.access != nil {
 		options = append(options, redis.DialContextFunc(d.access.Dial), redis.DialUsername(d.access.User), redis.DialPassword(d.access.Password))
 	}

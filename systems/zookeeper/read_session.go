@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/stalemate-io/stalemate/internal/driving/inflight"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 )
 
 // ReadSession reads the znodes of one server through a gate. It may be used concurrently. Its calls have no timeout: a caller

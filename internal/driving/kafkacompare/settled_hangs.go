@@ -1,6 +1,6 @@
 package kafkacompare
 
-import "github.com/stalemate-io/stalemate/internal/driving/inflight"
+import "github.com/stalemate-io/stalemate/internal/machine/inflight"
 
 // This file reports the nodes that hang at the end of a run. For a watch, the command does that, since its rounds share the gate.
 
