@@ -93,5 +93,12 @@ func (h *hangAlarms) writeMetric(to io.Writer, count int) error {
 
 // verdict returns the hangs that have raised an alarm, and those that had not lasted long enough when the watch ended.
 func (h *hangAlarms) verdict() (wrong, open []string) {
-	return xslices.ValuesByKey(h.ever), h.suspected
+	for _, node := range slices.Sorted(maps.Keys(h.ever)) {
+		text := h.ever[node]
+		if h.open[node] == "" {
+			text += " (this was over when the watch ended)"
+		}
+		wrong = append(wrong, text)
+	}
+	return wrong, h.suspected
 }
