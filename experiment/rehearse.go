@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// Rehearse prints what an experiment would break and when, with the user's commands that it
+// Rehearse prints what an experiment would break and when, with the names of the user's commands that it
 // would run, and does none of it. The seed determines times and targets.
 func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) error {
 	p, _, err := x.plan()

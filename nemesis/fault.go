@@ -126,7 +126,7 @@ type Disruption struct {
 	// Begin starts the disruption, End undoes it. End is called regardless of what Begin
 	// returned, since a disruption may begin in part.
 	Begin, End func(context.Context) error
-	// Commands are the commands that Begin and End run, if they are defined by the user.
+	// Commands name the commands that Begin and End run, if they are defined by the user.
 	Commands []string
 	// Healing is how long End may take, 0 for the usual limit.
 	Healing time.Duration

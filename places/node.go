@@ -49,6 +49,8 @@ type Command struct {
 	OwnClock bool
 	// Terminal is as in local.Command. It is only for a process.
 	Terminal bool
+	// Hide is as in local.Command. It is only for a process.
+	Hide func(text string) string
 }
 
 // contained returns the command in the form for a container.
@@ -149,7 +151,9 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 // process and container return the node's command in the form for each.
 func (n *Node) process() (local.Command, error) {
 	c := n.command
-	return n.machine.wrapProcessCommand(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot, Starter: n.starter, Terminal: c.Terminal})
+	return n.machine.wrapProcessCommand(local.Command{
+		Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot, Starter: n.starter, Terminal: c.Terminal, Hide: c.Hide,
+	})
 }
 
 func (n *Node) container(ctx context.Context) (docker.Command, error) {

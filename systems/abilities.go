@@ -34,11 +34,11 @@ type SystemAbilities struct {
 	Phrases func() Phrases // Phrasing
 	// HasCommandFaults reports whether commands of the user break things that do not heal when this program ends.
 	HasCommandFaults func() bool
-	// Source returns the text of the file that describes the system, in which a run looks for secrets.
-	Source func() string
 	// Masker returns a function that hides the secrets which nodes may print.
 	Masker func() func(text string) string
-	Left   func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error) // Leaving
+	// WritesSecrets reports whether the files of running nodes may have secrets, beside those of the settings.
+	WritesSecrets func() bool
+	Left          func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error) // Leaving
 }
 
 // ClusterAbilities lists what a Cluster can do beyond its required methods.

@@ -68,6 +68,8 @@ func (a *Access) Settings() []Setting {
 // Check returns which settings contradict each other.
 func (a *Access) Check() error {
 	switch {
+	case strings.Contains(a.User, ":"): // as etcdctl and curl take it, but a run would store the password
+		return errors.New("--user: expected only a name, without a colon; give the password with --password-file")
 	case a.Key != "" && a.Cert == "":
 		return errors.New("--tls-key needs --tls-cert, the certificate that belongs to the key")
 	case a.TLS == DisableTLS && (a.CA != "" || a.Cert != ""):

@@ -532,8 +532,8 @@ func SystemAbilitiesOf(s System) (can SystemAbilities) {
 	if has, ok := s.(interface{ Masker() func(string) string }); ok {
 		can.Masker = has.Masker
 	}
-	if has, ok := s.(interface{ Source() string }); ok {
-		can.Source = has.Source
+	if has, ok := s.(interface{ WritesSecrets() bool }); ok {
+		can.WritesSecrets = has.WritesSecrets
 	}
 	if has, ok := s.(interface{ HasCommandFaults() bool }); ok {
 		can.HasCommandFaults = has.HasCommandFaults

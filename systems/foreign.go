@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
@@ -23,8 +24,14 @@ func (f Foreign) Check() error {
 		return errors.New("an existing cluster needs --addr host:port,…")
 	}
 	for i, addr := range f {
+		if at := strings.LastIndex(addr, "@"); at >= 0 {
+			return fmt.Errorf("--addr %q: expected host:port, without a login", secrets.Hidden+addr[at:])
+		}
+		if strings.Contains(addr, "=") {
+			return errors.New("--addr: expected host:port, found a connection string")
+		}
 		if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" {
-			return fmt.Errorf("--addr %q: expected host:port", secrets.OfLiterals(addr).Hide(addr))
+			return fmt.Errorf("--addr %q: expected host:port", addr)
 		}
 		if slices.Contains(f[:i], addr) {
 			return fmt.Errorf("--addr %s is given twice: expected each node once", addr)

@@ -47,7 +47,7 @@ func TestCleanHealsWhatAReleasedVersionLeft(t *testing.T) {
 		write(t, nodes, "to-heal-"+n+".json", fmt.Sprintf(`{"heal":"touch healed%s","folder":%q,"timeout":60000000000}`, n, dir))
 	}
 	out, said, _ := outcome(t, in(t, dir, "clean"))
-	if !strings.Contains(out, "healing: touch healed1") || !exists(dir, "healed1") || !exists(dir, "healed2") || exists(nodes, "to-heal-1.json") {
+	if !strings.Contains(out, "healing: the command in ") || !exists(dir, "healed1") || !exists(dir, "healed2") || exists(nodes, "to-heal-1.json") {
 		t.Errorf("%s%s", out, said)
 	}
 }

@@ -70,7 +70,7 @@ func TestCommandsBreakAndHealNodesThatRunElsewhere(t *testing.T) {
 		t.Errorf("without being asked it goes on: exit code %d, %s", code, said)
 	}
 	out, _, code := outcome(t, in(t, dir, "run", "staging.yaml", "--dry-run"))
-	if code != exitHolds || !strings.Contains(out, "flood hits db\n  echo db > broken\n  rm -f broken") {
+	if code != exitHolds || !strings.Contains(out, "flood hits db\n  the command break (staging.yaml:") {
 		t.Errorf("--dry-run: exit code %d, %s", code, out)
 	}
 	if exists(dir, "store") || exists(dir, "healed") {
@@ -99,7 +99,7 @@ func TestWhatCannotBeHealedIsToldWithItsCommand(t *testing.T) {
 	t.Parallel()
 	dir := elsewhere(t, "rm -f broken &&", "echo no luck >&2; false &&")
 	_, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--yes"))
-	if code != exitFailed || !strings.Contains(said, "tried 3 times. Do it by hand:\ncd "+dir+" && echo no luck") {
+	if code != exitFailed || !strings.Contains(said, "the command heal (staging.yaml:") || !strings.Contains(said, "no luck; it was tried 3 times") {
 		t.Errorf("exit code %d: %s", code, said)
 	}
 }

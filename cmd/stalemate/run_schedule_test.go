@@ -22,7 +22,7 @@ func TestAScheduleForNodesElsewhereNeedsConsent(t *testing.T) {
 	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml")); code != exitUsage || !strings.Contains(said, "--yes") {
 		t.Errorf("exit code %d, %s", code, said)
 	}
-	if out, _, _ := outcome(t, program(t, "run", filepath.Join(dir, "staging.yaml"), "--dry-run")); !strings.Contains(out, "flood\n  echo db > broken") {
+	if out, _, _ := outcome(t, program(t, "run", filepath.Join(dir, "staging.yaml"), "--dry-run")); !strings.Contains(out, "flood\n  the command break (") {
 		t.Errorf("--dry-run from another folder: %s", out)
 	}
 	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--faults=none", "--time=1s")); code != exitHolds || exists(dir, "healed") {

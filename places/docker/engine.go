@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
@@ -33,6 +34,8 @@ type Engine struct {
 	// maxClockLag is by how much the engine's wall clock was at most behind ours when we connected. It is
 	// negative if that clock is ahead. It is precise enough for the age of a container, but not for a verdict.
 	maxClockLag time.Duration
+	// hideSecrets is applied to the lines of containers before they reach a log.
+	hideSecrets func(text string) string
 }
 
 const (
@@ -104,7 +107,7 @@ func ask(ctx context.Context, api *client.Client) (*Engine, error) {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	// In containers of a rootless engine, root is the user who runs the engine.
-	e := &Engine{api: api, version: v.Version, arch: v.Arch, user: "0:0"}
+	e := &Engine{api: api, version: v.Version, arch: v.Arch, user: "0:0", hideSecrets: secrets.HiderOf(ctx)}
 	e.program = program.This()
 	if showed, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
 		e.maxClockLag = time.Since(showed)

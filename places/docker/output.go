@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
 
@@ -119,9 +120,10 @@ func (o *logCopier) copyNewLines(ctx context.Context, follow bool) error {
 		return err
 	}
 	defer r.Close()
-	stdout := stamped.NewWriter(o.file, &o.stdout, o.instance)
+	log := secrets.Writer{To: o.file, Hide: o.engine.hideSecrets}
+	stdout := stamped.NewWriter(log, &o.stdout, o.instance)
 	if !o.tty {
-		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(o.file, &o.stderr, o.instance), r)
+		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(log, &o.stderr, o.instance), r)
 		return err
 	}
 	return stdout.CopyLines(r)

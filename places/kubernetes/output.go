@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 	"github.com/stalemate-io/stalemate/systems/clock"
 )
@@ -23,6 +24,8 @@ const maxClockWait = 15 * time.Second
 type logCopier struct {
 	*node
 	file *os.File
+	// log writes to the file without secrets.
+	log secrets.Writer
 	// The file has the lines of this pod and container up to last.
 	uid, container string
 	last           stamped.Position
@@ -43,7 +46,7 @@ func (n *node) newOutput(ctx context.Context) (*logCopier, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &logCopier{node: n, file: file, machine: n.currentPod().Status.HostIP}
+	o := &logCopier{node: n, file: file, log: secrets.Writer{To: file, Hide: secrets.HiderOf(ctx)}, machine: n.currentPod().Status.HostIP}
 	if n.isInstance() {
 		if o.clockOffset, err = nodeclock.Start(ctx, filepath.Dir(path), n.readClock); err != nil {
 			return nil, errors.Join(err, file.Close())
@@ -127,7 +130,7 @@ func (o *logCopier) copyNewLines(ctx context.Context, of pod, flags ...string) e
 		since = "--since-time=" + o.last.Time.Format(time.RFC3339)
 	}
 	args := append([]string{"logs", of.Metadata.Name, "--container=" + o.server.Name, "--timestamps", since}, flags...)
-	return o.pods.kubectl.streamOutput(ctx, nil, stamped.NewWriter(o.file, &o.last, o.instance).CopyLines, args...)
+	return o.pods.kubectl.streamOutput(ctx, nil, stamped.NewWriter(o.log, &o.last, o.instance).CopyLines, args...)
 }
 
 // close copies the rest. followRestarts must have returned.

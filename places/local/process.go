@@ -34,9 +34,9 @@ type Command struct {
 	// NotRoot is for a program that refuses to run as root: if this program is root, it
 	// runs as the user nobody.
 	NotRoot bool
-	// In and Out, if set, are the standard input and output instead. The caller has to
+	// In, Out and Err, if set, are the standard input, output and error instead. The caller has to
 	// close them.
-	In, Out *os.File
+	In, Out, Err *os.File
 	// Inherit, if set, is a file or folder that the process has open as descriptor 3.
 	Inherit string
 	// Litter are files that the process leaves if it is killed, and that are removed when it
@@ -46,6 +46,8 @@ type Command struct {
 	Starter func(*exec.Cmd) error
 	// Terminal sends the output to Log through a terminal, to which most programs write each line at once.
 	Terminal bool
+	// Hide, if set, is given each line on its way to Log, and returns it without secrets. It cannot be used with Terminal.
+	Hide func(text string) string
 }
 
 // Process is a running command, the leader of a new process group: signals go to the
@@ -102,6 +104,12 @@ func start(c Command, m mark) (*Process, error) {
 			return nil, fmt.Errorf("terminal of %s: %w", c.Path, err)
 		}
 		defer log.Close()
+	} else if c.Hide != nil {
+		var err error
+		if log, awaitOutput, err = openFilter(c.Log, c.Hide); err != nil {
+			return nil, fmt.Errorf("log of %s: %w", c.Path, err)
+		}
+		defer log.Close()
 	}
 
 	cmd := exec.Command(c.Path, c.Args...)
@@ -117,6 +125,9 @@ func start(c Command, m mark) (*Process, error) {
 	}
 	if c.Out != nil {
 		cmd.Stdout = c.Out
+	}
+	if c.Err != nil {
+		cmd.Stderr = c.Err
 	}
 	if c.Inherit != "" {
 		f, err := os.Open(c.Inherit)

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // columns packs numbers column by column: a header in JSON, then each column's
@@ -50,6 +52,7 @@ func (c *columns) pack(header map[string]any) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	head = secrets.HideInJSON(head)
 	for (len(head)+8)%8 != 0 {
 		head = append(head, ' ')
 	}

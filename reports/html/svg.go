@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
@@ -101,6 +102,7 @@ func (s textStyle) labelsFor(names []string, width float64) *shorten.Labels {
 
 // wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must: at best after a hyphen.
 func (s textStyle) wrap(text string, width float64) (lines []string) {
+	text = secrets.HideInURLs(text) // a part of a password could not be recognized later
 	perLine := s.charactersPerWidth(width)
 	for utf8.RuneCountInString(text) > perLine {
 		runes := []rune(text)

@@ -54,7 +54,7 @@ var _ systems.Client = (*client)(nil)
 func (r *registers) conn(node, path string) (conn, error) {
 	switch {
 	case r.http != nil:
-		return r.masks().wrapConn(r.http.open(r.address(node), r.dial)), nil
+		return maskedConn{r.http.open(r.address(node), r.dial), r.mask()}, nil
 	case r.client == redisClient:
 		return r.newRedis(node, r.Model), nil
 	}
@@ -63,12 +63,12 @@ func (r *registers) conn(node, path string) (conn, error) {
 		return nil, err
 	}
 	in, err := r.folder()
-	hidden := r.masks()
-	return hidden.wrapConn(&program{among: &r.programs, secrets: hidden, command: local.Command{
-		Path: shell, Args: []string{"-c", command}, Dir: in, Log: filepath.Join(r.dir, node, "clients.log"),
+	p := &program{among: &r.programs, command: local.Command{
+		Path: shell, Args: []string{"-c", command}, Dir: in, Log: filepath.Join(r.dir, node, "clients.log"), Hide: r.mask().Hide,
 		Env:     append(os.Environ(), "PYTHONUNBUFFERED=1"), // otherwise Python buffers answers
 		Starter: r.commandStarter(),
-	}}), err
+	}}
+	return maskedConn{p, r.mask()}, err
 }
 
 var (

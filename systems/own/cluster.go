@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -84,20 +82,13 @@ func (c *cluster) begin(ctx context.Context, dir string, start func() error) (_ 
 	if c.dir, err = filepath.Abs(dir); err != nil {
 		return nil, err
 	}
-	if err := c.keepFile(); err != nil {
+	if err := c.keepOutline(); err != nil {
 		return nil, err
 	}
 	if err := start(); err != nil {
 		return nil, err
 	}
 	return c, c.setUp(ctx)
-}
-
-// keepFile copies the file to the files of the nodes, with its placeholders, so that the
-// copy contains no secrets.
-func (c *cluster) keepFile() error {
-	text := secrets.OfLiterals(string(c.text)).Hide(string(c.text))
-	return errors.Join(os.MkdirAll(c.dir, 0o755), os.WriteFile(filepath.Join(c.dir, filepath.Base(c.path)), []byte(text), 0o644))
 }
 
 // Nodes lists the nodes in the order of the file, without those of the store.

@@ -34,7 +34,7 @@ func (c *cluster) electionWarnings() (all []string) {
 			"your supervisor kills them too, as a container does. Otherwise they may work on beside the next leader")
 	}
 	if text := c.contenders.sharedApplication().ShardsWarning(); text != "" {
-		all = append(all, c.masks().hide(text))
+		all = append(all, c.mask().Hide(text))
 	}
 	if c.patterns.Leads != "" && c.patterns.Resigns == "" && exits == nil && c.hadTwoLeaders.Load() {
 		all = append(all, c.fail(c.line["leads"], "without the pattern resigns, only an exit ends a role, and no instance exited").Error())
@@ -54,5 +54,5 @@ func (c *cluster) workWarnings() []string {
 
 // DoubtfulSigns implements systems.SignDoubting.
 func (c *cluster) DoubtfulSigns() string {
-	return c.masks().hide(c.contenders.sharedApplication().Doubt(c.flushRemedy()))
+	return c.mask().Hide(c.contenders.sharedApplication().Doubt(c.flushRemedy()))
 }

@@ -23,7 +23,7 @@ func (c *client) doOnce(ctx context.Context, op operation) exchange {
 	e := exchange{node: c.node, op: op}
 	e.answer, e.broke = c.ask(ctx, op)
 	e.asked, e.answered = c.last()
-	e.Outcome = c.of.masks().hideInOutcome(op, c.of.outcome(op, e.answer, e.broke))
+	e.Outcome = c.of.mask().hideInOutcome(op, c.of.outcome(op, e.answer, e.broke))
 	if e.looksLikeHiddenError() {
 		unknown := answer{Type: "info", Node: e.answer.Node}
 		e.Outcome = c.of.outcome(op, unknown, errors.New("the answer claims success and looks like an error: "+oneLineExcerpt(e.answered)))

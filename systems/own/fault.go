@@ -21,11 +21,13 @@ import (
 type fault struct {
 	name        string
 	begin, heal string
-	on          []string // the nodes that it may hit; all by default
-	atLeader    bool     // it hits the node that leads
-	traits      histories.Traits
-	timeout     time.Duration
-	line        int
+	// beginName and healName are what messages call the two commands.
+	beginName, healName string
+	on                  []string // the nodes that it may hit; all by default
+	atLeader            bool     // it hits the node that leads
+	traits              histories.Traits
+	timeout             time.Duration
+	line                int
 }
 
 // commandTime is how long a command of a fault may take by default.
@@ -62,8 +64,10 @@ func (f *file) readFault(n *yaml.Node) (own fault, err error) {
 		case "name":
 			return f.word(value, "the name of a fault", &own.name)
 		case "break":
+			own.beginName = f.nameCommand(key.Value, key.Line)
 			return f.scalar(value, "the command that breaks", &own.begin)
 		case "heal":
+			own.healName = f.nameCommand(key.Value, key.Line)
 			return f.scalar(value, "the command that heals", &own.heal)
 		case "on":
 			return f.words(value, "the name of a node", &own.on)
@@ -76,7 +80,7 @@ func (f *file) readFault(n *yaml.Node) (own fault, err error) {
 			}
 			return nil
 		}
-		return f.fail(key.Line, "a fault has no %q; %s", key.Value, suggest.Among(key.Value, []string{"name", "break", "heal", "on", "traits", "timeout"}))
+		return f.fail(key.Line, "a fault has no key %s; %s", quoteName(key.Value), suggest.Among(key.Value, []string{"name", "break", "heal", "on", "traits", "timeout"}))
 	})
 	if err == nil && (own.name == "" || own.begin == "" || own.heal == "") {
 		err = f.fail(n.Line, "expected a fault with name, break and heal")
@@ -171,21 +175,11 @@ func (own fault) at(c systems.Cluster, node string) (d nemesis.Disruption, err e
 	if len(own.on) > 0 && !slices.Contains(own.on, node) {
 		return d, fmt.Errorf("the leader is %s, and the fault may only target %s", node, systems.Either(own.on))
 	}
-	begin, err := fill(own.begin, faultValues(node))
-	if err != nil {
-		return d, err
-	}
-	heal, err := fill(own.heal, faultValues(node))
-	if err != nil {
-		return d, err
-	}
 	d = nemesis.Disruption{
-		Targets: []string{node}, What: own.name + " hits " + node, Commands: []string{begin, heal},
+		Targets: []string{node}, What: own.name + " hits " + node, Commands: []string{own.beginName, own.healName},
 		Healing: healTries*own.timeout + time.Minute,
 	}
-	d.Begin = func(ctx context.Context) error {
-		return c.(*cluster).wound(ctx, begin, wound{Command: heal, Timeout: own.timeout})
-	}
+	d.Begin = func(ctx context.Context) error { return c.(*cluster).wound(ctx, own, node) }
 	d.End = func(context.Context) error {
 		if err := c.(*cluster).healNow(); err != nil {
 			return errors.Join(nemesis.ErrLeftBroken, err)

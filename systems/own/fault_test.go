@@ -34,7 +34,7 @@ func TestAFaultCanBeAimedAtTheLeader(t *testing.T) {
 			f := s.OwnFaults()[0]
 			d, err := f.Plan(t.Context(), ledByB{}, rand.New(rand.NewPCG(1, 1)))
 			must(t, err)
-			if f.Deposes() != test.deposes || d.Deposes != test.deposes || !slices.Equal(d.Targets, []string{test.target}) || d.Commands[0] != "stop "+test.target {
+			if f.Deposes() != test.deposes || d.Deposes != test.deposes || !slices.Equal(d.Targets, []string{test.target}) {
 				t.Errorf("deposes: %v; %+v", f.Deposes(), d)
 			}
 		})

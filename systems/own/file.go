@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"net"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -26,10 +26,10 @@ import (
 
 // file is the content of an experiment file.
 type file struct {
-	path  string
-	text  []byte
-	masks func() masks
-	line  map[string]int // of each key
+	path    string
+	outline *yaml.Node // what a run keeps of it
+	mask    func() mask
+	line    map[string]int // of each key
 
 	name         string
 	nodes        []node
@@ -94,7 +94,7 @@ var keys = map[string]func(*file, *yaml.Node) error{
 		return f.entries(n, func(key, value *yaml.Node) error {
 			p := node{name: key.Value, address: value.Value, line: value.Line}
 			err := f.nodeName(key)
-			if host, port, bad := net.SplitHostPort(p.address); err == nil && (bad != nil || host == "" || port == "") {
+			if err == nil && (systems.Foreign{p.address}).Check() != nil {
 				err = f.fail(value.Line, "expected the host:port of %s, found %s", p.name, found(value))
 			}
 			f.nodes = append(f.nodes, p)
@@ -140,7 +140,7 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"reads": func(f *file, n *yaml.Node) error {
 		return f.entries(n, func(key, value *yaml.Node) error {
 			if _, err := checker.ParseLevel(value.Value); err != nil {
-				return f.fail(value.Line, "no promise %q; %s", value.Value, suggest.Listed(value.Value, checker.Levels(), "stalemate help levels"))
+				return f.fail(value.Line, "no promise %s; %s", quoteName(value.Value), suggest.Listed(value.Value, checker.Levels(), "stalemate help levels"))
 			}
 			f.reads = append(f.reads, systems.Path{Name: key.Value, Promise: value.Value})
 			return nil
@@ -204,11 +204,19 @@ func (f *file) refuseCompose(document *yaml.Node) error {
 // maxFile is the maximum size of a file: nobody writes more by hand.
 const maxFile = 1 << 20
 
+func readFile(path string) (*file, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return parse(path, text)
+}
+
 // parse parses the text of a file. Keys that are not about the system are kept for
 // the experiment.
 func parse(path string, text []byte) (*file, error) {
-	f := &file{path: path, text: text, line: map[string]int{}, ports: []string{"port"}}
-	f.masks = sync.OnceValue(func() masks { return secretsOf(string(f.text)) })
+	f := &file{path: path, line: map[string]int{}, ports: []string{"port"}}
+	f.mask = sync.OnceValue(f.findSecrets)
 	f.name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 	if len(text) > maxFile {
 		return nil, f.fail(0, "expected at most %d bytes, found %d", maxFile, len(text))
@@ -237,6 +245,7 @@ func parse(path string, text []byte) (*file, error) {
 		return err
 	})
 	if err == nil {
+		f.outline = outlineOf(document.Content[0])
 		err = cmp.Or(f.checkProject(), f.checkPods(), f.completeApplication())
 	}
 	if slices.Equal(f.writes, []string{"leader"}) && !slices.Contains(f.names(), "leader") {
@@ -268,9 +277,17 @@ func (f *file) fail(line int, format string, a ...any) error {
 	return &histories.InputError{File: f.path, Line: line, Message: fmt.Sprintf(format, a...)}
 }
 
+// nameCommand returns what messages call the command under a key. They never quote it, since it may have a secret.
+func (f *file) nameCommand(key string, line int) string {
+	return fmt.Sprintf("the command %s (%s:%d)", key, f.path, line)
+}
+
 // entries reads a mapping, in which each key may occur only once.
 func (f *file) entries(n *yaml.Node, read func(key, value *yaml.Node) error) error {
 	n = meant(n)
+	if n.Kind == yaml.ScalarNode && n.Tag == "!!str" && n.Value != "" { // it may be a command or a header
+		return f.fail(n.Line, "expected names with values (name: value), found a single text")
+	}
 	if n.Kind != yaml.MappingNode {
 		return f.fail(n.Line, "expected names with values (name: value), found %s", found(n))
 	}
@@ -307,7 +324,7 @@ var plain = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)
 func (f *file) word(n *yaml.Node, what string, to *string) error {
 	err := f.scalar(n, what, to)
 	if err == nil && !plain.MatchString(*to) {
-		err = f.fail(n.Line, "expected %s of letters, digits, - and _, found %q", what, *to)
+		err = f.fail(n.Line, "expected %s of letters, digits, - and _, found %s", what, quoteIfPlain(*to))
 	}
 	return err
 }
@@ -364,5 +381,5 @@ func found(n *yaml.Node) string {
 	case n.Tag == "!!null" || strings.TrimSpace(n.Value) == "":
 		return "nothing"
 	}
-	return strconv.Quote(n.Value)
+	return quoteIfPlain(n.Value)
 }

@@ -7,26 +7,32 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
+	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
-// wound is what a command of a file has broken, and how to heal it. From before the
-// command runs until all is healed, it is recorded in a file of the run's folder, which
-// the run has locked. So Clean heals what a killed run left, and leaves running ones
-// alone.
+// wound is what a command of a file has broken. From before the command runs until all is
+// healed, it is recorded in a file of the run's folder, which the run has locked. So Clean
+// heals what a killed run left, and leaves running ones alone.
+//
+// The record names the fault in the experiment file, since its commands may have secrets.
 type wound struct {
-	Command string        `json:"heal"`
+	Path    string        `json:"file"`
+	Fault   string        `json:"fault"`
+	Node    string        `json:"node"`
 	Folder  string        `json:"folder"`
 	Timeout time.Duration `json:"timeout"`
+	// StoredCommand is what earlier releases recorded in place of Path, Fault and Node.
+	StoredCommand string `json:"heal,omitempty"`
 
-	file *journal.File[wound]
+	// command heals it, and name is what messages call that command.
+	command, name string
+	mask          mask
+	file          *journal.File[wound]
 }
 
 // woundFile is the name of that file. Stored runs may have a second one, to-heal-2.json, which ends
@@ -40,30 +46,68 @@ const (
 	healPause = time.Second
 )
 
-// wound runs a command that breaks something.
-func (c *cluster) wound(ctx context.Context, command string, w wound) error {
-	open, err := c.writeDown(w)
+// wound runs the command with which a fault breaks a node.
+func (c *cluster) wound(ctx context.Context, own fault, node string) error {
+	open, err := c.writeDown(own, node)
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
 	c.open = open
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, w.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, own.timeout)
 	defer cancel()
-	_, err = run(ctx, open.Folder, command, c.log())
-	return err
+	command, _ := fill(own.begin, faultValues(node)) // checkFaults has tried it
+	if _, err := (commandRunner{folder: open.Folder, log: c.log(), mask: c.mask()}).run(ctx, command); err != nil {
+		return fmt.Errorf("%s: %w", own.beginName, err)
+	}
+	return nil
 }
 
 // writeDown records in a file of the run's folder what has to be healed.
-func (c *cluster) writeDown(w wound) (_ *wound, err error) {
+func (c *cluster) writeDown(own fault, node string) (_ *wound, err error) {
+	w := &wound{Fault: own.name, Node: node, Timeout: own.timeout}
 	if w.Folder, err = c.folder(); err != nil {
 		return nil, err
 	}
-	if w.file, err = journal.Create(filepath.Join(c.dir, woundFile), &w); err != nil {
+	w.Path = filepath.Join(w.Folder, filepath.Base(c.path))
+	if err := w.takeCommandFrom(c.file); err != nil {
 		return nil, err
 	}
-	return &w, nil
+	if w.file, err = journal.Create(filepath.Join(c.dir, woundFile), w); err != nil {
+		return nil, err
+	}
+	return w, nil
+}
+
+// takeCommandFrom looks up the command that heals the wound.
+func (w *wound) takeCommandFrom(f *file) (err error) {
+	i := slices.IndexFunc(f.faults, func(own fault) bool { return own.name == w.Fault })
+	if i < 0 {
+		return f.fail(0, "there is no fault %s", w.Fault)
+	}
+	w.name = f.faults[i].healName + " for " + w.Node
+	w.mask = f.mask()
+	w.command, err = fill(f.faults[i].heal, faultValues(w.Node))
+	return err
+}
+
+// restoreCommand finds the command of a wound that was read from its record.
+func (w *wound) restoreCommand() error {
+	if w.StoredCommand != "" {
+		w.command = w.StoredCommand
+		w.name = "the command in " + w.file.Name()
+		w.mask = mask{secrets.Texts{Commands: []string{w.command}}.Mask()}
+		return nil
+	}
+	f, err := readFile(w.Path)
+	if err == nil {
+		err = w.takeCommandFrom(f)
+	}
+	if err != nil {
+		return fmt.Errorf("the fault %s on %s is not healed: %w\nRestore the experiment file and its variables, or heal the node by hand and delete %s", w.Fault, w.Node, err, w.file.Name())
+	}
+	return nil
 }
 
 // healNow heals what is broken, if anything is. If two callers call it, only one
@@ -89,13 +133,13 @@ func (w *wound) heal(log string) error {
 			time.Sleep(healPause)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), w.Timeout)
-		_, err = run(ctx, w.Folder, w.Command, log)
+		_, err = commandRunner{folder: w.Folder, log: log, mask: w.mask}.run(ctx, w.command)
 		cancel()
 		if err == nil {
 			return w.file.Remove()
 		}
 	}
-	return fmt.Errorf("%w; it was tried %d times. Do it by hand:\ncd %s && %s", err, healTries, w.Folder, w.Command)
+	return fmt.Errorf("%s: %w; it was tried %d times. Run it by hand in %s, or try again with stalemate clean", w.name, err, healTries, w.Folder)
 }
 
 // Clean heals what killed runs in a store left broken by commands of their files.
@@ -120,68 +164,23 @@ func Heal(dir string, out io.Writer) error {
 		f, w, failed := journal.Take[wound](filepath.Join(dir, name))
 		if f != nil {
 			w.file = f
-			fmt.Fprintf(out, "healing: %s\n", w.Command)
-			failed = w.heal(filepath.Join(dir, commandLog))
+			failed = w.healRecorded(filepath.Join(dir, commandLog), out)
 		}
 		err = errors.Join(err, failed)
 	}
 	return err
 }
 
-// HasCommandFaults reports whether the file describes faults by commands. What those break does not
-// end with this program.
-func (s *System) HasCommandFaults() bool { return len(s.faults) > 0 }
-
-// commandLog is the file for the output of the file's commands.
-const commandLog = "commands.log"
+func (w *wound) healRecorded(log string, out io.Writer) error {
+	if err := w.restoreCommand(); err != nil {
+		return errors.Join(err, w.file.Close())
+	}
+	fmt.Fprintf(out, "healing: %s\n", w.name)
+	return w.heal(log)
+}
 
 func (c *cluster) log() string { return filepath.Join(c.dir, commandLog) }
 
-// run runs a command in a folder until it ends or ctx is over, and returns its output.
-// When the command ends, its background processes are killed, unless they have left its process group with setsid.
-func run(ctx context.Context, folder, command, log string) (string, error) {
-	t, err := transcribe(ctx, local.Command{Dir: folder, Log: log}, command)
-	return t.out, err
-}
-
-// transcript is a command that has run, with its output and the end of its error output.
-type transcript struct{ command, out, log string }
-
-// transcribe is like run, with a folder, a log and more from c.
-func transcribe(ctx context.Context, c local.Command, command string) (transcript, error) {
-	var out strings.Builder
-	c.Path, c.Args = shell, []string{"-c", command}
-	logged := sizeOf(c.Log)
-	err := local.Run(ctx, c, &out)
-	t := transcript{command: command}
-	if added := sizeOf(c.Log) - logged; added > 0 { // the rest is from other commands
-		tail := local.Tail(c.Log, crash.TailLines) + "\n"
-		t.log = secretsOf(command).hide(strings.TrimSpace(tail[max(0, int64(len(tail))-added):]))
-	}
-	if ctx.Err() != nil {
-		return t, fmt.Errorf("%s: %w", command, context.Cause(ctx))
-	}
-	t.out = out.String()
-	switch {
-	case err == nil:
-		return t, nil
-	case t.log == "":
-		return t, fmt.Errorf("%s: %w", command, err)
-	}
-	return t, fmt.Errorf("%s: %w: %s", command, err, strings.TrimSpace(crash.Tail(t.log, 1)))
-}
-
-// sizeOf returns the size of a file, and 0 if there is none.
-func sizeOf(path string) int64 {
-	info, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	return info.Size()
-}
-
-// notFound reports whether the shell ended because it could not run a program.
-func notFound(err error) bool {
-	exit, ok := errors.AsType[*exec.ExitError](err)
-	return ok && (exit.ExitCode() == 126 || exit.ExitCode() == 127)
-}
+// HasCommandFaults reports whether the file describes faults by commands. What those break does not
+// end with this program.
+func (s *System) HasCommandFaults() bool { return len(s.faults) > 0 }

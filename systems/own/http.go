@@ -63,7 +63,7 @@ func (f *file) requests(n *yaml.Node) error {
 			return f.place(value, to)
 		}
 		if !slices.Contains(operations, key.Value) {
-			return f.fail(key.Line, "no request or selector %q; %s", key.Value, suggest.Among(key.Value, append([]string{"value", "version", "headers", "answers"}, operations...)))
+			return f.fail(key.Line, "no request or selector %s; %s", quoteName(key.Value), suggest.Among(key.Value, append([]string{"value", "version", "headers", "answers"}, operations...)))
 		}
 		if !request.MatchString(value.Value) {
 			return f.fail(value.Line, "expected a request, such as GET /kv/${key}, found %s", found(value))
@@ -90,7 +90,7 @@ func (f *file) requestText(n *yaml.Node, what string, to *string) error {
 func (f *file) place(n *yaml.Node, to *string) error {
 	err := f.requestText(n, "a selector", to)
 	if err == nil && !isPlace(*to) {
-		err = f.fail(n.Line, "expected a selector, such as .value or header ETag, found %q", *to)
+		err = f.fail(n.Line, "expected a selector, such as .value or header ETag, found %s", quoteIfPlain(*to))
 	}
 	return err
 }
@@ -196,11 +196,10 @@ func (c *caller) request(ctx context.Context, op operation) (*http.Request, erro
 	if body == "" && method != http.MethodGet && op.F != roleFunction {
 		body = "${value}"
 	}
-	var err error
-	if c.asked, err = fill(method+" "+target+" "+body, values); err != nil {
+	if _, err := fill(target+" "+body, values); err != nil {
 		return nil, err
 	}
-	c.asked = strings.TrimSpace(c.asked)
+	c.asked = describeRequest(method, target, body, values)
 	target, _ = fillAll(target, values) // fill knew all names
 	body, _ = fillAll(body, values)
 	r, err := http.NewRequestWithContext(ctx, method, target, strings.NewReader(body))
@@ -220,6 +219,16 @@ func (c *caller) request(ctx context.Context, op operation) (*http.Request, erro
 		forbidResending(r)
 	}
 	return r, nil
+}
+
+// describeRequest shows only the placeholders of the query and the body, since their text may have a secret.
+func describeRequest(method, target, body string, values map[string]string) string {
+	path, query, hasQuery := strings.Cut(target, "?")
+	shown, _ := fill(path, values) // the caller has tried it
+	if hasQuery {
+		shown += "?" + withoutLiterals(query, values)
+	}
+	return strings.TrimSpace(method + " " + shown + " " + withoutLiterals(body, values))
 }
 
 // forbidResending keeps net/http from repeating a request whose connection broke. It does that to a

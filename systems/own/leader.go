@@ -90,7 +90,7 @@ func (c *cluster) leaderByCommand(ctx context.Context) (systems.Leader, error) {
 		return leader, errors.New(c.leaderHangs())
 	}
 	if err != nil {
-		return leader, fmt.Errorf("leader: %w", err)
+		return leader, fmt.Errorf("%s:%d: leader: %w", c.path, c.line["leader"], err)
 	}
 	return leader, nil
 }
@@ -135,7 +135,7 @@ func (c *cluster) askForClaims(ctx context.Context, command string, values map[s
 	t, failed := c.runFileCommand(ctx, command, values, commandTime)
 	claims, err := parseClaims(t.out, c.Nodes())
 	if err != nil {
-		return nil, &leaderError{t, failed, errors.New(secretsOf(command).hide(err.Error()))}
+		return nil, &leaderError{t, failed, errors.New(c.mask().Hide(err.Error()))}
 	}
 	return claims, nil
 }

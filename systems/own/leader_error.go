@@ -38,12 +38,12 @@ func leaderErrorOf(e exchange) *leaderError {
 
 // noLeaderNamed shows what the command under a key of the file did, and says what to change.
 func (c *cluster) noLeaderNamed(key string, e *leaderError) *PreflightError {
-	hide := c.masks().hide
-	text := fmt.Sprintf("the command %s names no node\n  ran       %s\n  printed   %s", key, oneLineExcerpt(e.command), cmp.Or(oneLineExcerpt(hide(e.out)), "nothing"))
+	hide := c.mask().Hide
+	text := fmt.Sprintf("the command %s names no node\n  printed   %s", key, cmp.Or(oneLineExcerpt(hide(e.out)), "nothing"))
 	if exit, ok := errors.AsType[*exec.ExitError](e.failed); ok {
 		text += "\n  ended by  " + exit.Error()
 	}
-	text += captionedOutput("its error output ends with", hide(e.log))
+	text += captionedOutput("its error output ends with", e.log)
 	return &PreflightError{
 		File: c.path, Line: c.line[key], Key: key, Unserved: e.mayPass(), problem: hiddenError{e, text}, remedy: c.leaderRemedy(e),
 	}

@@ -53,7 +53,7 @@ func (a *answers) ask(_ context.Context, op operation) (next answer, err error) 
 
 func TestWhatAClientOfLogsDoes(t *testing.T) {
 	of := &registers{cluster: &cluster{file: &file{foreign: true, nodes: []node{{name: "n1"}}}}, words: wordsOf("log"), prefix: "s1-"}
-	of.masks = func() masks { return masks{} }
+	of.mask = func() mask { return mask{} }
 	at := func(n int64) answer { return answer{Type: "ok", Version: &n} }
 	send := []systems.Message{{Log: 1, Value: 7}, {Log: 1, Value: 8}, {Log: 1, Value: 9}}
 	for _, test := range []struct {

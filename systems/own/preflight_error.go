@@ -119,7 +119,7 @@ func (r *registers) wrongReadError(e exchange, problem error) *PreflightError {
 	reply := e.answer.reply
 	if reply != nil {
 		if place := placeOf(reply.json, r.isSample); place != "" && e.op.Key != "" {
-			place = r.masks().hide(strings.ReplaceAll(place, e.op.Key, "${key}"))
+			place = r.mask().Hide(strings.ReplaceAll(place, e.op.Key, "${key}"))
 			return r.preflightError(e, problem, "value", fmt.Sprintf("what was written is at %q", place))
 		}
 	}

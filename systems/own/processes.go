@@ -144,6 +144,8 @@ func (c *cluster) installCommands(ctx context.Context) error {
 			if err := c.followLogFile(in, data); err != nil {
 				return err
 			}
+		} else { // see System.WritesSecrets
+			process.Hide = c.mask().Hide
 		}
 		if err := c.Members[n.name].Install(ctx, nil, process); err != nil {
 			return err

@@ -79,7 +79,6 @@ var lateTime = 15 * time.Second
 type program struct {
 	command local.Command
 	among   *clientProgramStats
-	secrets masks
 
 	process *local.Process // nil while there is none
 	in, out *os.File
@@ -109,12 +108,12 @@ func (p *program) start() error {
 		return errors.Join(err, toProgram.Close(), fromProgram.Close())
 	}
 	p.in, p.out, p.answers, p.late = toProgram, fromProgram, make(chan []byte, 16), time.Time{}
-	go listen(fromProgram, p.answers, c.Log)
+	go listen(fromProgram, p.answers, c.Log, c.Hide)
 	return nil
 }
 
 // listen passes on the lines that are answers. Others go to the log.
-func listen(from *os.File, answers chan<- []byte, log string) {
+func listen(from *os.File, answers chan<- []byte, log string, hide func(string) string) {
 	defer close(answers)
 	lines := bufio.NewReader(from)
 	for {
@@ -123,7 +122,7 @@ func listen(from *os.File, answers chan<- []byte, log string) {
 			answers <- line
 		} else if len(line) > 0 {
 			if f, err := os.OpenFile(log, os.O_APPEND|os.O_WRONLY, 0); err == nil {
-				_, _ = f.Write(line)
+				_, _ = f.WriteString(hide(string(line)))
 				f.Close()
 			}
 		}
@@ -249,5 +248,5 @@ const tracedLines = 100
 func (p *program) ended() error {
 	process := p.process
 	err := p.Close()
-	return errors.Join(&endedError{process.Err(), p.secrets.hide(process.Tail(tracedLines))}, err)
+	return errors.Join(&endedError{process.Err(), process.Tail(tracedLines)}, err)
 }

@@ -42,7 +42,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 		return a
 	}
 	if a.OwnRole, a.misread = parseRole(text); a.misread != nil {
-		_, a.misread = parseRole(r.masks().hide(text)) // again, since the error quotes the text
+		_, a.misread = parseRole(r.mask().Hide(text)) // again, since the error quotes the text
 		if a.misread != nil && r.role.request != "" {
 			a.misread = fmt.Errorf("%w; if a leader has a word of its own, name it, as in role: {request: GET /status, value: .state, leader: ACTIVE}", a.misread)
 		}
@@ -56,7 +56,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 
 func (r *registers) askRoleByCommand(ctx context.Context, node, key string) (string, said, error) {
 	t, err := r.runFileCommand(ctx, r.role.command, r.keyValues(node, key, r.address, r.proxy), commandTime)
-	return t.out, said{t.command, r.masks().hide(t.out)}, err
+	return t.out, said{r.nameCommand("role", r.line["role"]), r.mask().Hide(t.out)}, err
 }
 
 func (r *registers) askRoleByClient(ctx context.Context, node, key string) (text string, words said, err error) {
@@ -102,7 +102,7 @@ func (r *registers) roleConn(node string) (conn, error) {
 	if r.http != nil {
 		own.headers = r.http.headers
 	}
-	return r.masks().wrapConn(own.open(r.address(node), r.dial)), nil
+	return maskedConn{own.open(r.address(node), r.dial), r.mask()}, nil
 }
 
 // askAllRoles asks the candidates at once, and returns the answers in their order.

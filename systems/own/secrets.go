@@ -2,6 +2,10 @@ package own
 
 import (
 	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
@@ -9,52 +13,118 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// masks hide the secrets of a text.
-type masks struct {
-	all secrets.Mask
-	// ofValues hides only the secrets from the environment. A password in the file may be a word such
-	// as master, which a value or a role can be too.
-	ofValues secrets.Mask
+// Any command, header, query or body of a file may have a secret. So none of them is stored or printed: messages
+// name their lines instead. This file hides the parts of them that nodes and clients repeat.
+
+// mask hides the secrets of a file.
+type mask struct{ secrets.Mask }
+
+func (f *file) findSecrets() mask {
+	texts := secrets.Texts{Commands: []string{f.client, f.command, f.setup, f.ready, f.leader, f.keyLeader}}
+	for _, n := range f.nodes {
+		texts.Commands = append(texts.Commands, n.command)
+	}
+	for _, own := range f.faults {
+		texts.Commands = append(texts.Commands, own.begin, own.heal)
+	}
+	if f.http != nil {
+		texts.Requests = slices.Sorted(maps.Values(f.http.ops))
+		texts.Headers = slices.Sorted(maps.Values(f.http.headers))
+	}
+	if f.role != nil {
+		texts.Commands = append(texts.Commands, f.role.command)
+		texts.Requests = append(texts.Requests, f.role.request)
+	}
+	return mask{texts.Mask()}
 }
 
-func secretsOf(text string) masks { return masks{secrets.Of(text), secrets.OfVariables(text)} }
+// Masker returns a function that hides the secrets of the file in a text.
+func (s *System) Masker() func(string) string { return s.mask().Hide }
 
-func (s masks) hide(text string) string { return s.all.Hide(text) }
+// WritesSecrets reports whether the logs of running nodes may have secrets. That is so for the instances of an
+// election, whose lines must be read unchanged and without delay.
+func (s *System) WritesSecrets() bool { return s.isElection() && !s.mask().IsZero() }
 
-// Masker returns a function that replaces the secrets of the file with placeholders.
-func (s *System) Masker() func(string) string { return s.masks().hide }
+// quotable matches a word that is short and plain enough to be a mistyped name or number.
+var quotable = regexp.MustCompile(`^[\w./+:${}-]{0,24}$`)
 
-// Source returns the text of the file.
-func (s *System) Source() string { return string(s.text) }
+// quoteIfPlain describes a text of the file for an error. A misplaced command or header is not quoted.
+func quoteIfPlain(text string) string {
+	if quotable.MatchString(text) {
+		return strconv.Quote(text)
+	}
+	return "another text"
+}
 
-// hideIn hides secrets in a value. Numbers stay, even in quotes: they are what clients wrote.
-func hideIn(mask secrets.Mask, v histories.Value) histories.Value {
+// quoteName is like quoteIfPlain after words such as "no setting".
+func quoteName(text string) string {
+	if quotable.MatchString(text) {
+		return strconv.Quote(text)
+	}
+	return "of that name"
+}
+
+// withoutLiterals fills in the placeholders of a query or a body, and replaces all other text with an ellipsis.
+func withoutLiterals(text string, values map[string]string) (shown string) {
+	holes := hole.FindAllString(text, -1)
+	for i, literal := range hole.Split(text, -1) {
+		if literal != "" {
+			shown += "…"
+		}
+		if i < len(holes) {
+			filled, _ := fill(holes[i], values) // the request reports an unknown name
+			shown += filled
+		}
+	}
+	return shown
+}
+
+// hideInValue hides secrets in a value. Numbers stay, even in quotes: they are what clients wrote.
+func (m mask) hideInValue(v histories.Value) histories.Value {
+	if v.IsNil() || v.Kind() == histories.IntKind {
+		return v
+	}
 	if v.Kind() == histories.ListKind {
 		elements, _ := v.Elements()
-		for i := range elements {
-			elements[i] = hideIn(mask, elements[i])
-		}
-		return histories.List(elements...)
+		return m.hideInList(v, elements)
 	}
 	text := v.String()
-	if hidden := mask.Hide(text); hidden != text && !v.IsNil() && keyops.Number(text).Kind() != histories.IntKind {
+	if hidden := m.Hide(text); hidden != text && keyops.Number(text).Kind() != histories.IntKind {
 		return histories.String(hidden)
 	}
 	return v
 }
 
+func (m mask) hideInList(list histories.Value, elements []histories.Value) histories.Value {
+	isChanged := false
+	for i, element := range elements {
+		elements[i] = m.hideInValue(element)
+		isChanged = isChanged || elements[i] != element
+	}
+	if isChanged {
+		return histories.List(elements...)
+	}
+	return list
+}
+
 // hideInOutcome returns an outcome as it may be recorded.
-func (s masks) hideInOutcome(op operation, o systems.Outcome) systems.Outcome {
-	if s.all.IsZero() {
-		return o
-	}
+func (m mask) hideInOutcome(op operation, o systems.Outcome) systems.Outcome {
 	if op.F != "txn" { // whose steps have to match the steps of its request
-		o.Value = hideIn(s.ofValues, o.Value)
+		o.Value = m.hideInValue(o.Value)
 	}
-	if o.Err != nil {
-		o.Err = hiddenError{o.Err, s.hide(o.Err.Error())}
-	}
+	o.Node = secrets.HideInURLs(o.Node)
+	o.Err = m.hideInError(o.Err)
 	return o
+}
+
+func (m mask) hideInError(err error) error {
+	if err == nil {
+		return nil
+	}
+	if hidden := m.Hide(err.Error()); hidden != err.Error() {
+		return hiddenError{err, hidden}
+	}
+	return err
 }
 
 // hiddenError is an error with another text.
@@ -70,26 +140,16 @@ func (e hiddenError) Unwrap() error { return e.error }
 // role such as primary may be the value of a variable too.
 type maskedConn struct {
 	conn
-	masks
-}
-
-func (s masks) wrapConn(c conn) conn {
-	if s.all.IsZero() {
-		return c
-	}
-	return maskedConn{c, s}
+	mask
 }
 
 func (d maskedConn) ask(ctx context.Context, op operation) (answer, error) {
 	a, err := d.conn.ask(ctx, op)
-	a.Error = hideIn(d.all, a.Error)
-	if err != nil {
-		err = hiddenError{err, d.hide(err.Error())}
-	}
-	return a, err
+	a.Error = d.hideInValue(a.Error)
+	return a, d.hideInError(err)
 }
 
 func (d maskedConn) last() (asked, answered string) {
 	asked, answered = d.conn.last()
-	return d.hide(asked), d.hide(answered)
+	return d.Hide(asked), d.Hide(answered)
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 func TestSecretsAreNeitherShownNorRecorded(t *testing.T) {
@@ -39,7 +40,7 @@ func TestSecretsAreNeitherShownNorRecorded(t *testing.T) {
 			for _, f := range []string{"read", "write"} {
 				op := operation{F: f, Key: "k", Value: histories.Int(1)}
 				a, err := c.ask(t.Context(), op)
-				o := s.masks().hideInOutcome(op, wordsOf("register").outcome(op, a, err))
+				o := s.mask().hideInOutcome(op, wordsOf("register").outcome(op, a, err))
 				asked, answered := c.last()
 				recorded := fmt.Sprint(o.Value, o.Err)
 				if strings.Contains(asked+answered+recorded, "hunter") || !strings.Contains(recorded, "${TOKEN}") {
@@ -54,7 +55,7 @@ func TestSecretsAreNeitherShownNorRecorded(t *testing.T) {
 func TestNumbersThatWereReadAreNoSecrets(t *testing.T) {
 	t.Setenv("PORT", "8080")
 	read := histories.List(histories.Int(8080), histories.String("18080"))
-	if got := hideIn(secretsOf("${PORT}").ofValues, read); got != read {
+	if got := (mask{secrets.Texts{Commands: []string{"x ${PORT}"}}.Mask()}).hideInValue(read); got != read {
 		t.Errorf("%v became %v", read, got)
 	}
 }

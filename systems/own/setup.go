@@ -113,5 +113,5 @@ func (c *cluster) runFileCommand(ctx context.Context, command string, values map
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return transcribe(ctx, local.Command{Dir: in, Log: c.log(), Starter: c.commandStarter()}, command)
+	return commandRunner{folder: in, log: c.log(), starter: c.commandStarter(), mask: c.mask()}.run(ctx, command)
 }

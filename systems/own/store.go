@@ -105,7 +105,7 @@ func (f *file) completeStore() error {
 		s.title = "the store"
 	default:
 		known := append(slices.Sorted(maps.Keys(storeKinds)), f.names()...)
-		return f.fail(f.line[storeName], "no store %q; %s", word, suggest.Or(word, known, "expected zookeeper, etcd, a host:port, or nodes under processes"))
+		return f.fail(f.line[storeName], "no store %s; %s", quoteName(word), suggest.Or(word, known, "expected zookeeper, etcd, a host:port, or nodes under processes"))
 	}
 	s.nodes = nil
 	return nil

@@ -29,7 +29,7 @@ func (s *System) Unknown(g Given, settings []string) error {
 	if meant := otherWords[strings.ToLower(g.Name)]; slices.Contains(known, meant) {
 		hint = suggest.Question(meant)
 	}
-	return s.fail(g.Line, "no setting %q; %s", g.Name, hint)
+	return s.fail(g.Line, "no setting %s; %s", quoteName(g.Name), hint)
 }
 
 // Wrong returns the error about a value that a setting does not accept.
@@ -41,5 +41,5 @@ func (s *System) Wrong(g Given, setting systems.Setting) error {
 	if meant := suggest.Closest(g.Value, setting.Of); meant != "" {
 		return s.fail(g.Line, "%s: no value %q; %s", g.Name, g.Value, suggest.Question(meant))
 	}
-	return s.fail(g.Line, "%s: expected %s, found %q", g.Name, expected, g.Value)
+	return s.fail(g.Line, "%s: expected %s, found %s", g.Name, expected, quoteIfPlain(g.Value))
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,11 +24,7 @@ var _ systems.System = (*System)(nil)
 
 // Read reads an experiment file. Check reports what is missing in it.
 func Read(path string) (*System, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	f, err := parse(path, text)
+	f, err := readFile(path)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -25,11 +26,8 @@ func (s *System) Try(ctx context.Context, place systems.Place, workload string, 
 // returns nothing yet is repeated for a while, since the write may still be on its way to the node.
 // After a failure it keeps the temporary folder with the logs, and the error names it.
 func (s *System) TryWith(ctx context.Context, place systems.Place, workload string, o Preflight, w io.Writer) (err error) {
-	defer func() {
-		if err != nil { // it may quote the log of a node
-			err = hiddenError{err, s.Masker()(err.Error())}
-		}
-	}()
+	defer func() { err = s.mask().hideInError(err) }() // it may quote the log of a node
+	ctx = secrets.WithHider(ctx, s.Masker())
 	if err := s.Check(place); err != nil {
 		return err
 	}
@@ -42,7 +40,7 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 		case err == nil || errors.Is(ctx.Err(), context.Canceled):
 			err = errors.Join(err, os.RemoveAll(dir))
 		case os.Remove(dir) != nil: // it is not empty
-			err = fmt.Errorf("%w\nThe logs are kept in %s", err, dir)
+			err = fmt.Errorf("%w\nThe logs are kept in %s", errors.Join(err, secrets.HideInFiles(dir, s.Masker())), dir)
 		}
 	}()
 	running, err := s.Start(ctx, place, dir)

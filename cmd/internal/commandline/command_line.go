@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -141,21 +140,13 @@ func (l commandLine) flagAt(i int) typedFlag {
 
 // String returns the line as it can be pasted into a shell, without secrets.
 func (l commandLine) String() string {
-	// ConcealArguments hides the secrets in key=value settings, which is the only form that a valid
-	// line has. A mistyped line may have secrets in two more forms. To find "--password x",
-	// secrets.Of needs the whole line. To find "user:x@host", it needs the single word. So it gets
-	// both.
-	concealed := secrets.ConcealArguments(l.words)
-	quoted := xslices.ConvertAll(concealed, shell.Word)
-	mask := secrets.Of(append([]string{strings.Join(quoted, " ")}, concealed...)...)
-
 	words := []string{"stalemate"}
-	for i, word := range concealed {
+	for i, word := range secrets.ConcealArguments(l.words) {
 		// In "run FILE.yaml", the second word is a generated subcommand. Show the file instead.
 		if file := l.command.Annotations[cli.ExperimentFileAnnotation]; i == 1 && file != "" {
 			word = file
 		}
-		words = append(words, shell.Word(mask.Hide(word)))
+		words = append(words, shell.Word(word))
 	}
 	return strings.Join(words, " ")
 }

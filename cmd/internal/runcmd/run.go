@@ -82,7 +82,7 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path; of an election, show who leads")
 	if x.Pods == "" { // for which newRunOf has added it
-		f.Bool("dry-run", false, "print the planned faults and their commands without running them")
+		f.Bool("dry-run", false, "print the planned faults without injecting them")
 	}
 	if of.IsElection() {
 		f.Lookup("time").Usage = "repeat the faults for this long; without this flag, the run ends when each has been injected once"

@@ -17,16 +17,16 @@ const WatchdogFlag = "--stalemate-watchdog"
 // watchdogLog is the file in a run's folder in which its watchdog says what it did.
 const watchdogLog = "watchdog.log"
 
-// outlivesProgram reports whether a run breaks what does not end with this program: containers or pods of
+// OutlivesProgram reports whether a run breaks what does not end with this program: containers or pods of
 // the user, or whatever the commands of a file break.
-func outlivesProgram(site plan.Site) bool {
+func OutlivesProgram(site plan.Site) bool {
 	hasCommandFaults := systems.SystemAbilitiesOf(site.System).HasCommandFaults
 	return site.UsersHosts || (hasCommandFaults != nil && hasCommandFaults())
 }
 
 // StartWatchdog starts a watchdog for the folder of a run, if that needs one.
 func StartWatchdog(site plan.Site, dir string) (stop func(), err error) {
-	if !outlivesProgram(site) {
+	if !OutlivesProgram(site) {
 		return func() {}, nil
 	}
 	program, err := os.Executable()

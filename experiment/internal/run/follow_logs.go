@@ -6,7 +6,6 @@ import (
 	"regexp"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -15,7 +14,7 @@ import (
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // in somebody else's cluster, is left without the file.
 func (r *activeRun) followLogs() (end func() error, err error) {
-	o := serverlog.Options{Mask: r.secretMasker(), Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
+	o := serverlog.Options{Mask: r.hide, Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
 	if known := systems.SystemAbilitiesOf(r.Site.System).Phrases; known != nil {
 		phrases := known()
 		byMark := map[checker.QuoteKind][]string{
@@ -40,7 +39,7 @@ func (r *activeRun) followLogs() (end func() error, err error) {
 	if r.Site.HandsOverLines {
 		r.logs = serverlog.Merge(file, o)
 	} else {
-		r.logs = serverlog.Follow(r.run.Path(folder.NodesDir), file, o)
+		r.logs = serverlog.Follow(r.nodes.path, file, o)
 	}
 	return func() error {
 		if err := errors.Join(r.logs.Close(), file.Close()); err != nil {

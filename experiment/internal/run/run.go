@@ -78,11 +78,13 @@ type Result struct {
 // activeRun is a run in progress.
 type activeRun struct {
 	*plan.Plan
-	job     Job
-	watch   Watch
-	run     *runs.Run
-	result  Result
-	secrets secrets.Mask
+	job    Job
+	watch  Watch
+	run    *runs.Run
+	result Result
+	// hide takes the secrets out of a text.
+	hide  func(string) string
+	nodes nodesFolder
 
 	cluster   *place.Cluster
 	startTook time.Duration
@@ -120,19 +122,23 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	r := &activeRun{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, secrets: secretsOf(job.Plan.Site.System)}
+	r := &activeRun{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, hide: hiderOf(job.Plan.Site.System)}
 	r.watch.printProgress("run %s, seed %d", created.Dir, r.Seed)
 	if r.Schedule != "" {
 		r.sayLeftOut()
 	}
-	needs.Dir = created.Path(folder.NodesDir)
+	if r.nodes, err = openNodesFolder(r.Site, created); err != nil {
+		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
+	}
+	defer r.nodes.release()
+	needs.Dir = r.nodes.path
 	needs.Say = job.Watch.Say
-	outcome, err := r.startAndRun(ctx, needs)
+	outcome, err := r.startAndRun(secrets.WithHider(ctx, r.hide), needs)
 	if isOnlyRefusal(err) && r.rec == nil {
 		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
 	}
 	if err != nil {
-		err = maskedError{oneLog{err}, r.secretMasker()}
+		err = maskedError{oneLog{err}, r.maskError}
 	}
 	err = errors.Join(err, r.hideSecretsInNodes())
 	if err = errors.Join(err, created.End(outcome, err)); err != nil {

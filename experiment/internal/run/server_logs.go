@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -22,7 +21,7 @@ func (r *activeRun) logOf(node string) string {
 	if r.cluster.Can.LogFile != nil {
 		return r.cluster.Can.LogFile(node)
 	}
-	return filepath.Join(r.run.Path(folder.NodesDir), node, runfolder.ServerLog)
+	return filepath.Join(r.nodes.path, node, runfolder.ServerLog)
 }
 
 // readServerLogs adds to run.json the crashes, including the crashes in failure, and the counts of logged events.
@@ -30,7 +29,7 @@ func (r *activeRun) logOf(node string) string {
 func (r *activeRun) readServerLogs(failure error) error {
 	info := r.run.Info
 	info.Crashes = crashedNodes(errors.Join(r.died, failure), r.notRestarted)
-	mask := r.secretMasker()
+	mask := r.maskError
 	for i := range info.Crashes {
 		info.Crashes[i].Line = mask(info.Crashes[i].Line)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/csv"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -69,7 +70,7 @@ func (f *file) exampleOfResignation(s *layout.Sample) string {
 		return ""
 	}
 	var fields []histories.Field
-	for _, field := range leads[1].Fields {
+	for _, field := range l.UsedFields().Quotable(leads[1].Fields) {
 		switch {
 		case field.Name == vocab.EpochField || field.Name == l.FirstField("index"):
 			continue
@@ -105,7 +106,7 @@ func (f *file) firstAnswer(s *layout.Sample) []histories.Field {
 	for i, rec := range s.Records {
 		isCall := !l.Intervals && l.MeaningOf(rec.Get(l.FirstField("type"))) == vocab.Called
 		if !isCall && !cell.IsFaultProcess(rec.Get(l.FirstField("process"))) {
-			return s.Raw[i].Fields
+			return l.UsedFields().Quotable(s.Raw[i].Fields)
 		}
 	}
 	return nil
@@ -193,7 +194,9 @@ func (f *file) refuseIfForeign(event split.Record, operations []split.Record) er
 
 // translateEvent returns the fields of an event under the names of a layout. clock is the role of its time there.
 func translateEvent(l *layout.Layout, event split.Record, clock layout.Role) (fields []histories.Field) {
-	for _, field := range event.Fields {
+	known := slices.Collect(maps.Keys(vocab.FieldsOfEvent(cell.Word(event.Get("f")))))
+	used := mapping.UsedFields(slices.Concat(layout.EventRoles, known))
+	for _, field := range used.Quotable(event.Fields) {
 		role := field.Name
 		if role == "time" {
 			role = layout.RoleNames[clock]

@@ -87,7 +87,7 @@ func (f *file) askAboutTiming(q *mapping.Question) {
 	if q == nil {
 		return
 	}
-	q.Example = mapping.Example{File: f.name, Line: f.raw[0].Line, Fields: f.raw[0].Fields}
+	q.Example = mapping.Example{File: f.name, Line: f.raw[0].Line, Fields: f.layout.UsedFields().Quotable(f.raw[0].Fields)}
 	f.addNote("assumed that %s", q.Choices[0].Text)
 	if len(q.Choices) > 1 {
 		f.questions.Add(q)

@@ -54,7 +54,9 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 	for _, text := range t.Notes {
 		r.addNote("%s", text)
 	}
+	used := mapping.UsedFields(slices.Collect(maps.Keys(t.Roles)))
 	for _, q := range t.Questions {
+		q.Example.Fields = used.Quotable(q.Example.Fields)
 		r.questions.Add(q)
 	}
 	for _, text := range t.Inconclusive {

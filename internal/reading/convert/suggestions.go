@@ -58,7 +58,11 @@ func (f *file) suggestWords(unknown histories.Value) {
 func (f *file) suggestTexts() {
 	function := f.layout.FirstField("f")
 	message := cmp.Or(vocab.FilterNames(split.FieldNames(f.raw), lexicon.IsMessageField)...)
-	texts := map[string]string{cell.Word(split.Record{Fields: f.currentExample().Fields}.Get(message)): vocab.None}
+	present := histories.Nil
+	if col := f.cols.ByName[message]; slices.Contains(f.cols.InTurn[:f.cols.Filled], col) {
+		present = col.Value
+	}
+	texts := map[string]string{cell.Word(present): vocab.None}
 	for _, rec := range f.raw {
 		if rec.Get(function).IsNil() && len(texts) < maxWords {
 			texts[cell.Word(rec.Get(message))] = vocab.None

@@ -85,21 +85,26 @@ func fieldsOf(e *histories.Event) []histories.Field {
 		{Name: "key", Value: e.Key},
 		{Name: "value", Value: e.Value},
 	}
-	return slices.DeleteFunc(append(fields, e.Extra[:min(len(e.Extra), mapping.MaxExampleFields)]...), func(f histories.Field) bool { return f.Value.IsNil() })
+	extra := mapping.UsedFields{"error"}.Quotable(e.Extra[:min(len(e.Extra), mapping.MaxExampleFields)])
+	return slices.DeleteFunc(append(fields, extra...), func(f histories.Field) bool { return f.Value.IsNil() })
 }
 
 // currentExample returns the present record.
 func (f *file) currentExample() mapping.Example {
-	e := mapping.Example{File: f.name, Line: f.now[0].Line}
+	used := f.layout.UsedFields()
+	var fields []histories.Field
 	for _, col := range f.cols.InTurn[:f.cols.Filled] {
-		if len(e.Fields) == mapping.MaxExampleFields {
+		if len(fields) == mapping.MaxExampleFields {
 			break
 		}
 		if !col.Value.IsNil() {
-			e.Fields = append(e.Fields, histories.Field{Name: col.Name, Value: col.Value})
+			fields = append(fields, histories.Field{Name: col.Name, Value: col.Value})
+		}
+		if col.IsSignal && !col.Idle { // the mapping may have words for a field without a role
+			used = append(used, col.Name)
 		}
 	}
-	return e
+	return mapping.Example{File: f.name, Line: f.now[0].Line, Fields: used.Quotable(fields)}
 }
 
 // listIdleFields lists the fields without a role of a record that the survey does not count.

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // This file defines how the reader records an ambiguity in a history file, so that no answer rests
@@ -74,7 +76,8 @@ func OpenQuestions(all []*Question) []*Question {
 	return slices.DeleteFunc(slices.Clone(all), func(q *Question) bool { return !q.isOpen() })
 }
 
-// An Example is a record of the input that a message quotes, together with its location.
+// An Example is a record of the input that a message quotes, together with its location. Its fields
+// must have passed UsedFields.Quotable.
 type Example struct {
 	File   string
 	Line   int
@@ -89,7 +92,11 @@ func (e Example) String() string {
 	const maxValueLength = 60
 	var parts []string
 	for _, f := range e.Fields[:min(len(e.Fields), MaxExampleFields)] {
-		parts = append(parts, fmt.Sprintf("%s=%.*s", f.Name, maxValueLength, f.Value.EDN()))
+		text := secrets.HideInURLs(f.Value.EDN())
+		if f.Value == omitted {
+			text = cell.Word(omitted)
+		}
+		parts = append(parts, fmt.Sprintf("%s=%.*s", f.Name, maxValueLength, text))
 	}
 	return strings.Join(parts, " ")
 }

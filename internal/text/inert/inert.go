@@ -1,6 +1,6 @@
 // Package inert keeps users' text from being taken for anything else by a terminal, a CI
 // runner or a viewer of reports. Text for people passes a Writer. Each format for machines has
-// a function.
+// a function. Since all output passes here, this is also where the credentials of URLs are hidden.
 package inert
 
 import (
@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // reordersText reports whether a character changes the direction of text or breaks its line.
@@ -28,7 +30,7 @@ func Text(s string) string {
 			return '?'
 		}
 		return r
-	}, s)
+	}, secrets.HideInURLs(s))
 	if strings.Contains(s, "##") {
 		return commands.Replace(s)
 	}
@@ -55,11 +57,13 @@ func XML(s string) string {
 
 // HTML returns a page without the characters that reorder text, which html/template keeps.
 func HTML(page []byte) []byte {
+	page = []byte(secrets.HideInURLs(string(page)))
 	return replaceRunes(page, reordersText, func(rune) string { return "?" })
 }
 
 // JSON returns the same JSON with escapes for what encoding/json keeps.
 func JSON(text []byte) []byte {
+	text = secrets.HideInJSON(text)
 	if bytes.Contains(text, []byte("##")) {
 		text = bytes.ReplaceAll(text, []byte("##"), []byte(`\u0023\u0023`))
 	}

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // A Writer escapes all text that is written to it, however that is split into calls. It holds back
@@ -61,7 +63,7 @@ func (w *Writer) Paint(color, text string) (int, error) {
 func (w *Writer) escapeText(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
-	for text, w.partial = w.partial+text, ""; text != ""; {
+	for text, w.partial = secrets.HideInURLs(w.partial+text), ""; text != ""; {
 		if !utf8.FullRuneInString(text) {
 			w.partial = text
 			break

@@ -10,14 +10,11 @@ import (
 	"path/filepath"
 )
 
-// HideInFiles rewrites the text files at or below a path that have a secret. It follows no link.
-func (m Mask) HideInFiles(root string) (failures error) {
-	if m.IsZero() {
-		return nil
-	}
+// HideInFiles rewrites the text files at or below a path in which hide finds a secret. It follows no link.
+func HideInFiles(root string, hide func(string) string) (failures error) {
 	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() {
-			err = m.hideInFile(path)
+			err = hideInFile(path, hide)
 		}
 		failures = errors.Join(failures, err)
 		return nil
@@ -25,8 +22,8 @@ func (m Mask) HideInFiles(root string) (failures error) {
 	return failures
 }
 
-func (m Mask) hideInFile(path string) error {
-	if changed, err := m.copyHidden(io.Discard, path); !changed || err != nil {
+func hideInFile(path string, hide func(string) string) error {
+	if changed, err := copyHidden(io.Discard, path, hide); !changed || err != nil {
 		return err
 	}
 	info, err := os.Stat(path)
@@ -37,7 +34,7 @@ func (m Mask) hideInFile(path string) error {
 	if err != nil {
 		return err
 	}
-	_, err = m.copyHidden(hidden, path)
+	_, err = copyHidden(hidden, path, hide)
 	if err = errors.Join(err, hidden.Chmod(info.Mode()), hidden.Close()); err != nil {
 		return errors.Join(err, os.Remove(hidden.Name()))
 	}
@@ -45,7 +42,7 @@ func (m Mask) hideInFile(path string) error {
 }
 
 // copyHidden copies a file without its secrets, unless it begins as binary data does.
-func (m Mask) copyHidden(to io.Writer, path string) (changed bool, err error) {
+func copyHidden(to io.Writer, path string, hide func(string) string) (changed bool, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return false, err
@@ -58,7 +55,7 @@ func (m Mask) copyHidden(to io.Writer, path string) (changed bool, err error) {
 	out := bufio.NewWriter(to)
 	for {
 		line, err := lines.ReadString('\n')
-		hidden := m.Hide(line)
+		hidden := hide(line)
 		changed = changed || hidden != line
 		_, _ = out.WriteString(hidden) // it keeps its error for Flush
 		if errors.Is(err, io.EOF) {

@@ -1,9 +1,13 @@
 package secrets
 
 import (
+	"cmp"
+	"encoding/base64"
 	"html"
 	"maps"
 	"net/url"
+	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +16,8 @@ import (
 // minSecretLength is the length below which a value would be found in texts by chance.
 const minSecretLength = 4
 
-// Mask replaces secrets with their references. The zero value has none.
+// Mask replaces secrets with their references, or with Hidden. The zero value knows none, and hides only the
+// credentials of URLs.
 type Mask struct {
 	// replacer has the secrets that are hidden wherever they occur.
 	replacer *strings.Replacer
@@ -20,34 +25,19 @@ type Mask struct {
 	words map[string]string
 }
 
-// IsZero reports whether the mask hides nothing.
+// IsZero reports whether the mask knows no secret.
 func (m Mask) IsZero() bool { return m.replacer == nil }
 
 // Hide returns a text without the secrets.
 func (m Mask) Hide(text string) string {
-	if m.IsZero() {
-		return text
+	if !m.IsZero() {
+		text = m.replacer.Replace(text)
 	}
-	text = m.replacer.Replace(text)
 	for word, reference := range m.words {
 		text = replaceWord(text, word, reference)
 	}
-	return text
+	return HideInURLs(text)
 }
-
-// Of returns the mask for all secrets of some texts, such as an experiment file.
-func Of(texts ...string) Mask {
-	var all []secret
-	for _, text := range texts {
-		all = slices.Concat(all, secretsFromLiterals(text), secretsFromVariables(text))
-	}
-	return maskOf(all)
-}
-
-// OfVariables returns the mask for the secrets in the environment variables that a text names.
-// OfLiterals returns the mask for the secrets that are written out in the text.
-func OfVariables(text string) Mask { return maskOf(secretsFromVariables(text)) }
-func OfLiterals(text string) Mask  { return maskOf(secretsFromLiterals(text)) }
 
 type secret struct {
 	reference, value string
@@ -61,19 +51,21 @@ func secretsFromVariables(text string) (all []secret) {
 		ref := text[at[0]:at[1]]
 		value, _ := lookUp(text[at[2]:at[3]])
 		all = append(all, secret{reference: ref, value: strings.TrimSpace(value), isEmbedded: !standsAlone(text, at[0], at[1])})
-		for _, part := range literalsIn(value) { // a server may repeat only the password of a URL
+		for _, part := range namedSecrets(value) { // a server may repeat only the password of a URL
 			all = append(all, secret{reference: ref, value: part.value})
 		}
 	}
 	return all
 }
 
-func secretsFromLiterals(text string) (all []secret) {
-	for _, l := range literalsInFile(text) {
-		unescaped := strings.ReplaceAll(l.value, "$$", "$")
-		ref := referenceTo(l.key, unescaped)
-		for _, value := range []string{l.value, unescaped, l.asTyped} {
-			all = append(all, secret{reference: ref, value: value})
+var shellVariable = regexp.MustCompile(`\$([A-Z_][A-Z\d_]*)`)
+
+// secretsFromShellVariables is for $NAME, which a command also uses for things such as its home folder.
+func secretsFromShellVariables(command string) (all []secret) {
+	for _, found := range shellVariable.FindAllStringSubmatch(command, -1) {
+		value := os.Getenv(found[1])
+		if IsSecretKey(found[1]) || secretsOfValue(value) != nil {
+			all = append(all, secretsFromVariables("${"+found[1]+"}")...)
 		}
 	}
 	return all
@@ -93,7 +85,7 @@ func maskOf(all []secret) Mask {
 				continue
 			}
 			if ordinaryWord.MatchString(v) && !s.isEmbedded {
-				words[v] = s.reference
+				words[v] = cmp.Or(words[v], s.reference)
 				continue
 			}
 			quoted := strconv.Quote(v)
@@ -102,8 +94,9 @@ func maskOf(all []secret) Mask {
 				v, url.QueryEscape(v), url.PathEscape(v), (&url.URL{Path: v}).EscapedPath(), html.EscapeString(v),
 				quoted, strings.ReplaceAll(quoted, "/", `\/`), htmlInJSON.Replace(quoted),
 				strings.ReplaceAll(v, "'", "''"), strings.ReplaceAll(v, "'", `'\''`), // in YAML, and for a shell
+				base64.RawStdEncoding.EncodeToString([]byte(v)),
 			} {
-				references[form] = s.reference
+				references[form] = cmp.Or(references[form], s.reference)
 			}
 		}
 	}
@@ -112,7 +105,9 @@ func maskOf(all []secret) Mask {
 	}
 	var pairs []string
 	for _, s := range all { // so that masking twice changes nothing
-		pairs = append(pairs, s.reference, s.reference)
+		if isReference(s.reference) {
+			pairs = append(pairs, s.reference, s.reference)
+		}
 	}
 	for _, form := range slices.Backward(slices.Sorted(maps.Keys(references))) { // a value before its prefixes
 		pairs = append(pairs, form, references[form])

@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -23,9 +24,16 @@ func TestAConcealedSettingHasNoSecretAndExpandsToItself(t *testing.T) {
 		if want := "--set|" + stored + "|--set=" + stored + "|-X" + stored; args != want {
 			t.Errorf("expected %s, found %s", want, args)
 		}
-		if hidden := Of(stored).Hide("bad line: " + setting); strings.Contains(hidden, "hunter2") {
+		if hidden := (Texts{Settings: []string{stored}}).Mask().Hide("bad line: " + setting); strings.Contains(hidden, "hunter2") {
 			t.Errorf("%s is printed as %s", setting, hidden)
 		}
+	}
+}
+
+func TestTheFlagsOfAnotherProgramAreConcealed(t *testing.T) {
+	got := ConcealArguments(strings.Fields("load -password=a --token b -db postgres://u:c@host/?x=1 --no-password --time 1s"))
+	if want := "load -password=*** --token *** -db postgres://***@host/?x=1 --no-password --time 1s"; strings.Join(got, " ") != want {
+		t.Errorf("expected %s, found %s", want, got)
 	}
 }
 
@@ -48,53 +56,89 @@ func TestAMissingSecretIsAnError(t *testing.T) {
 	}
 }
 
-func TestSecretsThatAFileWritesOut(t *testing.T) {
-	for _, text := range []string{"a: PGPASSWORD=hunter2 psql", "a: redis-server --requirepass hunter2", `{Authorization: "Bearer hunter2"}`, "a: b redis://:hunter2@host",
-		"a: b redis://u:/hunter2@host", "a: b redis://u:1a/hunter2@host",
-		"a: redis-server --user app on '>/hunter2' +@all", `a: redis-server --user "app on >/hunter2"`, `a: redis-cli ACL SETUSER app on \>hunter2`} {
-		if hidden := OfLiterals(text).Hide(text); strings.Contains(hidden, "hunter2") {
-			t.Error(hidden)
-		}
-	}
-	for _, text := range []string{`works: token=(\d+)`, `works: 'token: (\d+)'`, "a: b --password ${PW} --skip-password --next", "# the token: never stored", "password-file: secret.txt",
-		"a: curl http://host:80/users/a@b", "a: b --user app >/dev/null 2>&1", "a: sudo --user app sh -c 'b >/dev/null'",
-		"a: sudo --user app bash -lc 'b >/dev/null'"} {
-		if !OfLiterals(text).IsZero() {
-			t.Errorf("%s became %s", text, OfLiterals(text).Hide(text))
-		}
-	}
-}
+func ofCommand(command string) Mask { return Texts{Commands: []string{command}}.Mask() }
 
-func TestPasswordsOfClients(t *testing.T) {
+func TestTheArgumentsOfACommandAreHiddenWhateverTheirNames(t *testing.T) {
+	t.Setenv("KEY", "hunter2")
 	for _, command := range []string{
-		"redis-cli -a hunter2 ping", "docker exec db /usr/bin/redis-cli -p $(cat port | head -1) 2>&1 -a 'hunter2' ping", "redis-cli \\\n  -a hunter2",
-		"curl -u admin:hunter2 http://host", "curl -fsSu 'admin:hunter2' host", "curl -uadmin:hunter2 host", "curl --user ${NAME}:hunter2 host",
-		"etcdctl --user root:hunter2 get k", "etcdctl get k --user=root:hunter2", `sh -c "etcdctl --user root:hunter2 get k"`,
+		"PW=hunter2 psql", "redis-server --requirepass hunter2", "mysql -phunter2", "b --credentials=hunter2", "b --unheard-of hunter2",
+		"b redis://:hunter2@host", "b redis://u:/hunter2@host", "b redis://u:1a/hunter2@host", "b 'http://host/?k=hunter2'",
+		"redis-server --user app on '>hunter2' +@all", "redis-cli AUTH hunter2hunter2", "redis-cli \\\n  -a hunter2",
+		"curl -fsSu 'admin:hunter2' host", "curl -uadmin:hunter2 host", "curl --user ${NAME}:hunter2 host", `curl -d '{"k":"hunter2"}' host`,
+		`sh -c "etcdctl --user root:hunter2 get k"`, `psql "host=a pw=hunter2"`, "java -Dk=hunter2 Main", "b $KEY", "b ${KEY}",
 	} {
-		text := "ready: |\n  " + strings.ReplaceAll(command, "\n", "\n  ")
-		if hidden := OfLiterals(text).Hide(text); strings.Contains(hidden, "hunter2") || Expand(hidden) != text {
-			t.Errorf("%s became %s", text, hidden)
+		echo := strings.Join(shellWords(strings.ReplaceAll(Expand(command), "$KEY", "hunter2")), "\n")
+		if hidden := ofCommand(command).Hide(echo); strings.Contains(hidden, "hunter2") {
+			t.Errorf("%s is repeated as %q", command, hidden)
 		}
 	}
 }
 
-func TestTextWithoutASecretStays(t *testing.T) {
-	for _, text := range []string{
-		"works: ran job token=[0-9]+", "leads: elected token=a1[0-9a-f]* now", "ready: grep -E 'token=[0-9]+' log", `ready: sed 's/x/y/' log | grep 'token=.*'`,
-		"ready: psql --no-password shop", "ready: redis-cli --askpass ping", "ready: redis-cli ping; ls -a /data", "ready: |\n  redis-cli ping\n  ls -a /data",
-		"ready: redis-cli -a $PASSWORD ping", `ready: curl -u "admin:$PASSWORD" host`, "ready: curl -u admin host", "ready: docker run --user 1000:1000 curl host",
-		"ready: etcdctl --user root get k",
+func TestAnOrdinaryArgumentIsHiddenOnlyAfterItsFlag(t *testing.T) {
+	mask := ofCommand("server --login swordfish -pSECRET --mode=fast")
+	const echo = "unknown: --login swordfish -pSECRET ['--login', 'swordfish'] --mode=fast; a fast start"
+	if got, want := mask.Hide(echo), "unknown: --login *** -p*** ['--login', '***'] --mode=***; a fast start"; got != want {
+		t.Errorf("expected %s, found %s", want, got)
+	}
+}
+
+func TestUsualCommandsHaveNoSecrets(t *testing.T) {
+	for _, command := range []string{
+		"exec myserver2 --port ${port} --dir ${dir} --config ./conf/Node1.yaml --ttl 2000ms --debug=true --peers ${n1.ip}:2380",
+		"psql --no-password --file /tmp/Test123456/a.sql", "curl -fsS http://host:80/users/a@b", "java -cp app.jar org.example.KafkaServer",
+		"python3 client.py ${address} >/dev/null 2>&1", "grep -c $HOME log",
 	} {
-		if mask := OfLiterals(text); !mask.IsZero() {
-			t.Errorf("%s became %s", text, mask.Hide(text))
+		if mask := ofCommand(command); !mask.IsZero() {
+			t.Errorf("%s became %s", command, mask.Hide(command))
 		}
+	}
+}
+
+func TestThePartsOfHeadersAndRequestsAreHidden(t *testing.T) {
+	mask := Texts{
+		Headers:  []string{"Basic YWRtaW46aHVudGVyMg==", "a=one-cookie; b=another", "plain", "Bearer ${NOT_SET}"},
+		Requests: []string{`POST /bot1aB2cD3eF4/${key}?sig=In-Query7x {"k":"In_Body7x","v":${value}}`},
+	}.Mask()
+	for _, secret := range []string{"YWRtaW46aHVudGVyMg==", "hunter2", "one-cookie", "another", "plain", "bot1aB2cD3eF4", "In-Query7x", "In_Body7x"} {
+		if got := mask.Hide("no Bearer " + secret); got != "no Bearer "+Hidden {
+			t.Errorf("%s is repeated as %s", secret, got)
+		}
+	}
+}
+
+func TestCredentialsOfURLs(t *testing.T) {
+	for text, want := range map[string]string{
+		"at redis://user:hunter2@host:1/0, a@b": "at redis://***@host:1/0, a@b",
+		"nats://hunter2@a,nats://u:hu/n@t,r@b":  "nats://***@a,nats://***@t,r@b",
+		"amqp://u:hun@ter@host":                 "amqp://***@host",
+		"a://host:1,a://u:hunter2@other":        "a://host:1,a://***@other",
+		"jdbc:x://h/db?user=a&password=hunter2": "jdbc:x://h/db?user=a&password=***",
+		"dial root:hunter2@tcp(db:3306)/shop":   "dial ***@tcp(db:3306)/shop",
+		"node admin:hunter2@db:5432 is stale":   "node ***@db:5432 is stale",
+		`found "redis://user:hun…"`:             `found "redis://***…"`,
+		"found redis://user:hunter2hunt":        "found redis://***…",
+	} {
+		if got := HideInURLs(text); got != want || HideInURLs(got) != got {
+			t.Errorf("expected %s, found %s", want, got)
+		}
+	}
+	for _, text := range []string{
+		"http://host:80/users/a@b", "http://[::1]:80/@me", "http://host:80,bob@example.com", "http://HOST:PORT,…", "redis://u:${PW}@host:1",
+		"voters=1@a:9093,2@b:9093", "[main:Leader@64]", "http://host/?key=k1", `{"url":"http://host","by":"a@b"}`,
+	} {
+		if got := HideInURLs(text); got != text {
+			t.Errorf("%s became %s", text, got)
+		}
+	}
+	if got := HideInJSON([]byte(`{"a://u:\"hunter2@h":["a://u:h\u0026@h", "a@b"]}`)); !json.Valid(got) || strings.Contains(string(got), "u0026") {
+		t.Errorf("found %s", got)
 	}
 }
 
 func TestAnOrdinaryWordIsMaskedOnlyWhereItStandsAlone(t *testing.T) {
 	t.Setenv("DB_PASSWORD", "postgres")
-	for _, source := range []string{"n1: DB_PASSWORD=postgres /usr/lib/postgresql/99/bin/postgres", "n1: psql password=${DB_PASSWORD}"} {
-		mask := Of(source)
+	for _, source := range []string{"DB_PASSWORD=${DB_PASSWORD} /usr/lib/postgresql/99/bin/postgres", "psql password=${DB_PASSWORD}"} {
+		mask := ofCommand(source)
 		for _, want := range []string{
 			"DB_PASSWORD=${DB_PASSWORD} /usr/lib/postgresql/99/bin/postgres -D data", "postgres://app:${DB_PASSWORD}@db/postgres", "postgres.conf of postgres-17",
 			`{"password":"${DB_PASSWORD}"}`, "wrong password ${DB_PASSWORD}.", "password%3D${DB_PASSWORD}&a", `AUTH\r\n${DB_PASSWORD}\r\n`,
@@ -105,7 +149,7 @@ func TestAnOrdinaryWordIsMaskedOnlyWhereItStandsAlone(t *testing.T) {
 		}
 	}
 	for _, embedded := range []string{"mysql -p${DB_PASSWORD}", "GET /${DB_PASSWORD}/key"} {
-		if got := Of(embedded).Hide(Expand(embedded)); got != embedded {
+		if got := ofCommand(embedded).Hide(Expand(embedded)); got != embedded {
 			t.Errorf("expected %s, found %s", embedded, got)
 		}
 	}
@@ -123,7 +167,7 @@ func TestOnlyTextFilesInTheFolderAreChanged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := errors.Join(os.Symlink(outside, filepath.Join(dir, "link")), Of("${PW}").HideInFiles(dir)); err != nil {
+	if err := errors.Join(os.Symlink(outside, filepath.Join(dir, "link")), HideInFiles(dir, ofCommand("b ${PW}").Hide)); err != nil {
 		t.Fatal(err)
 	}
 	for path, texts := range files {

@@ -1,10 +1,13 @@
-// Package secrets has the one rule for what must be neither stored nor printed. A secret is
+// Package secrets keeps secrets out of what is stored and printed.
 //
-//   - the value of an environment variable that a setting or an experiment file names as ${NAME}, or
-//   - a value that looks like a password or a token by its key, or by where it stands.
+// No rule can recognize every secret. So stalemate does not copy the commands and headers of a user's file at all,
+// and names their lines instead. This package is for the rest:
 //
-// Wherever a secret would appear, a reference such as ${REQUIREPASS} takes its place. So a stored command works
-// again once the environment has that variable.
+//   - A Mask hides the parts of such texts that other programs repeat, and the values of environment variables that
+//     they name as ${NAME}.
+//   - HideInURLs hides the credentials of URLs, wherever these come from.
+//   - Conceal is for settings, which a run must store so that it can be repeated. A reference such as ${REQUIREPASS}
+//     takes the place of a value whose key names a secret. The stored command works again once that variable is set.
 package secrets
 
 import (
@@ -16,7 +19,7 @@ import (
 )
 
 // secretWords end the keys of secrets.
-const secretWords = `(?:pass(?:word|wd|phrase)?|_pwd|secret|token|masterauth|primaryauth|superdigest|(?:api|access|secret|private|master|keystore)[._-]?key)`
+const secretWords = `(?:pass(?:word|wd|phrase)?|_pwd|secret|token|credentials?|cookie|signature|masterauth|primaryauth|superdigest|(?:api|access|secret|private|master|keystore)[._-]?key)`
 
 var (
 	reference = regexp.MustCompile(`\$\{([A-Za-z_]\w*)\}`)
@@ -65,30 +68,50 @@ func Conceal(settings string) string {
 	lines := strings.Split(settings, "\n")
 	for i, line := range lines {
 		key, value, _ := strings.Cut(line, "=")
-		if len(literalsIn(line)) > 0 || (IsSecretKey(key) && value != "" && !HasReference(value)) {
+		if hasWrittenSecret(line) || (IsSecretKey(key) && value != "" && !HasReference(value)) {
 			lines[i] = key + "=" + referenceTo(key, Expand(value))
 		}
 	}
 	return strings.Join(lines, "\n")
 }
 
+func hasWrittenSecret(text string) bool { return namedSecrets(text) != nil || HideInURLs(text) != text }
+
 // flagPrefix matches what may precede a key=value in one argument, as in --set=key=value and -Xkey=value.
 var flagPrefix = regexp.MustCompile(`^(?:--[\w-]+=|-\w=?)?`)
 
-// ConcealArguments is like Conceal for a command line.
+// ConcealArguments is like Conceal for a command line. The value of a flag such as --password is hidden too:
+// stalemate has no such flag, but a mistyped line or a user's Go program may.
 func ConcealArguments(args []string) (all []string) {
-	for _, arg := range args {
-		prefix := flagPrefix.FindString(arg)
-		if setting := arg[len(prefix):]; strings.Contains(setting, "=") {
-			arg = prefix + Conceal(setting)
+	for i, arg := range args {
+		if i > 0 && isSecretFlag(args[i-1]) && !flagName.MatchString(arg) {
+			all = append(all, Hidden)
+		} else {
+			all = append(all, concealArgument(arg))
 		}
-		all = append(all, arg)
 	}
 	return all
 }
 
+func concealArgument(arg string) string {
+	if flag, _, isJoined := strings.Cut(arg, "="); isJoined && isSecretFlag(flag) {
+		return flag + "=" + Hidden
+	}
+	prefix := flagPrefix.FindString(arg)
+	value := arg[len(prefix):]
+	if key, _, isSetting := strings.Cut(value, "="); isSetting && !strings.Contains(key, ":") {
+		return prefix + Conceal(value)
+	}
+	return prefix + HideInURLs(value)
+}
+
+func isSecretFlag(word string) bool { return flagName.MatchString(word) && IsSecretKey(word) }
+
 // HasReference reports whether a text has some ${NAME}.
 func HasReference(text string) bool { return reference.MatchString(text) }
+
+// isReference reports whether a text is one ${NAME}.
+func isReference(text string) bool { return text != "" && reference.FindString(text) == text }
 
 // Expand replaces each ${NAME} with its value. One without a value stays, since it may be meant for the server.
 func Expand(text string) string {
@@ -104,7 +127,7 @@ func Expand(text string) string {
 func CheckSet(setting string) error {
 	key, value, _ := strings.Cut(setting, "=")
 	for _, ref := range reference.FindAllStringSubmatch(value, -1) {
-		if _, ok := lookUp(ref[1]); !ok && (IsSecretKey(key) || ref[0] == value || len(literalsIn(strings.ReplaceAll(setting, ref[0], "x"))) > 0) {
+		if _, ok := lookUp(ref[1]); !ok && (IsSecretKey(key) || ref[0] == value || hasWrittenSecret(strings.ReplaceAll(setting, ref[0], "x"))) {
 			return fmt.Errorf("the environment has no variable %s", ref[1])
 		}
 	}

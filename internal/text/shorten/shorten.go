@@ -18,6 +18,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Ellipsis stands for each part that a label leaves out.
@@ -122,6 +123,10 @@ const maxDifferences = 12
 
 // shortenAround shortens a text around some byte offsets, which are in ascending order.
 func shortenAround(text string, differences []int, width int) string {
+	if hidden := secrets.HideInURLs(text); hidden != text { // a part of a password could not be recognized later
+		text = hidden
+		differences = nil
+	}
 	return strings.ToValidUTF8(excerpt(text, differences, width), "\uFFFD")
 }
 

@@ -203,6 +203,11 @@ func (l *Layout) ClockRole() Role { return cmp.Or(l.StampRole, CallRole) }
 // FirstField returns the best field that has a role, or "".
 func (l *Layout) FirstField(role string) string { return cmp.Or(l.Of[role]...) }
 
+// UsedFields returns the fields that have a role.
+func (l *Layout) UsedFields() mapping.UsedFields {
+	return slices.Concat(slices.Collect(maps.Values(l.Of))...)
+}
+
 // assignRole gives a role to fields, unless the mapping does that.
 func (l *Layout) assignRole(role string, names ...string) {
 	if patterns, given := l.PatternsForRole(role); given {

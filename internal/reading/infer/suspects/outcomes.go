@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // An oddValue is a value of a field that may mean that an operation did not succeed.
@@ -27,7 +28,8 @@ type oddValue struct {
 // suspectOutcome returns the suspicion that a field says how operations ended. Only operations that
 // otherwise count as successful matter for that.
 func (ev *Evidence) suspectOutcome(idle *IdleField, _ *histories.History) (s suspicion) {
-	if ev.isInRequests(idle.Name) {
+	// The choices quote the values of the field.
+	if ev.isInRequests(idle.Name) || secrets.IsSecretKey(idle.Name) {
 		return s
 	}
 	s.role = "an outcome"
