@@ -61,9 +61,8 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// What the file calls for is in it, and not what the environment says.
 			kept, err := os.ReadFile(run.Path(filepath.Join("nodes", "store.yaml")))
-			if err != nil || !strings.Contains(string(kept), owntest.Program) {
+			if err != nil || !strings.Contains(string(kept), "get: ordered-lag") || strings.Contains(string(kept), owntest.Program) {
 				t.Errorf("the run keeps the file %q, %v", kept, err)
 			}
 			if _, _, code := outcome(t, program(t, "check", run.Dir)); code != test.code {
