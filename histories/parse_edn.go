@@ -198,7 +198,7 @@ func (p *ednParser) value(c byte) (Value, error) {
 	}
 	if strings.IndexByte("^@`~'", c) >= 0 {
 		p.pos -= len(token)
-		return Nil, p.fail("expected a value, found %s, which is Clojure code and not EDN", quoteShort(string(token)))
+		return Nil, p.fail("expected a value, found %s, which begins Clojure code and is not EDN", quoteFirstCharacter(token))
 	}
 	return symbol(p.intern.string(token)), nil
 }

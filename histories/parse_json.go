@@ -76,8 +76,12 @@ func (p *jsonParser) expect(want byte, inside string) error {
 }
 
 // found describes what is at pos.
-func (p *jsonParser) found() string {
-	return quoteShort(string(p.buf[p.pos:min(p.pos+12, len(p.buf))]))
+func (p *jsonParser) found() string { return quoteFirstCharacter(p.buf[p.pos:]) }
+
+// quoteFirstCharacter quotes no more than a syntax error needs, since the text that follows may be a secret.
+func quoteFirstCharacter(text []byte) string {
+	_, size := utf8.DecodeRune(text)
+	return quoteShort(string(text[:size]))
 }
 
 func (p *jsonParser) value() (Value, error) {

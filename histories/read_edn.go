@@ -75,7 +75,7 @@ func readEDNEvent(w *window, s *stream, p *ednParser, c byte) error {
 	}
 	if c != '{' {
 		return p.fail("expected an event, a map such as {:process 0, :type :invoke, …}, found %s",
-			quoteShort(string(p.buf[p.pos:min(p.pos+20, len(p.buf))])))
+			quoteFirstCharacter(p.buf[p.pos:]))
 	}
 	line, _ := w.lineAt(p.pos)
 	e, err := s.slot(line)

@@ -115,7 +115,7 @@ func (s Splitter) splitLogfmt(t Text, text io.Reader, style logfmtStyle) (Summar
 			summary.Remarks = append(summary.Remarks, rec.Line)
 			continue
 		case !hasPairs:
-			return summary, t.errorAt(rec.Line, "expected pairs such as key=value, found %.60q; remove the line if it is no request", line)
+			return summary, t.errorAt(rec.Line, "expected pairs such as key=value; remove the line if it is no request")
 		}
 		if rec.Fields, err = parseLogfmt(line, rec.Fields[:0]); err != nil {
 			return summary, t.errorAt(rec.Line, "expected logfmt: %v", err)

@@ -62,7 +62,7 @@ func gatherSteps(s Text) (all []*gatheredSteps, err error) {
 		}
 		parts := stepLine.FindStringSubmatch(line)
 		if parts == nil {
-			return all, s.errorAt(number, "expected r(key,value,client,transaction) or w(…) with four numbers, found %.60q", line)
+			return all, s.errorAt(number, "expected r(key,value,client,transaction) or w(…) with four numbers")
 		}
 		owner := stepsOwner{client: cell.Parse(parts[4]), number: cell.Parse(parts[5])}
 		if owner.number == histories.Int(-1) {
