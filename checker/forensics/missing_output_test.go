@@ -86,7 +86,7 @@ func TestAnswersOfKafkaTopicsAreOfAnyBroker(t *testing.T) {
 	stale := strings.Replace(payDescribed, "Leader: 1", "Leader: 2", 1)
 	play(t, []scene{
 		{"they agree", texts(answer("b1", payDescribed), answer("b2", payDescribed)), OneOrder, "what could be compared&one broker may have given all"},
-		{"they differ", texts(answer("b1", payDescribed), answer("b2", stale)), oneDifference, "2 in a broker via b2:9092&Before you restart"},
+		{"they differ", texts(answer("b1", payDescribed), answer("b2", stale)), oneDifference, "2 in a broker via b2:9092&Find the broker that differs"},
 		{"it asked ZooKeeper", besideBrokers("$ kafka-topics.sh --zookeeper zk:2181 --describe", stale), oneDifference, "!any broker"},
 	})
 }

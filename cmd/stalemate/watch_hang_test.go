@@ -7,15 +7,16 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
-// lockedStore is a register behind HTTP. On its second node, reads hang after some have succeeded.
+// lockedStore has registers behind HTTP. On its second node, reads hang after some have succeeded.
 type lockedStore struct {
-	value          atomic.Value
+	values         sync.Map // by path
 	reads, blocked atomic.Int32
 	goodReads      int32
 	unlocked       chan struct{}
@@ -25,14 +26,15 @@ func (s *lockedStore) serve(hangs bool) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
 			body, _ := io.ReadAll(r.Body)
-			s.value.Store(string(body))
+			s.values.Store(r.URL.Path, string(body))
 			return
 		}
 		if hangs && s.reads.Add(1) > s.goodReads {
 			s.blocked.Add(1)
 			<-s.unlocked // also after the client has hung up
 		}
-		fmt.Fprint(w, s.value.Load())
+		value, _ := s.values.LoadOrStore(r.URL.Path, "0")
+		fmt.Fprint(w, value)
 	}
 }
 
@@ -42,7 +44,6 @@ func TestACanaryBlocksOneHandlerOfANodeThatHangs(t *testing.T) {
 		t.Run(fmt.Sprint("after ", goodReads, " reads"), func(t *testing.T) {
 			t.Parallel()
 			store := &lockedStore{goodReads: goodReads, unlocked: make(chan struct{})}
-			store.value.Store("0")
 			var addresses []string
 			for _, hangs := range []bool{false, true} {
 				server := httptest.NewServer(store.serve(hangs))
