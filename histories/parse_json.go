@@ -76,7 +76,17 @@ func (p *jsonParser) expect(want byte, inside string) error {
 }
 
 // found describes what is at pos.
-func (p *jsonParser) found() string { return quoteFirstCharacter(p.buf[p.pos:]) }
+func (p *jsonParser) found() string {
+	for _, literal := range foreignLiterals {
+		if bytes.HasPrefix(p.buf[p.pos:], []byte(literal)) {
+			return quoteShort(literal)
+		}
+	}
+	return quoteFirstCharacter(p.buf[p.pos:])
+}
+
+// foreignLiterals are what Python and JavaScript print where JSON has no such value.
+var foreignLiterals = []string{"NaN", "Infinity", "None", "True", "False", "undefined"}
 
 // quoteFirstCharacter quotes no more than a syntax error needs, since the text that follows may be a secret.
 func quoteFirstCharacter(text []byte) string {

@@ -327,6 +327,10 @@ func TestNoSecretOfALogIsQuoted(t *testing.T) {
 {"process":0,"password":SECRET,"type":"ok"}
 {"process":1,"type":"invoke","f":"read"}
 `, exitUsage, "log:2:25: expected a JSON value"},
+		"a literal of Python": {`{"process":0,"type":"invoke","f":"read"}
+{"process":0,"value":NaN,"password":"SECRET","type":"ok"}
+{"process":1,"type":"invoke","f":"read"}
+`, exitUsage, `found "NaN"`},
 		"broken EDN": {`{:process 0, :type :invoke, :f :read}
 {:process 0, :password @SECRET, :type :ok}
 {:process 1, :type :invoke, :f :read}
