@@ -74,7 +74,7 @@ func inheritAndRemove(ctx context.Context, t *testing.T, c *Cluster) {
 	given, tries := NewExisting(), 0
 	given.MinInSync, given.UncleanElection = 1, "false"
 	for k, want := range map[*Existing]string{
-		NewExisting(): "replicas=2 (from the cluster) and unclean.leader.election.enable=true (from the cluster) " + uncleanAdvice + "] none",
+		NewExisting(): "replicas=2 (from the cluster) and unclean.leader.election.enable=true (from the cluster) " + uncleanAdvice + "] ordered-lag",
 		given:         "replicas=1 (from a flag) and unclean.leader.election.enable=false (from a flag)] exactly-once",
 	} {
 		k.bootstrap = []string{c.ClientAddr("b1")}
