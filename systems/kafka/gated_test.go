@@ -168,3 +168,14 @@ func TestAWatcherKeepsTheFindingsOfABrokerThatHangs(t *testing.T) {
 		t.Errorf("the hangs are %v", hangs)
 	}
 }
+
+func TestABrokerThatIsTooSlowToBeIdentifiedDoesNotCountAsAgreeing(t *testing.T) {
+	needs.Declare(t, needs.Slow)
+	t.Parallel()
+	cluster := pretend(t, 3)
+	cluster.lock(cluster.brokers[0])
+	watcher := opened(t, WatchOptions{Bootstrap: cluster.bootstrap(1)})
+	if first := until(t, watcher, ""); first.Brokers[0].Silence == "" {
+		t.Errorf("the first round says: %s", first.Headline())
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -30,8 +31,9 @@ func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, c
 	default:
 		err = kafkacompare.CheckIdentity(ctx, b.gatedNode, a.Broker, t.supported, t.metadata)
 	}
-	// The metadata of a broker that hangs is needed most. The next round checks again, and the hang prevents a pass.
-	if inflight.IsUnanswered(err) {
+	// The metadata of a broker that hangs is needed most, and the hang prevents a pass. Nothing would for a broker that is
+	// only slow, so its answer does not count.
+	if inflight.IsUnanswered(err) && b.hangs() {
 		return nil
 	}
 	if err == nil {
@@ -45,6 +47,11 @@ func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, c
 		a.IsMisrouted = b.isAdvertised
 	}
 	return err
+}
+
+// hangs reports whether a request has been stuck in the broker for longer than a round waits.
+func (b *watched) hangs() bool {
+	return slices.ContainsFunc(b.gate.Hangs(), func(hang inflight.Hang) bool { return hang.Node == b.address && hang.For > watchTimeout })
 }
 
 // addUnlistedTopics asks by name for those of some topics that a list of all topics lacks. That list silently leaves out the
