@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 

@@ -13,9 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 

@@ -36,7 +36,7 @@ type SystemAbilities struct {
 	HasCommandFaults func() bool
 	// Masker returns a function that hides the secrets which nodes may print.
 	Masker func() func(text string) string
-	// WritesSecrets reports whether the files of running nodes may have secrets, beside those of the settings.
+	// WritesSecrets reports whether the files of running nodes may have secrets even if the system's settings have none.
 	WritesSecrets func() bool
 	Left          func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error) // Leaving
 }

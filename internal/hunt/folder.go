@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"

@@ -49,19 +49,16 @@ func (s *System) WritesSecrets() bool { return s.isElection() && !s.mask().IsZer
 var quotable = regexp.MustCompile(`^[\w./+:${}-]{0,24}$`)
 
 // quoteIfPlain describes a text of the file for an error. A misplaced command or header is not quoted.
-func quoteIfPlain(text string) string {
-	if quotable.MatchString(text) {
-		return strconv.Quote(text)
-	}
-	return "another text"
-}
+func quoteIfPlain(text string) string { return quoteOr(text, "another text") }
 
 // quoteName is like quoteIfPlain after words such as "no setting".
-func quoteName(text string) string {
+func quoteName(text string) string { return quoteOr(text, "of that name") }
+
+func quoteOr(text, description string) string {
 	if quotable.MatchString(text) {
 		return strconv.Quote(text)
 	}
-	return "of that name"
+	return description
 }
 
 // withoutLiterals fills in the placeholders of a query or a body, and replaces all other text with an ellipsis.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"

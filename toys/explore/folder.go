@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-
 	"github.com/stalemate-io/stalemate/toys"
 )
 

@@ -11,13 +11,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/policy"

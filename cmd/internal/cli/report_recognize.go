@@ -37,7 +37,7 @@ func isOurMarkdown(text []byte) bool {
 	return hasMarkdownHeadline(text) && hasMarkdownEnding(text)
 }
 
-// These are less certain. The JSON is that of check for Kafka's logs, and that of diff.
+// Other programs' files may match these too. beginsLikeOtherJSON is for the JSON reports of diff, and of checking Kafka's logs.
 var (
 	beginsLikePage      = matcher(`^<!doctype html>\n<html lang="en">\n`)
 	beginsLikeOtherJSON = matcher(`^\{\n  "(verdict|trend)": "`)

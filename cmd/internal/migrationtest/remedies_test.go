@@ -20,7 +20,7 @@ import (
 // remedyCase is a cluster with the defect for which a remedy is meant.
 type remedyCase struct {
 	*cluster
-	// flags and exitCode are those of the watch that prints the remedy.
+	// With these flags, the watch prints the remedy and exits with exitCode.
 	flags    []string
 	exitCode int
 }

@@ -27,7 +27,7 @@ type hangAlarms struct {
 	// metricsWriter returns a writer with the prefix and the label of this watch's other metrics.
 	metricsWriter func(io.Writer) *prometheus.Writer
 
-	// open has the latest text of each open alarm by the node's name, and ever that of each alarm so far.
+	// open maps the name of each node with an open alarm to the alarm's latest text. ever also has the alarms that have ended.
 	open, ever map[string]string
 	// suspected are the hangs that have not lasted long enough for an alarm.
 	suspected []string

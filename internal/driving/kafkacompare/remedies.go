@@ -13,8 +13,8 @@ import (
 
 // remedyForStaleACLs returns the restart of a broker, or "".
 //
-// That needs one broker whose ACLs differ from those of ZooKeeper and of all other brokers. If more differ, ZooKeeper may be the
-// one that has lost an ACL, and restarts would spread the loss.
+// Exactly one broker must disagree with ZooKeeper. If several do, ZooKeeper itself may have lost an ACL, and restarting them
+// would spread the loss.
 func (s *passStatus) remedyForStaleACLs(o Options) string {
 	if len(s.differences) == 0 || !s.isSafeToRestart(o) {
 		return ""
@@ -56,7 +56,8 @@ func (s *passStatus) isSafeToRestart(o Options) bool {
 // command would need a file of settings whose name is not known.
 func (r *passData) remedyForLeftoverRegistration(o Options, id int32) string {
 	mayHaveReplicas := len(r.brokers.deniedTopics) > 0
-	if o.HasClientSettings || mayHaveReplicas || r.phase.writesToBoth() || !r.brokers.hasKRaftBroker() {
+	usesOnlyKRaft := r.brokers.hasKRaftBroker() && !r.phase.writesToBoth()
+	if o.HasClientSettings || mayHaveReplicas || !usesOnlyKRaft {
 		return ""
 	}
 	address := r.brokers.sessions[0].address

@@ -46,7 +46,7 @@ type Request struct {
 	Node string
 	// Kind is the same for all requests that can get stuck in the same place.
 	Kind string
-	// Name is what a message calls the request, such as "a ListOffsets request".
+	// Name is what a message calls the request, such as "a request for ListOffsets".
 	Name string
 	// Timeout is how long the caller waits for the response. If it is 0, only the caller's context limits that.
 	Timeout time.Duration

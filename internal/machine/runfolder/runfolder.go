@@ -90,7 +90,7 @@ func makeRunDir(parent string, start time.Time) (string, error) {
 	return "", fmt.Errorf("%s: expected a free name for the run's folder, found runs at every millisecond", parent)
 }
 
-// datedName matches the names of our runs, and those of Jepsen, which also has a folder "store".
+// datedName matches the folder of a run. Jepsen names its runs in the same way, and may share the folder "store".
 var datedName = regexp.MustCompile(`^\d{8}T\d{6}`)
 
 // isLinkToRun reports whether a path is a symbolic link to the folder of a run, which may have been renamed.

@@ -68,7 +68,8 @@ func Conceal(settings string) string {
 	lines := strings.Split(settings, "\n")
 	for i, line := range lines {
 		key, value, _ := strings.Cut(line, "=")
-		if hasWrittenSecret(line) || (IsSecretKey(key) && value != "" && !HasReference(value)) {
+		isLiteral := value != "" && !HasReference(value)
+		if hasWrittenSecret(line) || (IsSecretKey(key) && isLiteral) {
 			lines[i] = key + "=" + referenceTo(key, Expand(value))
 		}
 	}
@@ -127,7 +128,10 @@ func Expand(text string) string {
 func CheckSet(setting string) error {
 	key, value, _ := strings.Cut(setting, "=")
 	for _, ref := range reference.FindAllStringSubmatch(value, -1) {
-		if _, ok := lookUp(ref[1]); !ok && (IsSecretKey(key) || ref[0] == value || hasWrittenSecret(strings.ReplaceAll(setting, ref[0], "x"))) {
+		_, isSet := lookUp(ref[1])
+		isWholeValue := ref[0] == value
+		standsForSecret := IsSecretKey(key) || hasWrittenSecret(strings.ReplaceAll(setting, ref[0], "x"))
+		if !isSet && (isWholeValue || standsForSecret) {
 			return fmt.Errorf("the environment has no variable %s", ref[1])
 		}
 	}

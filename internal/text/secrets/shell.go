@@ -35,5 +35,6 @@ func unquote(part string) string {
 
 // precedesProgram reports whether the word after this one names a program.
 func precedesProgram(word string) bool {
-	return word == "" || word == "exec" || (len(word) == 1 && strings.Contains(";&|(\n", word))
+	isSeparator := len(word) == 1 && strings.Contains(";&|(\n", word)
+	return word == "" || word == "exec" || isSeparator
 }

@@ -66,7 +66,8 @@ func secretsOfCommand(command string) (all []secret) {
 		if name, value, found := strings.Cut(word, "="); found && assignedName.MatchString(name) {
 			all = append(all, secretsOfArgument(name, value, "=")...)
 		}
-		if len(word) > 2 && isFlag && word[1] != '-' && !flagName.MatchString(word) {
+		hasOneDash := isFlag && !strings.HasPrefix(word, "--")
+		if hasOneDash && len(word) > 2 && !flagName.MatchString(word) { // as in -pSECRET
 			all = append(all, secretsOfArgument(word[:2], word[2:], "")...)
 		}
 		switch {
