@@ -26,13 +26,13 @@ linters:
     presets: [std-error-handling] # closing, printing and removing
     rules:
       # The printer of reports writes to memory.
-      - {linters: [errcheck], path: '^reports/\w+\.go', text: '`p\.(Paint|WriteByte|WriteString)`'}
+      - {linters: [errcheck], path: '^internal/reports/\w+\.go', text: '`p\.(Paint|WriteByte|WriteString)`'}
       # This keeps deprecated API working.
       - {text: SA1019, path: '^cmd/internal/rootcmd/routes\.go'}
       # These files are older than the linters. Add none that cmd/internal/dev/lint/exempt.txt does not have.
       - linters: [errcheck, exhaustive, ineffassign]
-        path: "^(checker/(internal/objects/compose|isolation/bounds_test)|cmd/internal/(dev/bench/overhead|comparecmd/demo)\
+        path: "^(checker/(internal/objects/compose|internal/isolation/bounds_test)|cmd/internal/(dev/bench/overhead|comparecmd/demo)\
           |cmd/stalemate/(action_steps_test|doctor_test|killed_run_test|run_compose_test|run_sim_test)\
-          |histories/acceptance_test|places/(docker/image_test|links/mesh_test|links/stream_test|local/process)\
-          |reports/(anomalies|compare_rows|html/cycle_test|html/page|junit|text)\
-          |systems/zookeeper/(ensemble_test|fourletter|fourletter_test|txnlog_test)|workloads/load)\\.go"
+          |internal/histories/acceptance_test|internal/places/(docker/image_test|links/mesh_test|links/stream_test|local/process)\
+          |internal/reports/(anomalies|compare_rows|html/cycle_test|html/page|junit|text)\
+          |internal/systems/zookeeper/(ensemble_test|fourletter|fourletter_test|txnlog_test)|workloads/load)\\.go"

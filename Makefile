@@ -23,7 +23,7 @@ lint: lint-go lint-scripts lint-workflows ## run the linters
 
 bench: ## measure the speed of checks; BENCH="-only 'model bank'" measures some rows
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
-	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./checker/forensics)
+	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./internal/forensics)
 
 compare: zookeeper ## compare all real systems under the same faults: four minutes
 	$(BIN) compare --on local || [ $$? -le 2 ] # some systems are expected to fail

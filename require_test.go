@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )

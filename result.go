@@ -7,8 +7,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/reports/html"
 )
 
 // Answer says whether all that is required holds.

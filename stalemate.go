@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // Options say what is required. The zero value requires of a run what was required when it was made, and

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"strconv"
 
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
+	"github.com/stalemate-io/stalemate/checker/internal/logs"
+
 	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Kind is the kind of an anomaly.
@@ -116,3 +119,18 @@ type Witness struct {
 
 // ClientName returns the source's name for the client, or else its number.
 func (w *Witness) ClientName() string { return cmp.Or(w.Client, strconv.Itoa(w.Process)) }
+
+// Kinds of anomalies in messages and transactions.
+const (
+	KindLostWrite           = Kind(logs.LostWrite)
+	KindPartialWrite        = Kind(logs.PartialWrite)
+	KindInconsistentOffsets = Kind(logs.InconsistentOffsets)
+	KindUnseen              = Kind(logs.Unseen)
+	KindUnsent              = Kind(logs.Unsent)
+	KindPollSkip            = Kind(logs.PollSkip)
+	KindOffsetReused        = Kind(logs.OffsetReused)
+	KindReadSkew            = Kind(isolation.ReadSkew)
+	KindLostUpdate          = Kind(isolation.LostUpdate)
+	KindFracturedRead       = Kind(isolation.FracturedRead)
+	KindWriteSkew           = Kind(isolation.WriteSkew)
+)

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file checks the leader election of an application. Such a history has no client operations.

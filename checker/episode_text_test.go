@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // lostAfterKill has a kill that is begun at 3 s and done at some later time, and that empties the node.

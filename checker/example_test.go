@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Record what clients of your system do and ask what it shows.

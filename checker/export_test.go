@@ -3,7 +3,7 @@ package checker
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // MeasureOutages sets the outages of a verdict on a history of any model, in which no write is lost.

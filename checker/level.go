@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/checker/isolation"
-	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 

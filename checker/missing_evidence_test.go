@@ -9,13 +9,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestEachCodeIsADoubtOrSaysWhyAPassStands(t *testing.T) {
 	t.Parallel()
-	for _, path := range []string{"notes.go", "../histories/notes.go"} {
+	for _, path := range []string{"notes.go", "../internal/histories/notes.go"} {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)

@@ -8,11 +8,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 

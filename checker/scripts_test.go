@@ -9,8 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/logs"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/checker/internal/logs"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 func TestAHistoryThatCouldNotHaveFailedDoesNotPass(t *testing.T) {

@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/hints"
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/isolation"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file adds the warnings that need a whole verdict: hints on what to try, and what the check could not see.
@@ -265,7 +265,7 @@ func (v *Verdict) warnOfDeposedController(h *histories.History) {
 	// Claimed is when the node last said that it led, and Resigned is when it stepped down. Each such
 	// time is known only as a range, from Earliest to Latest.
 	terms := slices.DeleteFunc(h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	longest := leaders.OrdinaryOverlap // an overlap up to this length is not reported
+	longest := verdicts.OrdinaryOverlap // an overlap up to this length is not reported
 	text := ""
 	for i := 1; i < len(terms); i++ {
 		old := terms[i-1]

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // WithLog is the result of checking the history a second time, with the outcomes from the system's own log. The log may

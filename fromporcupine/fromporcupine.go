@@ -19,7 +19,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 )
 

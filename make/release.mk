@@ -18,7 +18,7 @@ completions: build ## write the completions for shells into bin
 	for shell in bash zsh fish; do $(BIN) completion $$shell >bin/completions/stalemate.$$shell || exit 1; done
 
 # What archives and packages contain besides the program. Files keep their paths, because links and help refer to them.
-MANUAL := LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md docs examples action.yml systems/own/schema.json
+MANUAL := LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md docs examples action.yml
 # These examples import stalemate's source, so they load only in a clone.
 NOT_IN_MANUAL := examples/in-process examples/tests/consistency_test.go
 

@@ -38,4 +38,4 @@ hunt-libraries: ## Go libraries in virtual time, for TIME each; ONLY=etcd-3.1.0 
 
 SEEDS ?= 10
 guards: ## what each guard of the models prevents; SEEDS=10000 runs everything
-	$(GO) run ./toys/guards -seeds $(SEEDS)
+	$(GO) run ./internal/toys/guards -seeds $(SEEDS)

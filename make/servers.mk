@@ -37,9 +37,9 @@ SEED ?= 1
 
 # Nothing recorded may be lost, stalemate's memory must stay flat, and kraft must keep its promise. The runs are kept in store.
 endurance: zookeeper ## push and kraft under all faults, for TIME each
-	STALEMATE_PROVIDED=Servers,Long STALEMATE_ENDURANCE=$(TIME) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 90m -run TestEndurance -v ./experiment
+	STALEMATE_PROVIDED=Servers,Long STALEMATE_ENDURANCE=$(TIME) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 90m -run TestEndurance -v ./internal/experiment
 
 # It fails if an alarm had no cause, or if a problem was not found in time. KAFKA=kafka-zk, kafka-kraft or upgrade does one
 # cluster, and SEED chooses what happens. Logs and tables are kept in store.
 endurance-watch: kafka ## stalemate watch kafka beside three real clusters, for TIME each; it needs libfaketime
-	STALEMATE_PROVIDED=Kafka STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./systems/kafka
+	STALEMATE_PROVIDED=Kafka STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./internal/systems/kafka

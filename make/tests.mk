@@ -22,7 +22,7 @@ PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 platforms: ## that the program and its tests compile on all other platforms
 	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
 
-test-as-mac: zookeeper ## the tests on Linux, with the code for macOS and a long TMPDIR; ONLY=./places/... does a part
+test-as-mac: zookeeper ## the tests on Linux, with the code for macOS and a long TMPDIR; ONLY=./internal/places/... does a part
 	@STALEMATE_PROVIDED=ZooKeeper,Servers $(GO) run ./cmd/internal/dev/imitatemac $(or $(ONLY),./...) -- -vet=off -p 3 -parallel 4 -timeout 20m
 
 # It needs Linux, and root or sudo.
@@ -46,13 +46,13 @@ fuzz-targets: ## each fuzz target for FUZZTIME
 	  $(GO) test -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) ./$$folder || exit 1; \
 	done
 
-mutants: ## the tests of the checks; FILES=checker/logs or PART=2/8 does a part
+mutants: ## the tests of the checks; FILES=checker/internal/logs or PART=2/8 does a part
 	$(GO) run ./cmd/internal/dev/mutants -part $(or $(PART),1/1) $(FILES)
 
 MODULES = . $(dir $(shell find examples -name go.mod))
 # gofmt also reads the files of other platforms and of the seeded runtime, which golangci-lint does not load.
 lint-go: ## gofmt, golangci-lint, and our rules on style and imports
-	@unformatted=$$(gofmt -l *.go cmd checker examples experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
+	@unformatted=$$(gofmt -l *.go cmd checker examples experiment fromporcupine histories internal nemesis workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
 	@status=0; for module in $(MODULES); do \
 	  echo "golangci-lint in $$module"; \

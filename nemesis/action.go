@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Most faults combine an action, such as kill or isolate, with a target, such as the leader or a

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file implements the "await" lines of a fault script. A line such as "at 2s for 10s await

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file has the actions that skew a node's clock. Each is combined with a target to make a

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // connectionActions returns the actions that break a node's open TCP connections. Unlike a network

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // CrashPoint is a step in a node's work on its files, at which a script can stop it. In a line of a script it follows "on":

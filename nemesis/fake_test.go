@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // fake is a cluster that only remembers what is broken.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file has the descriptions of faults that "stalemate help faults" prints. Most faults combine

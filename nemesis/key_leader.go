@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // In some systems each key has a leader of its own, besides the leader of the whole cluster. For

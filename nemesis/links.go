@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // link is a directed link between two nodes.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // rack is a cluster that lists what is done to its machines. Only n1 uses its disk.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // The functions in this file decide whether a fault is possible in a cluster, from the cluster's

@@ -3,7 +3,7 @@ package nemesis
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // NewAtLeader returns a fault that is not built in, and is meant to depose the leader, such as a

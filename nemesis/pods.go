@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file has the action delete-pod, for clusters in Kubernetes. An action is combined with a

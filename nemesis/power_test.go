@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // poweredRack is a rack whose machines report their losses. Only n1 has unsynced writes.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // dying is a cluster whose nodes take so long to die that the run ends first.

@@ -3,7 +3,7 @@ package nemesis
 import (
 	"cmp"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // roleLinkActions returns the actions that cut a node off from all nodes of one role, in clusters

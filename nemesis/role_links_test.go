@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // unsharded has the controller n1, and the brokers n2 to n4, of which n3 leads.

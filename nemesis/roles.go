@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // A fault script can name nodes relative to the current leader, as in "at 3s for 5s kill-node

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Script is a fault schedule, as in a file for --schedule. Unlike faults at random times, its

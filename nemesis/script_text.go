@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/text/textlines"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file parses the text of a fault script, as in a file for --schedule.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file implements the fault expire-standbys, for applications that elect a leader through a

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Stepwise is an alternative to Run for a caller that decides itself when each fault begins, such

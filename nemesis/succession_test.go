@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 func TestAFaultAimedAtTheLeaderLastsUntilItIsReplaced(t *testing.T) {

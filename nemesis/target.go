@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // How long, and how often, a cluster is asked for its leader before a fault that needs a

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Terminate is the name of the action that shuts nodes down with SIGTERM, and starts them again. An

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file has the faults that do what an operator of Kafka does to topics. They break nothing by

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Runs of earlier releases record only the names of faults. The traits that are derived from a name

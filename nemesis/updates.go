@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file has the faults that drop or reorder Kafka's metadata updates. An update tells a broker

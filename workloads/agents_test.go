@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 func TestConnectReportsEachErrorOnce(t *testing.T) {

@@ -3,9 +3,9 @@ package workloads
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // FollowLeaders records in the history which node leads each of the keys, such as Kafka's

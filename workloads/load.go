@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Load sends the agents' operations and records the outcomes.

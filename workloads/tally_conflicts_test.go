@@ -3,8 +3,8 @@ package workloads
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 func TestOnlyWritesThatLostARaceAreConflicts(t *testing.T) {

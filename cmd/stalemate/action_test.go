@@ -13,8 +13,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // root is the project's folder, seen from this package's.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 func hasSkippedCase(report junit.Report) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/internal/toys"
 )
 
 // copyOfSample copies a folder of the corpus, and returns the copy.

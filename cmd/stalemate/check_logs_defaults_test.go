@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 func TestFilesOfClientsPassOnlyTogether(t *testing.T) {

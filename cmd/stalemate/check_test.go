@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // stalemate runs the command line in this process and gives what a user would

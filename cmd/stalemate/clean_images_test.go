@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
-	"github.com/stalemate-io/stalemate/places/docker"
-	"github.com/stalemate-io/stalemate/places/docker/dockertest"
+	"github.com/stalemate-io/stalemate/internal/places/docker"
+	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 )
 
 func TestCleanRemovesTheImageForAdoptedContainersUnlessItIsInUse(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
 )
 
 // simulationFlags describes one simulation. flags has what run and compare spell alike.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 func TestAComparisonGoesOnAfterARunThatFailsAndReportsIt(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 func TestAComparisonIsReported(t *testing.T) {

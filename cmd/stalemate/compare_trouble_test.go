@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 // compareCrash simulates write-then-crash, and returns a folder with a report in each format, named after it.

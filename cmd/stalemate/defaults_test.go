@@ -19,7 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
-	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/internal/toys"
 )
 
 // The tests in this file are about one rule. Exit code 0 never comes with a divergence, a loss or a doubt that nobody

@@ -10,11 +10,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/troubles"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/toys"
 )
 
 func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/places/docker/dockertest"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // The commands in a guide's sh blocks need what a reader has: files, servers or containers. Each has

@@ -48,9 +48,9 @@ func foldersOfSource(t *testing.T, folder string) (names []string) {
 
 func TestThePackageCommentOfHistoriesMapsItsFiles(t *testing.T) {
 	t.Parallel()
-	files := os.DirFS(filepath.Join(root, "histories"))
+	files := os.DirFS(filepath.Join(root, "internal/histories"))
 	mapped := []string{"doc.go"}
-	for _, pattern := range regexp.MustCompile(`[\w*]+\.go\b`).FindAllString(fileIn(t, root, "histories/doc.go"), -1) {
+	for _, pattern := range regexp.MustCompile(`[\w*]+\.go\b`).FindAllString(fileIn(t, root, "internal/histories/doc.go"), -1) {
 		matches, _ := fs.Glob(files, pattern)
 		if len(matches) == 0 {
 			t.Errorf("there is no file %s", pattern)
@@ -60,7 +60,7 @@ func TestThePackageCommentOfHistoriesMapsItsFiles(t *testing.T) {
 	all, _ := fs.Glob(files, "*.go")
 	for _, name := range all {
 		if !strings.HasSuffix(name, "_test.go") && !slices.Contains(mapped, name) {
-			t.Errorf("histories/doc.go does not name %s", name)
+			t.Errorf("internal/histories/doc.go does not name %s", name)
 		}
 	}
 }

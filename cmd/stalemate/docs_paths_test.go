@@ -19,7 +19,7 @@ func sourceFiles(t *testing.T) (paths []string) {
 			return err
 		}
 		path = filepath.ToSlash(path)
-		isStore := entry.Name() == "store" && path != "../../toys/store"
+		isStore := entry.Name() == "store" && path != "../../internal/toys/store"
 		if entry.IsDir() && (isStore || slices.Contains(generated, entry.Name())) {
 			return filepath.SkipDir
 		}

@@ -18,10 +18,10 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 // document is a Markdown file: its text and the code in it, line by line.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/etcd"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/etcd"
 )
 
 const curatorElection = "testdata/elections/curator.jsonl.gz"

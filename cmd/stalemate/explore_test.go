@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/toys/explore"
+	"github.com/stalemate-io/stalemate/internal/toys/explore"
 )
 
 // TestExploreReplayMerge goes the whole way: two shards are searched and find

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 

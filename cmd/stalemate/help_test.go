@@ -11,9 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 func TestHelpPagesFitATerminal(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestTheTimeLimitEndsReading(t *testing.T) {

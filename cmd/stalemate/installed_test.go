@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
-	"github.com/stalemate-io/stalemate/places/docker"
-	"github.com/stalemate-io/stalemate/systems/kafka"
+	"github.com/stalemate-io/stalemate/internal/places/docker"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka"
 )
 
 func TestNoHelpPageNeedsACheckout(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	library "github.com/stalemate-io/stalemate"
 	rootpackage "github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/fromfile"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -83,7 +83,7 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 		if command == nil && code <= exitUndecided { // logs of Kafka
 			continue
 		}
-		compareWithFromFile(t, file, o, command)
+		compareWithCheckFile(t, file, o, command)
 		// The plain reader knows fewer formats. What it accepts must have the command's answer.
 		h, err := histories.ReadFile(file, histories.ReadOptions{})
 		if err != nil {
@@ -109,25 +109,18 @@ func checkAsTheCommand(h *histories.History, o checker.Options) (*checker.Verdic
 	return v, err
 }
 
-// compareWithFromFile fails unless package fromfile leads to the command's verdict, or like it to none.
-func compareWithFromFile(t *testing.T, file string, o checker.Options, command *checker.Verdict) {
+// compareWithCheckFile fails unless stalemate.CheckFile gives the command's verdict, or like it none.
+func compareWithCheckFile(t *testing.T, file string, o checker.Options, command *checker.Verdict) {
 	t.Helper()
-	var notes []string
-	var v *checker.Verdict
-	h, err := fromfile.Read(t.Context(), file, fromfile.Options{Check: o, Note: func(text string) { notes = append(notes, text) }})
-	if err == nil {
-		v, err = checkAsTheCommand(h, o)
-	}
+	result, err := library.CheckFile(t.Context(), file, library.Options{Model: o.Model, Require: o.Promise, Initial: o.Default})
 	if (err == nil) != (command != nil) {
 		t.Errorf("%s: the library's error is %v, and the command's verdict %v", file, err, command)
 	}
 	if err != nil || command == nil {
 		return
 	}
-	v.Input = notes
-	command.RoutineInput = nil
-	command.Final = nil                                                 // package policy makes it
-	command.Input = command.Input[:min(len(notes), len(command.Input))] // it may add a word about the folder
+	v := result.Verdict
+	v.Final, command.Final = nil, nil // their advice names options in one, and flags in the other
 	fromLibrary, _ := json.MarshalIndent(v, "", " ")
 	fromCommand, _ := json.MarshalIndent(command, "", " ")
 	if diff := cmp.Diff(string(fromLibrary), string(fromCommand)); diff != "" {

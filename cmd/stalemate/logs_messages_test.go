@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestLogsMergeMessages(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // The node prints a secret at its start, and the time a second later.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestLookingAtARunChangesNothing(t *testing.T) {

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // TestOldRunsAreRead tries every command that reads a run on the runs of

@@ -19,9 +19,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/checkcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/reports/serve"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/reports/serve"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // The properties in this file are about random runs with random requirements. STALEMATE_SCALE=4000 tries 20,000.

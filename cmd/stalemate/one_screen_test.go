@@ -8,8 +8,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
-	"github.com/stalemate-io/stalemate/toys/kraft"
-	"github.com/stalemate-io/stalemate/toys/push"
+	"github.com/stalemate-io/stalemate/internal/toys/kraft"
+	"github.com/stalemate-io/stalemate/internal/toys/push"
 )
 
 func TestAnAnswerFitsOneScreen(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
 // inTimeNamespace returns a command of the built program whose monotonic clock is shifted by some seconds. The engine

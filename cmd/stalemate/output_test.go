@@ -12,9 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // hostileName would be obeyed by a terminal or a CI runner, wherever it stands in a line.
@@ -148,8 +148,8 @@ func TestNothingWritesAroundTheEscaping(t *testing.T) {
 			return !escaped[n] && direct.MatchString(types.ExprString(n))
 		}
 		return false
-	}, "experiment/watchdog.go", "places/internal/disk/wrapper.go", "places/internal/netns/inside_linux.go", // whose output is a log file
-		"internal/machine/outfile/stream.go",                                             // which writes to /dev/stdout what it would write to a file
-		"places/internal/helper/serve_linux.go", "experiment/inprocess/internal/bubble/", // whose output only this program reads
-		"toys/guards/") // a program for development
+	}, "internal/experiment/watchdog.go", "internal/places/internal/disk/wrapper.go", "internal/places/internal/netns/inside_linux.go", // whose output is a log file
+		"internal/machine/outfile/stream.go",                                                      // which writes to /dev/stdout what it would write to a file
+		"internal/places/internal/helper/serve_linux.go", "experiment/inprocess/internal/bubble/", // whose output only this program reads
+		"internal/toys/guards/") // a program for development
 }

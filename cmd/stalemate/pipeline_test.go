@@ -10,8 +10,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
 const pipelinesPage = "examples/pipelines/README.md"

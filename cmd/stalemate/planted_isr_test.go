@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestFaultsAtTheControllerOfAnExperimentFile(t *testing.T) {

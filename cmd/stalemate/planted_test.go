@@ -8,10 +8,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // The planted store is a small Raft server. Its variable BUG switches a bug on.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // A pipeline begins with a policy that its last run meets, and later runs are held to it.

@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/places/docker"
+	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/places/docker"
-	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
 const shopProject = `services:

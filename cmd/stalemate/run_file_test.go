@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // storeFile is an experiment on a primary with two followers.

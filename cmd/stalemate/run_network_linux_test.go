@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/places"
 )
 
 // addressesFile is an experiment whose nodes all listen on the same port.

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/systems/etcd"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/systems/etcd"
 )
 
 func TestAScheduleForNodesElsewhereNeedsConsent(t *testing.T) {

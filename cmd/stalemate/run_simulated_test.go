@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // smallSimulation runs a small simulated cluster, and returns what was printed, in one line, and the

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestScenarioKeepsItsActsAsRuns(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -47,8 +47,8 @@ func loadDeclarations(t *testing.T) declarations {
 		Mode: packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedImports | packages.NeedDeps,
 	}
 	folders := []string{
-		"./checker", "./checker/divergence", "./checker/forensics", "./checker/internal/leaders", "./histories", "./histories/kafkalogs",
-		"./reports", "./internal/metadata/kafkameta", "./internal/driving/kafkacompare",
+		"./checker", "./internal/divergence", "./internal/forensics", "./checker/internal/leaders", "./internal/histories", "./internal/kafkalogs",
+		"./internal/reports", "./internal/metadata/kafkameta", "./internal/driving/kafkacompare",
 	}
 	loaded, err := packages.Load(config, folders...)
 	if err != nil || packages.PrintErrors(loaded) > 0 {

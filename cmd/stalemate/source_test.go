@@ -65,15 +65,15 @@ func assigns(pattern string) func(ast.Node) bool {
 func TestEveryWarningHasACode(t *testing.T) {
 	t.Parallel()
 	forbid(t, "add a warning with Warn, which also records its code", assigns(`\.Warnings$`),
-		"checker/notes.go", "runs/info.go", // which define Warn
-		"histories/", "internal/reading/convert/", // which derive Warnings from Notes
-		"checker/forensics/", "reports/html/") // whose Warnings are not those of a verdict
+		"checker/notes.go", "internal/runs/info.go", // which define Warn
+		"internal/histories/", "internal/reading/convert/", // which derive Warnings from Notes
+		"internal/forensics/", "internal/reports/html/") // whose Warnings are not those of a verdict
 }
 
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
 	t.Parallel()
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
-		"checker/", "policy/deprecated.go", // Ruling.Applied makes a copy
+		"checker/", "internal/policy/deprecated.go", // Ruling.Applied makes a copy
 		"internal/judging/judge/subject.go") // whose Doubts are not those of a verdict
 }
 
@@ -108,7 +108,7 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 		twice := seen[code]
 		seen[code] = true
 		return twice || !described[code]
-	}, "histories/input_error.go", "toys/", "systems/", "internal/") // whose codes are in no verdict, or repeat a public one
+	}, "internal/histories/input_error.go", "internal/toys/", "internal/systems/", "internal/") // whose codes are in no verdict, or repeat a public one
 	if !seen["cut-off"] || !seen["unsettled"] || !seen["skew"] {
 		t.Errorf("found only the codes %v", seen)
 	}

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // launch starts the nodes of a system, and returns them with their addresses.

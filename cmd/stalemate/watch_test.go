@@ -12,7 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
 )
 
 func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {

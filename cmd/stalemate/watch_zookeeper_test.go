@@ -9,8 +9,8 @@ import (
 	"github.com/go-zookeeper/zk"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
 func launchZooKeeper(t *testing.T, servers int) *zookeeper.Ensemble {

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../systems/own/schema.json
+# yaml-language-server: $schema=../../docs/reference/experiment.schema.json
 #
 # Clients do transactions on a store that runs one at a time:
 #

@@ -20,13 +20,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Cluster describes the system under test. S is whatever a running node is to you, such as a client. It needs Do,

@@ -15,12 +15,12 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file tells what a hunt has found and covered.

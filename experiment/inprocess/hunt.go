@@ -25,8 +25,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // The flags of go test.

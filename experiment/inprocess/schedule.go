@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
-	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/textlines"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func replayOf(test string) hunt.GoTest { return hunt.GoTest{Name: test, Dir: testreports.PackageDir} }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -69,7 +68,7 @@ func ledDuring(e checker.Episode, terms []checker.Term) bool {
 }
 
 // degrees are the symptoms that may differ only in how much clients happened to see, the worst first.
-var degrees = []string{lostWrites, string(logs.InconsistentOffsets), divergence, "not " + string(checker.Linearizable)}
+var degrees = []string{lostWrites, string(checker.KindInconsistentOffsets), divergence, "not " + string(checker.Linearizable)}
 
 // sameCulprit reports whether nothing shows that two symptoms have different culprits.
 func (s Symptom) sameCulprit(o Symptom) bool {
@@ -144,7 +143,7 @@ const maxFindingsOfSymptom = 4
 
 // mayNeedCrashPoint reports whether a symptom is one of damaged or lost data, unlike a stale read.
 func (s Symptom) mayNeedCrashPoint() bool {
-	return s.isUnproven() || s.Diverged() || slices.Contains([]string{lostWrites, string(checker.KindConflict), string(logs.InconsistentOffsets)}, s.What)
+	return s.isUnproven() || s.Diverged() || slices.Contains([]string{lostWrites, string(checker.KindConflict), string(checker.KindInconsistentOffsets)}, s.What)
 }
 
 // findingsLike returns the other findings whose symptom a finding repeats.

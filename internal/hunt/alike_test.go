@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 func TestOneBugIsOneFindingAndHidesNoOther(t *testing.T) {

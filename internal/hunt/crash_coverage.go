@@ -8,9 +8,9 @@ import (
 	"text/tabwriter"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // PointCoverage is a crash point that a trial has passed, and the crashes that happened exactly there.

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 

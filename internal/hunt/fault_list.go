@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestSignsChangeTheUsualFaults(t *testing.T) {

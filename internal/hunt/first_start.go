@@ -8,8 +8,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Some bugs need a young cluster: one in its first term, or without a snapshot. A long trial is young only for its

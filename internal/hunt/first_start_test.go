@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestAClusterThatDoesNotFormIsAFindingOnlyOnRequest(t *testing.T) {

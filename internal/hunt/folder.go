@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/places/local"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // StateFile is the file in the folder of a hunt from which it resumes.

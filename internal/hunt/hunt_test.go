@@ -15,15 +15,15 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/hunt/servers"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func init() {

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 

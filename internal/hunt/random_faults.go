@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // withCheapMoves adds the moves that need many tries to the others of a trial in virtual time. Each trial has

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 const bridge = "bridge"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // A finding may be one only because of a flag or a policy. So a play of it requires what its trial required.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestAPlayRequiresWhatTheTrialRequired(t *testing.T) {

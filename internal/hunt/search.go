@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // trialJob is a trial of the search.

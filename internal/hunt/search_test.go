@@ -13,11 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // faultsOf returns the faults of some lines.

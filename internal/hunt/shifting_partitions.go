@@ -3,7 +3,7 @@ package hunt
 import (
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // format is the version of hunt.json.

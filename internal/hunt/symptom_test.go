@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/toys"
 )
 
 func crashSymptoms(all ...checker.Crash) []Symptom {

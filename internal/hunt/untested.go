@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/reports"
 )
 
 // Gap is something that trials could not test. Text is what the last of them said about it.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {

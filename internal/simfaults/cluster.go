@@ -9,14 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/kraft/raft"
+	"github.com/stalemate-io/stalemate/internal/toys/node"
+	"github.com/stalemate-io/stalemate/internal/toys/push"
+	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/kraft/raft"
-	"github.com/stalemate-io/stalemate/toys/node"
-	"github.com/stalemate-io/stalemate/toys/push"
-	"github.com/stalemate-io/stalemate/toys/sim"
 )
 
 // playable are the actions for which the simulator has an exact counterpart.

@@ -6,12 +6,12 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/node"
+	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/node"
-	"github.com/stalemate-io/stalemate/toys/sim"
 )
 
 const (

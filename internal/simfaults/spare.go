@@ -3,10 +3,10 @@ package simfaults
 import (
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/node"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 

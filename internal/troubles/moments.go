@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // This file checks whether a run really produced a trouble's moment: the coincidence that the

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 

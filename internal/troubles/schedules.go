@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file has the fault schedule of each trouble, which is a failure scenario for Kafka.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func shapeOf(by systems.UpdateMethod, nodes int, roles systems.RoleSizes) systems.Shape {

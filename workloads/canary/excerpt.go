@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Excerpt is a part of what clients did, as a history that can be judged alone. It has every

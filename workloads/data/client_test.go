@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/toys/node"
-	"github.com/stalemate-io/stalemate/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/toys/node"
+	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 

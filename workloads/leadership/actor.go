@@ -3,7 +3,7 @@ package leadership
 import (
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // Actor is the common part of the clients in all workloads of brokers. It does one

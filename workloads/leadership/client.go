@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // Options defines what clients do, including those of package data. For numbers, zero

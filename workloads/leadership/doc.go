@@ -29,7 +29,7 @@
 //
 // # Clocks
 //
-// Kafka's logs contain wall-clock times. Package systems/clock records what the clock showed
+// Kafka's logs contain wall-clock times. Package internal/systems/clock records what the clock showed
 // during a run, and a change is never placed after a response that reports it. A wrong clock
 // therefore changes lags, but not whether there is one order.
 package leadership

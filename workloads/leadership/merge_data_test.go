@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // A produce of unknown outcome may have happened, although no change of leader is put down to it.

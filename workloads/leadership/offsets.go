@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // OffsetsBehind returns, by read path, the largest number of records of the metadata log

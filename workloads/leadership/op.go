@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // Action is what an operation does.

@@ -3,7 +3,7 @@ package leadership
 import (
 	"errors"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Recording records one client's operations, in the order in which they begin and end.

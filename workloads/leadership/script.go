@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // NewScript returns clients that execute the given operations, each at its time, instead

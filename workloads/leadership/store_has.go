@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // In this workload, a write changes the leader of a partition, and a read returns the leader and

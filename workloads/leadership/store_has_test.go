@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 func TestWhichWritesAreLost(t *testing.T) {

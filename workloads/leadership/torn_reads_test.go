@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // readsOf returns the steps of a script in which a broker gives some answers about t-0, such as "b1/11".

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // client adapts a systems.Messenger to systems.Client, so that it is driven and recorded

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // defect is something that a store of messages does wrong now and then.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // fake is a system whose nodes all see the same registers, unless told not to.

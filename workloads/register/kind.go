@@ -1,6 +1,6 @@
 package register
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // kind describes the type of the keys, in the terms used in histories.
 type kind struct {

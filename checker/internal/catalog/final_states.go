@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file says which states a final read of a register, a set or a counter may return under

@@ -3,7 +3,7 @@ package causal
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/cycle"
+	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // A graph is the dependencies and some further edges. It is followed backwards, from a node to the nodes that

@@ -1,7 +1,7 @@
 package causal
 
 import (
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // withOverwrites returns the graph in which each read also comes before the writes that follow its source.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // If a part of a history has no sequential order, the whole has none. This file looks for such a part where

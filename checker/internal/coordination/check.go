@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Kind is the kind of an anomaly, as named in verdicts.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // folderEntry is what a history says about one name in a folder.

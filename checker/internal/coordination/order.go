@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // answersByZxid holds answers by zxid. A change comes before the reads that have its zxid.
@@ -26,7 +26,7 @@ func newOrder(all []*op) (r answersByZxid) {
 		}
 	}
 	slices.SortStableFunc(r.ops, func(a, b *op) int {
-		return cmp.Or(cmp.Compare(a.zxid, b.zxid), recorded.TrueFirst(a.f != Read, b.f != Read))
+		return cmp.Or(cmp.Compare(a.zxid, b.zxid), xslices.TrueFirst(a.f != Read, b.f != Read))
 	})
 	var first *op
 	for n, o := range slices.Backward(r.ops) {

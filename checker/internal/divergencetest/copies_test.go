@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/divergence"
 )
 
 // column is the events that the label of a moment can mean.

@@ -3,7 +3,7 @@ package divergencetest
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/divergence"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/divergence"
 )
 
 // story is a story whose facts were looked up in the history.

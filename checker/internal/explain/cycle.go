@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A divergence of registers is proven by a cycle (order.Flaw): each operation must come before the

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 func TestTheWorstReadOfEachNode(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file puts the candidates of an anomaly into words. Its candidates are the injected faults

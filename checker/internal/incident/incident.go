@@ -26,7 +26,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Cluster is the input of this package: a history, and what its model says about the system.
@@ -85,10 +86,10 @@ const noOp = int32(-1)
 func WorseFirst(a, b *Episode) int {
 	var zero float64 // stands in for an unknown staleness
 	return cmp.Or(
-		recorded.TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0),
-		recorded.TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
-		recorded.TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack),
-		recorded.TrueFirst(a.Open != nil, b.Open != nil),
+		xslices.TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0),
+		xslices.TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
+		xslices.TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack),
+		xslices.TrueFirst(a.Open != nil, b.Open != nil),
 		cmp.Compare(*cmp.Or(b.StalenessMS, &zero), *cmp.Or(a.StalenessMS, &zero)),
 		cmp.Compare(b.StaleReads, a.StaleReads),
 	)

@@ -4,7 +4,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // registerOps has the successful reads and writes of one register, each in order of invocation. The

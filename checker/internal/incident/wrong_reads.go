@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // WrongRead is a read that is stale, contradictory or both. A stale read missed a write that was
@@ -36,7 +37,7 @@ func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []W
 	}
 	// A read may be listed several times. Sort its stalest entry first, and merge the others into it.
 	slices.SortFunc(all, func(a, b WrongRead) int {
-		return cmp.Or(cmp.Compare(a.Op, b.Op), recorded.TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
+		return cmp.Or(cmp.Compare(a.Op, b.Op), xslices.TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
 	})
 	merged := all[:0]
 	for _, r := range all {

@@ -1,6 +1,6 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // This file decides whether a deposed leader served an operation. Take this history:
 //

@@ -2,7 +2,7 @@ package leaders
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // UpToDateAnswer is a read at an old leader, and a write of a later leader that it returned.

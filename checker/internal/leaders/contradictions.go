@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file finds out which assumptions the history contradicts. It is the last stage of NewTimeline.

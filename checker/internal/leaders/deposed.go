@@ -3,7 +3,7 @@ package leaders
 import (
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file finds two things that a deposed leader may do without serving any stale read: it never steps down, or it

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // An epoch fences a leader only if no other leader has the same one. This file finds two nodes that both acknowledged

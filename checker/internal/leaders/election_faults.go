@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file relates faults to the changes of leader in an application's election: which faults caused a

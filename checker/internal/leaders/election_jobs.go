@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/jobinterval"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file is part of the check of an application's leader election. It decides when an old leader has

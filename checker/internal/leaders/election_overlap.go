@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // This file measures for how long two instances (processes) of an application both acted as leader.
@@ -212,12 +213,12 @@ func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t
 // worseFirst orders unsafe takeovers first, then the ones that may be unfenced, and then by the
 // length of the overlap.
 func worseFirst(a, b Takeover) int {
-	return cmp.Or(recorded.TrueFirst(a.IsUnsafe(), b.IsUnsafe()), recorded.TrueFirst(a.Fencing != Fenced, b.Fencing != Fenced), longerFirst(a, b))
+	return cmp.Or(xslices.TrueFirst(a.IsUnsafe(), b.IsUnsafe()), xslices.TrueFirst(a.Fencing != Fenced, b.Fencing != Fenced), longerFirst(a, b))
 }
 
 func longerFirst(a, b Takeover) int {
 	return cmp.Or(
-		cmp.Compare(b.OverlapMS, a.OverlapMS), recorded.TrueFirst(a.Overlapped, b.Overlapped),
-		recorded.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
+		cmp.Compare(b.OverlapMS, a.OverlapMS), xslices.TrueFirst(a.Overlapped, b.Overlapped),
+		xslices.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
 	)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // In a leader election, the nodes of an application, called instances, compete for the leader's

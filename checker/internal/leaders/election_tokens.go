@@ -3,7 +3,7 @@ package leaders
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A fencing token is a number that a leader gets with its election, and sends with its work. A resource

@@ -2,7 +2,7 @@ package leaders
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // In an application's election, an overlap of two leaders may end only because of the test:

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file answers questions about the faults of a history: which fault cost a leader the lead, and

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Once a write under the new leader is known to have taken effect, the old leader's value is stale.

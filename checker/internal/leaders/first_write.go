@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file finds when the overlap of a replaced leader begins. The overlap is the time for which that

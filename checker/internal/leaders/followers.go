@@ -1,6 +1,6 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // followerSurvey records what followers do with requests. Later stages use it to tell which
 // operations need the leader's role. For example, if followers always refuse reads on the path

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A recorder can miss a takeover, and the history then lacks that leader's term. Missing terms

@@ -1,7 +1,7 @@
 package leaders
 
 import (
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file decides whether the recorder, which is the program that wrote the history, can have missed

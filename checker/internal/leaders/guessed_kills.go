@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // If a history does not declare what a fault does, we guess it from the fault's name. But a fault

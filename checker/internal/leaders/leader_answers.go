@@ -3,7 +3,7 @@ package leaders
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A leader that has been replaced may go on taking itself for the leader. We say that it still has "the

@@ -1,6 +1,6 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // Suppose that n2 has taken over from n1, and n1 then serves an operation. Does n1 still take
 // itself for the leader, or in short, does it still have the role? It does if only leaders serve

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // missFinder finds the writes that a read lacks although another node had them:

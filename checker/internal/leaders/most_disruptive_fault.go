@@ -4,7 +4,8 @@ import (
 	"cmp"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Several faults may be in force when a leader loses the lead. This file picks the one that most likely
@@ -55,13 +56,13 @@ func mostDisruptiveFault(faults []recorded.Fault, node string, s window, fits fu
 	isMoreDisruptive := func(f, best *recorded.Fault) bool {
 		bestHealedBefore := best.Stop < f.Start
 		return cmp.Or(
-			recorded.TrueFirst(f.MayHit(node), best.MayHit(node)), // it hit the node, or names no targets
-			recorded.TrueFirst(f.Lasts(), best.Lasts()),
-			recorded.TrueFirst(isSevereAtEnd(f), isSevereAtEnd(best)),
-			recorded.TrueFirst(isSevereForMost(f), isSevereForMost(best)),
+			xslices.TrueFirst(f.MayHit(node), best.MayHit(node)), // it hit the node, or names no targets
+			xslices.TrueFirst(f.Lasts(), best.Lasts()),
+			xslices.TrueFirst(isSevereAtEnd(f), isSevereAtEnd(best)),
+			xslices.TrueFirst(isSevereForMost(f), isSevereForMost(best)),
 			cmp.Compare(s.shareOf(best), s.shareOf(f)),
-			recorded.TrueFirst(bestHealedBefore, false), // a fault that had healed gives way to a later one
-			recorded.TrueFirst(f.Hits(node), best.Hits(node)),
+			xslices.TrueFirst(bestHealedBefore, false), // a fault that had healed gives way to a later one
+			xslices.TrueFirst(f.Hits(node), best.Hits(node)),
 		) < 0
 	}
 	for i := range faults {

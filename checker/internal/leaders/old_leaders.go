@@ -3,7 +3,7 @@ package leaders
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file looks at what an old leader answered after it was replaced, while no event says whether

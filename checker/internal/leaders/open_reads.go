@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Often a history does not decide whether a deposed leader served an operation:

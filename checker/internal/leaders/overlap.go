@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file goes through all operations of a store to measure the overlaps of its leaders:

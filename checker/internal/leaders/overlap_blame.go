@@ -2,7 +2,7 @@ package leaders
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file decides which responses count when we measure for how long two leaders overlapped:

@@ -1,6 +1,6 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // A history rarely shows exactly when each node was the leader. So a statement such as "n1 had given up
 // the lead when it served this read" may be true only under an assumption, such as "a leader that was

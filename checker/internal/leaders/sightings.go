@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/nearlysorted"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A sighting is an answer that shows the role of a node.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file finds out when each leader stopped taking itself for the leader, or "gave up the role".

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file has the types that say when each node of a store took itself for the leader. A term runs from

@@ -2,7 +2,7 @@ package leaders
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it

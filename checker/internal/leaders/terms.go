@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file builds the terms of a history from its events "leads", and looks them up.

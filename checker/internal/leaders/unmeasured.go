@@ -4,7 +4,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // FindUnmeasured prevents a false pass of the condition "no deposed leader served a stale read".

@@ -3,8 +3,8 @@ package level
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/isolation"
-	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
+	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 

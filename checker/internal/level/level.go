@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
-	"github.com/stalemate-io/stalemate/checker/internal/implication"
-	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
+	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 

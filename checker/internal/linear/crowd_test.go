@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // queueAtLock is a history in which many ask for a lock at once and get it one

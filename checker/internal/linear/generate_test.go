@@ -3,7 +3,7 @@ package linear
 import (
 	"math/rand/v2"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // busyHistory is a legal history of one register and clients that are nearly

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // move is one operation of a register, with 0 for the initial value.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A witness is a proof of a violation that people can follow: a few operations that

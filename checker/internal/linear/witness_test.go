@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // breakReads makes a read return what some other operation left.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file decides for how long a recorded fault explains the lag of a node.

@@ -3,7 +3,7 @@ package loss
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A system may have several read paths, such as a linearizable one and a cache. If the cache lacks

@@ -2,7 +2,7 @@ package loss
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // record is what the system itself says about the writes that it kept, in its own log or in the event "store-has".

@@ -6,8 +6,8 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file helps rollbackFinder (rolled_back.go) to rule out that a node merely lags:

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A message that was enqueued once and delivered several times may be acknowledged once for each

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This rule is for banks. A transfer keeps the total and overdraws no account, and a read shows all

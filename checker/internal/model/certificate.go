@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A certificate proves that the operations of one key are linearizable: it lists them in

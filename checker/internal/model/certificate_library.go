@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // The states of a Definition are values, which each step copies. These objects change theirs in

@@ -3,7 +3,7 @@ package model
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Counter is a sum: add, read.

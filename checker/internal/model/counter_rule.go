@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This rule is for counters to which every addition adds the same amount. It takes O(n

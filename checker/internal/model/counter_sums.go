@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This rule is for counters to which different amounts are added.

@@ -3,7 +3,7 @@ package model
 import (
 	"cmp"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 

@@ -3,7 +3,7 @@ package model
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Model describes a kind of object. Other code asks it what to do, and never asks which model it is.

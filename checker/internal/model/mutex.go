@@ -3,7 +3,7 @@ package model
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Mutex is held or free: acquire, release. Who holds it is not part of the model, as in Knossos.

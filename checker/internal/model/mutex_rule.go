@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This rule is for mutexes. It takes O(n log n) time for a given number of clients.

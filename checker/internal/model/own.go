@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Definition is checker.Definition, which documents the fields.

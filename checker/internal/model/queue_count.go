@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Equal elements cannot be told apart, but they can be counted. Two counts refute a queue of any

@@ -1,6 +1,6 @@
 package model
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // effectOrder returns the order in which everything took effect. The elements pass through the
 // queue sorted by deadline. Each enters as early as it can, after the elements before it, and

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Versions give the order of the operations that returned them. What is left to place are the

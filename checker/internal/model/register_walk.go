@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // versionWalk is the first step of the rule in register_rule.go. It walks up the versions, and places

@@ -1,6 +1,6 @@
 package model
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // casChains is the working memory of mergeChains.
 type casChains struct {

@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Kinds of violation that have their own name.

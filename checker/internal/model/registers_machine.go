@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // registersMachine does what the definition of Registers does, without parsing values at each

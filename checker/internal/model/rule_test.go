@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 

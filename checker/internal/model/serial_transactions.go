@@ -1,7 +1,7 @@
 package model
 
 import (
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 

@@ -1,6 +1,6 @@
 package model
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // ElementIndex numbers the elements of a set. An added element has the number of its
 // first add, and is found fast, since sets are read as a whole many times.

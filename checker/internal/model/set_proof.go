@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // The kinds of violations of a set.

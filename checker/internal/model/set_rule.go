@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This rule is for sets that only grow. It takes about as long as reading the input.

@@ -3,7 +3,7 @@ package model
 import (
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Two violations of a register can be seen without a search, even if values repeat. This file finds

@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // updateOrderSearch is a search for an order of some updates that overdraws no account.

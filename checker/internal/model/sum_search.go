@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A bank is a list of sums, and a counter is a bank of two accounts that may be overdrawn. Their

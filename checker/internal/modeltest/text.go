@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // InTurn is an operation several times and then others, one after another.

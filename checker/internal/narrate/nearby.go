@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A proof is the operations that show an anomaly, and a story explains them in a few steps. The

@@ -3,9 +3,9 @@ package narrate
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file explains anomalies that a split brain caused:

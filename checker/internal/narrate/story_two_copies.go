@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file explains to the user how two copies of the data contradict each other, where either may be

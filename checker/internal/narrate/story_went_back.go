@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file has the stories of a copy that returned a newer state and then an older one. A copy, also

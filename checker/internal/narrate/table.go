@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file builds the table that accompanies a story, a divergence.Copies. It shows what was
@@ -154,7 +153,7 @@ func (b *tableBuilder) chooseCopies() {
 	b.addCopiesForComparison()
 	slices.SortStableFunc(b.copyReads, func(x, y *access) int {
 		if b.isControllerRead(x) || b.isControllerRead(y) {
-			return recorded.TrueFirst(b.isControllerRead(x), b.isControllerRead(y))
+			return xslices.TrueFirst(b.isControllerRead(x), b.isControllerRead(y))
 		}
 		// Shorter names come first, so that n2 comes before n10.
 		return cmp.Or(cmp.Compare(len(x.node()), len(y.node())), strings.Compare(x.node(), y.node()))

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file fills in the rows of the table that illustrates an anomaly (see table.go). The rows are

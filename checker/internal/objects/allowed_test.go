@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
-	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 )
 
 // Some checks are left out once an anomaly is found. If that one is allowed, they must be made. A

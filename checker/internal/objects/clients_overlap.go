@@ -7,12 +7,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file handles histories whose clocks are coarse or may differ. Two consecutive operations of one

@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file finds the bounds from which package checker decides a limit on staleness. If x is set to 2 at 1 s, and a read

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // keyRules is what a commonSearch knows about the object of one key. Calls are indexes into commonSearch.calls.

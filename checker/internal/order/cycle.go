@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/cycle"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // shortCycle returns a short cycle among the operations that could not be sorted (there must

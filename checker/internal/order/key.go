@@ -2,7 +2,7 @@ package order
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // The rules that a key's order of states must meet on its own. Together they are exact

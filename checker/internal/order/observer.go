@@ -3,7 +3,7 @@ package order
 import (
 	"math"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Observer identifies who reads move forward for: the node that answered if the history

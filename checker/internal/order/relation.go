@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // statePartialOrder is what is certain about the order of a key's states if the system gave no

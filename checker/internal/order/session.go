@@ -2,7 +2,7 @@ package order
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Guarantee is a session guarantee, with the name of its level.

@@ -1,6 +1,6 @@
 package order
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // Skew is an observer that was caught between the updates of two keys, on a path that is ordered only per key:
 //

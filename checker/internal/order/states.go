@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // State is one value that a register had, in order. State 0 of a key is its initial
@@ -417,7 +417,7 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 		if c := cmp.Compare(a.Version, b.Version); c != 0 {
 			return c
 		}
-		return cmp.Or(recorded.TrueFirst(isChangingCAS(h, a.Op), isChangingCAS(h, b.Op)), cmp.Compare(a.Op, b.Op))
+		return cmp.Or(xslices.TrueFirst(isChangingCAS(h, a.Op), isChangingCAS(h, b.Op)), cmp.Compare(a.Op, b.Op))
 	}
 	if !slices.IsSortedFunc(rest, order) {
 		slices.SortFunc(rest, order)

@@ -3,7 +3,7 @@ package order
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Step is one step of a cycle: two operations, and why the first comes before the second. In a cycle on one key it is

@@ -2,7 +2,7 @@ package order
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // keyValues numbers the values that were or may have been written to a key. The number of a value is

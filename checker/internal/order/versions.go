@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // If some writes returned no version, the others still reveal much: their order, and how

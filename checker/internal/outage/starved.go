@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A cluster is starved if it hardly answers even without faults, for example because it lacks CPU time.

@@ -3,7 +3,7 @@ package ownlog
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // LastLists returns the lists of the final reads as a substitute for the system's own log, or nil.

@@ -1,6 +1,6 @@
 package prooftest
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 var ofSystemLogs = []confirmer{
 	claim("log-lost", "acknowledged the write|the read returned", func(p *proof) bool {

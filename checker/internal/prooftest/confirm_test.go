@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // input is all that a check gets.

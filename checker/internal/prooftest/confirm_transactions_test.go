@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 var ofTransactions = []confirmer{

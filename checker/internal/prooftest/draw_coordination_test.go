@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // service is a coordination service with one folder. It sometimes does what it should refuse, or lists the wrong nodes.

@@ -1,6 +1,6 @@
 package recorded
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // Session guarantees, such as read-your-writes, depend on the order in which each client ran its
 // operations. Real time usually shows that order. This file finds the cases in which it does not.

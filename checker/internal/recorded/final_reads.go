@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Settled reports whether the nodes returned the same lists before the final reads.

@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file has small questions about the operations of a history that several checks share. A

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 func checkStory(t *testing.T, story *asyncstore.Story, o checker.Options) *checker.Verdict {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // recording is what a simulated system did, and what is true about it.

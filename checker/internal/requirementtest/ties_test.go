@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/fromfile"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -49,10 +50,11 @@ func TestRoundedTimesNeverMakeAHealthyStoreDivergent(t *testing.T) {
 		if err := os.WriteFile(file, []byte(table), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		h, err := fromfile.Read(t.Context(), file, fromfile.Options{Check: options})
+		read, err := formats.ReadFile(t.Context(), file, convert.Options{}.ForCheck(options))
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, table)
 		}
+		h := read.History
 		v, err := checker.Check(h, options)
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, table)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // cutOffLeader returns a cluster in which only n0 acknowledges writes from 1 s to 21 s, while it is cut off.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // worldsBeyondTheRules are the exceptions among the first 100,000.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // ForgetfulWorld is a world with two histories, and what really happened.

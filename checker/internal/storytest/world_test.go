@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A world is a replicated store whose true story is known. Each of its shards has a leader, which is

@@ -5,9 +5,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {

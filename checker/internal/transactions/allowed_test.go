@@ -7,7 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 

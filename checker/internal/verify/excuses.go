@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Excuse says why a read that lacks an acknowledged write does not show a loss.

@@ -6,7 +6,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // An answer is late if its node had been replaced, had not resigned, and did not answer as a follower. The events that

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // longLag is for how long a node may lack a write, and still count as only slow.

@@ -12,8 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
-	"github.com/stalemate-io/stalemate/fromfile"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -145,11 +146,11 @@ func TestNoCertificateClearsASampleWithALossOrAStuckNode(t *testing.T) {
 		"log-lacks-a-repeated-value.csv", "lost-after-timeout.jsonl", "lost-overlap.jsonl", "lost-overlap-final.jsonl",
 		"timeout-takes-the-version.csv", "write-after-the-final-reads.csv", "clock-error-hides-a-loss.csv",
 	}) {
-		h, err := fromfile.Read(t.Context(), filepath.Join(folder, name), fromfile.Options{})
+		read, err := formats.ReadFile(t.Context(), filepath.Join(folder, name), convert.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		noLoss, noDivergence, hasOrder := forge(t, h, nil)
+		noLoss, noDivergence, hasOrder := forge(t, read.History, nil)
 		if !hasOrder || noDivergence || (noLoss && !slices.Contains(isOnlyStuck, name)) {
 			t.Errorf("%s: has an order: %v; the verifier confirms that nothing was lost: %v, and that nothing diverged: %v", name, hasOrder, noLoss, noDivergence)
 		}

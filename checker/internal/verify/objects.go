@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Objects says what the keys of a history hold, and which reads count.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // OrderedLag confirms that one order of all writes agrees with real time, that every observer moves forward through

@@ -1,6 +1,6 @@
 package verify
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // Replay is a confirmed order of each key. It says which state each read returned, and so what the read lacked.
 type Replay struct {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // StaleRead is a read that began when a newer state of its key was already known.

@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Test cites a read that could have caught a deposed leader.

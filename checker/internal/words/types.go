@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A client that writes the number 7 and reads back the string "7" produces an anomaly whose two

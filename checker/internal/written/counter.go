@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // counter finds the stale reads of a key to which numbers are added. A sum does not say which

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Transactions may append elements to a list, and read the whole list. The index mostly treats such a

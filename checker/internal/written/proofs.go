@@ -3,7 +3,7 @@ package written
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file answers questions about one write, for every kind of object: which operation first

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file decides which write a read of a register missed. That takes three steps:

@@ -3,8 +3,8 @@ package written
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A read may prove that a write took effect before any acknowledgement does. The earliest such read

@@ -1,6 +1,6 @@
 package written
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // The checks often ask how new the value of a read was. If values repeat, several writes may explain
 // a read. These writes are its candidates. In this example, the numbers on the left are positions,

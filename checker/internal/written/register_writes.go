@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A value does not always identify a write, since two writes may have the same value. So this file

@@ -11,15 +11,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file turns the arguments of check and report into a list of things to check. An argument is

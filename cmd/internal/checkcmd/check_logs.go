@@ -13,15 +13,15 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 // kafkaLogs is the format of files that are not histories but logs and dumps of

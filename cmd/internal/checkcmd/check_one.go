@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // This file reads one source (a history in files, or the folder of a run) and passes it to package

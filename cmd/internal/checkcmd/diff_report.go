@@ -9,9 +9,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/diff"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
-	"github.com/stalemate-io/stalemate/reports"
 )
 
 // This file formats the result of the command diff as text, JSON, Markdown or JUnit. A diff.Diff

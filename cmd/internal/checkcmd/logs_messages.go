@@ -9,8 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file implements "logs --messages", which interleaves the messages between nodes with the

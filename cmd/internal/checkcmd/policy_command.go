@@ -17,10 +17,10 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/reports"
 )
 
 func NewPolicy() *cobra.Command {

@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/reports/serve"
+	"github.com/stalemate-io/stalemate/internal/reports/serve"
 )
 
 // serveFlags are the settings of a server.

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // AddAllowFlag adds --allow to f, which is one of the flag sets of c.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // ExperimentFileAnnotation is the key of a command annotation. It is set on the command that runs an

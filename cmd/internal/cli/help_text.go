@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 // HelpWidth is the maximum width of help pages, except for examples and lists.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 // Input is a text that a command reads: a file, a pipe or the standard input. It is

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // This file finds the files that a command reads, so that no output replaces one. It takes them from the

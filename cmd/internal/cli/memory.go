@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file tunes Go's garbage collector for the duration of a check. Each function returns a

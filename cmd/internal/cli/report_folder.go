@@ -14,9 +14,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file keeps the reports in a run's folder consistent with the run's stored answer (pass, fail

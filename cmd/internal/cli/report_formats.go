@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/reports/html"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // reportFormat is one format of reports.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/reports"
 )
 
 // This file implements --verbose. By default, a verdict is printed briefly enough to fit on one

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
 )
 
 // WithFile makes a command that has subcommands for systems accept an experiment file too. It

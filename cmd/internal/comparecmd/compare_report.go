@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/reports/html"
 )
 
 // ReportFormats are the report formats for a comparison of many runs.

@@ -18,13 +18,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
 )
 
 // This file implements "compare --on sim". It simulates our two models of Kafka's control plane,

@@ -15,14 +15,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
 func NewDemo() *cobra.Command {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
-	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/toys"
 )
 
 // This file implements what "stalemate demo" shows by default. It partitions the leader of a real

@@ -8,10 +8,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/systems/postgres"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/postgres"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 )
 
 // scene is one part of the demo.

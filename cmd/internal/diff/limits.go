@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // A limit, or a condition of --fail-on, may be known from only one of the verdicts or from a policy. It is

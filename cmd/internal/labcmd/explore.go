@@ -16,11 +16,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/explore"
-	"github.com/stalemate-io/stalemate/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/explore"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
 )
 
 // exploreFlags are the settings of a search.

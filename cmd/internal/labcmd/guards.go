@@ -8,9 +8,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/internal/toys"
 )
 
 // AddedToKafka keeps the help on guards from crediting Kafka with what only the toys have.

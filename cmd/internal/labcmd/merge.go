@@ -8,7 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-	"github.com/stalemate-io/stalemate/toys/explore"
+	"github.com/stalemate-io/stalemate/internal/toys/explore"
 )
 
 // newMerge returns the command that joins the results of a search's shards.

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
 )
 
 // newNode returns the command that runs one node of a toy system.

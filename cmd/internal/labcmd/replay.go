@@ -8,9 +8,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/toys/explore"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/toys/explore"
 )
 
 // newReplay returns the command that repeats what explore found.

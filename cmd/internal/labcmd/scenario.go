@@ -12,9 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/toys/processes"
-	"github.com/stalemate-io/stalemate/toys/scenarios"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/toys/scenarios"
 )
 
 // newScenario returns the command that shows the named divergences step by step.

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/toys/keyvalue"
+	"github.com/stalemate-io/stalemate/internal/toys/keyvalue"
 )
 
 // newStore returns the command that runs a node of the key-value store for trying out

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 // Each test of this file breaks a cluster with ZooKeeper, sees the watch name the defect, repairs it, and sees the watch pass.

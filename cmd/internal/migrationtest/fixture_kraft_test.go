@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/systems/kafka"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/systems/kafka"
 )
 
 const (

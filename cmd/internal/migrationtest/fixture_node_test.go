@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 // node is a Java process with its folder: ZooKeeper, a broker or a controller.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 // Notice tells a user's command that something changed. The command receives the fields as

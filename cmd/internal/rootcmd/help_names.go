@@ -12,13 +12,13 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/checkcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-	"github.com/stalemate-io/stalemate/systems/own"
-	"github.com/stalemate-io/stalemate/toys/kraft"
-	"github.com/stalemate-io/stalemate/toys/push"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
+	"github.com/stalemate-io/stalemate/internal/toys/kraft"
+	"github.com/stalemate-io/stalemate/internal/toys/push"
 )
 
 // This file generates the help topics that list names, such as "stalemate help levels". An error

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/troubles"
-	"github.com/stalemate-io/stalemate/toys"
 )
 
 // troubleColumn is where the descriptions of troubles begin.

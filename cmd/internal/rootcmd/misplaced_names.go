@@ -10,12 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
+	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/kraft"
+	"github.com/stalemate-io/stalemate/internal/toys/push"
+	"github.com/stalemate-io/stalemate/internal/toys/scenarios"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/kraft"
-	"github.com/stalemate-io/stalemate/toys/push"
-	"github.com/stalemate-io/stalemate/toys/scenarios"
 )
 
 // This file improves the error for a valid name that is given to the wrong flag or command. Faults,

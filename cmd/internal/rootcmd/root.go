@@ -12,9 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // New returns the command tree for a command line.

@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
-	"github.com/stalemate-io/stalemate/places/docker"
 )
 
 // newRoutes returns the command that released versions ran in containers. It is not for users.

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/places/docker"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/places/docker"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // NewClean returns the command that removes what killed runs left on a Docker engine.

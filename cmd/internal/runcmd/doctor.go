@@ -15,12 +15,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/places/docker"
+	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
+	"github.com/stalemate-io/stalemate/internal/places/packages"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/places/docker"
-	"github.com/stalemate-io/stalemate/places/kubernetes"
-	"github.com/stalemate-io/stalemate/places/packages"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // finding is one thing that a run may need.

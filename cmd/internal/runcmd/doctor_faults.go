@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/internal/driving/release"
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file has the checks of "stalemate doctor" for features that only some faults need. Each

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/places/kubernetes"
+	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
 )
 
 // This file implements "doctor --pods", which checks whether stalemate could inject faults into the

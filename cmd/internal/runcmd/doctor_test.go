@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 func TestGetWarnsOnlyOfAVersionThatIsOlderThanAllTested(t *testing.T) {

@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/servers"
+	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/places/kubernetes"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file prepares run and hunt for --pods, which tests a cluster in the user's Kubernetes pods.

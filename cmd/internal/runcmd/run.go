@@ -11,11 +11,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/troubles"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 // NewRun returns the command that groups the systems that can be run; each is a

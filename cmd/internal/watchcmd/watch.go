@@ -16,13 +16,13 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/internal/text/prometheus"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/kafka"
-	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 )
 
 func NewWatch(all []systems.System) *cobra.Command {

@@ -13,12 +13,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/text/prometheus"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/own"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems/kafka/watch"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka/watch"
 )
 
 func TestEachDefectHasOneHeadline(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems/kafka"
-	"github.com/stalemate-io/stalemate/systems/kafka/watch"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka/watch"
 )
 
 // This file connects "watch kafka" to package kafkacompare. The basic watch polls the brokers in

@@ -16,9 +16,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/kafka"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/kafka"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 )
 
 // This file has the flags with which "watch kafka" compares all of Kafka's metadata, and not only

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/reports/html"
 )
 
 // This file produces the final result of "stalemate watch", which monitors a live cluster. A watch

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
-	"github.com/stalemate-io/stalemate/reports"
 )
 
 // verdictWithQuota is a failed watch in which a client id, which any user of Kafka can choose, tries to be markup.

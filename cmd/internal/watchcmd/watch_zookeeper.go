@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/zkcompare"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 )
 
 // This file sets up the part of "watch zookeeper" that compares the servers' data (package

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // fakeBroker answers Metadata from a list of topics. What it does with partition 0 of each topic is set apart from that list.

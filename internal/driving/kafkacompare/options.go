@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
 // Options describe the cluster and what to compare.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // This file tests one property. If a response is replaced by an error, a timeout, a throttled or an empty answer, a broken

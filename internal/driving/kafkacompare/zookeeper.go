@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // DefaultZnodeRate is the usual Options.ZnodeRate.

@@ -5,9 +5,9 @@ package keyops
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Workload is a workload that such a client can serve, with the model that checks it.

@@ -18,8 +18,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/jobinterval"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Watch follows the leaders of a history while it is recorded. All times are counted like the times of its events.

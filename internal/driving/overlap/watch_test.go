@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // eventsAt returns the events of a script in one second. Each step is "SECOND NODE VERB". SECOND may be FROM-TO/EVERY.

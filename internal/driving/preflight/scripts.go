@@ -3,9 +3,9 @@ package preflight
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Sample is the value that the first check writes.

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/places/packages"
+	"github.com/stalemate-io/stalemate/internal/places/packages"
 )
 
 // Jars are the jars of one release of a Java server.

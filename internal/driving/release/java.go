@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/places/packages"
+	"github.com/stalemate-io/stalemate/internal/places/packages"
 )
 
 // MinJava is the oldest major version of Java on which any of the servers runs.

@@ -15,8 +15,8 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/places/packages"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/places/packages"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // ErrVersion reports a text that names no single release.

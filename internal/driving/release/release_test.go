@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/driving/release"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 func TestSourcesFitTheirSystems(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/places/packages"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/places/packages"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Packaged returns software that comes from the packages of this machine's distribution.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Application has all instances of an election, and reports doubts about the lines that they printed.

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // An instance shows its role in two ways. A line that matches a pattern shows a change. Silence shows

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // newInstanceAfter returns an instance that printed one line a minute ago, and whose output is known to be

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // An application may elect a leader for each of its shards. We track only one role for each instance,

@@ -3,7 +3,7 @@ package roles
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // OfCluster returns the best questions that a cluster has.

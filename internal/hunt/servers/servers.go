@@ -8,11 +8,11 @@ import (
 	"io"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/own"
 )
 
 // Lab implements lab.Lab.

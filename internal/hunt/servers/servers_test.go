@@ -3,7 +3,7 @@ package servers
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 )
 

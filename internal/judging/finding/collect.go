@@ -6,9 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/logs"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
@@ -119,7 +118,7 @@ func kindOfAnomaly(kind checker.Kind, of *checker.Verdict) Kind {
 
 // isOfTransactionsOrMessages leaves out the cycles that need real time or the order of a client. They show lag.
 func isOfTransactionsOrMessages(kind checker.Kind) bool {
-	ofMessages := []checker.Kind{checker.KindOvertaken, checker.Kind(logs.Unseen), checker.Kind(logs.Unsent), checker.Kind(logs.InconsistentOffsets)}
+	ofMessages := []checker.Kind{checker.KindOvertaken, checker.KindUnseen, checker.KindUnsent, checker.KindInconsistentOffsets}
 	hasOwnLevel := kind.Breaks(checker.Serializable) || (kind.Breaks(checker.ExactlyOnce) && !kind.Breaks(checker.OrderedLag))
 	return hasOwnLevel || slices.Contains(ofMessages, kind)
 }

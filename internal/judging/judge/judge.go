@@ -27,7 +27,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // Options say what is required of a subject.

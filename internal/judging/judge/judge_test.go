@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 var readPaths = []string{"a", "b"}

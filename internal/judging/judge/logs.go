@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/forensics"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // This file computes the final answer when the input is not a history, but Kafka's log files or the

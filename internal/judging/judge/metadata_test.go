@@ -8,9 +8,9 @@ import (
 	"testing/fstest"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/reports/html"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // These are parts of the field "metadata" in run.json.

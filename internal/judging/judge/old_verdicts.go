@@ -2,7 +2,7 @@ package judge
 
 import (
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // This file supports runs that were stored by release f523b8e. Today a run's requirements, such as

@@ -9,10 +9,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 func TestFlagsAndTheEquivalentPolicyGiveOneAnswer(t *testing.T) {

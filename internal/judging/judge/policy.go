@@ -10,8 +10,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // This file loads the policy, a file (usually stalemate.yaml) that says what a project requires of

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/version"
-	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/internal/reports/html"
 )
 
 // Render returns a report that needs the history itself, and not just the verdict. write produces

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // ErrInterrupted is wrapped by the error for a history that was not read to its end, because of a

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
-	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // Subject is what gets judged: a history, together with everything else that is known about it. The

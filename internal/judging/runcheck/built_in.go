@@ -5,8 +5,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file gives the package access to the systems that come with stalemate, such as ZooKeeper and

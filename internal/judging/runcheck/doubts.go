@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file describes runs that did not go as planned. A doubt is a reason why a run shows less

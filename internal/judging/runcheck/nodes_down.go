@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file finds nodes that were still down at the end of a run, after all faults had been

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestNodesThatServeNothingAtTheEnd(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // DoubtRecordedFaults adds a doubt to v if the history shows that its own faults did not do what they were meant

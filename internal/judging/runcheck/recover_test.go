@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 func TestAHistoryIsRecoveredFromAReadOnlyFolder(t *testing.T) {

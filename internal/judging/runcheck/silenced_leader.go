@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // This file finds runs whose own writes kept them from seeing stale reads. Before ZooKeeper 3.6, a

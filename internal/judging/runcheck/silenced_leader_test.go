@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 func TestALeaderThatOurWriteSilencedWasNotTested(t *testing.T) {

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file finds operations that a node completed while a fault had supposedly paused or killed

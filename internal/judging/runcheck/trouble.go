@@ -2,7 +2,7 @@ package runcheck
 
 import (
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // addTroubleResult records in v whether the run triggered the race that its trouble aims at. A

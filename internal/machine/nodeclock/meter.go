@@ -15,7 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/systems/clock"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/systems/clock"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/stalemate-io/stalemate/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/systems/clock"
 )
 
 const (

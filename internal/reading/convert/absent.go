@@ -1,7 +1,7 @@
 package convert
 
 import (
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )

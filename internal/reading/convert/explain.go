@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"

@@ -3,7 +3,7 @@ package convert
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 func TestOurOwnEventsHaveNothingIdle(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 )
 

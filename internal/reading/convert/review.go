@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/values"

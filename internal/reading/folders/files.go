@@ -10,9 +10,9 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 )
 

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // History is one thing to check.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/kafkalogs"
 )
 
 // This file recognizes files that hold something, or stand for something, which cannot be looked into.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // A store has a folder for each test, and in that one for each run, named by its time. Jepsen,

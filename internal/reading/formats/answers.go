@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // An Answer is what a check says about one reading, as users see it.

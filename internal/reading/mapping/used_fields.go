@@ -1,7 +1,7 @@
 package mapping
 
 import (
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
-	"github.com/stalemate-io/stalemate/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/systems/clock"
 )
 
 const (

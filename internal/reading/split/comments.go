@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // LeadingCommentsLength returns the length of the comment lines at the start of a text. In EDN, # begins

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A program that is killed may leave half a line. JSON shows that by its syntax, but a row of a table or a line of

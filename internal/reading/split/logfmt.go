@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-logfmt/logfmt"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // A readAhead lets the parser of a long text run on one core, while the receiver of its records runs on another.

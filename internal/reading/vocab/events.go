@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )

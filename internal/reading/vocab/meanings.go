@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Meaning is what a word for an event or an outcome says; 0 if it is not known.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // wording is one way in which a release worded a warning. A * in it stands for any text.

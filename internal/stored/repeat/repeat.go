@@ -9,7 +9,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Digest returns the SHA-256 of what clients and the nemesis did, as JSONL with indexes from 0.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 // Certificates are the names of PEM files: a CA, and what it signed: a certificate for 127.0.0.1

@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/toys/keyvalue"
+	"github.com/stalemate-io/stalemate/internal/toys/keyvalue"
 )
 
 // Program is how the commands of a file call the test binary.

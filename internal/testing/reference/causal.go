@@ -3,7 +3,7 @@ package reference
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // IsCausal reports whether a history of registers is CC or, if convergent is set, CCv (Bouajjani et al. 2017).

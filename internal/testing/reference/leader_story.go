@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // The size of a LeaderStory, and the time between two of its acts.

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // MaxOperations is how many operations a history may have: a set of them is one word.

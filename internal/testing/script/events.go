@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // ownClient stands for the client of an operation that names none, until all named clients are known.

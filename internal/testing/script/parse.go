@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Parse returns the events of a story. An error gives the line and the words of the first bad step.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // parseValue reads EDN in which a bare word is a string.

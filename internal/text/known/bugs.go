@@ -6,8 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/logs"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Symptom describes the failure that a result is about, and the run in which it happened.
@@ -49,7 +48,7 @@ var bugs = []struct {
 		return s.IsLoss && s.Settings["members"] == "1" && s.Settings["compact"] != "true" && s.Faults.Any(histories.Kills) && !s.Faults.Any(histories.Wipes)
 	}},
 	{"etcd", "etcd-18089", "a watch can miss a delete after a compaction", map[string]string{"3.4.0": "3.4.34", "3.5.0": "3.5.16"}, func(s Symptom) bool {
-		missesEvent := logs.Kind(s.Kind) == logs.PollSkip || logs.Kind(s.Kind) == logs.LostWrite
+		missesEvent := checker.Kind(s.Kind) == checker.KindPollSkip || checker.Kind(s.Kind) == checker.KindLostWrite
 		return missesEvent && s.Settings["compact"] == "true" && s.Faults == 0
 	}},
 }

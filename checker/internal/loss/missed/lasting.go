@@ -5,7 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // LastRead is the last read of a key by one observer, which is a node on a path, or else a client. The read is stale.

@@ -2,7 +2,7 @@ package missed
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Real time does not order two writes that overlap. If no order of all writes is known either, this file finds out

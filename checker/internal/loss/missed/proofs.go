@@ -5,7 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // This file has the rules of the table that prove a loss. Each adds the lost writes to Entry.Lost. They count only

@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // rule gives an entry a fate if it finds evidence for that fate. It must not rely on an earlier rule.

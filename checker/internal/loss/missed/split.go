@@ -3,7 +3,7 @@ package missed
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // Split is a time in which two nodes acknowledged writes, and each went on without the other's:

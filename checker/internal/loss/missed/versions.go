@@ -3,7 +3,7 @@ package missed
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // nextVersionFollows finds a later write that builds on the lacked ones. That shows if versions count

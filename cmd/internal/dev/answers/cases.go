@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // A caseKind says where a case comes from, which decides how it is run.

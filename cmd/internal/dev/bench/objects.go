@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // store has objects of one model. Each operation takes effect at some moment while it is open.

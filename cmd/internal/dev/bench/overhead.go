@@ -12,12 +12,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/toys/node"
-	"github.com/stalemate-io/stalemate/toys/tcp"
-	"github.com/stalemate-io/stalemate/toys/wire"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/toys/node"
+	"github.com/stalemate-io/stalemate/internal/toys/tcp"
+	"github.com/stalemate-io/stalemate/internal/toys/wire"
 )
 
 // measureOverhead tells, as a table, what the tool itself adds to an operation on a live

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/internal/hunt"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 func TestOnlyNewFailuresCount(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 var keptPackages = map[string]bool{
 	// Its only difference on macOS is that it does not ask for huge pages. Nearly every package imports it, so substituting
 	// that file would mean compiling and testing the whole module again.
-	"github.com/stalemate-io/stalemate/histories": true,
+	"github.com/stalemate-io/stalemate/internal/histories": true,
 	// Its strings contain the very texts that it replaces.
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/imitatemac": true,
 }

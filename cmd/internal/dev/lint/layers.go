@@ -20,32 +20,34 @@ var layers = slices.Concat(
 	[]string{
 		"cmd/internal/dev/...",
 		// Only tests import these.
-		"checker/internal/checktest checker/internal/modeltest cmd/internal/formatstest experiment/internal/place/placetest " +
+		"checker/internal/checktest checker/internal/modeltest cmd/internal/formatstest internal/experiment/place/placetest " +
 			"checker/internal/divergencetest checker/internal/prooftest checker/internal/requirementtest checker/internal/storytest cmd/internal/migrationtest",
 		"internal/testing/...",
 	},
 	commandLayers,
 	[]string{
-		"experiment/inprocess/...",
+		"experiment experiment/inprocess/...",
 		"internal/hunt/...",
-		"experiment/...",
+		"internal/experiment/...",
 		"fromporcupine",
-		". toys/scenarios",
-		"internal/judging/... internal/simfaults",
-		"toys/... fromfile",
-		"systems/... reports/...",
+		". internal/toys/scenarios",
+		"histories internal/judging/... internal/simfaults",
+		"internal/toys/...",
+		"internal/systems/... internal/reports/...",
 		"internal/troubles",
 		"workloads/... nemesis internal/judging/finding",
 		"internal/driving/...",
-		"policy places/... internal/reading/...",
-		"systems runs checker/forensics internal/text/known",
+		"internal/policy internal/places/... internal/reading/...",
+		"internal/systems internal/runs internal/forensics internal/text/known",
 	},
 	checkerLayers,
 	[]string{
-		"systems/protocol internal/stored/...",
-		"histories/...",
+		"internal/stored/...",
+		"internal/verdicts",
+		"internal/divergence internal/kafkalogs internal/systems/protocol",
+		"internal/histories",
 		"internal/metadata/... internal/machine/...",
-		"internal/text/... systems/clock",
+		"internal/text/... internal/systems/clock",
 		"internal/algorithms/...",
 		"internal/testing/needs", // last, since helpers for tests on all layers use it
 	},
@@ -69,12 +71,11 @@ var checkerLayers = []string{
 	"checker/internal/prepare",
 	"checker/internal/catalog",
 	"checker/internal/level",
-	"checker/internal/causal checker/internal/incident checker/internal/narrate checker/internal/outage checker/isolation checker/logs",
+	"checker/internal/causal checker/internal/incident checker/internal/narrate checker/internal/outage checker/internal/isolation checker/internal/logs",
 	"checker/internal/order checker/internal/leaders",
 	"checker/internal/linear checker/internal/written",
 	"checker/internal/recorded",
-	"checker/internal/model checker/internal/words checker/internal/implication checker/divergence checker/cycle",
-	"checker/internal/cycle",
+	"checker/internal/model checker/internal/words",
 	"checker/internal/verify", // last, so that it shares no code with the checks
 }
 
@@ -84,16 +85,16 @@ var checkerLayers = []string{
 var keptFrom = map[string][]string{
 	".":                    clientPackages,
 	"experiment/inprocess": clientPackages,
-	"experiment/internal/run": {
-		"places/docker", "places/kubernetes", "toys", "systems/own",
-		"experiment/internal/place/started", "experiment/internal/place/connected", "experiment/internal/place/guest",
+	"internal/experiment/run": {
+		"internal/places/docker", "internal/places/kubernetes", "internal/toys", "internal/systems/own",
+		"internal/experiment/place/started", "internal/experiment/place/connected", "internal/experiment/place/guest",
 	},
 }
 
 // clientPackages import the clients of Docker and of the built-in systems.
 var clientPackages = []string{
-	"places/docker", "places/kubernetes", "toys", "systems/own",
-	"systems/etcd", "systems/kafka", "systems/nats", "systems/postgres", "systems/redis", "systems/zookeeper",
+	"internal/places/docker", "internal/places/kubernetes", "internal/toys", "internal/systems/own",
+	"internal/systems/etcd", "internal/systems/kafka", "internal/systems/nats", "internal/systems/postgres", "internal/systems/redis", "internal/systems/zookeeper",
 }
 
 // forbiddenImport returns a chain of imports from a package to one of some directories, or nil. seen has
@@ -128,14 +129,13 @@ func partOf(pkg string) (part string, layer int) {
 	return "", 0
 }
 
-// layeringProblems returns the imports that do not point down or that keptFrom forbids, and the packages of internal
-// that only one other top directory uses. It reads the files of all platforms. Tests may import anything.
+// layeringProblems returns the imports that do not point down or that keptFrom forbids. It reads the files of all
+// platforms. Tests may import anything.
 func layeringProblems(dir string) (problems []string, err error) {
 	files, err := goFiles(dir)
 	if err != nil {
 		return nil, err
 	}
-	users := map[string][]string{}   // the top directories that import a package
 	imports := map[string][]string{} // of each package, without its tests
 	for _, name := range files {
 		if isBelow(name, "examples") || strings.Contains(name, "/testdata/") {
@@ -150,14 +150,10 @@ func layeringProblems(dir string) (problems []string, err error) {
 			problems = append(problems, name+": its package is in no layer")
 			continue
 		}
-		top, _, _ := strings.Cut(path.Dir(name), "/")
 		for _, spec := range f.Imports {
 			pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), modulePath)
 			if !ours || pkg == path.Dir(name) {
 				continue
-			}
-			if !slices.Contains(users[pkg], top) {
-				users[pkg] = append(users[pkg], top)
 			}
 			if strings.HasSuffix(name, "_test.go") {
 				continue
@@ -166,11 +162,6 @@ func layeringProblems(dir string) (problems []string, err error) {
 			if to, lower := partOf(pkg); to != from && lower <= upper {
 				problems = append(problems, fmt.Sprintf("%s: it imports %s, which is not below %s", name, pkg, from))
 			}
-		}
-	}
-	for _, pkg := range slices.Sorted(maps.Keys(users)) {
-		if by := users[pkg]; isBelow(pkg, "internal") && len(by) == 1 && by[0] != "internal" {
-			problems = append(problems, fmt.Sprintf("%s: only %s uses it; move it to %[2]s/internal", pkg, by[0]))
 		}
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(keptFrom)) {

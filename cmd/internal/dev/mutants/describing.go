@@ -22,11 +22,11 @@ var describing = map[string][]string{
 	"checker/internal/hints/initial.go":      {"FirstValues", "earlyObservations", "firstValuesInTransactions"},
 	"checker/internal/objects/late_write.go": nil,
 	// These complete the proofs of anomalies that have been found.
-	"checker/internal/order/older.go": nil,
-	"checker/isolation/evidence.go":   nil,
-	"checker/logs/evidence.go":        nil,
+	"checker/internal/order/older.go":        nil,
+	"checker/internal/isolation/evidence.go": nil,
+	"checker/internal/logs/evidence.go":      nil,
 	// Words anomalies of transactions. Their kinds decide what a policy allows.
-	"checker/isolation/explain.go": {"kind", "explain", "tellCircles"},
+	"checker/internal/isolation/explain.go": {"kind", "explain", "tellCircles"},
 }
 
 // describingPackages lists packages that are treated like the files in describing. The files named here

@@ -11,7 +11,7 @@
 // there that use it. For example:
 //
 //	go run ./cmd/internal/dev/mutants -part 2/8
-//	go run ./cmd/internal/dev/mutants checker/logs checker/decide.go > report
+//	go run ./cmd/internal/dev/mutants checker/internal/logs checker/decide.go > report
 //	go run ./cmd/internal/dev/mutants -again report -run TestNew
 //
 // A mutant that is not caught has "survived" if it gave another result than the original during

@@ -45,7 +45,7 @@ var steps = []step{
 
 	{longTier, "race", "computing", getTools, &suite{groups: in(quickTests, slowTests), scale: quickScale, wrapper: raceDetector, flags: "-race" + patient}},
 	{longTier, "race", "servers", getServers, &suite{groups: in(zooKeeperTests, serverTests), scale: quickScale, wrapper: raceDetector, flags: "-race" + patient}},
-	{longTier, "race", "kafka", getKafka, &suite{groups: in(kafkaTests), dir: "systems/kafka", wrapper: raceDetector, flags: "-race" + patient}},
+	{longTier, "race", "kafka", getKafka, &suite{groups: in(kafkaTests), dir: "internal/systems/kafka", wrapper: raceDetector, flags: "-race" + patient}},
 	{longTier, "all-cases", "", getTools, &suite{groups: in(quickTests, slowTests, longTests), scale: fullScale, flags: patient}},
 	{longTier, "more-servers", "", getServers, &suite{groups: in(longServerTests), scale: fullScale, flags: "-p 2 -parallel 4" + patient}},
 	{longTier, "more-browser", "", getBrowser, &suite{groups: in(longBrowserTests), scale: fullScale, flags: alone}},

@@ -10,11 +10,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
-	_ "github.com/stalemate-io/stalemate/experiment" // registers the systems, whose known symptoms do not count
+	_ "github.com/stalemate-io/stalemate/internal/experiment" // registers the systems, whose known symptoms do not count
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // anomalyPattern matches a promise that one of these kinds of anomalies broke.

@@ -19,9 +19,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // Nodes run in a worker, so a debugger must start that, and not the test. go test gives a test no terminal

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
-	"github.com/stalemate-io/stalemate/places/local"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // This file explains why a worker has ended during a run.

@@ -7,15 +7,15 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
-	"github.com/stalemate-io/stalemate/experiment/internal/load"
-	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
+	"github.com/stalemate-io/stalemate/internal/experiment/load"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // experiment is a store with the settings of one run.

@@ -17,9 +17,9 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/places/local"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Lab does the runs of one call of Enter. It implements lab.Lab.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file tells whether two plays of a trial were the same run.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
-	"github.com/stalemate-io/stalemate/experiment/internal/folder"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // This file tells the user what the nodes have done beyond the reach of faults.

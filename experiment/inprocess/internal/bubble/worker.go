@@ -20,15 +20,15 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
-	"github.com/stalemate-io/stalemate/experiment/internal/load"
-	"github.com/stalemate-io/stalemate/experiment/internal/place"
-	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/experiment/internal/run"
+	"github.com/stalemate-io/stalemate/internal/experiment/load"
+	"github.com/stalemate-io/stalemate/internal/experiment/place"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/experiment/run"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // worker does the runs that the test's own process asks for. It implements virtual.Supervisor.

@@ -13,7 +13,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 // Program is the file of a test or of a main package, with the seeded runtime.

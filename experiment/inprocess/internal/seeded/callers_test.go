@@ -10,10 +10,10 @@ import (
 func TestOurOwnCodeIsNotTakenForTheProgram(t *testing.T) {
 	own := reflect.TypeFor[Process]().PkgPath()
 	for pkg, want := range map[string]callerKind{
-		own:                                      machineCaller,
-		path.Join(own, "../virtual/memnet"):      machineCaller,
-		path.Join(own, "../../../internal/load"): machineCaller,
-		path.Join(own, "../..") + "_test":        programCaller,
+		own:                                 machineCaller,
+		path.Join(own, "../virtual/memnet"): machineCaller,
+		path.Join(own, "../../../../internal/experiment/load"): machineCaller,
+		path.Join(own, "../..") + "_test":                      programCaller,
 	} {
 		if got := kindOfFunction(pkg + ".F"); got != want {
 			t.Errorf("%s: got the kind %v, want %v", pkg, got, want)

@@ -138,7 +138,7 @@ func AwaitQuiet() {
 // ourFolders have the packages that simulate the nodes' network and disks, and the packages that drive a run.
 var ourFolders = []string{
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/",
-	"github.com/stalemate-io/stalemate/experiment/internal/",
+	"github.com/stalemate-io/stalemate/internal/experiment/",
 }
 
 // mainModule is the path of the test's module. Like the paths of the standard library, it may have no dot.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/places/local"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // An earlyCrash hits a node's first start, in which it creates its files. No schedule can do that, since a schedule

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // electionState is what a cluster knows of its instances' lines.

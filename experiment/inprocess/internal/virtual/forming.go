@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // This file brings a cluster up for the first time, in the same steps as an experiment file does: the nodes start, all

@@ -2,7 +2,7 @@ package virtual
 
 import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memdisk"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // hardware is a node as the faults of disks, power and clocks see it.

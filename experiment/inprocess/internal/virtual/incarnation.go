@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 // incarnation is the life of a node from one start to its next crash or exit. The simulated kernel sees it as one

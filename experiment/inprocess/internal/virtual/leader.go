@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // leaderClaim is what a node says of itself.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
-	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 

@@ -14,11 +14,11 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
-	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
+	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/places/local"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // node is a machine, on which the user's code is started again and again.

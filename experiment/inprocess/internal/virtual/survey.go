@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/load"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/experiment/load"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Survey finds out what only the leader serves, and notes that in the store's facts. Then it does the

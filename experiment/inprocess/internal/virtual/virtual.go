@@ -17,12 +17,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
-	"github.com/stalemate-io/stalemate/experiment/internal/load"
-	"github.com/stalemate-io/stalemate/experiment/internal/place"
-	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/experiment/load"
+	"github.com/stalemate-io/stalemate/internal/experiment/place"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // System is the user's code under test. It implements systems.System.

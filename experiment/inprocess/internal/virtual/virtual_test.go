@@ -10,12 +10,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
-	"github.com/stalemate-io/stalemate/experiment/internal/load"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/placetest"
-	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/experiment/load"
+	"github.com/stalemate-io/stalemate/internal/experiment/place/placetest"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 type unsupervised struct{ waits atomic.Int64 }

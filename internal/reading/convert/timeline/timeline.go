@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/nearlysorted"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/hugepages"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 )

@@ -1,6 +1,6 @@
 package survey
 
-import "github.com/stalemate-io/stalemate/histories"
+import "github.com/stalemate-io/stalemate/internal/histories"
 
 // A Fact is a statement about the records of a whole history, such as "some cas has true in swapped".
 type Fact struct {

@@ -1,7 +1,7 @@
 package suspects
 
 import (
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"

@@ -20,7 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 var (

@@ -20,7 +20,7 @@ import (
 
 	"github.com/spf13/afero"
 
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 func must(t *testing.T, err error) {

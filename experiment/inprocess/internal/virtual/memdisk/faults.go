@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // fault is in force on a disk.

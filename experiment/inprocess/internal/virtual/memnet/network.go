@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Conditions say how messages travel on links that are intact.

@@ -1,0 +1,248 @@
+package isolation
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// Result is the result of checking a history of transactions.
+type Result struct {
+	// Levels has the answer for every level. If one is undecided, Reason explains why.
+	Levels map[Level]Answer
+	Reason string
+	// Lag reports whether there is one order of all commits that agrees with real time,
+	// such that every transaction read a prefix of it, and the prefixes seen by an
+	// observer never shrink.
+	Lag Answer
+	// Anomalies shows a few of each kind, Counts has their total numbers.
+	Anomalies []Anomaly
+	Counts    map[Kind]int
+	// Stale lists the transactions that read something old, if Measured.
+	Stale    []Stale
+	Measured bool
+}
+
+// Check judges a history of transactions that append to lists and read them. If stop ends
+// the check, the levels not answered by then are undecided; a nil stop never ends it. The
+// error names an operation that is not such a transaction, or an element that was
+// appended twice.
+func Check(of *histories.History, stop Stop) (r *Result, err error) {
+	return Apart{}.Check(of, stop)
+}
+
+func newResult() *Result {
+	return &Result{Levels: make(map[Level]Answer), Counts: make(map[Kind]int)}
+}
+
+// finish answers what is still open.
+func (r *Result) finish(b *bounds) {
+	for _, l := range Levels() {
+		r.Levels[l] = cmp.Or(r.Levels[l], Undecided)
+	}
+	r.Lag = cmp.Or(r.Lag, Undecided)
+	r.Reason = cmp.Or(b.reason, r.Reason)
+}
+
+// errUnsorted reports a bug. Only a replayed order proves strict serializability.
+var errUnsorted = errors.New("internal error: found neither an order of the transactions nor a violation; please report this history")
+
+// result answers every level for a history after join.
+func (h *history) result(r *Result) error {
+	var sorted []int32
+	if len(h.found.some) == 0 && !h.isPartial() {
+		sorted = h.sort()
+		if len(sorted) == h.count() {
+			if err := h.replay(sorted); err != nil {
+				return err
+			}
+			r.record(StrictSerializable, Holds)
+			r.Lag, r.Measured = Holds, true
+			return nil
+		}
+	}
+	j := &judgement{Result: r, graph: &graph{history: h}, circles: make(map[Level][]Cycle)}
+	h.dropAllowed()
+	j.findings()
+	h.within(func() {
+		j.graph = h.connect(sorted)
+		j.cycles = j.components(every(), nil)
+		j.cutAllowed()
+		j.levels()
+		j.lag()
+		j.moreCircles()
+		if !h.isPartial() {
+			r.Stale, r.Measured = h.stale(), true
+		}
+	})
+	if r.Levels[StrictSerializable] == Holds && len(h.leave.Allowed) == 0 {
+		return errUnsorted
+	}
+	j.explain()
+	return nil
+}
+
+// count returns how many transactions take part.
+func (h *history) count() int {
+	return xslices.Count(h.taken, func(taken bool) bool { return taken })
+}
+
+// record sets the answer for a level, and for all that follow from it.
+func (r *Result) record(l Level, a Answer) {
+	for i := range levels {
+		if _, isListed := r.Levels[levels[i].level]; !isListed {
+			r.Levels[levels[i].level] = ""
+		}
+	}
+	r.Levels[l] = a
+	implication.Apply(r.Levels, Level.Implies)
+}
+
+// Decide sets the answer to whether the history is strict serializable, found by other
+// means.
+func (r *Result) Decide(a Answer) {
+	if a != Undecided {
+		r.record(StrictSerializable, a)
+	}
+	if a == Holds {
+		r.Lag, r.Measured = Holds, true // nothing is stale
+	}
+}
+
+// judgement judges the transactions that could not be sorted.
+type judgement struct {
+	*Result
+	*graph
+	cycles *components // under the strictest rule; every other cycle lies in one of these
+	// circles are short cycles for the levels that cycles were found to break.
+	circles map[Level][]Cycle
+}
+
+// findings derives answers from single transactions and keys.
+func (j *judgement) findings() {
+	for kind := range j.found.counts {
+		j.record(excludes[kind], Violated)
+	}
+	j.beyondLag()
+}
+
+// beyondLag records findings that lag cannot explain. Some of the anomalies that snapshot
+// isolation forbids were found only under its strong forms.
+func (j *judgement) beyondLag() {
+	for kind := range j.found.counts {
+		if excludes[kind] != SnapshotIsolation {
+			j.Lag = Violated
+		}
+	}
+}
+
+// first lists the levels to check first: they are likely to decide many others.
+var first = []Level{StrongSnapshotIsolation, Serializable, SnapshotIsolation, StrongPrefixConsistent}
+
+func (j *judgement) levels() {
+	for _, l := range slices.Concat(first, Levels()) {
+		if r := ruleOf(l); r != nil && j.Levels[l] == "" {
+			j.record(l, j.level(l, r))
+		}
+	}
+	if j.Levels[ReadAtomic] == "" && j.isPartial() {
+		j.record(ReadAtomic, j.readAtomicWithoutOrder())
+	}
+	if j.Levels[ReadAtomic] == "" {
+		j.Levels[ReadAtomic] = j.readAtomic()
+	}
+	// Reads are by key, so these two cannot be distinguished.
+	j.Levels[RepeatableRead], j.circles[RepeatableRead] = j.Levels[Serializable], j.circles[Serializable]
+}
+
+// readAtomicWithoutOrder decides read atomic for registers whose order of writes is not known. Unlike that of
+// Biswas and Enea (2019), this level ignores sessions. A reader of two writers has
+// the newer value of each key that both wrote. So it holds if these orders have no cycle, and no reader has
+// the initial value of a key that one of its writers wrote.
+func (j *judgement) readAtomicWithoutOrder() Answer {
+	if answer := j.readAtomic(); answer != Holds || j.leave.allows(FracturedRead) {
+		return answer
+	}
+	if c := j.components(&atomic, j.cycles); len(c.Cycles) > 0 {
+		j.circles[ReadAtomic] = j.shortest(&atomic, c)
+		return Violated
+	}
+	if !j.registers.compared || j.Levels[ReadCommitted] == Violated {
+		return Undecided
+	}
+	return Holds
+}
+
+func ruleOf(l Level) *rule {
+	if l == RepeatableRead {
+		l = Serializable // see levels
+	}
+	for i := range levels {
+		if levels[i].level == l {
+			return levels[i].rule
+		}
+	}
+	return nil
+}
+
+// level reports whether the graph has no cycle under a rule.
+func (j *judgement) level(l Level, r *rule) Answer {
+	c := j.components(r, j.cycles)
+	if len(c.Cycles) > 0 {
+		j.circles[l] = j.shortest(r, c)
+		return Violated
+	}
+	if j.isPartial() {
+		return Undecided
+	}
+	if r[ww].to == snapshot && r[rw].from == snapshot && !j.leave.allows(Overlap) {
+		a := j.apart(r, c)
+		if a == Undecided {
+			j.Reason = "the last elements of some keys were never read, so their order is not known; read every key once at the end"
+		}
+		return a
+	}
+	return Holds
+}
+
+// lag checks whether the history shows nothing worse than lag.
+func (j *judgement) lag() {
+	if j.beyondLag(); j.Lag == Violated {
+		return
+	}
+	switch c := j.components(&lag, j.cycles); {
+	case len(c.Cycles) > 0:
+		j.circles[ofLag] = j.shortest(&lag, c)
+		j.Lag = Violated
+	case j.isPartial():
+		j.Lag = Undecided
+	default:
+		j.Lag = Holds
+	}
+}
+
+// ofLag is the key for ordered lag in circles.
+const ofLag Level = ""
+
+// weakest returns the broken levels that no weaker broken one explains, the strongest
+// first.
+func (r *Result) weakest() []Level {
+	broken := func(l Level) bool { return r.Levels[l] == Violated }
+	return xslices.Filter(Levels(), func(l Level) bool { return broken(l) && !slices.ContainsFunc(l.Next(), broken) })
+}
+
+// moreCircles looks for cycles if something else broke a level first.
+func (j *judgement) moreCircles() {
+	for _, l := range j.weakest() {
+		if r := ruleOf(l); r != nil && j.circles[l] == nil {
+			j.circles[l] = j.shortest(r, j.components(r, j.cycles))
+		}
+	}
+	if j.Lag == Violated && j.circles[ofLag] == nil {
+		j.circles[ofLag] = j.shortest(&lag, j.components(&lag, j.cycles))
+	}
+}

@@ -1,0 +1,25 @@
+package run
+
+import (
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// An element that the last read missed may only be late.
+func TestWhatMayStillArriveStopsNoRun(t *testing.T) {
+	rec := histories.NewRecorder(nil)
+	c := rec.Client()
+	c.Invoke(histories.Event{F: "add", Value: histories.Int(1)}).OK(histories.Event{})
+	c.Invoke(histories.Event{F: "read"}).OK(histories.Event{Value: histories.List()})
+	h, err := rec.History()
+	must(t, err)
+	for promise, want := range map[checker.Level]bool{checker.OrderedLag: false, checker.Linearizable: true} {
+		v, err := checker.Check(h, checker.Options{Model: checker.Set, Promise: promise})
+		must(t, err)
+		if isFinal(v) != want || v.AnomalyCounts[checker.KindLost] == 0 {
+			t.Errorf("%s: final: %v, %v", promise, isFinal(v), v.AnomalyCounts)
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package run
+
+import (
+	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+)
+
+// confirmTrouble records whether the moment of the run's trouble came, if it has one. The history must be complete.
+func (r *activeRun) confirmTrouble() error {
+	trouble, ok := r.RealTrouble()
+	if !ok {
+		return nil
+	}
+	events, err := folder.Events(r.run)
+	if err != nil {
+		return err
+	}
+	result := trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)
+	if !result.MomentCame && r.writesTimedOut != "" {
+		result.Text += "; " + r.nameOfWrites() + " timed out, so try a longer --op-timeout"
+	}
+	return folder.UpdateInfo(r.run, func(info *runs.Info) { info.Trouble = &result })
+}
+
+// earlyEndCondition returns the function that tells the nemesis to leave out the rest of a schedule. A
+// trouble needs no further round once its moment has come. What the system committed is read only at
+// the end, so until then the changes that clients saw count.
+func (r *activeRun) earlyEndCondition() func() bool {
+	if !r.PlaysTrouble() {
+		return r.watch.Enough
+	}
+	trouble, _ := r.RealTrouble()
+	recoveries := 0
+	return func() bool {
+		recoveries++
+		if recoveries%trouble.RecoveriesPerRound(r.Site.Shape) != 0 { // the round goes on
+			return false
+		}
+		events, err := folder.EventsSoFar(r.run)
+		if err != nil { // which the end of the run reports
+			return true
+		}
+		came := trouble.Confirm(events, troubles.FaultsIn(events), "").MomentCame
+		if !came {
+			r.watch.printProgress("the faults have missed the moment of %s; trying again", trouble.Name)
+		}
+		return came
+	}
+}

@@ -1,0 +1,56 @@
+package experiment
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
+)
+
+func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
+	for _, test := range []struct {
+		name, fault, node string
+		read              int64
+		crashed           bool
+		want              checker.Answer
+		warned            bool
+	}{
+		{"a lost write", "kill", "n1", 1, false, checker.Undecided, true},
+		{"a crash", "kill", "n1", 2, true, checker.Undecided, true},
+		{"nothing wrong", "kill", "n1", 2, false, checker.Holds, true},
+		{"a kill of another node", "kill", "n2", 1, false, checker.Violated, false},
+		{"a pause", "pause", "n1", 1, false, checker.Violated, false},
+	} {
+		path := filepath.Join(t.TempDir(), "history.jsonl")
+		must(t, os.WriteFile(path, fmt.Appendf(nil, `{"process": 0, "type": "invoke", "f": "write", "value": 1}
+{"process": 0, "type": "ok", "f": "write", "value": 1}
+{"process": 0, "type": "invoke", "f": "write", "value": 2}
+{"process": 0, "type": "ok", "f": "write", "value": 2}
+{"process": "nemesis", "type": "info", "f": "start-%[1]s", "value": [%[2]q]}
+{"process": "nemesis", "type": "info", "f": "stop-%[1]s", "value": [%[2]q]}
+{"process": 0, "type": "invoke", "f": "read"}
+{"process": 0, "type": "ok", "f": "read", "value": %[3]d}
+`, test.fault, test.node, test.read), 0o644))
+		h, err := histories.ReadFile(path, histories.ReadOptions{})
+		must(t, err)
+		info := &runs.Info{Model: "register", Outcome: runs.Finished, Tmpfs: map[string][]string{"n1": {"/data"}}}
+		if test.crashed {
+			info.Crashes = []runs.Crash{{Node: "n1", Fault: "kill"}}
+			info.NotRestarted = []runs.NotRestarted{{Node: "n1", Fault: "kill", Ended: true}}
+		}
+		v, err := JudgeHistory(t.Context(), info, h, nil, checker.Options{})
+		must(t, err)
+		if v.Answer() != test.want || v.Warns(checker.CodeTmpfsEmptied) != test.warned {
+			t.Errorf("%s: %s, with the warnings %q", test.name, v.Answer(), v.Warnings)
+		}
+		blamed := len(v.Anomalies) + len(v.Tested.Crashes) + len(v.Tested.NotRestarted) + len(v.WeakestBroken)
+		if test.want == checker.Undecided && (blamed > 0 || !strings.Contains(v.Reason, "tmpfs /data of n1")) {
+			t.Errorf("%s: %+v", test.name, v)
+		}
+	}
+}

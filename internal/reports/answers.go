@@ -1,0 +1,179 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/policy"
+)
+
+// This file reads from a ruling what the reports say about it. A report takes the answer, the class and
+// the reason from Judged.Final, and what was required of each path from Judged.Paths.
+
+// ByPromises returns a verdict as judged by its own promises.
+func ByPromises(name string, v *checker.Verdict) *Judged {
+	var none *policy.Policy
+	return &Judged{Name: name, Verdict: v, Ruling: none.Judge(v, "", time.Time{})}
+}
+
+// Final returns the one answer. There has to be a verdict.
+func (j *Judged) Final() checker.Final { return j.Ruling.Final(j.Verdict) }
+
+// Incident returns the incident that the reports begin with. If their finding has none, it returns the worst, or nil.
+func (j *Judged) Incident() *checker.Incident {
+	return cmp.Or(j.findings().Incident, j.Ruling.Incident(j.Verdict))
+}
+
+// Episodes returns the episodes in the order in which reports show them. The first is the incident's.
+func (j *Judged) Episodes() []checker.Episode {
+	all := j.Verdict.RankedEpisodes(j.Ruling.IncidentRank)
+	n := j.findings().Episode
+	return slices.Concat(all[n:min(n+1, len(all))], all[:n], all[min(n+1, len(all)):])
+}
+
+// WithCopies returns the episode of each finding that has a table of copies, beginning with the main finding.
+func (j *Judged) WithCopies() (shown []checker.Episode) {
+	found := j.findings()
+	for _, f := range slices.Insert(found.Others, 0, found.Finding) {
+		if f.Incident != nil && f.Incident.Copies != nil {
+			shown = append(shown, f.Incident.Episode)
+		}
+	}
+	return shown
+}
+
+// PathAnswer is what was required of the reads over a path, and the answer to that.
+type PathAnswer struct {
+	PathVerdict
+	Required checker.Level
+	// Answer includes the limits on staleness. It is Holds if the policy excuses a violation.
+	Answer checker.Answer
+}
+
+// Paths returns the answer for each read path, and for the paths that were judged together, by name.
+func (j *Judged) Paths() (all []PathAnswer) {
+	for i := range j.Ruling.Findings {
+		f := &j.Ruling.Findings[i]
+		answer := f.Counts()
+		// The checker's own answer to a promise also covers a limit on staleness that it was given.
+		isHeldPromise := f.Answer == checker.Holds && f.Level != "" && f.Level == f.Verdict.Promise
+		if j.Ruling.Policy == "" && isHeldPromise && !j.Ruling.HasExcuses() {
+			answer = cmp.Or(f.Verdict.Kept, answer)
+		}
+		n := slices.IndexFunc(all, func(p PathAnswer) bool { return p.Name == f.Path })
+		switch {
+		case f.Level != "" && n < 0:
+			all = append(all, PathAnswer{PathVerdict{f.Path, f.Verdict}, f.Level, answer})
+		case n < 0 || !policy.Worse(answer, all[n].Answer):
+		case f.Level != "":
+			all[n] = PathAnswer{PathVerdict{f.Path, f.Verdict}, f.Level, answer}
+		case f.About.IsStaleness():
+			all[n].Answer = answer
+			all[n].Verdict = f.Verdict
+		}
+	}
+	if len(all) == 0 {
+		return []PathAnswer{promisedBy(PathVerdict{"", j.Verdict})}
+	}
+	slices.SortStableFunc(all, func(a, b PathAnswer) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// promisedBy returns the answer to a path's own promise.
+func promisedBy(p PathVerdict) PathAnswer { return PathAnswer{p, p.Verdict.Promise, p.Verdict.Kept} }
+
+// breaksLevel reports whether the required level is violated, even if that is excused.
+func (p PathAnswer) breaksLevel() bool { return p.Verdict.Levels[p.Required] == checker.Violated }
+
+// ClassWord returns the class of the path in words.
+func (p PathAnswer) ClassWord() string { return classWord(p.Verdict.Verdict, p.Answer, p.Verdict) }
+
+// Promised returns what the path promised: path get promised linearizable.
+func (p PathAnswer) Promised() string {
+	promise := string(p.Required)
+	if p.Required == checker.None {
+		promise = "nothing"
+	}
+	if p.Verdict != nil && p.Required != "" && p.Required == p.Verdict.OnlyExpected {
+		return "users expect path " + PathName(p.PathVerdict, "") + " to be " + promise
+	}
+	if p.Name == "" {
+		return promise + " was promised"
+	}
+	return "path " + p.Name + " promised " + promise
+}
+
+// hasPaths reports whether the reads were judged by path.
+func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
+
+// ClassWord returns the final class in words.
+func (j *Judged) ClassWord() string {
+	if j.Verdict.Election != nil {
+		return ClassWord(j.Final().Class)
+	}
+	return classWord(j.Final().Class, j.Ruling.WithoutAdded().Answer, j.Ruling.Basis(j.Verdict))
+}
+
+// classWord returns a class in words. A history with an answer is not called undecided only because
+// its class is open.
+func classWord(class checker.Class, answer checker.Answer, v *checker.Verdict) string {
+	switch {
+	case class != checker.ClassUndecided || answer == checker.Undecided:
+		return ClassWord(class)
+	case v.Levels[checker.Linearizable] == checker.Violated:
+		return notLinearizable
+	}
+	return notClassified
+}
+
+const (
+	notLinearizable = "not linearizable"
+	notClassified   = "not classified"
+)
+
+// PassesDivergent reports whether a history passes although nodes contradicted each other, because
+// the required level or an allowance accepts that.
+func (j *Judged) PassesDivergent() bool {
+	return j.answer() == checker.Holds && j.Final().Class == checker.ClassDivergent
+}
+
+// Excused reports whether a history passes only because its anomalies are allowed.
+func (j *Judged) Excused() bool { return j.answer() == checker.Holds && j.Ruling.HasExcuses() }
+
+// NothingPromised reports whether no level is required of any read path.
+func (j *Judged) NothingPromised() bool {
+	return !slices.ContainsFunc(j.Paths(), func(p PathAnswer) bool { return p.Required != checker.None })
+}
+
+// decidedBy reports whether the answer follows from a finding about something.
+func (j *Judged) decidedBy(about checker.About) bool {
+	f := j.Ruling.Deciding(j.Verdict)
+	return f != nil && f.About == about
+}
+
+// decidingAdded returns the finding that the answer follows from, if it adds to the promises, or else nil.
+func (j *Judged) decidingAdded() *policy.Finding {
+	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Added() {
+		return f
+	}
+	return nil
+}
+
+// firstDoubt returns the doubt that is the reason for an undecided answer, or nil.
+func (j *Judged) firstDoubt() *checker.Note {
+	v := j.Verdict
+	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Verdict != nil && v.Kept != checker.Undecided {
+		v = f.Verdict
+	}
+	if j.answer() != checker.Undecided || len(v.Doubts) == 0 {
+		return nil
+	}
+	return &v.Doubts[0]
+}
+
+// hasTogether reports whether the reads of all paths have an answer of their own.
+func (j *Judged) hasTogether() bool {
+	return slices.ContainsFunc(j.Paths(), func(p PathAnswer) bool { return p.Name == checker.Together })
+}

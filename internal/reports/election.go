@@ -1,0 +1,199 @@
+package reports
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
+	"github.com/stalemate-io/stalemate/internal/policy"
+)
+
+// This file has what reports say about an election, in place of what they say about reads.
+
+const giveUpInTime = "Let an instance give up its role before its lease or session can expire."
+
+// adviceOnElection says what to do about the overlap f, or what a pass rests on.
+func (j *Judged) adviceOnElection(f *finding.Finding) advice {
+	v := j.Verdict
+	switch isViolated := j.answer() == checker.Violated; {
+	case j.answer() == checker.Holds:
+		return advice{nextStep: j.electionCaveat()}
+	case isViolated && f.Incident != nil && isAbout(f, checker.AboutOneLeader):
+		return advice{fix: j.overlapAdvice(f.Incident.Takeover)}
+	case isViolated && f.Incident != nil:
+		return advice{fix: giveUpInTime}
+	case isAbout(f, checker.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
+		return advice{fix: "A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time."}
+	}
+	return advice{}
+}
+
+func (j *Judged) isByWork() bool {
+	return slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.ByWork })
+}
+
+// electionCaveat says what a pass rests on, or returns "".
+func (j *Judged) electionCaveat() string {
+	v := j.Verdict
+	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
+	switch {
+	case !isLimited && j.needsExcuse():
+		return "That is safe only if each resource checks the token. " + j.howToFailOn(checker.AboutStaleLeader)
+	case j.isByWork() && len(v.Episodes) > 0:
+		return "It was judged by work alone. That is safe only if works shows all that a leader does."
+	}
+	return ""
+}
+
+// electionGaps says what a pass has not tested.
+func (j *Judged) electionGaps() (gaps []string) {
+	v := j.Verdict
+	if v.WhyUntested() != "" {
+		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+j.howToFailOn(checker.AboutUntested))
+	}
+	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {
+		gaps = append(gaps, "The waiting instances were not tested: none took over after its own lease had expired. The fault expire-standbys tests that.")
+	}
+	return gaps
+}
+
+// testsStandby reports whether a fault kept the next leader away while it waited, for longer than its takeover took.
+func testsStandby(f checker.TestedFault, e *checker.Election) bool {
+	if f.AimedAtLeader || f.Leaked || f.ToMS == nil || !f.Traits.Any(histories.Cuts|histories.Pauses) {
+		return false
+	}
+	next := slices.IndexFunc(e.Takeovers, func(t checker.Takeover) bool { return t.AtMS > *f.FromMS })
+	if next < 0 {
+		return false
+	}
+	t := e.Takeovers[next]
+	return slices.Contains(f.Targets, t.New) && (t.FailoverMS == nil || *t.FailoverMS < *f.ToMS-*f.FromMS)
+}
+
+// needsExcuse reports whether an election can pass only by its tokens, or by a limit on overlaps.
+func (j *Judged) needsExcuse() bool {
+	return !meetsRequirement(j.Verdict, checker.Requirement{About: checker.AboutStaleLeader, ByWork: j.isByWork()})
+}
+
+func meetsRequirement(v *checker.Verdict, r checker.Requirement) bool {
+	return policy.Measure(r, v) == checker.Holds
+}
+
+// briefOverlapMS is how long a careful leader on a busy machine may need to resign when it wakes.
+const briefOverlapMS = 2000
+
+// overlapAdvice names a setting only if this very election would pass with it.
+func (j *Judged) overlapAdvice(worst *checker.Takeover) string {
+	v := j.Verdict
+	if worst.NewWasCutOff {
+		return "An instance must not take the lead while it cannot reach its store."
+	}
+	advice := []string{giveUpInTime}
+	if worst.AfterPause && !worst.CutShort && worst.OverlapMS <= briefOverlapMS {
+		advice = []string{"No election can prevent a brief overlap after a pause: a leader that wakes needs time to notice that it was replaced."}
+	}
+	switch {
+	case meetsRequirement(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
+		return strings.Join(append(advice, "If an old leader may keep its role as long as it does no work, add "+j.setting("--by-work", "Options{ByWork: true}")+"."), " ")
+	case meetsRequirement(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
+		advice = append(advice, "If that is acceptable, allow it with "+j.setting("--max-overlap", "Options.MaxOverlap")+".")
+	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.Overlapped && t.CutBy == checker.CutByHeal && !t.NewWasCutOff }):
+		advice = append(advice, "The old leader went on for as long as the fault did. It has to stop by itself when it cannot reach its store.")
+	}
+	if v.Election.Work == 0 {
+		advice = append(advice, "No work was recorded, so the old leader may only have kept its role. Show a leader's work with works, and its fencing token if it has one.")
+	} else if worst.Fencing == "" {
+		advice = append(advice, "If a leader's work has a fencing token, show it with works.")
+	}
+	return strings.Join(advice, " ")
+}
+
+// writeElection writes the part of an election's report that follows the opening.
+func (p *printer) writeElection(j *Judged, f *finding.Finding) {
+	v := j.Verdict
+	p.writeFailovers(v)
+	if !p.Brief {
+		for n, e := range v.RankedEpisodes(j.Ruling.IncidentRank) {
+			if f.Incident == nil || n != f.Episode {
+				p.printParagraphs([]string{e.Text})
+			}
+		}
+		p.writeQuotes(j.quotesOn(f))
+		p.writeFaults(v)
+		p.writeOutages(v)
+	}
+	p.WriteByte('\n')
+	p.writeLabelled("verdict", j.verdictText())
+	p.writeLabelled("tested", ElectionTested(v.Election))
+	if v.Tested != nil {
+		p.printFaults(v.Tested)
+	}
+	if all := outagesLongestFirst(v); len(all) > 0 {
+		p.writeLabelled("outage", all[0].Text)
+	}
+	p.writeInput(v)
+	p.labelled("warning: ", foldUnplayed(j.WarningsAfterOpening()))
+}
+
+// ElectionTested counts the instances of an election, and what they did.
+func ElectionTested(e *checker.Election) string {
+	text := counted(len(e.Instances), "instance") + ", " + counted(e.Changes, "change") + " of leader"
+	if e.Work > 0 {
+		text += ", " + counted(e.Work, "piece") + " of work"
+	}
+	return text
+}
+
+func takeoverTable(e *checker.Election, limit int) *Table {
+	t := NewTable("old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
+	for _, c := range e.Takeovers {
+		t.Row(c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
+	}
+	t.keepFirst(limit)
+	t.dropEmptyColumns()
+	return t
+}
+
+func takeoverOverlapCell(c checker.Takeover) string {
+	least, most := secondsToHundredths(&c.OverlapMS), secondsToHundredths(new(c.MostOverlapMS+5)) // rounded up
+	switch {
+	case c.MarginMS != nil:
+		return "none (margin " + secondsToHundredths(c.MarginMS) + ")"
+	case c.CutShort && !c.Overlapped:
+		return "unknown"
+	case c.CutShort:
+		return least + " or more"
+	case c.Overlapped && c.MostOverlapMS == c.OverlapMS:
+		return least
+	case c.Overlapped:
+		return least + " to " + most
+	case c.MostOverlapMS > 0:
+		return "none seen (under " + most + ")"
+	}
+	return "none"
+}
+
+func takeoverWorkCell(c checker.Takeover) string {
+	switch {
+	case c.IsDoubleWork():
+		return "both"
+	case c.IsKeptRole():
+		return "new only"
+	}
+	return ""
+}
+
+func takeoverNotes(e *checker.Election) []string {
+	notes := []string{"A failover lasts from the fault to the takeover."}
+	if slices.ContainsFunc(e.Takeovers, func(c checker.Takeover) bool { return c.MarginMS != nil }) {
+		notes = append(notes, "The margin is how long before that the old leader had stopped.")
+	}
+	if slices.ContainsFunc(e.Takeovers, func(c checker.Takeover) bool { return c.Crowd != nil }) {
+		notes = append(notes, "An overlap of three or more stands in the row of each pair.")
+	}
+	return []string{strings.Join(notes, " ")}
+}

@@ -1,0 +1,185 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
+)
+
+// This file puts a finding into one clause, for the headline or for a line of its own.
+
+// headlineClause returns what follows the label of a result that is about f.
+func (j *Judged) headlineClause(f *finding.Finding) string {
+	v := j.Verdict
+	switch {
+	case j.isUndecidedAfterCrash():
+		return crashClause(v)
+	case j.isMissedTroubleTheFinding():
+		return missedTroubleClause(v)
+	case f.Requirement == nil:
+		return j.passClause(f)
+	case hasOwnClause(f) && v.Election == nil:
+		return j.findingClause(f)
+	}
+	return j.requirementClause(f.Requirement)
+}
+
+// hasOwnClause reports whether a finding says more than its requirement does. A broken limit does not, because its
+// reason has the figures that are compared.
+func hasOwnClause(f *finding.Finding) bool {
+	isLimit := isAbout(f, checker.AboutStaleness, checker.AboutP99Staleness, checker.AboutOverlap)
+	return f.Kind != finding.None && f.Requirement.Answer == checker.Violated && !isLimit
+}
+
+// requirementClause says why a requirement was not met.
+func (j *Judged) requirementClause(r *policy.Finding) string {
+	v := j.Verdict
+	ofRun := slices.IndexFunc(v.Doubts, func(n checker.Note) bool { return n.Code != checker.CodeNotDecided })
+	switch {
+	case v.Election != nil && r.Answer == checker.Undecided && ofRun >= 0:
+		return v.Doubts[ofRun].Text
+	case r.Outage != nil:
+		return j.outageLimitReason()
+	case r.Answer == checker.Violated && r.About.IsStaleness():
+		return "reads" + prefixed(" on path ", r.Path) + " were staler than allowed" + inBrackets(r.Asked)
+	case r.Answer == checker.Violated && r.About == checker.AboutUntested && v.Election == nil:
+		return "stale-leader reads were not tested: " + r.Why
+	case r != j.Ruling.Deciding(v):
+		return r.Why
+	case r.Answer == checker.Undecided && r.Level != "" && v.LostText() != "": // the final reason repeats the line on the loss
+		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + cmp.Or(WithoutLost(r.Verdict), r.Why)
+	}
+	return j.Final().Reason
+}
+
+// passClause says what went wrong in a history that passes, or else what held.
+func (j *Judged) passClause(f *finding.Finding) string {
+	v := j.Verdict
+	final := j.Final()
+	keptOneLevel := !j.hasPaths() && !j.Excused() && !j.NothingPromised()
+	keptOrderedLag := final.Class == checker.ClassOrderedLag && !j.Excused()
+	isAllowedDefault := func(r policy.Finding) bool { return r.From == policy.Default && r.Level == "" && r.Excused != "" }
+	switch allowed := slices.IndexFunc(j.Ruling.Findings, isAllowedDefault); {
+	case v.Election != nil:
+	case allowed >= 0 && f.Kind < finding.Divergence: // a suspected loss or lasting lag says more than the stale reads do
+		return j.Ruling.Findings[allowed].Why
+	case f.Kind != finding.None && j.ToleratedFinding():
+		return j.findingClause(f)
+	case breaksStrongerLevel(v) && keptOneLevel && !j.ToleratedFinding():
+		return fmt.Sprintf("%s held, but %s", j.Paths()[0].Required, final.Reason)
+	case f.Kind == finding.Lag && f.Incident != nil && keptOrderedLag:
+		return j.findingClause(f) + ", but one order of the writes explains all reads"
+	case f.Kind != finding.None:
+		return j.findingClause(f)
+	}
+	return final.Reason
+}
+
+// findingClause says what happened.
+func (j *Judged) findingClause(f *finding.Finding) string {
+	story := f.Story()
+	switch {
+	case f.Kind == finding.Loss && j.Verdict.LostText() != "":
+		return j.lossClause(f)
+	case f.Incident == nil, f.IsAboutProof:
+		return j.proofClause(f)
+	case f.Kind == finding.StaleLeader, isAbout(f, checker.AboutStaleLeader):
+		return f.Incident.Summary()
+	case story != nil && f.HasDeposedLeader() && story.Kind != divergence.Lost:
+		return story.Summary + ", while " + cmp.Or(f.Incident.Node, "a node") + " was a deposed leader"
+	case story != nil:
+		return story.Summary
+	case f.Kind >= finding.Divergence && f.Proof != nil:
+		return j.proofClause(f)
+	case f.Incident.Kind == checker.EpisodeFormerLeader:
+		return f.Incident.Summary() + " of partitions"
+	}
+	return f.Incident.Summary()
+}
+
+// lossClause counts the lost writes, and names the one that the story or the proof is about.
+func (j *Judged) lossClause(f *finding.Finding) string {
+	v := j.Verdict
+	switch story := f.Story(); {
+	case story == nil:
+		return v.LostText() + j.whereAndWhen(f)
+	case story.LostChange == "":
+		return v.LostText() + ", since " + story.Summary
+	case v.Lost.Writes == 1 && !v.LostAtLeast:
+		return v.LostText() + ", namely " + story.LostChange
+	default:
+		return v.LostText() + ", such as " + story.LostChange
+	}
+}
+
+// proofClause says what the proof of a finding shows.
+func (j *Judged) proofClause(f *finding.Finding) string {
+	proof := naming.Anomaly(j.Verdict, f.Proof)
+	switch {
+	case proof.DeadEnd != nil && proof.Kind == checker.KindNotLinearizable:
+		return proof.DeadEnd.Summary
+	case proof.Kind == checker.KindNotLinearizable:
+		return "no order of the operations explains their results" + j.whereAndWhen(f)
+	case j.Ruling.Basis(j.Verdict) != j.Verdict:
+		return titleInSentence(proof.Kind) + j.whereAndWhen(f) + ", according to the system's own log"
+	}
+	return titleInSentence(proof.Kind) + j.whereAndWhen(f)
+}
+
+// whereAndWhen locates the last operation of a finding's proof, in brackets. It is empty without a proof.
+func (j *Judged) whereAndWhen(f *finding.Finding) string {
+	if f.Proof == nil || len(f.Proof.Witness) == 0 {
+		return ""
+	}
+	proof := naming.Anomaly(j.Verdict, f.Proof)
+	op := &proof.Witness[len(proof.Witness)-1]
+	what := prefixed("key ", cmp.Or(proof.Key, keysOfCycle(proof)))
+	if subjectOf(j.Verdict) == checker.OfMessages {
+		op = &proof.Witness[0]
+		what = briefDeed(op)
+	}
+	when := PlaceHeading(op) + " " + PlaceCell(op)
+	if at := cmp.Or(op.ReturnMS, op.CallMS); at != nil && op.Line == 0 {
+		when = "at " + timetext.Time(timetext.FromMS(*at))
+	}
+	return inBrackets(strings.Join(withoutEmpty(what, prefixed("node ", proof.Node), when), ", "))
+}
+
+// keysOfCycle names the keys of a cycle of transactions, unless they are many.
+func keysOfCycle(a *checker.Anomaly) string {
+	var keys []string
+	for _, link := range a.Cycle {
+		if !link.Key.IsNil() {
+			keys = append(keys, link.Key.Display())
+		}
+	}
+	if keys = unique(keys); len(keys) > 2 {
+		return ""
+	}
+	return strings.Join(keys, " and key ")
+}
+
+// otherFindingLine describes a finding that the result is not about.
+func (j *Judged) otherFindingLine(f *finding.Finding) string {
+	line := j.findingClause(f)
+	if j.hasPaths() && f.Kind != finding.Loss {
+		line += prefixed(", on path ", f.Path)
+	}
+	if e := f.Incident; e != nil && e.FromMS != nil && (f.Story() != nil || f.Kind == finding.StaleLeader) {
+		line += ", at " + timetext.Time(timetext.FromMS(*e.FromMS))
+	} else if f.Count > 1 && f.Kind != finding.Loss {
+		line += fmt.Sprintf(", one of %d", f.Count)
+	}
+	if bug, fits := j.bugThatFits(f); fits {
+		line += ", which fits the bug " + bug.ID + " (fixed in " + bug.FixedIn + ")"
+	}
+	return line
+}

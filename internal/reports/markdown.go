@@ -1,0 +1,343 @@
+package reports
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
+)
+
+// MaxMarkdown is the maximum size of a job summary: GitHub drops a step's whole
+// summary beyond 1 MiB. Some space is left for the output of other steps.
+const MaxMarkdown = 1<<20 - 1<<16
+
+// Markdown writes a job summary: the result of each history, a table of its read
+// paths, and its worst anomalies, collapsed. What does not fit into MaxMarkdown is
+// left out, and the summary says how much that is.
+func Markdown(w io.Writer, all []Judged) error {
+	m := &markdown{room: MaxMarkdown - roomForEnd}
+	if len(all) > 1 {
+		m.overview(all)
+	}
+	for i := range all {
+		isPlainPass := all[i].answer() == checker.Holds && !all[i].ToleratedFinding() && outageClause(all[i].Verdict) == ""
+		if len(all) == 1 || !isPlainPass {
+			m.judged(&all[i])
+		}
+	}
+	return m.write(w, "parts", "`verdict.json` and `report.html` contain everything.")
+}
+
+// roomForEnd is reserved for the sentence on what was left out.
+const roomForEnd = 1 << 10
+
+// markdown builds a summary from parts, each of which is written completely or not at
+// all.
+type markdown struct {
+	text strings.Builder
+	room int
+	left int // parts that did not fit
+}
+
+func (m *markdown) part(s string) {
+	if s = inert.Lines(s); len(s) > m.room {
+		m.left++
+		return
+	}
+	m.room -= len(s)
+	m.text.WriteString(s)
+}
+
+// write ends the summary with how many parts of what kind did not fit, and where to
+// find them.
+func (m *markdown) write(w io.Writer, parts, where string) error {
+	if m.left > 0 {
+		fmt.Fprintf(&m.text, "\n%d %s of this summary are left out, because job summaries have a size limit. %s\n", m.left, parts, where)
+	}
+	_, err := io.WriteString(w, m.text.String())
+	return err
+}
+
+// fold writes a collapsed section with a heading, a text and, below it, lines without
+// changes.
+func (m *markdown) fold(head, text, lines string) {
+	fence := "```"
+	for run := range strings.FieldsFuncSeq(lines, func(r rune) bool { return r != '`' }) {
+		fence = max(fence, run+"`")
+	}
+	m.part(fmt.Sprintf("<details><summary>%s</summary>\n\n%s\n\n%s\n%s%s\n\n</details>\n\n",
+		inline(head), inline(text), fence, lines, fence))
+}
+
+// overview is a table with a row for each of several histories.
+func (m *markdown) overview(all []Judged) {
+	counts, alike := map[string]int{}, map[string]int{}
+	for i := range all {
+		counts[all[i].result()]++
+		alike[subject(&all[i])]++
+	}
+	var said []string
+	for _, word := range []string{"PASS", "FAIL", "UNDECIDED", "ERROR"} {
+		if counts[word] > 0 {
+			said = append(said, fmt.Sprintf("%d %s", counts[word], word))
+		}
+	}
+	m.part(fmt.Sprintf("## stalemate: %s\n\n| result | finding | history | verdict |\n|---|---|---|---|\n", strings.Join(said, ", ")))
+	for i := range all {
+		j := &all[i]
+		name := subject(j)
+		if alike[name] > 1 && name != j.Name {
+			name += " (" + j.Name + ")"
+		}
+		if j.Err != nil {
+			m.part(fmt.Sprintf("| **ERROR** | %s | %s | |\n", inline(j.Err.Error()), inline(name)))
+			continue
+		}
+		o := j.Opening()
+		finding := joinSentences(sentenceEnd(o.Finding), joinSentences(j.listedRemarks(o)...))
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", strong(o.Label), inline(finding), inline(name), inline(j.listedWord())))
+	}
+	m.part("\n")
+}
+
+// subject says what was judged: the system of a run with its trouble or faults, or else the name of a history.
+func subject(j *Judged) string {
+	if j.System == "" {
+		return j.nameWithTrouble()
+	}
+	name := j.title()
+	if j.Verdict == nil || j.Verdict.Tested == nil {
+		return name
+	}
+	if note := troubleNote(j.Verdict); note != "" {
+		return name + note
+	}
+	faults := xslices.ConvertAll(j.Verdict.Tested.Faults, func(f checker.TestedFault) string { return f.Name })
+	switch faults = unique(faults); {
+	case len(faults) == 0:
+		return name + " without faults"
+	case len(faults) > maxFaultsWithNodes:
+		return fmt.Sprintf("%s under %d kinds of faults", name, len(faults))
+	}
+	slices.Sort(faults)
+	return name + " under " + strings.Join(faults, ", ")
+}
+
+// judged is the section of one history.
+func (m *markdown) judged(j *Judged) {
+	if j.Err != nil {
+		m.part(fmt.Sprintf("## %s: %s\n\n%s\n\n", j.result(), inline(subject(j)), inline(j.Err.Error())))
+		return
+	}
+	found := j.findings()
+	o := j.openingOf(found)
+	m.opening(j, o)
+	if j.Verdict.Election == nil {
+		m.paths(j)
+	}
+	m.requirements(j.Ruling)
+	m.writeQuotes(j.quotesOn(&found.Finding))
+	m.events(j)
+	if w := j.Verdict.WithLog; w != nil {
+		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
+	}
+	m.anomalies(j, &found)
+	m.labelled("> input: ", briefInput(j.Verdict, TextOptions{}))
+	m.labelled("> warning: ", histories.Texts(j.WarningsAfterOpening()))
+	m.labelled("What to do: ", o.MoreAdvice())
+	if j.Again != "" {
+		m.part("To check it again: " + code(j.Again) + "\n\n")
+	}
+}
+
+func (m *markdown) opening(j *Judged, o Opening) {
+	m.part("## " + inline(o.FirstLine()) + "\n\n")
+	m.paragraphs(joinSentences(o.NextStep, o.Advice))
+	m.labelled("- ", o.Reservations())
+	m.paragraphs(fatalText(j.Verdict))
+	for _, step := range o.story() {
+		if step.When == "" {
+			m.paragraphs(step.Text)
+		} else {
+			m.part("- **" + inline(step.When) + ":** " + inline(step.Text) + "\n\n")
+		}
+	}
+	if o.Incident != nil && o.Incident.Copies != nil {
+		m.writeCopies(&o.Incident.Episode)
+	}
+	m.paragraphs(o.Why, o.Assumed)
+	m.metadataDifferences(j.Verdict)
+	for _, other := range o.OtherFindings() {
+		m.paragraphs("Also, " + sentenceEnd(other))
+	}
+	m.paragraphs("Checked " + subject(j) + ". " + o.Scope)
+}
+
+func (m *markdown) paragraphs(texts ...string) {
+	for _, text := range withoutEmpty(texts...) {
+		m.part(inline(text) + "\n\n")
+	}
+}
+
+// labelled writes each text as a paragraph that begins with a label, which is Markdown.
+func (m *markdown) labelled(label string, texts []string) {
+	for _, text := range texts {
+		m.part(label + inline(text) + "\n\n")
+	}
+}
+
+// paths is the table of read paths, as in the text.
+func (m *markdown) paths(j *Judged) {
+	v := j.Verdict
+	m.table(j.PathTable())
+	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
+		m.table(NodeTable(v))
+	}
+}
+
+// events writes the episodes, the leaders and what was tested.
+func (m *markdown) events(j *Judged) {
+	v := j.Verdict
+	line := func(label, text string) {
+		if text != "" {
+			m.part(label + inline(text) + ".\n\n")
+		}
+	}
+	if len(v.Episodes) > 1 && v.Election == nil { // the first sentence has the worst
+		caption, episodes := j.episodeTable(maxEpisodeRows)
+		line("The ", caption)
+		m.table(episodes)
+	}
+	if v.Tested == nil || len(v.Tested.LeaderChanges) == 0 {
+		line("Leaders: ", Leaders(v))
+	}
+	if failovers := FailoverTable(v, maxFailoverRows); failovers.Len() > 0 {
+		line("The ", FailoverCaption)
+		m.table(failovers)
+		m.paragraphs(FailoverNotes(v)...)
+	}
+	line("Copies: ", Metadata(v).Compared)
+	line("Behind ", RecordsBehind(v))
+	line("Linearizability: ", Confirmed(v))
+	line("Proof: ", j.verified())
+	if len(v.Outages) > 0 {
+		line("The ", outageCaption(v))
+		m.table(OutageTable(v, maxOutageRows))
+	}
+	if v.Tested != nil {
+		m.table(FaultTable(v.Tested, maxFaults))
+		for _, n := range v.Tested.NotRestarted {
+			m.fold(n.String(), logCaption(n), n.Log+"\n")
+		}
+	}
+}
+
+func (m *markdown) table(t *Table) { m.part(t.Markdown()) }
+
+// Markdown returns the table in Markdown, or nothing if it has no rows.
+func (t *Table) Markdown() string {
+	return markdownTable(xslices.ConvertAll(t.rows, func(row []string) []string { return xslices.ConvertAll(row, strong) }))
+}
+
+// markdownTable lays out cells that are already Markdown, beginning with the heads. It returns "" if there are only heads.
+func markdownTable(rows [][]string) string {
+	if len(rows) < 2 {
+		return ""
+	}
+	lines := xslices.ConvertAll(rows, markdownRow)
+	return lines[0] + strings.Repeat("|---", len(rows[0])) + "|\n" + strings.Join(lines[1:], "") + "\n"
+}
+
+func markdownRow(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
+
+// requirements is the table of all that was required, if that is more than the promises.
+func (m *markdown) requirements(r *policy.Ruling) {
+	if !ListsRequirements(r) {
+		return
+	}
+	m.part("Required" + prefixed(" by the policy ", inline(r.Policy)) + ":\n\n")
+	m.table(RequirementTable(r))
+	m.labelled("> ", RulingNotes(r))
+}
+
+// anomalies writes the proof of the main finding, and those that break a requirement or show a divergence. Each is
+// collapsed, with the operations inside.
+func (m *markdown) anomalies(j *Judged, found *finding.Result) {
+	for _, f := range j.examples(found.Proofs) {
+		breaks := slices.ContainsFunc(j.Ruling.Findings, func(r policy.Finding) bool { return r.Counts() == checker.Violated && f.Shows(&r, j.Ruling) })
+		isExcused := j.Ruling.Excuses(f.Path, f.Proof.Kind) != ""
+		if !breaks && !isExcused && f.Kind < finding.Divergence && finding.ProofID(f.Proof) != finding.ProofID(found.Proof) {
+			continue
+		}
+		head := heading(&f)
+		if !breaks && j.answer() != checker.Undecided {
+			head += ", allowed"
+		}
+		a := naming.Anomaly(j.Verdict, f.Proof)
+		m.fold(head, whatHappened(a)+sentenceEnd(prefixed(" Cause: ", a.Cause)), proof(a, TextOptions{Width: 100, named: j.Verdict}, ""))
+	}
+}
+
+// strong prints the words of answers in bold, so that they are easy to find in a
+// table.
+func strong(cell string) string {
+	switch cell {
+	case "BROKEN", tooStaleWord, "undecided", "FAIL", Crashed, "UNDECIDED":
+		return "**" + cell + "**"
+	}
+	return inline(cell)
+}
+
+// maxInline is the maximum length of a text that is shown, in runes: names and values
+// may be of any length.
+const maxInline = 2000
+
+// inline escapes text so that it is plain text everywhere in a summary: within a
+// sentence, a table's cell, a heading, HTML. What Markdown or HTML could interpret as
+// markup becomes a character reference, which neither interprets, and so does what
+// GitHub turns into links (@name, #1, www.).
+func inline(s string) string {
+	if long := maxInline * utf8.UTFMax; len(s) > long {
+		s = s[:long] // more than is shown, and fast
+	}
+	s = clean(s)
+	if runes := []rune(s); len(runes) > maxInline {
+		s = string(runes[:maxInline-3]) + "..."
+	}
+	var b strings.Builder
+	for n, r := range s {
+		switch {
+		case strings.ContainsRune("\\`*_{}[]<>#|~@&$!^=\"'", r), r == ':' && strings.HasPrefix(s[n:], "://"),
+			r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www"), n == 0 && len(s) > 1 && strings.ContainsRune("+-:", r):
+			fmt.Fprintf(&b, "&#%d;", r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+// code writes text as code. Markdown still interprets markup within the element, so
+// its text is escaped as everywhere.
+func code(s string) string { return "<code>" + inline(s) + "</code>" }
+
+func unique(all []string) []string {
+	var out []string
+	seen := map[string]bool{}
+	for _, s := range all {
+		if !seen[s] {
+			out = append(out, s)
+		}
+		seen[s] = true
+	}
+	return out
+}

@@ -1,0 +1,117 @@
+package reports
+
+import (
+	"cmp"
+	"io"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/policy"
+)
+
+// ListsRequirements reports whether more was required than the promises, which the table of paths shows.
+func ListsRequirements(r *policy.Ruling) bool {
+	// A limit on staleness that was not kept is in the headline.
+	isListed := func(f policy.Finding) bool {
+		ofEveryElection := f.From == policy.Promise && (f.About == checker.AboutOneLeader || f.About == checker.AboutUntested)
+		return (f.Added() && !ofEveryElection) || (f.Limit > 0 && f.Answer == checker.Holds)
+	}
+	return r.Policy != "" || r.HasExcuses() || slices.ContainsFunc(r.Findings, isListed)
+}
+
+// RequirementTable returns a row for each requirement, with its source, its status and the reason.
+func RequirementTable(r *policy.Ruling) *Table {
+	t := NewTable("required", "by", "", "why")
+	for _, required := range r.Requirements() {
+		t.Row(required.Name(), from(required.From), statusWord(required), required.Why)
+	}
+	return t
+}
+
+// statusWord says what became of a requirement.
+func statusWord(r checker.Requirement) string {
+	switch {
+	case r.Status == checker.StatusOtherSystem:
+		return "other system"
+	case r.Answer == "":
+		return "not checked"
+	case asksNothing(r):
+		return "nothing required"
+	case r.Status != checker.StatusMet && r.Answer == checker.Holds:
+		return "allowed"
+	}
+	return answerWord(r.Answer)
+}
+
+// asksNothing reports whether a requirement is the level none, which even a divergent path meets.
+func asksNothing(r checker.Requirement) bool {
+	return r.Asked == string(checker.None) && r.Answer == checker.Holds
+}
+
+// RulingNotes returns the notes of a ruling that do not repeat a requirement.
+func RulingNotes(r *policy.Ruling) []string {
+	told := map[string]bool{}
+	for _, required := range r.Requirements() {
+		told[required.From+": "+required.Why] = true
+	}
+	return slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return told[note] })
+}
+
+// shortReason is the longest reason that a table for a terminal has room for.
+const shortReason = 28
+
+// Policy writes a row for each requirement of a ruling. Excuses and other long reasons follow the table.
+// A brief one leaves out what [Judged.Text] has said: the levels that paths kept as promised, and the headline's reason.
+func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
+	p := newPrinter(o)
+	p.policyHead(r.Policy, r.Answer)
+	t := NewTable("required", "by", "", "found")
+	t.Indent = "  "
+	var reasons []string
+	for i, required := range r.Requirements() {
+		if o.Brief && required.From == policy.Promise && required.Status == checker.StatusMet && i < len(r.Findings) && r.Findings[i].Level != "" {
+			continue
+		}
+		found := ""
+		if i < len(r.Findings) && r.Findings[i].Level != "" {
+			found = VerdictWord(r.Findings[i].Verdict)
+		}
+		switch {
+		case i < len(r.Findings) && r.Findings[i].Excused != "":
+			reasons = append(reasons, required.Why)
+			found = cmp.Or(found, r.Findings[i].Why)
+		case found != "", required.Status == checker.StatusOtherSystem:
+		case len(required.Why) <= shortReason:
+			found = required.Why
+		case o.Brief && (isOnlyBroken(r, i) || (required.About == checker.AboutLostWrites && required.Answer == checker.Violated)):
+			found = "see above"
+		case required.Status != checker.StatusMet || required.Limit > 0:
+			found = "see below"
+			reasons = append(reasons, required.Name()+": "+required.Why)
+		}
+		t.Row(required.Name(), from(required.From), statusWord(required), found)
+	}
+	t.dropEmptyColumns()
+	t.Color = wordColor
+	p.table(t)
+	p.wrap("  ", 4, slices.Concat(unique(reasons), RulingNotes(r))...)
+	return p.flush(w)
+}
+
+// policyHead writes the name of a policy, if there is one, and in one word whether all requirements were met.
+func (p *printer) policyHead(name string, a checker.Answer) {
+	head := "requirements"
+	if name != "" {
+		head = "policy " + clean(name)
+	}
+	p.WriteString("\n" + head + ": ")
+	p.paint(wordColor(answerWord(a)), answerWord(a))
+	p.WriteByte('\n')
+}
+
+// isOnlyBroken reports whether a requirement fails a history, and no other does. The headline then says why.
+func isOnlyBroken(r *policy.Ruling, n int) bool {
+	all := r.Requirements()
+	fails := func(required checker.Requirement) bool { return required.Answer == checker.Violated }
+	return slices.IndexFunc(all, fails) == n && !slices.ContainsFunc(all[n+1:], fails)
+}

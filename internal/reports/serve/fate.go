@@ -1,0 +1,52 @@
+package serve
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/reports"
+)
+
+// fate is what happened to a promise. If nothing was promised, nothing was kept
+// either, whatever the verdict.
+type fate string
+
+const (
+	unpromised fate = "none"
+	kept       fate = "kept"
+	broken     fate = "broken"
+	undecided  fate = "undecided"
+	// keptWithFinding is only the colour of a pass with a divergence or a stale leader.
+	keptWithFinding fate = "finding"
+)
+
+// fateOf returns what happened to all promises of a run.
+func fateOf(v *checker.Verdict) fate {
+	promised := slices.ContainsFunc(reports.Paths(v), func(p reports.PathVerdict) bool { return p.Verdict.Promise != checker.None })
+	return newFate(promised, v.Answer())
+}
+
+func newFate(promised bool, a checker.Answer) fate {
+	switch {
+	case a == checker.Violated: // perhaps only according to the system's own log
+		return broken
+	case !promised:
+		return unpromised
+	case a == checker.Holds:
+		return kept
+	}
+	return undecided
+}
+
+// Clause returns the fate in words.
+func (f fate) Clause() string {
+	switch f {
+	case unpromised:
+		return "nothing was promised"
+	case undecided:
+		return "a promise is undecided"
+	case broken:
+		return "a promise was broken"
+	}
+	return "every promise was kept"
+}

@@ -1,0 +1,17 @@
+package nats
+
+import (
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/systems"
+)
+
+// Lacks implements systems.Equipped.
+func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
+	if h&systems.Clocks != 0 {
+		return places.ErrOwnTime
+	}
+	return places.Lacks(p, h)
+}
+
+// Machine implements systems.Machines.
+func (c *cluster) Machine(node string) systems.Machine { return systems.MachineOf(c.Hosts, node) }

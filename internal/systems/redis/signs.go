@@ -1,0 +1,20 @@
+package redis
+
+import "github.com/stalemate-io/stalemate/internal/systems"
+
+// Signs implements systems.Logging.
+func (*System) Signs() systems.Signs {
+	return systems.Signs{
+		systems.Snapshot:         "Background (AOF rewrite|saving) terminated with success",
+		systems.SnapshotTransfer: "Full resync from",
+		systems.CatchUp:          "REPLICA sync started",
+	}
+}
+
+// Phrases implements systems.Phrasing.
+func (*System) Phrases() systems.Phrases {
+	return systems.Phrases{
+		StepDown: []string{"REPLICAOF .* enabled", "SLAVEOF .* enabled"},
+		TakeOver: []string{"MASTER MODE enabled"},
+	}
+}

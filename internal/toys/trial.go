@@ -1,0 +1,171 @@
+package toys
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/workloads/leadership"
+)
+
+// The workloads of a Trial.
+const (
+	Leadership = "leadership"
+	Data       = "data"
+)
+
+// Trial is one run of a workload on one system under faults.
+type Trial struct {
+	Config
+	// Workload is Leadership, the default, or Data.
+	Workload string
+	// Schedule returns the faults for a cluster.
+	Schedule func(*Cluster) []sim.Fault
+	// Warmup is how long the cluster runs alone at first. Load is how long clients and
+	// faults follow. Settle is the time between the end of all faults and the final reads.
+	Warmup, Load, Settle time.Duration
+	// Clients and Think are as in leadership.Options.
+	Clients int
+	Think   time.Duration
+	// ReadPaths, if not nil, are the only paths on which clients ask who leads.
+	ReadPaths []protocol.ReadPath
+	// RereadAfter, if positive, is how long after the end of all faults the final reads are repeated.
+	// The history stays the same until then, but only the second attempt counts as final.
+	RereadAfter time.Duration
+}
+
+// finalReadsPeriod is how long the simulation goes on after the final reads have begun.
+const finalReadsPeriod = 2 * time.Second
+
+// Outcome is the result of a trial.
+type Outcome struct {
+	Verdict *checker.Verdict
+	Events  []histories.Event
+	Trace   []sim.Entry
+	Truth   []protocol.Change
+	Faults  []sim.Fault
+	// Broken is as in Cluster.Broken.
+	Broken error
+	// Simulated is how much virtual time passed.
+	Simulated time.Duration
+}
+
+// Promises returns what each read path of a system promises about leaders.
+func Promises(system string) map[string]checker.Level {
+	if system == "kraft" {
+		return map[string]checker.Level{
+			string(protocol.ReadBroker): checker.OrderedLag,
+			string(protocol.ReadLeader): checker.OrderedLag,
+			string(protocol.ReadQuorum): checker.Linearizable,
+		}
+	}
+	return map[string]checker.Level{
+		string(protocol.ReadBroker): checker.OrderedLag,
+		string(protocol.ReadLeader): checker.OrderedLag,
+	}
+}
+
+// Run runs the trial and checks its history. If Trace is set, anomalies have causes.
+func (t Trial) Run(ctx context.Context) (*Outcome, error) {
+	o, err := t.Simulate()
+	if err != nil {
+		return nil, err
+	}
+	if o.Verdict, err = judge(ctx, o.Events, t.Options()); err != nil {
+		return nil, fmt.Errorf("%s, seed %d: %w", t.System, t.Seed, err)
+	}
+	t.Explain(o.Verdict, o)
+	return o, nil
+}
+
+// Simulate is like Run, but does not check the history. The outcome has no Verdict.
+func (t Trial) Simulate() (*Outcome, error) {
+	k, err := New(t.Config)
+	if err != nil {
+		return nil, err
+	}
+	k.recordControllers()
+	heal := t.Warmup + t.Load
+	o := &Outcome{}
+	readAgain, err := t.addClients(k, heal)
+	if err != nil {
+		return nil, err
+	}
+	if t.Schedule != nil {
+		o.Faults = t.Schedule(k)
+	}
+	if err := k.Schedule(o.Faults, heal); err != nil {
+		return nil, err
+	}
+	k.Run(heal + t.Settle + finalReadsPeriod)
+	if t.RereadAfter > 0 {
+		k.Run(heal + t.RereadAfter)
+		if err := readAgain(); err != nil {
+			return nil, err
+		}
+		k.Run(k.Now() + finalReadsPeriod)
+	}
+	o.Simulated = k.Now()
+	o.Broken, o.Trace = k.Broken(), k.Trace()
+	if o.Truth, err = k.Truth(); err != nil {
+		return nil, fmt.Errorf("seed %d: %w", t.Seed, err)
+	}
+	if o.Events = k.History(); t.Workload != Data {
+		// Only clients write values, but the system itself also changes leaders.
+		o.Events = leadership.Merge(o.Events, o.Truth)
+	} else {
+		o.Events = withPartitionLeaders(o.Events, o.Truth)
+	}
+	return o, nil
+}
+
+// Explain sets the causes of a verdict's anomalies. v is a verdict on the history of o.
+func (t *Trial) Explain(v *checker.Verdict, o *Outcome) {
+	switch {
+	case t.Workload == Data:
+		ExplainData(v, o.Truth)
+	case t.Trace:
+		Explain(t.System, v, o.Trace, o.Truth)
+		matchTroubleToStory(v, o)
+	}
+}
+
+// Options returns the options for checking the trial's history.
+func (t *Trial) Options() checker.Options {
+	if t.Workload == Data {
+		// In both systems, a deposed leader continues to serve old values.
+		return checker.Options{Model: checker.Register, Promises: map[string]checker.Level{protocol.FetchPath: checker.OrderedLag}}
+	}
+	return checker.Options{Model: checker.Leadership, Promises: Promises(t.System)}
+}
+
+// Judge checks a history of leadership that contains the committed changes.
+func Judge(ctx context.Context, system string, events []histories.Event) (*checker.Verdict, error) {
+	t := Trial{Config: Config{Settings: processes.Settings{System: system}}}
+	return judge(ctx, events, t.Options())
+}
+
+// JudgeData checks a history of workload data.
+func JudgeData(ctx context.Context, events []histories.Event) (*checker.Verdict, error) {
+	t := Trial{Workload: Data}
+	return judge(ctx, events, t.Options())
+}
+
+// JudgeTopics checks a history of topics. Each topic is a register whose value is the
+// number of its partitions.
+func JudgeTopics(ctx context.Context, system string, events []histories.Event) (*checker.Verdict, error) {
+	return judge(ctx, events, checker.Options{Model: checker.Register, Promises: Promises(system)})
+}
+
+func judge(ctx context.Context, events []histories.Event, o checker.Options) (*checker.Verdict, error) {
+	h, err := histories.FromEvents(events)
+	if err != nil {
+		return nil, err
+	}
+	return checker.CheckContext(ctx, h, o)
+}

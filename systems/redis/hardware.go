@@ -1,9 +1,0 @@
-package redis
-
-import (
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems"
-)
-
-// Lacks implements systems.Equipped.
-func (s *System) Lacks(p systems.Place, h systems.Hardware) error { return places.Lacks(p, h) }

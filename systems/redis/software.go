@@ -1,9 +1,0 @@
-package redis
-
-import (
-	"github.com/stalemate-io/stalemate/internal/driving/release"
-	"github.com/stalemate-io/stalemate/systems"
-)
-
-// Software implements systems.Installing.
-func (*System) Software() []systems.Software { return []systems.Software{release.Program(Software)} }
