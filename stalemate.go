@@ -1,7 +1,6 @@
 package stalemate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,13 +9,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
-	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // Options say what is required. The zero value requires of a run what was required when it was made, and
@@ -136,36 +133,4 @@ func checkRun(ctx context.Context, dir string, required judge.Options) (*Result,
 		runcheck.ExplainIncident(&subject.Run.Info, subject.Files(), r.Verdict)
 	}
 	return resultOf(r, dir)
-}
-
-// Experiment is something that can be run, such as an [github.com/stalemate-io/stalemate/experiment.Experiment].
-type Experiment interface {
-	// Record does the experiment, and returns its folder without a verdict. If the run has failed, it returns
-	// the folder together with the error, if there is one.
-	Record(context.Context) (*runs.Run, error)
-}
-
-// Run does an experiment and checks it. If ctx is over before the end, it heals the system and checks what
-// was recorded until then. A node that crashed is a result, which does not hold. Other failures of the run
-// are errors. The run's folder keeps what the options require, unless the experiment has requirements of its own.
-func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
-	required, err := o.forJudging()
-	if err != nil {
-		return nil, err
-	}
-	run, failure := x.Record(overlap.WithRequired(ctx, required.Required()))
-	if failure != nil && (run == nil || (run.Info.Crashes == nil && run.Info.BrokenInvariant == "")) {
-		return nil, failure
-	}
-	if err := judge.Require(run, required); err != nil {
-		return nil, err
-	}
-	r := judge.Judge(context.WithoutCancel(ctx), judge.OfRun(run), required)
-	if r.Err != nil {
-		return nil, cmp.Or(failure, r.Err)
-	}
-	if failure != nil && r.Answer() != checker.Violated {
-		r.Verdict.Final.ExitCode = judge.ExitFailed
-	}
-	return resultOf(r, run.Dir)
 }
