@@ -33,7 +33,7 @@ const runAsCommand = "STALEMATE_TEST_COMMAND"
 
 func TestMain(m *testing.M) {
 	// A toy starts its nodes by calling the program that it runs in.
-	nodeOfToy := slices.Contains(os.Args, "--config") && os.Args[1] == "node"
+	nodeOfToy := slices.Contains(os.Args, "--config") && os.Args[1] == "lab"
 	if nodeOfToy || os.Getenv(runAsCommand) != "" {
 		main()
 	}

@@ -17,11 +17,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 )
 
-// Main runs a node if the program was started with the argument "node". Otherwise it runs
+// Main runs a node if the program was started with the arguments "lab node". Otherwise it runs
 // the tests of the package, and fails if they leave goroutines behind. Call it from
 // TestMain.
 func Main(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "node" {
+	if len(os.Args) > 2 && os.Args[1] == "lab" {
 		os.Exit(runNode(os.Args[len(os.Args)-1]))
 	}
 	goleak.VerifyTestMain(m)

@@ -36,7 +36,7 @@ type Options struct {
 	// Deprecated: Only Intercept needs it.
 	Proxied bool
 	// Program and Args are the command that runs a node. The node's role and --config FILE
-	// are added. Default is this program with the argument "node", which containers always
+	// are added. Default is this program with the arguments "lab node", which containers always
 	// use.
 	Program string
 	Args    []string
@@ -115,12 +115,12 @@ func (o Options) complete() (Options, error) {
 		return o, err
 	}
 	if o.Containers {
-		o.Program, o.Args = "", []string{"node"}
+		o.Program, o.Args = "", []string{"lab", "node"}
 	} else if o.Program == "" {
 		if o.Program, err = os.Executable(); err != nil {
 			return o, fmt.Errorf("path of this program, which also runs the nodes: %w", err)
 		}
-		o.Args = []string{"node"}
+		o.Args = []string{"lab", "node"}
 	}
 	return o, nil
 }

@@ -33,7 +33,7 @@ const orphans = "STALEMATE_TEST_ORPHANS"
 
 // The test binary also runs the nodes, as the command stalemate does.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "node" {
+	if len(os.Args) > 2 && os.Args[1] == "lab" {
 		os.Exit(runNode(os.Args[len(os.Args)-1]))
 	}
 	if dir := os.Getenv(orphans); dir != "" {
