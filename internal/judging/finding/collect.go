@@ -11,40 +11,53 @@ import (
 )
 
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
-func collect(v *checker.Verdict, r *policy.Ruling) (all []Finding) {
+func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
 	verdicts := verdictsByPath(v, r)
-	for n, e := range v.RankedEpisodes(r.IncidentRank) {
-		f := Finding{Kind: kindOfEpisode(v, &e), Incident: incidentOf(v, r, e, n), Proof: e.Proof, Episode: n}
-		if len(v.Paths) > 0 {
-			f.Path = e.Path
-		}
-		if e.Proof != nil {
-			f.Count = cmp.Or(verdicts[f.Path], v).AnomalyCounts[e.Proof.Kind]
-		}
-		all = append(all, f)
-	}
-	episodes := all
-	add := func(path string, of *checker.Verdict) {
+	episodes := ofEpisodes(v, r, verdicts)
+
+	all := slices.Clone(episodes)
+	addAnomalies := func(path string, of *checker.Verdict) {
 		for i := range of.Anomalies {
 			a := &of.Anomalies[i]
 			f := Finding{Kind: kindOfAnomaly(a.Kind, of), Path: path, Proof: a, Count: of.AnomalyCounts[a.Kind]}
-			if a.Kind == checker.KindLost && v.JudgeLoss().Status != checker.LossProven { // other nodes may have the element
+			// An element that vanished at one node is not yet a loss, because other nodes may have it.
+			if a.Kind == checker.KindLost && v.JudgeLoss().Status != checker.LossProven {
 				f.Kind = Divergence
 			}
 			all = append(all, f.withIncidentAmong(episodes))
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(verdicts)) {
-		add(path, verdicts[path])
+		addAnomalies(path, verdicts[path])
 	}
 	if log := v.WithLog; log != nil {
-		add("", &checker.Verdict{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
+		addAnomalies("", &checker.Verdict{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
 	}
 	slices.SortStableFunc(all, worseFirst)
-	if v.LostText() != "" && (len(all) == 0 || all[0].Kind != Loss) && !onlyCachesLack(v, all) {
+
+	// A loss is the worst kind, so it must lead even if no episode or anomaly shows it.
+	reportsLoss := v.LostText() != ""
+	beginsWithLoss := len(all) > 0 && all[0].Kind == Loss
+	if reportsLoss && !beginsWithLoss && !onlyCachesLack(v, all) {
 		all = slices.Insert(all, 0, lossWithoutStory(all))
 	}
 	return all
+}
+
+// ofEpisodes returns a finding for each episode of a verdict, in the order in which the checker ranks them.
+func ofEpisodes(v *checker.Verdict, r *policy.Ruling, byPath map[string]*checker.Verdict) []Finding {
+	var findings []Finding
+	for n, e := range v.RankedEpisodes(r.IncidentRank) {
+		f := Finding{Kind: kindOfEpisode(v, &e), Incident: incidentOf(v, r, e, n), Proof: e.Proof, Episode: n}
+		if len(v.Paths) > 0 {
+			f.Path = e.Path
+		}
+		if e.Proof != nil {
+			f.Count = cmp.Or(byPath[f.Path], v).AnomalyCounts[e.Proof.Kind]
+		}
+		findings = append(findings, f)
+	}
+	return findings
 }
 
 // lossWithoutStory is for a loss that only a count shows, as when the final reads of a counter are too low.
@@ -57,17 +70,21 @@ func lossWithoutStory(all []Finding) Finding {
 	return Finding{Kind: Loss}
 }
 
-// verdictsByPath prefers the verdict that a broken requirement rests on. That may come from a further check, for
-// example of several paths together, or with the help of the system's own log.
+// verdictsByPath returns the verdict whose anomalies are reported for each read path. It prefers the verdict that a
+// broken requirement rests on. That may come from a further check, for example of several paths together, or with the
+// help of the system's own log.
 func verdictsByPath(v *checker.Verdict, r *policy.Ruling) map[string]*checker.Verdict {
 	verdicts := map[string]*checker.Verdict{}
 	maps.Copy(verdicts, v.Paths)
 	if len(v.Paths) == 0 || len(v.Anomalies) > 0 {
 		verdicts[""] = v
 	}
-	for _, f := range slices.Backward(r.Findings) {
-		if f.Counts() == checker.Violated && f.Verdict != nil && (f.Level != "" || f.About.IsStaleness()) {
-			verdicts[f.Path] = f.Verdict
+	// The loop runs backwards, so that the first broken requirement of a path wins.
+	for _, requirement := range slices.Backward(r.Findings) {
+		isBroken := requirement.Counts() == checker.Violated
+		isProvenByAnomalies := requirement.Level != "" || requirement.About.IsStaleness()
+		if isBroken && isProvenByAnomalies && requirement.Verdict != nil {
+			verdicts[requirement.Path] = requirement.Verdict
 		}
 	}
 	return verdicts
@@ -128,16 +145,21 @@ func isCheckedOnRequest(kind checker.Kind) bool {
 	return slices.Contains([]checker.Level{checker.Sequential, checker.CausalConvergent, checker.Causal, checker.StrongSessionReadAtomic}, checker.Level(kind))
 }
 
-// withIncidentAmong gives the finding of an anomaly the episode whose story has the same wrong operations, or the
-// episode of lag in which its last operation returned.
+// withIncidentAmong gives the finding of an anomaly the first episode on its path that explains it, if there is one.
 func (f Finding) withIncidentAmong(episodes []Finding) Finding {
 	for _, e := range episodes {
-		isLag := f.Kind == Lag && e.Kind <= StaleLeader && e.includesEndOf(f.Proof)
-		isTold := f.Kind >= Divergence && e.Proof == nil && e.isProvenBy(f.Proof)
-		if e.Path == f.Path && (isLag || isTold) {
+		if e.Path != f.Path {
+			continue
+		}
+		// A stale read is explained by the episode of lag in which it returned.
+		bothAreLag := f.Kind == Lag && e.Kind <= StaleLeader
+		explainsStaleRead := bothAreLag && e.includesEndOf(f.Proof)
+		// A divergence is explained by a story about the same wrong operations, unless that has its own proof.
+		tellsSameStory := f.Kind >= Divergence && e.Proof == nil && e.isProvenBy(f.Proof)
+		if explainsStaleRead || tellsSameStory {
 			f.Incident = e.Incident
 			f.Episode = e.Episode
-			f.IsAboutProof = isLag
+			f.IsAboutProof = explainsStaleRead
 			break
 		}
 	}
@@ -151,35 +173,53 @@ func (f *Finding) includesEndOf(a *checker.Anomaly) bool {
 		return false
 	}
 	last := a.Witness[len(a.Witness)-1]
-	return e.Node == last.Node && last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS
+	returnedInEpisode := last.ReturnMS != nil && *e.FromMS <= *last.ReturnMS && *last.ReturnMS <= *e.ToMS
+	return e.Node == last.Node && returnedInEpisode
 }
 
 // isProvenBy reports whether an episode has a story, and an anomaly has all the operations that it calls wrong.
 func (f *Finding) isProvenBy(a *checker.Anomaly) bool {
-	lacks := func(fact divergence.Fact) bool {
-		return IsWrong(fact) && !slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.Index == fact.Index })
-	}
 	story := f.Story()
-	return story != nil && story.Kind != divergence.Lost && slices.ContainsFunc(story.Facts, IsWrong) && !slices.ContainsFunc(story.Facts, lacks)
+	if story == nil || story.Kind == divergence.Lost {
+		return false
+	}
+	hasWrongOperation := false
+	for _, fact := range story.Facts {
+		if !IsWrong(fact) {
+			continue
+		}
+		hasWrongOperation = true
+		isInProof := slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.Index == fact.Index })
+		if !isInProof {
+			return false
+		}
+	}
+	return hasWrongOperation
 }
 
 // worseFirst keeps the order of the episodes, which the checker has ranked, and puts them before the anomalies of the
-// same kind of finding. An episode that diverges and has no story counts as its proof does.
+// same kind of finding.
 func worseFirst(a, b Finding) int {
-	isExplained := func(f Finding) bool {
-		return f.Incident != nil && !f.IsAboutProof && (f.Kind < Divergence || f.Story() != nil)
-	}
 	switch {
 	case a.Kind != b.Kind:
 		return cmp.Compare(b.Kind, a.Kind)
-	case isExplained(a) && isExplained(b):
+	case a.isRankedAsEpisode() && b.isRankedAsEpisode():
 		return 0
-	case isExplained(a):
+	case a.isRankedAsEpisode():
 		return -1
-	case isExplained(b):
+	case b.isRankedAsEpisode():
 		return 1
 	}
 	return cmp.Or(cmp.Compare(vagueness(a), vagueness(b)), proofKind(a).Graver(proofKind(b)))
+}
+
+// isRankedAsEpisode reports whether a finding is ranked by its incident, and not by its proof.
+func (f *Finding) isRankedAsEpisode() bool {
+	if f.Incident == nil || f.IsAboutProof {
+		return false
+	}
+	// An episode that diverges and has no story says no more than its proof does.
+	return f.Kind < Divergence || f.Story() != nil
 }
 
 // vagueness puts a kind such as "a failed transaction was read" before the fork that follows from it.

@@ -93,18 +93,23 @@ type Result struct {
 // Choose returns the worst finding that breaks a requirement. For a pass, that is the worst of all.
 func Choose(v *checker.Verdict, r *policy.Ruling) Result {
 	all := collect(v, r)
-	var main Finding
-	switch deciding := r.Deciding(v); {
-	case v.Election != nil:
+	deciding := r.Deciding(v)
+	if v.Election != nil {
 		return Result{Finding: ofElection(v, r, deciding)}
+	}
+	var main Finding
+	switch {
 	case deciding == nil:
 		main = ofPass(v, r.Final(v).Class, all)
 	case deciding.Answer != checker.Violated, deciding.About == checker.AboutInvariant, deciding.IsBrokenByMetadata():
+		// The result is about this very requirement, so a finding that breaks another one must not take its place.
 		main = worstFor(all, r, deciding)
 	default:
 		main = ofFailure(all, r, deciding)
 	}
-	return Result{main, othersThan(main, all, r), withProofs(slices.Insert(all, 0, main))}
+	others := othersThan(main, all, r)
+	proofs := withProofs(slices.Insert(all, 0, main))
+	return Result{Finding: main, Others: others, Proofs: proofs}
 }
 
 // For returns the worst finding that shows why one requirement was not met.
@@ -127,12 +132,14 @@ func withProofs(all []Finding) (proven []Finding) {
 	return proven
 }
 
+// worstFor returns the first finding that shows why a requirement was not met, or else one of the kind None.
 func worstFor(all []Finding, r *policy.Ruling, requirement *policy.Finding) Finding {
 	worst := xslices.Find(all, func(f Finding) bool { return f.Shows(requirement, r) })
 	worst.Requirement = requirement
 	return worst
 }
 
+// ofFailure returns the worst finding that shows any broken requirement. If it shows several, the deciding one is named.
 func ofFailure(all []Finding, r *policy.Ruling, deciding *policy.Finding) Finding {
 	broken := []*policy.Finding{deciding}
 	for i := range r.Findings {
@@ -141,25 +148,37 @@ func ofFailure(all []Finding, r *policy.Ruling, deciding *policy.Finding) Findin
 		}
 	}
 	for _, f := range all {
-		if i := slices.IndexFunc(broken, func(requirement *policy.Finding) bool { return f.Shows(requirement, r) }); i >= 0 {
-			f.Requirement = broken[i]
-			return f
+		for _, requirement := range broken {
+			if f.Shows(requirement, r) {
+				f.Requirement = requirement
+				return f
+			}
 		}
 	}
 	return Finding{Requirement: deciding}
 }
 
-// ofPass passes over anomalies such as write skew if there is a stale leader. The required level allows them on
-// purpose, whereas nobody asks for a stale leader.
+// ofPass returns the finding that a pass should mention: the worst of what was allowed.
 func ofPass(v *checker.Verdict, class checker.Class, all []Finding) Finding {
-	isDivergent := class == checker.ClassDivergent
-	if len(all) == 0 || v.Metadata.Differs() || (isDivergent && all[0].Kind < Anomaly) {
+	// If the copies of the metadata differ, the result is about them, and not about any operations.
+	if len(all) == 0 || v.Metadata.Differs() {
 		return Finding{}
 	}
-	if i := slices.IndexFunc(all, func(f Finding) bool { return f.Kind != Anomaly }); !isDivergent && i >= 0 && all[i].Kind >= StaleLeader {
-		return all[i]
+	worst := all[0]
+	if class == checker.ClassDivergent {
+		// Lag or a stale leader would not explain why the history is called divergent.
+		if worst.Kind < Anomaly {
+			return Finding{}
+		}
+		return worst
 	}
-	return all[0]
+	// A stale leader comes before anomalies such as write skew. The required level allows those on purpose, whereas
+	// nobody asks for a stale leader.
+	worstBesidesAnomalies := xslices.Find(all, func(f Finding) bool { return f.Kind != Anomaly })
+	if worstBesidesAnomalies.Kind >= StaleLeader {
+		return worstBesidesAnomalies
+	}
+	return worst
 }
 
 // ofElection returns the worst overlap of two leaders that concerns a requirement, which is nil in a pass.

@@ -31,11 +31,19 @@ func othersThan(main Finding, all []Finding, r *policy.Ruling) (others []Finding
 	return others
 }
 
-// mayFollowFrom reports whether a finding is likely to be another view of a worse one. After a lost write, for example,
-// its version is given out again, and that is a conflict. A divergence with a story or a name of its own is new.
+// mayFollowFrom reports whether a finding is likely to be another view of a worse one.
 func (f *Finding) mayFollowFrom(worse Kind) bool {
+	// A lost write also looks like a conflict or a split brain, because its version is given out again:
+	//
+	//	write a, version 7    acknowledged, and then lost
+	//	write b, version 7
 	isSplitBrain := f.Story() != nil && f.Story().Kind == divergence.SplitBrain
-	return (worse == Loss && (f.Kind > Divergence || isSplitBrain)) || (worse >= Divergence && f.topic() == topic{kind: Divergence})
+	if worse == Loss && (f.Kind > Divergence || isSplitBrain) {
+		return true
+	}
+	// A divergence says something new only if it has a story or a name of its own.
+	isUnnamedDivergence := f.topic() == topic{kind: Divergence}
+	return worse >= Divergence && isUnnamedDivergence
 }
 
 // repeats reports whether a finding has only the same kind of proof as another, or is about one of its operations.

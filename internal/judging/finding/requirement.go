@@ -10,9 +10,11 @@ import (
 // Shows reports whether a finding is a reason why a requirement is broken or undecided.
 func (f *Finding) Shows(requirement *policy.Finding, r *policy.Ruling) bool {
 	switch about := requirement.About; {
-	case requirement.Answer != checker.Violated: // only a node of unknown role has a story of why
+	case requirement.Answer != checker.Violated:
+		// The only finding that explains an undecided requirement is a stale node that may have acted as leader.
 		isAboutLeaders := about == checker.AboutStaleLeader || about == checker.AboutOverlap
-		return isAboutLeaders && f.Kind == Lag && f.Incident != nil && f.Incident.Open != nil
+		hasUnknownRole := f.Kind == Lag && f.Incident != nil && f.Incident.Open != nil
+		return isAboutLeaders && hasUnknownRole
 	case requirement.IsBrokenByMetadata():
 		return false
 	case requirement.Level != "":
@@ -33,6 +35,7 @@ func (f *Finding) Shows(requirement *policy.Finding, r *policy.Ruling) bool {
 	return false
 }
 
+// breaksLevel reports whether a finding violates the level that a requirement asks for, and is not allowed.
 func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) bool {
 	level := requirement.Level
 	kind := proofKind(*f)
@@ -57,7 +60,12 @@ func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) boo
 
 // isOn reports whether a requirement covers the path of a finding.
 func (f *Finding) isOn(requirement *policy.Finding) bool {
-	return f.Path == "" || requirement.Path == "" || f.Path == requirement.Path || slices.Contains(requirement.Verdict.ReadPaths, f.Path)
+	// A finding or a requirement without a path concerns all paths.
+	if f.Path == "" || requirement.Path == "" {
+		return true
+	}
+	// The requirement may have been checked on the reads of several paths together.
+	return f.Path == requirement.Path || slices.Contains(requirement.Verdict.ReadPaths, f.Path)
 }
 
 // isStalestRead reports whether the proof of a finding breaks a limit on staleness. For a limit on a percentile, the
@@ -74,11 +82,15 @@ func (f *Finding) isStalestRead(requirement *policy.Finding) bool {
 
 // isDuring reports whether an incident is about the two leaders of a failover, which may be nil.
 func isDuring(e *checker.Incident, failover *checker.Failover) bool {
-	if failover == nil || failover.Old != e.Node || (e.Successor != nil && e.Successor.Node != failover.New) {
+	if failover == nil || failover.Old != e.Node {
 		return false
 	}
-	if e.ToMS == nil || failover.FirstWriteMS == nil || failover.LastAnswerMS == nil {
+	namesOtherSuccessor := e.Successor != nil && e.Successor.Node != failover.New
+	hasTimes := e.ToMS != nil && failover.FirstWriteMS != nil && failover.LastAnswerMS != nil
+	if namesOtherSuccessor || !hasTimes {
 		return false
 	}
+	// The same two nodes may have traded places several times. So the incident must also touch this overlap, which
+	// lasts from the new leader's first write to the old leader's last answer.
 	return *e.ToMS >= *failover.FirstWriteMS && *e.FromMS <= *failover.LastAnswerMS
 }
