@@ -18,8 +18,8 @@ import (
 // Its NoEffect tells the run if the fault met no traffic.
 func connectionActions() []action {
 	return Network.assignTo(
-		action{name: "reset-connections", amount: "500ms", checkAmount: checkDuration, available: connectionsNeeded, disrupt: resetConnections},
-		action{name: "hold-connections", available: connectionsNeeded, disrupt: holdConnections},
+		action{name: "reset-connections", amount: "500ms", checkAmount: checkDuration, available: linksNeeded(2), disrupt: resetConnections},
+		action{name: "hold-connections", available: linksNeeded(2), disrupt: holdConnections},
 	)
 }
 

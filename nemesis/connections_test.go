@@ -3,7 +3,6 @@ package nemesis
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -66,18 +65,6 @@ func TestAFaultThatMeetsNoConnectionHasNoEffect(t *testing.T) {
 	}
 }
 
-func TestConnectionsAreNotBrokenWhereLinksCanOnlyBeCut(t *testing.T) {
-	faults, err := Parse("reset-connections,hold-connections", Settings{})
-	if err != nil || len(faults) != 4 {
-		t.Fatal(faults, err)
-	}
-	for _, f := range faults {
-		if err := f.Available(systems.Shape{Nodes: 3, Links: systems.OnlyCut}); err == nil || !strings.Contains(err.Error(), "--on local") {
-			t.Errorf("%s: got %v, want a refusal with the remedy", f.Name(), err)
-		}
-	}
-}
-
 // leaking is a cluster whose node n1 goes around its links.
 type leaking struct {
 	*fake
@@ -87,6 +74,12 @@ type leaking struct {
 type leakingLinks struct {
 	fakeLinks
 	watching *int
+}
+
+func (l leakingLinks) LinkAbilities() systems.LinkAbilities {
+	can := l.fakeLinks.LinkAbilities()
+	can.WatchBypass = l.WatchBypass
+	return can
 }
 
 func (l leaking) Links() systems.Links { return leakingLinks{fakeLinks{l.fake}, l.watching} }

@@ -24,10 +24,20 @@ type watchedDisks struct {
 	watches  map[string][]func(op, previous systems.FileOp)
 }
 
+func (c *watchedDisks) Abilities() systems.ClusterAbilities {
+	can := c.strict.Abilities()
+	can.Machine = c.Machine
+	return can
+}
+
 type watchedDisk struct {
 	systems.Machine
 	of   *watchedDisks
 	node string
+}
+
+func (d watchedDisk) MachineAbilities() systems.MachineAbilities {
+	return systems.MachineAbilities{AwaitFileOp: d.AwaitFileOp}
 }
 
 func (c *watchedDisks) Machine(node string) systems.Machine { return watchedDisk{of: c, node: node} }

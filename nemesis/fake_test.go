@@ -27,6 +27,14 @@ type fake struct {
 	resets int
 }
 
+func (f *fake) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Dependencies: f.Dependencies,
+		Pushed:       f.Pushed,
+		HoldPush:     f.HoldPush,
+	}
+}
+
 func newFake(n int) *fake {
 	f := &fake{broken: map[string]bool{}}
 	for i := range n {
@@ -129,6 +137,13 @@ func (f *fake) Links() systems.Links {
 }
 
 type fakeLinks struct{ *fake }
+
+func (l fakeLinks) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{
+		Reset: l.Reset,
+		Hold:  l.Hold,
+	}
+}
 
 func (l fakeLinks) Cut(from, to string) error { return l.damage(from + ">" + to + " cut") }
 func (l fakeLinks) Delay(from, to string, d time.Duration) error {

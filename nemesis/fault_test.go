@@ -13,8 +13,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-var _ systems.Dependent = (*fake)(nil)
-
 // The fake cluster of three nodes is led by n3.
 func TestFaults(t *testing.T) {
 	tests := []struct {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -31,7 +30,7 @@ type brokenLinks struct {
 	do    func(l systems.Links, from, to string) error
 	slows bool // rather than cuts
 
-	unwatch func() string // see systems.Bypassable; nil unless the links are watched
+	unwatch func() string // see systems.LinkAbilities.WatchBypass; nil unless the links are watched
 }
 
 // leak stops watching the links, and returns what went around them. b may be nil.
@@ -46,28 +45,17 @@ func (b *brokenLinks) leak() string {
 
 // each changes all the links together.
 func (b *brokenLinks) each(of systems.Links, do func(link) error) error {
-	errs := make([]error, len(b.links))
-	change := func(i int) {
-		if err := do(b.links[i]); err != nil {
-			errs[i] = fmt.Errorf("link %s to %s: %w", b.links[i].from, b.links[i].to, err)
-		}
-	}
 	inTurn := func() error {
-		for i := range b.links {
-			change(i)
+		var errs []error
+		for _, l := range b.links {
+			if err := do(l); err != nil {
+				errs = append(errs, fmt.Errorf("link %s to %s: %w", l.from, l.to, err))
+			}
 		}
 		return errors.Join(errs...)
 	}
-	switch can := systems.LinkAbilitiesOf(of); {
-	case can.Together != nil:
-		return can.Together(inTurn)
-	case can.CutOnly: // each change is a request to a container
-		var wait sync.WaitGroup
-		for i := range b.links {
-			wait.Go(func() { change(i) })
-		}
-		wait.Wait()
-		return errors.Join(errs...)
+	if together := systems.LinkAbilitiesOf(of).Together; together != nil {
+		return together(inTurn)
 	}
 	return inTurn()
 }

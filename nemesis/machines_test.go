@@ -17,6 +17,12 @@ type rack struct {
 	done []string
 }
 
+func (r *rack) Abilities() systems.ClusterAbilities {
+	can := r.fake.Abilities()
+	can.Machine = r.Machine
+	return can
+}
+
 func (r *rack) record(what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -36,6 +42,10 @@ func (r *rack) Machine(node string) systems.Machine { return racked{r, node} }
 type racked struct {
 	*rack
 	node string
+}
+
+func (racked) MachineAbilities() systems.MachineAbilities {
+	return systems.MachineAbilities{}
 }
 
 func (m racked) DiskUsed() bool                     { return m.node == "n1" }

@@ -111,10 +111,10 @@ func removeMember(c systems.Cluster, args actionArgs) Disruption {
 		Targets: args.nodes,
 		What:    args.describeAs("removed from the cluster, to be added again"),
 		Begin: func(ctx context.Context) error {
-			return changeNode(ctx, systems.AbilitiesOf(c).RemoveMember, args.nodes[0])
+			return changeNode(ctx, c.Abilities().RemoveMember, args.nodes[0])
 		},
 		End: func(ctx context.Context) error {
-			return changeNode(ctx, systems.AbilitiesOf(c).AddMember, args.nodes[0])
+			return changeNode(ctx, c.Abilities().AddMember, args.nodes[0])
 		},
 	}
 }
@@ -139,7 +139,7 @@ func replaceMember(c systems.Cluster, args actionArgs) Disruption {
 		if deadline, ok := ctx.Deadline(); ok {
 			limit = max(limit, time.Until(deadline))
 		}
-		return changeNodeWithin(ctx, limit, systems.AbilitiesOf(c).AddMember, args.nodes[0])
+		return changeNodeWithin(ctx, limit, c.Abilities().AddMember, args.nodes[0])
 	}
 	return d
 }
@@ -149,7 +149,7 @@ func upgradeNodes(c systems.Cluster, args actionArgs) Disruption {
 	d := killNodes(c, args)
 	d.What = args.describeAs("shut down, to be started in the other version")
 	d.Begin = func(ctx context.Context) error {
-		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node) })
+		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, c.Abilities().Upgrade, node) })
 	}
 	return d
 }

@@ -46,7 +46,11 @@ func TestOnlyControllersAreRemoved(t *testing.T) {
 // upgradable is a cluster that is shut down for an upgrade as it is by SIGTERM.
 type upgradable struct{ *graceful }
 
-var _ systems.Upgrading = upgradable{}
+func (u upgradable) Abilities() systems.ClusterAbilities {
+	can := u.graceful.Abilities()
+	can.Upgrade = u.Upgrade
+	return can
+}
 
 func (u upgradable) Upgrade(ctx context.Context, node string) error { return u.Terminate(ctx, node) }
 
@@ -73,6 +77,13 @@ func TestARollingUpgradeWaitsForEachNodeWithoutANemesisToo(t *testing.T) {
 
 // slowToJoin is a cluster whose new members take three minutes to start.
 type slowToJoin struct{ *fake }
+
+func (s slowToJoin) Abilities() systems.ClusterAbilities {
+	can := s.fake.Abilities()
+	can.RemoveMember = s.RemoveMember
+	can.AddMember = s.AddMember
+	return can
+}
 
 func (slowToJoin) RemoveMember(context.Context, string) error { return nil }
 

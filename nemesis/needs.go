@@ -49,22 +49,6 @@ func linksNeeded(nodes int) func(systems.Shape) error {
 	}
 }
 
-// delaysNeeded checks that links can be slowed down, and not only cut.
-func delaysNeeded(s systems.Shape) error {
-	if s.Links == systems.OnlyCut {
-		return errors.New("links can be cut but not slowed in this deployment; use --on local")
-	}
-	return linksNeeded(2)(s)
-}
-
-// connectionsNeeded checks that single connections on a link can be reset or held.
-func connectionsNeeded(s systems.Shape) error {
-	if s.Links == systems.OnlyCut {
-		return errors.New("links can be cut in this deployment, but single connections cannot be broken; use --on local")
-	}
-	return linksNeeded(2)(s)
-}
-
 // dependenciesNeeded checks that the nodes depend on other servers, such as Kafka's ZooKeeper, from
 // which they can be cut off.
 func dependenciesNeeded(s systems.Shape) error {

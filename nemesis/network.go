@@ -40,7 +40,7 @@ func networkFaults(s Settings) []Fault {
 		{name: "cut-one-way", available: linksNeeded(2), plan: cutOneWay, takes: oneNode, action: action{checkAmount: checkDirection}},
 		{name: "halves", available: linksNeeded(2), plan: splitInHalves, takes: upToHalf, action: action{traits: histories.Cuts}},
 		{name: "bridge", available: linksNeeded(3), plan: splitWithBridge, takes: allButOne},
-		{name: "slow-link", available: leaderNeeded(delaysNeeded), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkDelay}},
+		{name: "slow-link", available: leaderNeeded(linksNeeded(2)), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkDelay}},
 		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkDelay}},
 	}
 	for i := range faults {
@@ -93,7 +93,7 @@ func loseStore(c systems.Cluster, args actionArgs) Disruption {
 // elect their leader through it.
 func (d Disruption) withStoreName(c systems.Cluster, args actionArgs, suffix string) Disruption {
 	hitsOnlyInstances := len(without(args.nodes, systems.NodesOf(c, systems.Store)...)) == len(args.nodes)
-	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && hitsOnlyInstances {
+	if name := c.Abilities().StoreName; name != nil && name() != "" && hitsOnlyInstances {
 		d.cutFrom = name()
 		d.What = args.describeAs("cut off from " + d.cutFrom + suffix)
 	}
@@ -200,7 +200,7 @@ func slowLink(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 // node. After the leader has timed out waiting for the response, it sends the push again, followed
 // by its later decisions. The first copy arrives last.
 func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	abilities := systems.AbilitiesOf(c)
+	abilities := c.Abilities()
 	if abilities.Pushed == nil {
 		return Disruption{}, pushesNeeded(systems.Shape{}) // the error for a cluster without pushes
 	}

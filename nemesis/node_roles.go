@@ -79,7 +79,7 @@ func roleNeeded(s systems.Shape, role systems.NodeRole, minNodes int) error {
 
 // awaitStoreLeader returns the leader of the cluster's store. It retries during an election.
 func awaitStoreLeader(ctx context.Context, c systems.Cluster) (string, error) {
-	storeLeader := systems.AbilitiesOf(c).StoreLeader
+	storeLeader := c.Abilities().StoreLeader
 	if storeLeader == nil {
 		return "", errNoTarget
 	}

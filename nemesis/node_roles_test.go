@@ -22,6 +22,13 @@ type specialized struct {
 	storeLeader          func() string
 }
 
+func (s *specialized) Abilities() systems.ClusterAbilities {
+	can := s.fake.Abilities()
+	can.NodesOf = s.NodesOf
+	can.StoreLeader = s.StoreLeader
+	return can
+}
+
 // newSpecialized returns a cluster whose first nodes are controllers, and whose last are brokers. The
 // first one leads, and s1 leads the store.
 func newSpecialized(nodes, controllers, brokers int) *specialized {

@@ -41,7 +41,7 @@ func podsNeeded(s systems.Shape) error {
 // the pods that replace them serve.
 func deletePod(c systems.Cluster, args actionArgs) Disruption {
 	d := stopAndRestart(c, args, "deleted, to be replaced by Kubernetes", func(ctx context.Context) error {
-		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Delete, node) })
+		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, c.Abilities().Delete, node) })
 	})
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
@@ -55,7 +55,7 @@ func deletePod(c systems.Cluster, args actionArgs) Disruption {
 // A pod may keep its data when its process is killed, and lose it when it is deleted. So the caller
 // passes losesData, which picks the field of systems.Comeback that applies to its action.
 func (d Disruption) adjustForKubernetes(c systems.Cluster, losesData func(systems.Comeback) bool) Disruption {
-	comebackOf := systems.AbilitiesOf(c).Comeback
+	comebackOf := c.Abilities().Comeback
 	if comebackOf == nil {
 		return d
 	}

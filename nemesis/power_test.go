@@ -15,7 +15,20 @@ import (
 // poweredRack is a rack whose machines report their losses. Only n1 has unsynced writes.
 type poweredRack struct{ *rack }
 
+func (r poweredRack) Abilities() systems.ClusterAbilities {
+	can := r.rack.Abilities()
+	can.Machine = r.Machine
+	return can
+}
+
 type powered struct{ racked }
+
+func (m powered) MachineAbilities() systems.MachineAbilities {
+	return systems.MachineAbilities{
+		AwaitTear: m.AwaitTear,
+		LosePower: m.LosePower,
+	}
+}
 
 func (r poweredRack) Machine(node string) systems.Machine { return powered{racked{r.rack, node}} }
 

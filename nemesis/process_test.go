@@ -13,6 +13,8 @@ type dying struct {
 	endRun func()
 }
 
+func (dying) Abilities() systems.ClusterAbilities { return systems.ClusterAbilities{} }
+
 func (d dying) Kill(ctx context.Context, _ string) error {
 	d.endRun()
 	return ctx.Err()

@@ -12,6 +12,12 @@ import (
 // unsharded has the controller n1, and the brokers n2 to n4, of which n3 leads.
 type unsharded struct{ *specialized }
 
+func (u unsharded) Abilities() systems.ClusterAbilities {
+	can := u.specialized.Abilities()
+	can.BrokerLeads = u.BrokerLeads
+	return can
+}
+
 func newUnsharded() unsharded {
 	c := newSpecialized(4, 1, 3)
 	c.leader = "n3"

@@ -50,7 +50,7 @@ func parseRank(word string) (rank int, isRelative bool) {
 // leaderAndFollowers returns the nodes among which the cluster's leader is chosen: the brokers if
 // the leader is a broker, and otherwise all nodes.
 func leaderAndFollowers(c systems.Cluster) []string {
-	if brokerLeads := systems.AbilitiesOf(c).BrokerLeads; brokerLeads != nil && brokerLeads() {
+	if brokerLeads := c.Abilities().BrokerLeads; brokerLeads != nil && brokerLeads() {
 		return systems.NodesOf(c, systems.Broker)
 	}
 	return c.Nodes()

@@ -192,7 +192,7 @@ func (p *injector) endRollingRestart(whole *activeFault) {
 // awaitInSync waits until the nodes have caught up, and returns an error if that takes too long.
 // All nodes share one deadline. It returns nil if the run ends first, or if the system cannot tell.
 func (p *injector) awaitInSync(ctx context.Context, nodes []string) error {
-	inSync := systems.AbilitiesOf(p.Cluster).InSync
+	inSync := p.Cluster.Abilities().InSync
 	if inSync == nil {
 		return nil
 	}

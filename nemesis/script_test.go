@@ -28,6 +28,12 @@ type strict struct {
 	dies    error         // at every start
 }
 
+func (s *strict) Abilities() systems.ClusterAbilities {
+	can := s.fake.Abilities()
+	can.Upgrade = s.Upgrade
+	return can
+}
+
 func (s *strict) is(what string) bool { return slices.Contains(s.state(), what) }
 
 func (s *strict) running(node string) error {

@@ -220,7 +220,7 @@ func without(nodes []string, except ...string) []string {
 
 // dependencies lists the servers, other than the nodes, that the nodes depend on.
 func dependencies(c systems.Cluster) []string {
-	if list := systems.AbilitiesOf(c).Dependencies; list != nil {
+	if list := c.Abilities().Dependencies; list != nil {
 		return list()
 	}
 	return nil

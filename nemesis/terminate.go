@@ -45,7 +45,7 @@ func terminateNodes(c systems.Cluster, args actionArgs) Disruption {
 	terminateNode := func(ctx context.Context, node string) error {
 		// A shutdown cannot be taken back, so it goes on if the run ends. The node's grace period
 		// limits it.
-		err := systems.AbilitiesOf(c).Terminate(context.WithoutCancel(ctx), node)
+		err := c.Abilities().Terminate(context.WithoutCancel(ctx), node)
 		if timeout, ok := errors.AsType[*systems.ShutdownTimeoutError](err); ok {
 			mu.Lock()
 			defer mu.Unlock()
@@ -58,7 +58,7 @@ func terminateNodes(c systems.Cluster, args actionArgs) Disruption {
 		return nil
 	}
 	d := stopAndRestart(c, args, "shut down with SIGTERM, to be started again", func(ctx context.Context) error {
-		if systems.AbilitiesOf(c).Terminate == nil {
+		if c.Abilities().Terminate == nil {
 			return errors.ErrUnsupported
 		}
 		return forEachNode(args.nodes, func(node string) error { return terminateNode(ctx, node) })

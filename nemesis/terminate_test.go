@@ -29,6 +29,13 @@ type graceful struct {
 	signals                    []string // the node and the time of each
 }
 
+func (g *graceful) Abilities() systems.ClusterAbilities {
+	can := g.fake.Abilities()
+	can.Terminate = g.Terminate
+	can.InSync = g.InSync
+	return can
+}
+
 func newGraceful() *graceful {
 	return &graceful{fake: newFake(3), began: time.Now(), started: map[string]time.Time{}}
 }

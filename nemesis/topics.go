@@ -84,7 +84,7 @@ func Prepare(ctx context.Context, c systems.Cluster, faults []Fault) error {
 }
 
 func topicAdminOf(c systems.Cluster) (systems.TopicAdmin, error) {
-	get := systems.AbilitiesOf(c).TopicAdmin
+	get := c.Abilities().TopicAdmin
 	if get == nil {
 		return nil, errNoTopicAdmin
 	}

@@ -21,6 +21,14 @@ type administered struct {
 	calls   []string
 }
 
+func (a *administered) Abilities() systems.ClusterAbilities {
+	can := a.fake.Abilities()
+	can.NodesOf = a.NodesOf
+	can.StoreLeader = a.StoreLeader
+	can.TopicAdmin = a.TopicAdmin
+	return can
+}
+
 func (a *administered) NodesOf(role systems.NodeRole) []string {
 	if role == systems.Broker {
 		return a.nodes[1:]

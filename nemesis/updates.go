@@ -58,14 +58,14 @@ func updatesNeeded(s systems.Shape) error {
 	case s.Updates.WhyHidden != "": // for example, by TLS
 		return errors.New(s.Updates.WhyHidden)
 	}
-	return leaderNeeded(connectionsNeeded)(s)
+	return leaderNeeded(linksNeeded(2))(s)
 }
 
 // plan chooses the brokers, and returns the Disruption whose Begin installs an interceptor on the
 // link between each broker and the current controller. If another node becomes controller during
 // the fault, its updates are not affected.
 func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	abilities := systems.AbilitiesOf(c)
+	abilities := c.Abilities()
 	catch := systems.LinkAbilitiesOf(c.Links()).CatchMessages
 	if abilities.Updates == nil || catch == nil {
 		return Disruption{}, errNoUpdates

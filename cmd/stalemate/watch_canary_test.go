@@ -142,7 +142,7 @@ func TestTheEvidenceOfLostWrites(t *testing.T) {
 	}
 	w.await("resolved silent " + addresses[2])
 
-	all := slices.Concat(nodes, cluster.(systems.Dependent).Dependencies())
+	all := slices.Concat(nodes, cluster.Abilities().Dependencies())
 	separate(t, cluster.Links().Cut, nodes[0], all)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

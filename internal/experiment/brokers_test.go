@@ -34,6 +34,18 @@ type sharded struct {
 	successors map[string]string // of each partition that a session took from its leader
 }
 
+func (*sharded) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{}
+}
+
+func (s *sharded) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Topic:     s.Topic,
+		Client:    s.Client,
+		Committed: s.Committed,
+	}
+}
+
 type shard struct {
 	leader, epoch int32
 	log           []int64
@@ -75,6 +87,8 @@ type shardedSystem struct {
 	systems.System // for its description
 	sharded        *sharded
 }
+
+func (shardedSystem) Abilities() systems.SystemAbilities { return systems.SystemAbilities{} }
 
 func (s shardedSystem) Find(context.Context, systems.Place) error { return nil }
 func (s shardedSystem) Shape(systems.Place) systems.Shape         { return systems.ShapeOf(s.sharded) }

@@ -112,7 +112,7 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 		return c, errors.New("the system has no registers")
 	}
 	c.keys = c.running.Can.Registers(name, p.Work.Offer.Model)
-	can := systems.DataAbilitiesOf(c.keys)
+	can := c.keys.DataAbilities()
 	if can.Forget != nil {
 		can.Forget()
 	}

@@ -26,6 +26,12 @@ type slowRunning struct {
 	connected time.Time // the last client
 }
 
+func (r *slowRunning) Abilities() systems.ClusterAbilities {
+	can := r.fakeRunning.Abilities()
+	can.Registers = r.Registers
+	return can
+}
+
 func (s *slowToConnect) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
 	running, err := s.fake.Start(ctx, p, dir)
 	s.running = &slowRunning{fakeRunning: running.(*fakeRunning), refusal: s.refusal}

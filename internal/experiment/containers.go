@@ -24,7 +24,7 @@ const (
 func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" || x.Pods != "" }
 
 // canAdopt reports whether the system can be given such containers.
-func (x *Experiment) canAdopt() bool { return systems.SystemAbilitiesOf(x.System).Adoption != nil }
+func (x *Experiment) canAdopt() bool { return x.System.Abilities().Adoption != nil }
 
 func (x *Experiment) adoptionSettings() []systems.Setting {
 	if !x.canAdopt() {
@@ -111,7 +111,7 @@ func (x *Experiment) UseContainerDefaults(given func(setting string) bool) {
 			return
 		}
 	}
-	usual := systems.SystemAbilitiesOf(x.System).Adoption()
+	usual := x.System.Abilities().Adoption()
 	x.Workload = cmp.Or(usual.Workload, x.Workload)
 	hasOwnFaults := x.given.faults || x.given.schedule || given("faults") || given("schedule")
 	if usual.Faults != "" && !hasOwnFaults {

@@ -54,7 +54,7 @@ func TestTheFaultsThatTestAFailoverAreAccepted(t *testing.T) {
 			}
 			experiments = append(experiments, x)
 		}
-		if _, ok := s.(systems.Adopting); ok {
+		if s.Abilities().Adoption != nil {
 			x := New(s)
 			x.Containers = "a,b,c"
 			x.UseContainerDefaults(func(string) bool { return false })

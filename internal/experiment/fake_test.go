@@ -26,6 +26,10 @@ type fake struct {
 	started atomic.Int64
 }
 
+func (*fake) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{}
+}
+
 var _ systems.System = (*fake)(nil)
 
 func (f *fake) Describe() systems.Description {
@@ -60,7 +64,16 @@ type fakeRunning struct {
 	values map[string][]histories.Value // what a register held, by version
 }
 
-var _ systems.Registering = (*fakeRunning)(nil)
+func (f *fakeRunning) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{Remove: f.Remove}
+}
+
+func (f *fakeRunning) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:   f.Registers,
+		RegisterLog: f.Log,
+	}
+}
 
 func (f *fakeRunning) note(what string) error {
 	f.mu.Lock()

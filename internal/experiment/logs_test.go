@@ -38,6 +38,12 @@ type loggingRunning struct {
 	of *logging
 }
 
+func (r *loggingRunning) Abilities() systems.ClusterAbilities {
+	can := r.fakeRunning.Abilities()
+	can.Logs = r.Logs
+	return can
+}
+
 func (r *loggingRunning) Logs(context.Context, string, int) (systems.Logs, error) { return r, nil }
 func (r *loggingRunning) Count() int                                              { return 1 }
 

@@ -93,6 +93,15 @@ type planned struct {
 	brokerLeads bool
 }
 
+func (p planned) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		NodesOf:     p.NodesOf,
+		StoreLeader: p.StoreLeader,
+		BrokerLeads: p.BrokerLeads,
+		StoreName:   p.StoreName,
+	}
+}
+
 func (p planned) Nodes() []string {
 	return slices.DeleteFunc(slices.Clone(p.nodes), func(node string) bool { return slices.Contains(p.NodesOf(systems.Store), node) })
 }
@@ -117,8 +126,3 @@ func (p planned) StoreName() string {
 
 // Leader is not known before the cluster runs.
 func (p planned) Leader(context.Context) (string, error) { return "LEADER", nil }
-
-var (
-	_ systems.Specialized = planned{}
-	_ systems.Unsharded   = planned{}
-)

@@ -15,6 +15,8 @@ import (
 // unpluggable is a system with a fault of its own, which runs commands.
 type unpluggable struct{ systems.System }
 
+func (unpluggable) Abilities() systems.SystemAbilities { return systems.SystemAbilities{} }
+
 func (unpluggable) OwnFaults() []nemesis.Fault {
 	plan := func(_ context.Context, c systems.Cluster, _ *rand.Rand) (nemesis.Disruption, error) {
 		node := c.Nodes()[0]

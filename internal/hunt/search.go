@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -92,7 +91,7 @@ func (r *searcher) foundEnough() bool {
 // sideBySide returns how many trials run at once; 0 for as many as the machine has room for.
 func (h *Hunt) sideBySide() int {
 	x, err := h.prepareExperiment(nil)
-	sharesMachine := systems.SystemAbilitiesOf(x.System).SharesMachine
+	sharesMachine := x.System.Abilities().SharesMachine
 	if err != nil || x.Adopts || (h.Parallel == 0 && sharesMachine != nil && !sharesMachine()) {
 		return 1
 	}

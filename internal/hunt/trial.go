@@ -9,7 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -128,7 +127,7 @@ func scheduleEnd(faults []Fault) (last time.Duration) {
 
 // settingsOf returns the faults and events of an experiment's system, whatever its cluster is like.
 func settingsOf(x lab.Experiment) (settings nemesis.Settings) {
-	can := systems.SystemAbilitiesOf(x.System)
+	can := x.System.Abilities()
 	if can.Adoption == nil || !x.Adopts { // a built-in system's own faults need servers that stalemate has started
 		settings.Own = nemesis.OwnFaultsOf(x.System)
 	}

@@ -24,7 +24,7 @@ func HardwareOf(ctx context.Context) systems.Hardware {
 	return h
 }
 
-// Lacks implements systems.Equipped for servers that take the time from the C library.
+// Lacks implements systems.SystemAbilities.Lacks for servers that take the time from the C library.
 func Lacks(p systems.Place, h systems.Hardware) error {
 	switch {
 	case p != systems.Processes && p != systems.Containers:

@@ -38,10 +38,13 @@ type machine struct {
 	clock nodeClock
 }
 
-var (
-	_ systems.Machines = (*Group)(nil)
-	_ systems.Logged   = (*Group)(nil)
-)
+func (m *machine) MachineAbilities() systems.MachineAbilities {
+	return systems.MachineAbilities{
+		AwaitTear:   m.AwaitTear,
+		LosePower:   m.LosePower,
+		AwaitFileOp: m.AwaitFileOp,
+	}
+}
 
 // Machine returns the disk and clock of a node that was installed WithHardware, or nil.
 func (g *Group) Machine(node string) systems.Machine {
@@ -218,8 +221,6 @@ func (m *machine) DropUnsynced(ctx context.Context) error {
 	_, err := m.LosePower(ctx, systems.PowerCut{})
 	return err
 }
-
-var _ systems.Powered = (*machine)(nil)
 
 func (m *machine) AwaitTear(ctx context.Context) (func(), error) {
 	if !m.hasDisk() {

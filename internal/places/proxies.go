@@ -17,12 +17,11 @@ type watchedMesh struct {
 	monitor *bypass.Monitor
 }
 
-var (
-	_ systems.Bypassable   = watchedMesh{}
-	_ systems.Simultaneous = watchedMesh{}
-	_ systems.Connections  = watchedMesh{}
-	_ systems.Counting     = watchedMesh{}
-)
+func (m watchedMesh) LinkAbilities() systems.LinkAbilities {
+	can := m.Mesh.LinkAbilities()
+	can.WatchBypass = m.WatchBypass
+	return can
+}
 
 func (m watchedMesh) WatchBypass(cut []systems.Link) (stop func() string) {
 	return m.monitor.WatchBypass(cut)

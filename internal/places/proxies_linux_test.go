@@ -143,7 +143,7 @@ func (p puppets) do(orders string) (answer string) {
 
 // watch watches the link from a to b.
 func (p puppets) watch() (stop func() string) {
-	return p.Links().(systems.Bypassable).WatchBypass([]systems.Link{{From: "a", To: "b"}})
+	return p.Links().LinkAbilities().WatchBypass([]systems.Link{{From: "a", To: "b"}})
 }
 
 // proxy opens the proxy for a node's port.
@@ -239,7 +239,7 @@ func TestProxiesClientsAndRefusedDialsAreNoLeak(t *testing.T) {
 func TestAChildInAnotherSessionCountsAsTheNode(t *testing.T) {
 	p := startPuppets(t, false)
 	p.do("c tcp " + p.proxy("b") + ", c send, b accept, b receive")
-	stop := p.Links().(systems.Bypassable).WatchBypass([]systems.Link{{From: "c", To: "a"}})
+	stop := p.Links().LinkAbilities().WatchBypass([]systems.Link{{From: "c", To: "a"}})
 	p.do("c tcp ${a}, c send")
 	if got := stop(); !strings.HasPrefix(got, "c ") {
 		t.Errorf("got %q", got)

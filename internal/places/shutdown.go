@@ -8,9 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-var _ systems.Terminating = Group{}
-
-// Terminate implements systems.Terminating. It fails if the node is not running.
+// Terminate implements systems.Hosts. It fails if the node is not running.
 func (g Group) Terminate(ctx context.Context, node string) error {
 	n := g.groupOf(node).Members[node]
 	if n == nil {

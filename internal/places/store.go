@@ -42,13 +42,16 @@ func (g Group) Resume(ctx context.Context, node string) error {
 // servers of the store are the store's, and all others the group's.
 type joinedMeshes struct{ group *Group }
 
-var (
-	_ systems.Bypassable   = joinedMeshes{}
-	_ systems.Simultaneous = joinedMeshes{}
-	_ systems.Connections  = joinedMeshes{}
-	_ systems.Catching     = joinedMeshes{}
-	_ systems.Counting     = joinedMeshes{}
-)
+func (j joinedMeshes) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{
+		Together:      j.Together,
+		WatchBypass:   j.WatchBypass,
+		Reset:         j.Reset,
+		Hold:          j.Hold,
+		Held:          j.Held,
+		CatchMessages: j.CatchMessages,
+	}
+}
 
 func (j joinedMeshes) groupOfLink(from, to string) *Group {
 	if owner := j.group.groupOf(from); owner == j.group.groupOf(to) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/places/links"
-	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 func TestAGroupCutsTheLinksWithinItsStore(t *testing.T) {
@@ -34,10 +33,10 @@ func TestAGroupCutsTheLinksWithinItsStore(t *testing.T) {
 		in, err := s2.Accept()
 		must(t, err)
 		all := nodes.Links()
-		must(t, all.(systems.Simultaneous).Together(func() error { return all.Cut(from, "s2") }))
+		must(t, all.LinkAbilities().Together(func() error { return all.Cut(from, "s2") }))
 		_, err = out.Write([]byte("x"))
 		must(t, err)
-		for limit := time.Now().Add(time.Minute); all.(systems.Counting).Held(from, "s2") == 0; time.Sleep(time.Millisecond) {
+		for limit := time.Now().Add(time.Minute); all.LinkAbilities().Held(from, "s2") == 0; time.Sleep(time.Millisecond) {
 			if time.Now().After(limit) {
 				t.Fatalf("the cut from %s to s2 held nothing back", from)
 			}

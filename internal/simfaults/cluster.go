@@ -48,14 +48,22 @@ type recordingCluster struct {
 	asked []sim.Fault
 }
 
-var (
-	_ systems.Dependent   = (*recordingCluster)(nil)
-	_ systems.Specialized = (*recordingCluster)(nil)
-	_ systems.Pushing     = (*recordingCluster)(nil)
-	_ systems.Updating    = (*recordingCluster)(nil)
-	_ systems.Catching    = (*recordingCluster)(nil)
-	_ systems.Machines    = (*recordingCluster)(nil)
-)
+func (c *recordingCluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		NodesOf:       c.NodesOf,
+		StoreLeader:   c.StoreLeader,
+		Dependencies:  c.Dependencies,
+		Pushed:        c.Pushed,
+		HoldPush:      c.HoldPush,
+		Machine:       c.Machine,
+		Updates:       c.Updates,
+		UpdatePattern: c.UpdatePattern,
+	}
+}
+
+func (c *recordingCluster) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{CatchMessages: c.CatchMessages}
+}
 
 func (c *recordingCluster) requestFault(f sim.Fault) error {
 	c.mu.Lock()
@@ -150,6 +158,10 @@ func (c *recordingCluster) Close() error                         { return nil }
 type machine struct {
 	cluster *recordingCluster
 	node    []node.ID
+}
+
+func (machine) MachineAbilities() systems.MachineAbilities {
+	return systems.MachineAbilities{}
 }
 
 func (m machine) BreakDisk(f systems.DiskFault) (hits func() int, heal func(), err error) {

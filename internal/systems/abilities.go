@@ -11,132 +11,253 @@ import (
 
 // An ability is something that only some systems can do. This file has a struct of abilities for each
 // kind of value: a system, its cluster, the data that clients work on, the links, the hosts and a machine.
-// A function is nil if the ability is missing.
+// Each such value has a method that returns its struct, in which a function is nil if the ability is missing.
+// A system with one workload and no other ability can already be killed, paused and partitioned.
 //
-// The structs are filled in adapters.go, from the optional interfaces that a value implements. The
-// comment beside a field names the interface, which documents the function. Code that needs other
-// abilities than a value has copies its struct and sets the fields.
+// A type that embeds another inherits its abilities, which then call the methods of the embedded value.
+// So a type that overrides one of these methods has to return its own struct.
 
 // SystemAbilities lists what a System can do beyond its required methods. The faults that only it has
 // are in nemesis.OwnFaultsOf.
 type SystemAbilities struct {
-	Adoption func() Adoption             // Adopting
-	Marks    func() Marks                // Marked
-	Lacks    func(Place, Hardware) error // Equipped
+	// Adoption lets clients use nodes in the user's containers or pods, so that these can be given faults. The
+	// settings are the same as for the place Connected, without addresses. --compose, --containers and --pods need it.
+	Adoption func() Adoption
+	// Marks says how the servers are recognised in a Compose file, so that other services need not be started.
+	Marks func() Marks
+	// Lacks returns why one member of a set of hardware cannot be had in a place, or nil if it can. It looks only
+	// at the settings. The faults of disks and clocks need both Lacks and ClusterAbilities.Machine.
+	Lacks func(Place, Hardware) error
 
-	Software      func() []Software            // Installing
-	Releases      func() Releases              // Versioned
-	ImageToPull   func(context.Context) string // Pulling
-	SharesMachine func() bool                  // Exclusive
-	Sweep         func() (removed []string)    // Sweeping
+	// Software lists what stalemate doctor finds and gets.
+	Software func() []Software
+	// Releases lets --server-version run any release.
+	Releases func() Releases
+	// ImageToPull returns the image that a run in containers would pull first, about which stalemate doctor warns.
+	// It returns "" if there is none, or if that cannot be found out.
+	ImageToPull func(context.Context) string
+	// SharesMachine reports whether two clusters can run on one machine at once. Without it, they can.
+	SharesMachine func() bool
+	// Sweep removes the data that killed runs have left outside their folders, and names each part for people.
+	Sweep func() (removed []string)
 
-	Signs   func() Signs   // Logging
-	Phrases func() Phrases // Phrasing
+	// Signs lets a schedule wait for an event in the logs of the servers, such as a snapshot.
+	Signs func() Signs
+	// Phrases says how the servers log a change of leader. Reports then quote these lines, and stalemate logs
+	// folds the lines that our own polling causes.
+	Phrases func() Phrases
 	// HasCommandFaults reports whether commands of the user break things that do not heal when this program ends.
 	HasCommandFaults func() bool
 	// Masker returns a function that hides the secrets which nodes may print.
 	Masker func() func(text string) string
 	// WritesSecrets reports whether the files of running nodes may have secrets even if the system's settings have none.
 	WritesSecrets func() bool
-	Left          func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error) // Leaving
+	// Left is like ClusterAbilities.Committed for nodes that used dir and no longer run, even if they were killed.
+	Left func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error)
 }
 
-// ClusterAbilities lists what a Cluster can do beyond its required methods.
+// SystemAbilitiesOf returns the abilities of a system, which may be nil.
+func SystemAbilitiesOf(s System) SystemAbilities {
+	if s == nil {
+		return SystemAbilities{}
+	}
+	return s.Abilities()
+}
+
+// ClusterAbilities lists what a Cluster can do beyond its required methods. A parameter run is the name
+// of a run, which no other run on the system has.
 type ClusterAbilities struct {
-	// What clients can do.
+	// What clients can do. A system needs Registers, Lists, Logs or Topic.
 
-	Registers   func(run, model string) Registers                                                // Registering
-	RegisterLog func(run string) (*histories.Log, error)                                         // Registering
-	Lists       func(run string) Keys                                                            // Transacting
-	Logs        func(ctx context.Context, run string, count int) (Logs, error)                   // Messaging
-	Topic       func(ctx context.Context, run string, partitions int, moved bool) (Topic, error) // Brokers
-	Client      func(protocol.ID) protocol.Caller                                                // Brokers
-	Committed   func(ctx context.Context, began clock.Moment) ([]protocol.Change, error)         // Brokers
-	CaughtUp    func(context.Context) error                                                      // CatchingUp
+	// Registers returns the keys of a run that hold one value each, or a set, a counter or a queue.
+	// model says which, and is the model of the system's workload.
+	Registers func(run, model string) Registers
+	// RegisterLog returns what the closed system itself recorded about the registers; nil if that cannot be read.
+	RegisterLog func(run string) (*histories.Log, error)
+	// Lists returns the keys of a run on which clients do transactions. Each holds a list, which is empty at first.
+	//
+	// A client receives operations whose F is "txn", and whose Value.AsTransaction has the steps. Each step
+	// appends an integer to the list of a key, or reads a whole list. The client does them in order in one
+	// transaction, and commits. Its Outcome has the same steps with what each read, as a histories.Transaction.
+	// The outcome is a Fail if the transaction certainly did not commit, and an Info if that is unknown.
+	// Clients that were opened for a path only read; others always append something. Prepare has nothing to do.
+	Lists func(run string) Keys
+	// Logs returns count logs of messages, such as Kafka's partitions. A system with a fixed number of
+	// logs returns all of them instead.
+	Logs func(ctx context.Context, run string, count int) (Logs, error)
 
-	// Who leads, and when.
+	// What brokers can do, whose partitions have leaders. The workloads leadership and data need the first three.
 
-	Leadership    func() Leadership                                                           // Governed
-	RoleSigns     func(ctx context.Context, node string) []RoleSign                           // Contending
-	DoubtfulSigns func() string                                                               // SignDoubting
-	LeaderOnly    func() histories.LeaderOnly                                                 // Restricted
-	Claim         func(ctx context.Context, node string) (epoch int64, leads bool, err error) // Claiming
-	Reign         func(context.Context) (leader string, epoch int64, err error)               // Reigning
-	LongestReign  func(key histories.Value, node string) time.Duration                        // Dating
-	NoteFaults    func(inForce bool)                                                          // Dating
-	Elects        func() bool                                                                 // Electing
-	Tick          func(context.Context) time.Duration                                         // Ticking
-	NodesOf       func(NodeRole) []string                                                     // Specialized
-	StoreLeader   func(context.Context) (string, error)                                       // Specialized
-	BrokerLeads   func() bool                                                                 // Unsharded
-	Aliases       func() map[string]string                                                    // Aliased
+	// Topic returns the topic to ask about, and the nodes to ask. A cluster that somebody else runs may
+	// create one for the run, with that many partitions. moved says whether clients will move leaders.
+	Topic func(ctx context.Context, run string, partitions int, moved bool) (Topic, error)
+	// Client returns a client, whose names are x1, x2 and so on.
+	Client func(protocol.ID) protocol.Caller
+	// Committed ends the nodes and returns the changes of leaders that they committed, in the system's own
+	// order, with times by clock.Now. began is when the clients began.
+	Committed func(ctx context.Context, began clock.Moment) ([]protocol.Change, error)
+	// CaughtUp returns nil if every broker knows all that was committed before the call, and otherwise what
+	// one of them lacks. Without it, nodes that agree with each other may all be behind.
+	CaughtUp func(context.Context) error
+	// TopicRemarks is like DataAbilities.Remarks for the topic. It is also called before the load.
+	TopicRemarks func() []string
+	// RemoveTopic removes what Topic has created in a cluster that outlives the run.
+	RemoveTopic func(context.Context) error
+	// TopicAdmin changes topics while clients work, as operators do. It may be called once the topic of the
+	// clients exists, and always returns the same value.
+	TopicAdmin func() TopicAdmin
 
-	WriteBlocksReads func() bool // Blocking
+	// Who leads, and when. A run uses the first of Leadership, Claim, Reign and Cluster.Leader that the cluster has.
 
-	// What can be broken.
+	// Leadership is for a cluster that can both name its leader and ask each node for its own role, or in
+	// which the settings decide what can be asked. Unlike Claim, it needs no epochs.
+	Leadership func() Leadership
+	// Claim reports whether a node takes itself for the leader, and in which epoch. This shows for how long a
+	// deposed leader keeps its role. It returns errors.ErrUnsupported for a node that can never lead.
+	Claim func(ctx context.Context, node string) (epoch int64, leads bool, err error)
+	// Reign names the leader together with its epoch.
+	Reign func(context.Context) (leader string, epoch int64, err error)
+	// RoleSigns returns what an instance of the ElectionWorkload has shown since the last call, in order. The last sign
+	// is its present role, if that is known. It is called again and again, but only once at a time for each instance.
+	RoleSigns func(ctx context.Context, node string) []RoleSign
+	// DoubtfulSigns says why the signs so far show neither a pass nor a failure, and what to change. It may return "".
+	DoubtfulSigns func() string
+	// LeaderOnly returns what only leaders serve, besides Workload.LeaderOnly. An answer on such a path proves
+	// that its node acted as leader. It is called when the clients have ended.
+	LeaderOnly func() histories.LeaderOnly
+	// LongestReign is for a cluster whose answers may go on naming a leader that has been replaced. It returns
+	// for how long a node that has just been named can have led a key at most. The key is as in the history, and
+	// Nil for the cluster. Any other cluster is taken at its word: a leader had no successor when it was last named.
+	LongestReign func(key histories.Value, node string) time.Duration
+	// NoteFaults is told whether any fault is in force, before one begins and after one has ended.
+	NoteFaults func(inForce bool)
+	// Elects reports whether the cluster replaces a failed leader by itself. Without it, a cluster of several
+	// nodes is assumed to do so.
+	Elects func() bool
+	// Tick returns the time between two checks of the leader whether it still has a majority, or 0. The checks count
+	// from its election. A leader that is cut off just after a check keeps its role longest.
+	Tick func(context.Context) time.Duration
+	// WriteBlocksReads reports whether the leader may answer no read while a write is pending. A run then keeps its
+	// writes away from the old leader in most failovers, since they would hide its stale reads.
+	WriteBlocksReads func() bool
 
-	Dependencies func() []string                              // Dependent
-	StoreName    func() string                                // StoreNaming
-	IsReady      func(ctx context.Context, node string) bool  // Recovering
-	Pushed       func() []string                              // Pushing
-	HoldPush     func(to string, d time.Duration) error       // Pushing
-	PushHeld     func(to string) bool                         // PushCounting
-	RemoveMember func(ctx context.Context, node string) error // Reconfiguring
-	AddMember    func(ctx context.Context, node string) error // Reconfiguring
-	Upgrade      func(ctx context.Context, node string) error // Upgrading
-	Delete       func(ctx context.Context, node string) error // Supervised
-	Comeback     func(node string) Comeback                   // Supervised
-	Machine      func(node string) Machine                    // Machines
+	// Which nodes there are.
 
-	// How brokers learn who leads.
-	Updates       func() Updates                          // Updating
-	UpdatePattern func(controller, broker string) Pattern // Updating
+	// NodesOf lists the nodes that have a role, always in the same order. Faults can then aim at a role, as kill-broker
+	// does. The nodes with the role Store are the Dependencies, and the methods of Cluster must accept their names too.
+	NodesOf func(NodeRole) []string
+	// StoreLeader is like Cluster.Leader for the nodes with the role Store.
+	StoreLeader func(context.Context) (string, error)
+	// BrokerLeads reports whether one broker leads all keys, and Cluster.Leader returns it rather than a controller.
+	BrokerLeads func() bool
+	// Aliases maps each other name by which clients know a node to that node.
+	Aliases func() map[string]string
+	// Dependencies lists the servers that the nodes depend on, such as those of a coordination service, by
+	// the names that they have in Links. The faults lose-store and lose-peers need it.
+	Dependencies func() []string
+	// StoreName returns the name that reports use for all the Dependencies, such as ZooKeeper, or "".
+	StoreName func() string
+	// ClientAddr is as in Hosts.
+	ClientAddr func(node string) string
 
-	// What operators do.
-	TopicAdmin func() TopicAdmin // Administered
+	// What can be done to a node.
+
+	// Terminate is as in Hosts. The faults terminate and rolling-restart need it: see Shape.Terminable.
+	Terminate func(ctx context.Context, node string) error
+	// Machine is as in Hosts. The faults of disks and clocks need it.
+	Machine func(node string) Machine
+	// IsReady reports whether a node has rejoined after a fault. The next fault waits for that.
+	IsReady func(ctx context.Context, node string) bool
+	// InSync is for nodes that serve again before they have caught up. It returns nil if a node is an up-to-date
+	// replica of all that it holds, and otherwise what it lacks. A rolling restart waits for that.
+	InSync func(ctx context.Context, node string) error
+	// RemoveMember takes a node out of the cluster's configuration. The node may then end by itself. The faults
+	// remove and replace need it: see Shape.Reconfigurable.
+	RemoveMember func(ctx context.Context, node string) error
+	// AddMember makes a node a member again, and returns once it serves. A node that does not run comes
+	// back without its data.
+	AddMember func(ctx context.Context, node string) error
+	// Upgrade shuts a node down. From its next start on, it runs a second version of its program. The faults
+	// upgrade and rolling-upgrade need it: see Shape.Upgradable.
+	Upgrade func(ctx context.Context, node string) error
+	// Delete and Comeback are as in HostAbilities, for a cluster whose nodes may be pods: see Shape.Pods.
+	// Kubernetes restarts these, so Cluster.Start only waits for that.
+	Delete   func(ctx context.Context, node string) error
+	Comeback func(node string) Comeback
+
+	// How a controller's decisions reach the other nodes.
+
+	// Pushed lists the nodes to which one node pushes its decisions; none if no push can be held back.
+	Pushed func() []string
+	// HoldPush delays the next push to a node by d, and lets what is sent after it overtake it. Zero cancels
+	// that, if the push has not been sent yet. The fault late-push needs it.
+	HoldPush func(to string, d time.Duration) error
+	// PushHeld reports whether the latest HoldPush of a node had a push to hold back, until it is canceled.
+	PushHeld func(to string) bool
+	// Updates says how brokers get the updates of a controller.
+	Updates func() Updates
+	// UpdatePattern describes the requests by which a broker gets these updates.
+	UpdatePattern func(controller, broker string) Pattern
 
 	// What the nodes say, and what they leave.
 
-	ClientAddr   func(node string) string                                      // Hosts
-	ListWarnings func() []string                                               // Warner
-	LogFile      func(node string) string                                      // Logged
-	DataOf       func(run string) string                                       // Tidy
-	RemoveData   func(ctx context.Context, run string) (found bool, err error) // Tidy
-
-	// What an operator does.
-
-	Terminate func(ctx context.Context, node string) error // Terminating
-	InSync    func(ctx context.Context, node string) error // Resyncing
+	// ListWarnings returns each mistake so far in how the cluster was described, with its remedy.
+	ListWarnings func() []string
+	// LogFile returns the path of a node's output. Without it, that is server.log in the node's folder.
+	LogFile func(node string) string
+	// DataOf names the data of a run for people, such as "the bucket stalemate-1".
+	DataOf func(run string) string
+	// RemoveData removes the data of any run, even of one that was killed, and reports whether there was any.
+	// stalemate clean needs it.
+	RemoveData func(ctx context.Context, run string) (found bool, err error)
 }
 
-// ClusterWithAbilities is a running system whose abilities are given, rather than found among its methods.
-// That lets a place add its own: for example, pods can be deleted whichever system runs in them.
+// ClusterWithAbilities is a running system whose abilities can be changed. That lets a place add its own: for
+// example, pods can be deleted whichever system runs in them.
 type ClusterWithAbilities struct {
 	Running
 	Can ClusterAbilities
 }
 
-// WithAbilities returns a running system together with the abilities that it has.
+// WithAbilities returns a running system together with the abilities that it has by itself.
 func WithAbilities(r Running) ClusterWithAbilities {
-	if given, ok := r.(ClusterWithAbilities); ok {
-		return given
-	}
-	return ClusterWithAbilities{r, AbilitiesOf(r)}
+	return ClusterWithAbilities{Running: r, Can: r.Abilities()}
 }
 
-// DataAbilities lists the optional abilities of what the clients of a run work on: Keys, Logs or Brokers.
+// Abilities returns c.Can.
+func (c ClusterWithAbilities) Abilities() ClusterAbilities { return c.Can }
+
+// DataAbilities lists the optional abilities of what the clients of a run work on: Keys or Logs.
 type DataAbilities struct {
-	OpenAt        func(ctx context.Context, node, path string) (Client, error) // Routed
-	Accepts       func(ctx context.Context, node string) bool                  // Probing
-	KeyLeadership func(keys []string) Leadership                               // GovernedKeys
-	LogLeadership func() Leadership                                            // GovernedLogs
-	KeyLeaders    func(ctx context.Context, keys []string) ([]string, error)   // Sharded
-	LogLeaders    func(context.Context) ([]string, error)                      // Led
-	LongestReign  func(key histories.Value, node string) time.Duration         // Dating
-	Forget        func()                                                       // Recorded
-	Growth        func(writesPerSecond float64) string                         // Growing
-	Remarks       func() []string                                              // Remarking
-	Remove        func(context.Context) error                                  // Removable
+	// OpenAt is for keys whose clients may leave their node to follow the leader. It is like Keys.Open for a
+	// client that stays at its node, even if that refuses it.
+	OpenAt func(ctx context.Context, node, path string) (Client, error)
+	// Accepts reports whether a node accepts writes now, without changing a key of the workload. That may show a new
+	// leader sooner than the cluster names it. It is called often during an election, also before the last call has returned.
+	Accepts func(ctx context.Context, node string) bool
+
+	// KeyLeadership and LogLeadership are like ClusterAbilities.Leadership for registers and for logs. A run
+	// prefers them to KeyLeaders and LogLeaders.
+	KeyLeadership func(keys []string) Leadership
+	LogLeadership func() Leadership
+	// KeyLeaders returns the leader of each key, empty if it has none. Faults can then aim at them, as
+	// kill-key-leader does. It returns errors.ErrUnsupported if keys have no leaders of their own.
+	KeyLeaders func(ctx context.Context, keys []string) ([]string, error)
+	// LogLeaders is like KeyLeaders for all logs.
+	LogLeaders func(context.Context) ([]string, error)
+	// LongestReign is as in ClusterAbilities.
+	LongestReign func(key histories.Value, node string) time.Duration
+
+	// Forget is for registers that record every write in the system, to be compared later with what clients saw. It
+	// makes them keep only the latest value of each, for clients that never stop. It is called before Registers.Create.
+	Forget func()
+	// Growth is for registers that need more space with every write, even if they keep no record. It says in a
+	// sentence what grows at this rate, and what limits it.
+	Growth func(writesPerSecond float64) string
+	// Remarks returns a sentence for each fact so far that users have to know about a run, and that its history does not show.
+	Remarks func() []string
+	// Remove removes what was created for the run, in a system that outlives it. For Keys, it is Keys.Remove.
+	Remove func(context.Context) error
 	// Forwards reports whether another node than the one that is asked may answer reads of a path. Such a read counts for
 	// no node, unless its Outcome names one.
 	Forwards func(path string) bool
@@ -144,24 +265,47 @@ type DataAbilities struct {
 	DoubtfulAnswers func() string
 }
 
-// LinkAbilities lists what Links can do beyond its required methods.
+// LinkAbilities lists what Links can do beyond its required methods. They come with the place.
 type LinkAbilities struct {
-	CutOnly     bool                                                                                          // CutOnly
-	Together    func(change func() error) error                                                               // Simultaneous
-	WatchBypass func(cut []Link) (stop func() string)                                                         // Bypassable
-	Reset       func(a, b string) (int, error)                                                                // Connections
-	Hold        func(from, to string) (held func() int, release func(), err error)                            // Connections
-	HoldMessage func(from, to string, p Pattern, d time.Duration) (held func() int, cancel func(), err error) // Intercepting
-	Held        func(from, to string) int64                                                                   // Counting
+	// Together calls change, and returns its error. What change does to the links takes effect at once when it returns.
+	Together func(change func() error) error
+	// WatchBypass is for links that nodes may be able to avoid, such as proxies on a machine that they share. It looks
+	// for traffic that goes around some links that are cut, until stop is called. stop describes that traffic in a
+	// sentence, or returns "" if there was none.
+	WatchBypass func(cut []Link) (stop func() string)
+	// Held returns how often a link has held something back, which shows whether a fault met any traffic.
+	Held func(from, to string) int64
 
-	CatchMessages func(from, to string, c Catch) (caught func() int, release func(), err error) // Catching
+	// Reset resets the TCP connections between two nodes at both ends, and returns their number. New ones pass.
+	Reset func(a, b string) (int, error)
+	// Hold keeps back what from sends next on each of its connections with to. Then it resets the end that
+	// belongs to from, while the other stays open. held returns on how many connections something is kept,
+	// and release delivers it.
+	Hold func(from, to string) (held func() int, release func(), err error)
+	// HoldMessage is like Hold, but waits for messages that have a pattern. It keeps a few, which arrive d after
+	// the first was sent. After cancel, it catches no more.
+	HoldMessage func(from, to string, p Pattern, d time.Duration) (held func() int, cancel func(), err error)
+	// CatchMessages loses or keeps single messages until release is called. caught returns their number so far.
+	CatchMessages func(from, to string, c Catch) (caught func() int, release func(), err error)
+}
+
+// LinkAbilitiesOf returns the abilities of some links, which may be nil.
+func LinkAbilitiesOf(l Links) LinkAbilities {
+	if l == nil {
+		return LinkAbilities{}
+	}
+	return l.LinkAbilities()
 }
 
 // HostAbilities lists the optional abilities of the containers or pods in which a system is found: a Site.
 type HostAbilities struct {
-	Spread   func(address string) []string                // Spreading
-	Delete   func(ctx context.Context, node string) error // Supervised
-	Comeback func(node string) Comeback                   // Supervised
+	// Spread is for a site in which one address may lead to several containers, as a Service's address does. It
+	// returns an address for each of them, and any other address as it is.
+	Spread func(address string) []string
+	// Delete deletes the pod of a node, and returns once it has ended.
+	Delete func(ctx context.Context, node string) error
+	// Comeback describes how the pod of a node would come back. It is zero for a node that is no pod.
+	Comeback func(node string) Comeback
 	// Proxy returns the host:port of a SOCKS5 proxy, through which programs reach the nodes by the names
 	// that these advertise.
 	Proxy func() (string, error)
@@ -169,10 +313,22 @@ type HostAbilities struct {
 	Created bool
 }
 
-// MachineAbilities lists what a Machine can do beyond its required methods.
+// MachineAbilities lists what a Machine can do beyond its required methods. They come with the place.
 type MachineAbilities struct {
-	AwaitTear func(context.Context) (release func(), err error)           // Powered
-	LosePower func(context.Context, PowerCut) (histories.DiskLoss, error) // Powered
+	// AwaitTear waits for the sync of a write that can be torn. That sync waits until release is called.
+	AwaitTear func(context.Context) (release func(), err error)
+	// LosePower is like Machine.DropUnsynced for several kinds of power loss, and reports what was lost.
+	LosePower func(context.Context, PowerCut) (histories.DiskLoss, error)
+	// AwaitFileOp waits for the first operation that matches, and stops the disk there until release is
+	// called. A sync is held before it takes effect. Any other operation takes effect, and the later ones are
+	// held. matches also gets the node's previous operation, and must not block.
+	AwaitFileOp func(ctx context.Context, matches func(op, previous FileOp) bool) (release func(), err error)
+}
 
-	AwaitFileOp func(context.Context, func(op, previous FileOp) bool) (release func(), err error) // FileOpWatcher
+// MachineAbilitiesOf returns the abilities of a machine, which may be nil.
+func MachineAbilitiesOf(m Machine) MachineAbilities {
+	if m == nil {
+		return MachineAbilities{}
+	}
+	return m.MachineAbilities()
 }

@@ -81,6 +81,8 @@ type Site interface {
 	// Reach returns a host:port at which this program reaches an advertised address, also while that
 	// container is cut off and after it has restarted.
 	Reach(address string) (string, error)
+	// HostAbilities returns what else the containers can do.
+	HostAbilities() HostAbilities
 }
 
 // SiteOf returns the Site of some nodes. If they have none, addresses are taken to work on this machine.
@@ -108,6 +110,8 @@ func (s plainSite) Locate(address string) string {
 
 func (plainSite) Reach(address string) (string, error) { return address, nil }
 
+func (plainSite) HostAbilities() HostAbilities { return HostAbilities{} }
+
 // RosterEntry is a member of a cluster, as the cluster lists it.
 type RosterEntry struct {
 	// Name is what the system calls it, such as "broker 2", and Role what it is, such as "Sentinel". A
@@ -122,9 +126,9 @@ type RosterEntry struct {
 	Node bool
 }
 
-// Spread returns the addresses of all containers behind some advertised addresses: see Spreading.
+// Spread returns the addresses of all containers behind some advertised addresses: see HostAbilities.Spread.
 func Spread(site Site, addresses ...string) (all []string) {
-	spread := HostAbilitiesOf(site).Spread
+	spread := site.HostAbilities().Spread
 	if spread == nil {
 		return addresses
 	}

@@ -15,7 +15,7 @@ type Topic struct {
 	Brokers, Controllers []protocol.ID
 	Partitions           []protocol.Partition
 	Paths                []protocol.ReadPath
-	// Leaders, if not nil, is like Led.Leaders for the partitions.
+	// Leaders, if not nil, is like DataAbilities.LogLeaders for the partitions.
 	Leaders func(context.Context) ([]string, error)
 	// Leadership may be set besides Leaders. It returns better questions about some of the partitions.
 	Leadership func([]protocol.Partition) Leadership

@@ -28,6 +28,8 @@ type Cluster interface {
 	// Close stops every process, container, namespace and route of the
 	// cluster.
 	Close() error
+	// Abilities returns what else the cluster can do.
+	Abilities() ClusterAbilities
 }
 
 // Hosts are the nodes of a Cluster, whoever runs them: everything that can be done to them
@@ -38,11 +40,16 @@ type Hosts interface {
 	// name.
 	ClientAddr(node string) string
 	Kill(ctx context.Context, node string) error
+	// Terminate sends a node SIGTERM, and returns once it has exited. No exit status counts as a crash. A node
+	// that still runs after its grace period is killed, and the error is then a *ShutdownTimeoutError.
+	Terminate(ctx context.Context, node string) error
 	// Start does not wait until the node serves.
 	Start(ctx context.Context, node string) error
 	Pause(ctx context.Context, node string) error
 	Resume(ctx context.Context, node string) error
 	Links() Links
+	// Machine returns the disk and the clock of a node, or nil unless it was started with some Hardware.
+	Machine(node string) Machine
 	// Died reports which nodes ended by themselves.
 	Died() error
 	Close() error
@@ -61,6 +68,8 @@ type Links interface {
 	Delay(from, to string, d time.Duration) error
 	// Heal restores the link.
 	Heal(from, to string) error
+	// LinkAbilities returns what else the links can do.
+	LinkAbilities() LinkAbilities
 }
 
 // Shape describes what can be broken in a cluster. It is known before there is a
@@ -68,7 +77,7 @@ type Links interface {
 type Shape struct {
 	// Nodes is the number of nodes, Servers the number of other servers that they depend
 	// on, and Pushed the number of nodes to which one of them pushes its decisions (see
-	// Pushing).
+	// ClusterAbilities.Pushed).
 	Nodes, Servers, Pushed int
 	Links                  LinkFaults
 	// Foreign is a cluster that somebody else runs, whose nodes are not ours to break.
@@ -83,23 +92,23 @@ type Shape struct {
 	Equipment Equipment
 	// OneFault is a cluster in which only one fault, at one node, can be in force at a time.
 	OneFault bool
-	// Reconfigurable and Upgradable say that Reconfiguring and Upgrading can be used.
+	// Reconfigurable and Upgradable say that ClusterAbilities.RemoveMember and Upgrade can be used.
 	Reconfigurable, Upgradable bool
 	// Terminable says that ClusterAbilities.Terminate can be used. ShapeIn sets it for all processes and containers.
 	Terminable bool
-	// Roles is zero unless the cluster is Specialized.
+	// Roles is zero unless the cluster has ClusterAbilities.NodesOf.
 	Roles RoleSizes
 	// KeyLeaders says that clients work on keys with leaders of their own: see Workload.KeyLeaders.
 	KeyLeaders bool
-	// BrokerLeads is as in Unsharded. The followers are then the other brokers.
+	// BrokerLeads is as in ClusterAbilities. The followers are then the other brokers.
 	BrokerLeads bool
 	// StoreLeaderless is a cluster whose store's leader cannot be found out.
 	StoreLeaderless bool
-	// Pods says that Supervised can be used.
+	// Pods says that ClusterAbilities.Delete can be used.
 	Pods bool
-	// Updates is zero unless the cluster is Updating.
+	// Updates is zero unless the cluster has ClusterAbilities.Updates.
 	Updates Updates
-	// Administered says that the cluster implements Administered.
+	// Administered says that the cluster has ClusterAbilities.TopicAdmin.
 	Administered bool
 	// Election says that the nodes are the instances of an application: see ElectionWorkload.
 	Election bool
@@ -121,14 +130,13 @@ type LinkFaults int
 // The kinds of link faults.
 const (
 	Unbreakable LinkFaults = iota
-	OnlyCut                // see CutOnly
 	CutAndSlowed
 )
 
 // ShapeOf returns the shape of a running cluster.
 func ShapeOf(c Cluster) Shape {
 	s := Shape{Nodes: len(c.Nodes()), Roles: roleSizesOf(c)}
-	can := AbilitiesOf(c)
+	can := c.Abilities()
 	if can.Dependencies != nil {
 		s.Servers = len(can.Dependencies())
 	}
@@ -141,11 +149,7 @@ func ShapeOf(c Cluster) Shape {
 		s.Updates = can.Updates()
 	}
 	s.Administered = can.TopicAdmin != nil
-	switch links := c.Links(); {
-	case links == nil:
-	case LinkAbilitiesOf(links).CutOnly:
-		s.Links = OnlyCut
-	default:
+	if c.Links() != nil {
 		s.Links = CutAndSlowed
 	}
 	return s

@@ -5,13 +5,11 @@
 // both. Each system has a folder of its own; protocol is what clients ask systems with
 // brokers.
 //
-// You need it only to add a system in Go. Otherwise start with [github.com/stalemate-io/stalemate.Run].
-//
 // A System describes its settings, the places where it runs, its client operations, the promise
 // of each read path, what to do if a promise is broken, and the faults that are possible in
-// each place. It also starts the system. The running system has the methods that its workload
-// needs: Registering for registers, Transacting for transactions, Messaging for logs of
-// messages, Brokers for leaders and data. adapters.go lists these and all other optional methods.
+// each place. It also starts the system. The running system returns a struct of its
+// abilities, which has what its workloads need, such as Registers or Logs. abilities.go describes
+// these and all other optional abilities.
 //
 // With --on connect, a system uses a cluster that somebody else runs. foreign.go has the
 // methods of such clusters, and access.go the settings for TLS and logins, which all systems

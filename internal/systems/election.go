@@ -7,7 +7,7 @@ import (
 )
 
 // ElectionWorkload names the workload of an application that elects its leader. It has no clients. The run only
-// looks at the nodes, which are the application's instances: see Contending.
+// looks at the nodes, which are the application's instances: see ClusterAbilities.RoleSigns.
 const ElectionWorkload = "election"
 
 // RoleSign shows that an instance did something at some moment from Since until now.

@@ -55,6 +55,11 @@ func (f Foreign) ClientAddr(node string) string {
 // Kill is unsupported.
 func (f Foreign) Kill(_ context.Context, node string) error { return unsupported("kill", node) }
 
+// Terminate is unsupported.
+func (f Foreign) Terminate(_ context.Context, node string) error {
+	return fmt.Errorf("cannot send SIGTERM to %s: %w", node, errors.ErrUnsupported)
+}
+
 // Start is unsupported.
 func (f Foreign) Start(_ context.Context, node string) error { return unsupported("start", node) }
 
@@ -66,6 +71,9 @@ func (f Foreign) Resume(_ context.Context, node string) error { return unsupport
 
 // Links returns nil: the links of somebody else's nodes cannot be broken.
 func (f Foreign) Links() Links { return nil }
+
+// Machine returns nil: the disks and clocks of somebody else's nodes cannot be broken.
+func (f Foreign) Machine(string) Machine { return nil }
 
 // Died returns nil, since this cannot be found out.
 func (f Foreign) Died() error { return nil }

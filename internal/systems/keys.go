@@ -20,6 +20,8 @@ type Keys interface {
 	Remove(context.Context) error
 	// Close ends what is still open after all clients are closed.
 	Close() error
+	// DataAbilities returns what else the keys can do.
+	DataAbilities() DataAbilities
 }
 
 // Registers are the registers of one run.

@@ -18,7 +18,8 @@ type Leadership struct {
 	Leaders func(context.Context) ([]Leader, error)
 	// Changed, if not nil, receives when Leaders has a new answer. That is then asked at once, so that a short reign is not missed.
 	Changed <-chan struct{}
-	// LongestReign returns for how long a node that Leaders has just named can have led a key at most. See Dating.
+	// LongestReign returns for how long a node that Leaders has just named can have led a key at most.
+	// See ClusterAbilities.LongestReign.
 	LongestReign func(key histories.Value, node string) time.Duration
 	// Roles asks one of Nodes what it takes itself for. The answer must be the node's own. It is called
 	// for several nodes at once, but only once at a time for each, and with a deadline.

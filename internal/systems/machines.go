@@ -29,12 +29,12 @@ type Equipment struct {
 	place  Place
 }
 
-// Lacks is like Equipped.Lacks.
+// Lacks is like SystemAbilities.Lacks.
 func (e Equipment) Lacks(h Hardware) error {
 	if e.system == nil {
 		return errors.New("the nodes have no disks and clocks of their own")
 	}
-	return SystemAbilitiesOf(e.system).Lacks(e.place, h)
+	return e.system.Abilities().Lacks(e.place, h)
 }
 
 // ShapeIn returns the shape of a system in a place, with its equipment.
@@ -43,10 +43,18 @@ func ShapeIn(s System, p Place) Shape {
 	if (p == Processes || p == Containers) && !shape.Foreign {
 		shape.Terminable = true
 	}
-	if SystemAbilitiesOf(s).Lacks != nil {
+	if s.Abilities().Lacks != nil {
 		shape.Equipment = Equipment{s, p}
 	}
 	return shape
+}
+
+// MachineOf returns the machine of a node, or nil if it has none.
+func MachineOf(c Cluster, node string) Machine {
+	if machine := c.Abilities().Machine; machine != nil {
+		return machine(node)
+	}
+	return nil
 }
 
 // FlushDisks makes all that some nodes have written count as synced. Servers do not expect to
@@ -78,6 +86,8 @@ type Machine interface {
 	Wipe() error
 	// SkewClock adds an offset to the clock and multiplies its rate, until heal is called.
 	SkewClock(offset time.Duration, rate float64) (heal func() error, err error)
+	// MachineAbilities returns what else the machine can do.
+	MachineAbilities() MachineAbilities
 }
 
 // FileOpKind is a way in which a node changes what a crash would leave on its disk.
@@ -98,14 +108,6 @@ type FileOp struct {
 	Kind FileOpKind `json:"kind"`
 	// Name has no folder. Of a rename, it is the old name.
 	Name string `json:"name,omitempty"`
-}
-
-// FileOpWatcher is a Machine that sees all kinds of FileOp.
-type FileOpWatcher interface {
-	// AwaitFileOp waits for the first operation that matches, and stops the disk there until release is
-	// called. A sync is held before it takes effect. Any other operation takes effect, and the later ones are
-	// held. matches also gets the node's previous operation, and must not block.
-	AwaitFileOp(ctx context.Context, matches func(op, previous FileOp) bool) (release func(), err error)
 }
 
 // PowerCut is what a power loss does besides dropping unsynced writes.

@@ -15,9 +15,10 @@ type Logs interface {
 	// Open returns a client that connects to node first. If the system has no clients of
 	// that role, the error is errors.ErrUnsupported.
 	Open(ctx context.Context, node string, role Role) (Messenger, error)
-	// Close ends what is still open after all clients are closed. Logs in a system that
-	// outlives the run also have Remove, as Keys do.
+	// Close ends what is still open after all clients are closed.
 	Close() error
+	// DataAbilities returns what else the logs can do. In a system that outlives the run, that includes Remove.
+	DataAbilities() DataAbilities
 }
 
 // Role is what a client of logs does.

@@ -19,9 +19,3 @@ type Catch struct {
 	// Drop loses every such message. Otherwise a few are kept, with pauses between them, and arrive at their release.
 	Drop bool
 }
-
-// Catching is Links that can lose or keep single messages.
-type Catching interface {
-	// CatchMessages is in force until release is called. caught returns the number of messages so far.
-	CatchMessages(from, to string, c Catch) (caught func() int, release func(), err error)
-}

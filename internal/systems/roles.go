@@ -35,9 +35,9 @@ func (s RoleSizes) Of(role NodeRole) int {
 	return 0
 }
 
-// NodesOf returns the nodes of a cluster that have a role; none if it is not Specialized.
+// NodesOf returns the nodes of a cluster that have a role; none if its nodes have no roles.
 func NodesOf(c Cluster, role NodeRole) []string {
-	if nodesOf := AbilitiesOf(c).NodesOf; nodesOf != nil {
+	if nodesOf := c.Abilities().NodesOf; nodesOf != nil {
 		return nodesOf(role)
 	}
 	return nil

@@ -1,8 +1,6 @@
 package systems
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"time"
 )
@@ -20,13 +18,4 @@ type ShutdownTimeoutError struct {
 
 func (e *ShutdownTimeoutError) Error() string {
 	return fmt.Sprintf("%s did not exit within %v after SIGTERM, and was killed", e.Node, e.GracePeriod)
-}
-
-// TerminateOn shuts down a node of some Hosts, or of a Cluster. It is for a cluster that embeds one of these
-// interfaces, which hides the method Terminate of the value behind it.
-func TerminateOn(ctx context.Context, hosts interface{ Nodes() []string }, node string) error {
-	if can, ok := hosts.(Terminating); ok {
-		return can.Terminate(ctx, node)
-	}
-	return fmt.Errorf("cannot send SIGTERM to %s: %w", node, errors.ErrUnsupported)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // A system knows how to start its nodes and how to talk to them, and nothing of faults or checks. So a new system gets
-// all faults of processes and networks without any code for them. Users implement System, so its methods cannot change.
+// all faults of processes and networks without any code for them.
 // What only some systems can do is optional: see abilities.go.
 
 // Place is where the nodes of a system run, in the words of run.json.
@@ -33,6 +33,8 @@ func (p Place) LogsAtOnce() bool { return p == Processes || p == InProcess }
 // only some systems can do is in abilities.go.
 type System interface {
 	Describe() Description
+	// Abilities returns what the system can do before it runs, beyond these methods.
+	Abilities() SystemAbilities
 	// Settings lists the settings of the system.
 	Settings() []Setting
 	// Bear makes the nodes consider each other dead after this much silence, so that
@@ -54,8 +56,8 @@ type System interface {
 // ErrToFetch reports something large that a system downloads when it is started.
 var ErrToFetch = errors.New("not here yet; it is fetched when needed")
 
-// Running is a running system. It also has the methods that its workloads need: see
-// Registering and Brokers.
+// Running is a running system. Its abilities include what its workloads need, such as
+// ClusterAbilities.Registers.
 type Running interface {
 	Cluster
 	// Died reports which nodes ended by themselves, including servers that they depend
@@ -132,10 +134,11 @@ type Workload struct {
 	// Unsynced are the nodes that acknowledge writes before they sync them, and rely on each other's
 	// copies. A trial of a hunt cuts the power of only one of them.
 	Unsynced []string
-	// KeyLeaders is set if each key has a leader of its own, which the run can follow: see Led and
-	// Topic.Leaders.
+	// KeyLeaders is set if each key has a leader of its own, which the run can follow: see
+	// DataAbilities.LogLeaders and Topic.Leaders.
 	KeyLeaders bool
-	// LeaderOnly is what only leaders serve. Clients must record the node that served it. See also Restricted.
+	// LeaderOnly is what only leaders serve. Clients must record the node that served it.
+	// See also ClusterAbilities.LeaderOnly.
 	LeaderOnly histories.LeaderOnly
 	// Takeover takes the place of Usual.Takeover, if these clients are served again only later.
 	Takeover time.Duration

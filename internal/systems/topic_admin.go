@@ -2,12 +2,6 @@ package systems
 
 import "context"
 
-// Administered is a Cluster whose topics can be changed while its clients work, as operators change them.
-type Administered interface {
-	// TopicAdmin may be called once the topic of the clients exists. It always returns the same value.
-	TopicAdmin() TopicAdmin
-}
-
 // TopicAdmin changes the topics of a run, and no others. These are the topic of the clients, and some idle topics.
 //
 // An idle topic is one that no client uses. Only idle topics are deleted, because a history cannot tell a

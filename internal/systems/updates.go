@@ -16,10 +16,3 @@ const (
 	ByPush  UpdateMethod = "push"  // the controller, as in Kafka with ZooKeeper
 	ByFetch UpdateMethod = "fetch" // the broker, as in KRaft
 )
-
-// Updating is a Cluster whose brokers get updates from a controller.
-type Updating interface {
-	Updates() Updates
-	// UpdatePattern describes the requests by which a broker gets the updates of a controller.
-	UpdatePattern(controller, broker string) Pattern
-}

@@ -1,9 +1,13 @@
 package toys
 
-import "github.com/stalemate-io/stalemate/internal/systems"
-
-// The optional abilities that each type has.
-var (
-	_ systems.Equipped = (*System)(nil)
-	_ systems.Leaving  = (*System)(nil)
+import (
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
+
+// Abilities implements systems.System.
+func (t *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Lacks: t.Lacks,
+		Left:  t.Left,
+	}
+}

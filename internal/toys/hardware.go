@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Lacks implements systems.Equipped.
+// Lacks implements systems.SystemAbilities.Lacks.
 func (t *System) Lacks(p systems.Place, h systems.Hardware) error {
 	if h == systems.ClockBehind {
 		return errors.New("the nodes use only a monotonic clock, which does not go back; use clock-slow")

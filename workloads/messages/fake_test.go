@@ -50,6 +50,10 @@ type store struct {
 	opened  int
 }
 
+func (s *store) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{LogLeaders: s.Leaders}
+}
+
 func newStore(d defect) *store { return &store{wrong: d, rng: rand.New(rand.NewPCG(1, 2))} }
 
 func (s *store) Count() int      { return len(s.logs) }

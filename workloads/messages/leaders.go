@@ -3,7 +3,6 @@ package messages
 import (
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // followLeaders records who leads each log, whenever that changes, if the system can
@@ -13,5 +12,5 @@ func (w *Workload) followLeaders() (end func()) {
 	for i := range logs {
 		logs[i] = histories.Int(int64(i))
 	}
-	return roles.FollowKeys(w.load.Recorder, logs, roles.OfLogs(systems.DataAbilitiesOf(w.logs)))
+	return roles.FollowKeys(w.load.Recorder, logs, roles.OfLogs(w.logs.DataAbilities()))
 }

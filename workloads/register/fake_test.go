@@ -27,6 +27,10 @@ type fake struct {
 	onAsk  func(n int)
 }
 
+func (*fake) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{}
+}
+
 func newFake() *fake {
 	return &fake{
 		values: map[string]histories.Value{}, version: map[string]int64{},

@@ -3,7 +3,6 @@ package register
 import (
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -16,5 +15,5 @@ func (w *Workload) followLeaders() (end func()) {
 		names[i] = workloads.KeyName(i)
 		keys[i] = histories.String(names[i])
 	}
-	return roles.FollowKeys(w.load.Recorder, keys, roles.OfKeys(systems.DataAbilitiesOf(w.system), names))
+	return roles.FollowKeys(w.load.Recorder, keys, roles.OfKeys(w.system.DataAbilities(), names))
 }

@@ -25,6 +25,8 @@ type System interface {
 	// Open returns a client of node for reads along path, or for writes if path is empty,
 	// once it is ready.
 	Open(ctx context.Context, node, path string) (systems.Client, error)
+	// DataAbilities returns what else the registers can do.
+	DataAbilities() systems.DataAbilities
 }
 
 // A roaming system has sessions that move to another node if theirs fails. The outcomes say which node answered.
@@ -72,7 +74,7 @@ func New(system System, rec *histories.Recorder, o Options) (*Workload, error) {
 		Timeout:  o.Timeout,
 		Values:   func(systems.Op) histories.Value { return w.kind.value(w.value.Add(1) - 1) },
 		Tally:    &w.tally,
-		Forwards: systems.DataAbilitiesOf(system).Forwards,
+		Forwards: system.DataAbilities().Forwards,
 		Admit:    o.Admit,
 	}
 	return w, nil

@@ -30,7 +30,7 @@ func implyOnConnect(set *pflag.FlagSet) error {
 }
 
 // CanAdopt reports whether a system supports the containerFlags.
-func CanAdopt(s systems.System) bool { return systems.SystemAbilitiesOf(s).Adoption != nil }
+func CanAdopt(s systems.System) bool { return s.Abilities().Adoption != nil }
 
 // AdoptableSystems returns the names of the built-in systems that support the containerFlags.
 func AdoptableSystems() (names []string) {

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
-	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // NewClean returns the command that removes what killed runs left on a Docker engine.
@@ -33,7 +32,7 @@ only containers, networks and images that have stalemate's label.`,
 		Args: cli.ExpectArguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			for _, s := range experiment.Systems() {
-				if sweep := systems.SystemAbilitiesOf(s).Sweep; sweep != nil {
+				if sweep := s.Abilities().Sweep; sweep != nil {
 					for _, what := range sweep() {
 						fmt.Fprintln(c.OutOrStdout(), "removed", what)
 					}

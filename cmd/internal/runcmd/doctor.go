@@ -112,7 +112,7 @@ code is then 0 if all faults are possible.`,
 // softwareOf returns what doctor can find and get: what the systems need, and then what faults need.
 func softwareOf(all []systems.System) (software []systems.Software) {
 	for _, system := range all {
-		if needed := systems.SystemAbilitiesOf(system).Software; needed != nil {
+		if needed := system.Abilities().Software; needed != nil {
 			for _, s := range needed() {
 				if !slices.ContainsFunc(software, func(other systems.Software) bool { return other.Name == s.Name }) {
 					software = append(software, s)
@@ -233,7 +233,7 @@ func FindDocker(ctx context.Context, all []systems.System) finding {
 	f.Found, f.Get = true, ""
 	var notes []string
 	for _, s := range all {
-		if toPull := systems.SystemAbilitiesOf(s).ImageToPull; toPull != nil {
+		if toPull := s.Abilities().ImageToPull; toPull != nil {
 			if image := toPull(ctx); image != "" {
 				notes = append(notes, fmt.Sprintf("run %s --on docker will pull %s, unless --image names another", s.Describe().Name, image))
 			}

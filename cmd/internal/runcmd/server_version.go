@@ -20,7 +20,7 @@ const serverVersionFlag = "server-version"
 // addServerVersionFlag adds --server-version if stalemate knows where to get releases of the
 // system. The flag excludes the system's own flags for naming a program or an image.
 func addServerVersionFlag(c *cobra.Command, s systems.System) {
-	if releases := systems.SystemAbilitiesOf(s).Releases; releases != nil {
+	if releases := s.Abilities().Releases; releases != nil {
 		source := releases()
 		c.Flags().String(serverVersionFlag, "", "`version` of the servers to download and run; with --on docker, the tag of the official image")
 		cli.SetFlagGroup(c.Flags(), systems.GroupCluster, serverVersionFlag)
@@ -35,7 +35,7 @@ func addServerVersionFlag(c *cobra.Command, s systems.System) {
 // applyServerVersion gets the release that --server-version names, and points the experiment at it.
 // It does nothing if the flag was not given.
 func applyServerVersion(c *cobra.Command, x *experiment.Experiment) error {
-	releases := systems.SystemAbilitiesOf(x.System).Releases
+	releases := x.System.Abilities().Releases
 	if releases == nil || !c.Flags().Changed(serverVersionFlag) {
 		return nil
 	}

@@ -13,11 +13,11 @@ import (
 
 func TestSourcesFitTheirSystems(t *testing.T) {
 	for _, system := range experiment.Systems() {
-		versioned, ok := system.(systems.Versioned)
-		if !ok {
+		releases := system.Abilities().Releases
+		if releases == nil {
 			continue
 		}
-		name, source := system.Describe().Name, versioned.Releases()
+		name, source := system.Describe().Name, releases()
 		flag, image, err := release.Get(t.Context(), source, "v1.2.3", systems.Containers, nil)
 		repository, tagged := strings.CutSuffix(image, "1.2.3")
 		settings := system.Settings()
@@ -31,7 +31,7 @@ func TestSourcesFitTheirSystems(t *testing.T) {
 }
 
 func TestEtcdBefore35IsRefusedAtOnce(t *testing.T) {
-	source := experiment.Named("etcd").(systems.Versioned).Releases()
+	source := experiment.Named("etcd").Abilities().Releases()
 	for _, version := range []string{"3.4.23", "v3.4.40", "3.0.0", "2.9.9"} {
 		_, _, err := release.Get(t.Context(), source, version, systems.Processes, func(text string) { t.Error(text) })
 		if !errors.Is(err, release.ErrTooOld) || !strings.Contains(err.Error(), "3.5.0 or later") {

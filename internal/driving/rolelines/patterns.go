@@ -42,7 +42,7 @@ func CheckWorks(text string) error {
 	return nil
 }
 
-// Phrases implements systems.Phrasing, so that reports quote the lines.
+// Phrases implements systems.SystemAbilities.Phrases, so that reports quote the lines.
 func (p Patterns) Phrases() systems.Phrases {
 	if p.Leads == "" {
 		return systems.Phrases{}

@@ -92,7 +92,7 @@ func (c *Claimants) Leader() (systems.Leader, error) {
 	return newest.Leader, nil
 }
 
-// AskAll puts the question of systems.Claiming to all nodes at once, and returns the newest claimant that answers.
+// AskAll puts the question of systems.ClusterAbilities.Claim to all nodes at once, and returns the newest claimant that answers.
 func (c *Claimants) AskAll(ctx context.Context, nodes []string, ask func(context.Context, string) (int64, bool, error)) (string, error) {
 	asked := time.Now()
 	told, errs := background.Try(nodes, func(node string) (systems.OwnRole, error) {

@@ -26,7 +26,7 @@ const (
 // the rightful one. An election takes each at its word, since the question is whether two say so at once.
 type Election struct {
 	Instances []string
-	// Look is systems.Contending.RoleSigns.
+	// Look is systems.ClusterAbilities.RoleSigns.
 	Look func(ctx context.Context, instance string) []systems.RoleSign
 	Note func(histories.Event)
 	Now  func() int64 // the history's time

@@ -73,7 +73,7 @@ func FromLeader(ask func(context.Context) (string, error)) Naming {
 	}
 }
 
-// FromReign adapts systems.Reigning.
+// FromReign adapts systems.ClusterAbilities.Reign.
 func FromReign(ask func(context.Context) (string, int64, error)) Naming {
 	var terms Terms
 	return func(ctx context.Context) ([]systems.Leader, error) {
@@ -82,7 +82,7 @@ func FromReign(ask func(context.Context) (string, int64, error)) Naming {
 	}
 }
 
-// FromNames adapts systems.Led. It returns nil for nil.
+// FromNames adapts systems.DataAbilities.LogLeaders. It returns nil for nil.
 func FromNames(ask func(context.Context) ([]string, error)) Naming {
 	if ask == nil {
 		return nil

@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // System is a running system that has trees.
@@ -26,6 +28,8 @@ type Tree interface {
 	Expiry() time.Duration
 	// Close waits for the sessions that were ended.
 	Close() error
+	// DataAbilities returns what else the tree can do.
+	DataAbilities() systems.DataAbilities
 }
 
 // Role says how a session behaves.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/driving/tree"
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // bug is a way in which a store misbehaves.
@@ -59,6 +60,10 @@ type store struct {
 	epoch   int64
 	all     []*session
 	late    []func()
+}
+
+func (*store) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{}
 }
 
 func newStore(seed uint64, b bug) *store {

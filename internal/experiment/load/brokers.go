@@ -84,7 +84,7 @@ func newBrokerWorkload(ctx context.Context, e *Env, moving bool) (*brokerWorkloa
 	}
 	t, err := e.Cluster.Can.Topic(ctx, name, partitions, moving)
 	if err != nil {
-		err = errors.Join(err, e.remove(nil, false))
+		err = errors.Join(err, e.remove(systems.DataAbilities{}, false))
 	}
 	if err == nil && t.IsForRun {
 		err = folder.UpdateInfo(e.Run, func(info *runs.Info) { info.Topic = t.Partitions[0].Topic })
@@ -93,7 +93,7 @@ func newBrokerWorkload(ctx context.Context, e *Env, moving bool) (*brokerWorkloa
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return !e.Reads(string(path)) })
 	}
 	if err == nil && moving && len(t.Paths) == 0 && e.Promises == nil && !e.Reads(string(protocol.ReadBroker)) { // clients would fall back on the path broker
-		err = errors.Join(fmt.Errorf("--read %s: these brokers answer only on the path %s", e.Read, protocol.ReadBroker), e.remove(e.Cluster.Running, true))
+		err = errors.Join(fmt.Errorf("--read %s: these brokers answer only on the path %s", e.Read, protocol.ReadBroker), e.removeTopic())
 	}
 	var produced atomic.Int64
 	return &brokerWorkload{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{
@@ -224,7 +224,7 @@ func (c *brokerWorkload) Close() (err error) {
 	for _, caller := range c.callers {
 		err = errors.Join(err, caller.Close())
 	}
-	return errors.Join(err, c.remove(c.Cluster.Running, true))
+	return errors.Join(err, c.removeTopic())
 }
 
 // Committed merges what the system committed into what the clients saw.

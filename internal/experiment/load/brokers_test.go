@@ -16,9 +16,13 @@ import (
 
 // answering is a system with brokers that all answer the same.
 type answering struct {
-	systems.Brokers
+	systems.Running
 	answer protocol.Message
 	err    error
+}
+
+func (a *answering) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{Client: a.Client}
 }
 
 func (a *answering) Client(protocol.ID) protocol.Caller { return a }

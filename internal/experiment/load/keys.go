@@ -180,7 +180,8 @@ func (k *onKeys) Final(ctx context.Context, settled bool) error {
 
 func (k *onKeys) Close() error {
 	err := k.workloadPhases.Close()
-	return errors.Join(err, k.keepDoubtfulAnswers(systems.DataAbilitiesOf(k.keys).DoubtfulAnswers), k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
+	can := k.keys.DataAbilities()
+	return errors.Join(err, k.keepDoubtfulAnswers(can.DoubtfulAnswers), k.remove(can, k.Counts().OK > 0), k.keys.Close())
 }
 
 // keepDoubtfulAnswers notes in run.json if answers may have been misread, so that every check of the

@@ -21,7 +21,7 @@ type Leftover struct {
 	System   string              `json:"system"`
 	Settings map[string][]string `json:"settings"`
 	Name     string              `json:"name"`
-	Data     string              `json:"data"` // see systems.Tidy
+	Data     string              `json:"data"` // see systems.ClusterAbilities.DataOf
 	Hosts
 }
 
@@ -68,9 +68,8 @@ func (e *Env) recordKeysAsLeftover() (name string, err error) {
 }
 
 // remove removes what the run has created in a cluster that outlives it, and adds to the run's
-// warnings what remains, and the remarks of created. used reports whether an operation succeeded.
-func (e *Env) remove(created Data, used bool) (err error) {
-	can := systems.DataAbilitiesOf(created)
+// warnings what remains, and the remarks of the data, whose abilities are in can. used reports whether an operation succeeded.
+func (e *Env) remove(can systems.DataAbilities, used bool) (err error) {
 	var warnings []checker.Note
 	if can.Remarks != nil {
 		warnings = folder.Notes(checker.CodeSystemRemark, can.Remarks()...)
@@ -95,6 +94,12 @@ func (e *Env) remove(created Data, used bool) (err error) {
 		warnings = append(warnings, checker.Note{Code: checker.CodeLeftovers, Text: left.Error()})
 	}
 	return errors.Join(err, folder.Warn(e.Run, warnings))
+}
+
+// removeTopic is like remove for the topic of brokers.
+func (e *Env) removeTopic() error {
+	can := e.Cluster.Can
+	return e.remove(systems.DataAbilities{Remarks: can.TopicRemarks, Remove: can.RemoveTopic}, true)
 }
 
 // RemoveKeys calls remove, with which keys remove themselves. If that fails or is nil, it removes them

@@ -32,6 +32,7 @@ type Options struct {
 type Data interface {
 	Nodes() []string
 	Close() error
+	DataAbilities() systems.DataAbilities
 }
 
 // Spec is a workload of a system, with the settings of its clients.

@@ -46,7 +46,7 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 		return errors.New("the system has no keys")
 	}
 	open := keys.Open
-	can := systems.DataAbilitiesOf(keys)
+	can := keys.DataAbilities()
 	if can.OpenAt != nil {
 		open = can.OpenAt
 	}

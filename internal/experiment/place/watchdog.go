@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
-	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // WatchdogFlag, as the first argument, makes any program that imports package experiment the watchdog of
@@ -20,7 +19,7 @@ const watchdogLog = "watchdog.log"
 // OutlivesProgram reports whether a run breaks what does not end with this program: containers or pods of
 // the user, or whatever the commands of a file break.
 func OutlivesProgram(site plan.Site) bool {
-	hasCommandFaults := systems.SystemAbilitiesOf(site.System).HasCommandFaults
+	hasCommandFaults := site.System.Abilities().HasCommandFaults
 	return site.UsersHosts || (hasCommandFaults != nil && hasCommandFaults())
 }
 

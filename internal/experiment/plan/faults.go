@@ -82,7 +82,7 @@ func (p *Plan) NemesisSettings() nemesis.Settings {
 
 // Signs returns the events that the logs of the nodes show, if the run can read the logs.
 func (p *Plan) Signs() systems.Signs {
-	if signs := systems.SystemAbilitiesOf(p.Site.System).Signs; signs != nil && !p.Site.Remote {
+	if signs := p.Site.System.Abilities().Signs; signs != nil && !p.Site.Remote {
 		return signs()
 	}
 	return nil

@@ -8,14 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // in somebody else's cluster, is left without the file.
 func (r *activeRun) followLogs() (end func() error, err error) {
 	o := serverlog.Options{Mask: r.hide, Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
-	if known := systems.SystemAbilitiesOf(r.Site.System).Phrases; known != nil {
+	if known := r.Site.System.Abilities().Phrases; known != nil {
 		phrases := known()
 		byMark := map[checker.QuoteKind][]string{
 			checker.QuoteStepDown: phrases.StepDown,

@@ -50,6 +50,8 @@ func (memory) Start(context.Context, place.Needs) (*place.Cluster, error) {
 // store only describes the system, since the place starts it.
 type store struct{ systems.System }
 
+func (store) Abilities() systems.SystemAbilities { return systems.SystemAbilities{} }
+
 func (store) Settings() []systems.Setting { return nil }
 
 func (store) Describe() systems.Description {
@@ -64,6 +66,14 @@ type nodes struct {
 	mu     sync.Mutex
 	values map[string]histories.Value
 	down   map[string]bool
+}
+
+func (n *nodes) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{Remove: n.Remove}
+}
+
+func (*nodes) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{}
 }
 
 func (n *nodes) setDown(node string, down bool) error {

@@ -32,7 +32,7 @@ func (r *activeRun) sayLeader(ctx context.Context) {
 
 // fitToCluster fits the plan and run.json to the cluster that has started.
 func (r *activeRun) fitToCluster(ctx context.Context) error {
-	if remarks := systems.DataAbilitiesOf(r.cluster.Running).Remarks; remarks != nil {
+	if remarks := r.cluster.Can.TopicRemarks; remarks != nil {
 		for _, text := range remarks() { // such as what will stay behind
 			r.watch.printProgress("%s", text)
 		}

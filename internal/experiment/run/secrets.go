@@ -25,7 +25,7 @@ func maskOfSettings(s systems.System) secrets.Mask {
 // hiderOf returns the function that hides the secrets of a system in a text.
 func hiderOf(s systems.System) func(string) string {
 	settings := maskOfSettings(s)
-	if masker := systems.SystemAbilitiesOf(s).Masker; masker != nil {
+	if masker := s.Abilities().Masker; masker != nil {
 		own := masker()
 		return func(text string) string { return own(settings.Hide(text)) }
 	}
@@ -48,7 +48,7 @@ type nodesFolder struct {
 // server with a password must. So the run's folder has none, even if the run is killed.
 func openNodesFolder(site plan.Site, run *runs.Run) (nodesFolder, error) {
 	f := nodesFolder{path: run.Path(folder.NodesDir), finalPath: run.Path(folder.NodesDir), release: func() {}}
-	writesSecrets := systems.SystemAbilitiesOf(site.System).WritesSecrets
+	writesSecrets := site.System.Abilities().WritesSecrets
 	hasSecrets := !maskOfSettings(site.System).IsZero() || (writesSecrets != nil && writesSecrets())
 	hasJournals := place.OutlivesProgram(site) // which stalemate clean must find
 	if !hasSecrets || !site.StartsNodes || hasJournals {
@@ -75,7 +75,7 @@ func (f nodesFolder) moveToRun() error {
 // hideSecretsInNodes takes the secrets out of the files that nodes have written themselves, once they have ended.
 // The journals beside them stay as they are, since stalemate clean may need every word.
 func (r *activeRun) hideSecretsInNodes() error {
-	if maskOfSettings(r.Site.System).IsZero() && systems.SystemAbilitiesOf(r.Site.System).Masker == nil {
+	if maskOfSettings(r.Site.System).IsZero() && r.Site.System.Abilities().Masker == nil {
 		return nil
 	}
 	entries, _ := os.ReadDir(r.nodes.path) // a run may have none

@@ -57,10 +57,8 @@ type Adopted struct {
 }
 
 var (
-	_ systems.Hosts  = (*Adopted)(nil)
-	_ systems.Site   = (*Adopted)(nil)
-	_ systems.Warner = (*Adopted)(nil)
-	_ systems.Logged = (*Adopted)(nil)
+	_ systems.Hosts = (*Adopted)(nil)
+	_ systems.Site  = (*Adopted)(nil)
 )
 
 // adoptedContainer is a container that the user runs.
@@ -115,7 +113,18 @@ func (a *Adopted) Count() int { return len(a.all) }
 // Created reports whether the containers were created for this run.
 func (a *Adopted) Created() bool { return a.undo.Project != "" }
 
-// Warnings implements systems.Warner.
+// Machine returns nil: the disks and clocks of the user's containers cannot be broken.
+func (*Adopted) Machine(string) systems.Machine { return nil }
+
+// HostAbilities implements systems.Site.
+func (a *Adopted) HostAbilities() systems.HostAbilities {
+	return systems.HostAbilities{
+		Proxy:   a.Proxy,
+		Created: a.Created(),
+	}
+}
+
+// Warnings returns what the verdict should say about the place.
 func (a *Adopted) Warnings() []string { return slices.Concat(a.warnings, a.clockWarnings()) }
 
 // Engine returns the version of the engine.

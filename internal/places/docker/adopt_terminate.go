@@ -11,8 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-var _ systems.Terminating = (*Adopted)(nil)
-
 // killedStatus is the exit status of a process that SIGKILL has ended.
 const killedStatus = 128 + 9
 

@@ -60,13 +60,8 @@ type Adopted struct {
 }
 
 var (
-	_ systems.Adopted     = (*Adopted)(nil)
-	_ systems.Site        = (*Adopted)(nil)
-	_ systems.Spreading   = (*Adopted)(nil)
-	_ systems.Supervised  = (*Adopted)(nil)
-	_ systems.Terminating = (*Adopted)(nil)
-	_ systems.Warner      = (*Adopted)(nil)
-	_ systems.Logged      = (*Adopted)(nil)
+	_ systems.Adopted = (*Adopted)(nil)
+	_ systems.Site    = (*Adopted)(nil)
 )
 
 // Adopt calls AdoptFor with the run that WithRun has put into ctx, or else for a run without faults.
@@ -245,7 +240,7 @@ func (a *Adopted) Locate(address string) string {
 // Reach implements systems.Site.
 func (a *Adopted) Reach(address string) (string, error) { return a.fleet.Reach(address) }
 
-// Spread implements systems.Spreading.
+// Spread implements systems.HostAbilities.Spread.
 func (a *Adopted) Spread(address string) []string { return a.fleet.Spread(address) }
 
 // Proxy returns the host:port of a SOCKS5 proxy, through which programs reach the nodes by their own names.
@@ -262,7 +257,7 @@ func (a *Adopted) Links() systems.Links {
 // Log returns the file that has what a server prints during the run.
 func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, runfolder.ServerLog) }
 
-// Warnings implements systems.Warner.
+// Warnings returns what the verdict should say about the place.
 func (a *Adopted) Warnings() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -284,3 +279,16 @@ func (a *Adopted) addWarning(text string) {
 		a.warnings = append(a.warnings, text)
 	}
 }
+
+// HostAbilities implements systems.Site.
+func (a *Adopted) HostAbilities() systems.HostAbilities {
+	return systems.HostAbilities{
+		Spread:   a.Spread,
+		Delete:   a.Delete,
+		Comeback: a.Comeback,
+		Proxy:    a.Proxy,
+	}
+}
+
+// Machine returns nil: the disks and clocks of pods cannot be broken.
+func (*Adopted) Machine(string) systems.Machine { return nil }

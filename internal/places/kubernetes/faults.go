@@ -25,7 +25,7 @@ func (a *Adopted) actOnNode(ctx context.Context, name string, allowed bool, do f
 	return nil
 }
 
-// Comeback implements systems.Supervised.
+// Comeback implements systems.HostAbilities.Comeback.
 func (a *Adopted) Comeback(node string) systems.Comeback {
 	n := a.all[node]
 	if n == nil {
@@ -73,7 +73,7 @@ func (a *Adopted) Kill(ctx context.Context, name string) error {
 	})
 }
 
-// Delete implements systems.Supervised. It is Terminate for a caller that does not care how the server has ended.
+// Delete implements systems.HostAbilities.Delete. It is Terminate for a caller that does not care how the server has ended.
 func (a *Adopted) Delete(ctx context.Context, name string) error {
 	err := a.Terminate(ctx, name)
 	if _, wasKilled := errors.AsType[*systems.ShutdownTimeoutError](err); wasKilled {
@@ -82,7 +82,7 @@ func (a *Adopted) Delete(ctx context.Context, name string) error {
 	return err
 }
 
-// Terminate implements systems.Terminating. It deletes the pod, as a rolling restart in Kubernetes does. Only then
+// Terminate implements systems.Hosts. It deletes the pod, as a rolling restart in Kubernetes does. Only then
 // does the kubelet run the preStop hook, send the image's stop signal, and keep to terminationGracePeriodSeconds.
 func (a *Adopted) Terminate(ctx context.Context, name string) error {
 	return a.actOnNode(ctx, name, a.run.Needs.Deletes, func(ctx context.Context, n *node) error {

@@ -63,7 +63,7 @@ func (m *Mesh) Hold(from, to string) (held func() int, release func(), err error
 	return m.setUntilReleased(from, to, &trap{})
 }
 
-// CatchMessages implements systems.Catching.
+// CatchMessages implements systems.LinkAbilities.CatchMessages.
 func (m *Mesh) CatchMessages(from, to string, c systems.Catch) (caught func() int, release func(), err error) {
 	return m.setUntilReleased(from, to, &trap{pattern: c.Pattern, drops: c.Drop, window: catchWindow})
 }

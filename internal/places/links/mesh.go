@@ -34,14 +34,7 @@ type Mesh struct {
 	proxied   map[*proxiedConn]struct{}
 }
 
-var (
-	_ systems.Links        = (*Mesh)(nil)
-	_ systems.Simultaneous = (*Mesh)(nil)
-	_ systems.Connections  = (*Mesh)(nil)
-	_ systems.Counting     = (*Mesh)(nil)
-	_ systems.Catching     = (*Mesh)(nil)
-	_ systems.Intercepting = (*Mesh)(nil)
-)
+var _ systems.Links = (*Mesh)(nil)
 
 type pair struct{ from, to string }
 
@@ -182,6 +175,18 @@ func (m *Mesh) Held(from, to string) int64 {
 		return l.held.Load()
 	}
 	return 0
+}
+
+// LinkAbilities implements systems.Links.
+func (m *Mesh) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{
+		Together:      m.Together,
+		Reset:         m.Reset,
+		Hold:          m.Hold,
+		HoldMessage:   m.HoldMessage,
+		Held:          m.Held,
+		CatchMessages: m.CatchMessages,
+	}
 }
 
 func (m *Mesh) change(from, to string, f func(*condition)) error {

@@ -1,27 +1,45 @@
 package etcd
 
-import "github.com/stalemate-io/stalemate/internal/systems"
-
-// The optional abilities that each type has.
-var (
-	_ systems.Adopting   = (*System)(nil)
-	_ systems.Marked     = (*System)(nil)
-	_ systems.Equipped   = (*System)(nil)
-	_ systems.Installing = (*System)(nil)
-	_ systems.Phrasing   = (*System)(nil)
-	_ systems.Logging    = (*System)(nil)
-	_ systems.Versioned  = (*System)(nil)
-
-	_ systems.Claiming      = (*cluster)(nil)
-	_ systems.Machines      = (*cluster)(nil)
-	_ systems.Terminating   = (*cluster)(nil)
-	_ systems.Messaging     = (*cluster)(nil)
-	_ systems.Reconfiguring = (*cluster)(nil)
-	_ systems.Registering   = (*cluster)(nil)
-	_ systems.Tidy          = (*cluster)(nil)
-	_ systems.Upgrading     = (*cluster)(nil)
-
-	_ systems.Growing   = (*registers)(nil)
-	_ systems.Remarking = (*registers)(nil)
-	_ systems.Removable = (*registers)(nil)
+import (
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
+
+// Abilities implements systems.System.
+func (s *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Adoption: s.Adoption,
+		Marks:    s.Marks,
+		Lacks:    s.Lacks,
+		Software: s.Software,
+		Releases: s.Releases,
+		Signs:    s.Signs,
+		Phrases:  s.Phrases,
+	}
+}
+
+// Abilities implements systems.Cluster.
+func (c *cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:    c.Registers,
+		RegisterLog:  c.Log,
+		Logs:         c.Logs,
+		Claim:        c.Claim,
+		RemoveMember: c.RemoveMember,
+		AddMember:    c.AddMember,
+		Upgrade:      c.Upgrade,
+		Machine:      c.Machine,
+		ClientAddr:   c.ClientAddr,
+		DataOf:       c.DataOf,
+		RemoveData:   c.RemoveData,
+		Terminate:    c.Terminate,
+	}
+}
+
+// DataAbilities implements systems.Keys.
+func (r *registers) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{
+		Growth:  r.Growth,
+		Remarks: r.Remarks,
+		Remove:  r.Remove,
+	}
+}

@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/internal/secured"
 )
 
-// Adoption implements systems.Adopting.
+// Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
 	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 2379, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster, FixedRoster: true}
 }

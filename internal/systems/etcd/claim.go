@@ -2,7 +2,7 @@ package etcd
 
 import "context"
 
-// Claim implements systems.Claiming. The epoch is Raft's term.
+// Claim implements systems.ClusterAbilities.Claim. The epoch is Raft's term.
 func (c *cluster) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	m := newMember(node, c.ClientAddr(node), c.access)
 	defer m.close()

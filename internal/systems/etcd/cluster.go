@@ -168,12 +168,12 @@ func (c *cluster) registers(run string) *registers {
 	return r
 }
 
-// DataOf implements systems.Tidy.
+// DataOf implements systems.ClusterAbilities.DataOf.
 func (c *cluster) DataOf(run string) string {
 	return "the keys with the prefix " + c.registers(run).prefix
 }
 
-// RemoveData implements systems.Tidy.
+// RemoveData implements systems.ClusterAbilities.RemoveData.
 func (c *cluster) RemoveData(ctx context.Context, run string) (bool, error) {
 	return c.registers(run).remove(ctx)
 }
@@ -183,8 +183,3 @@ func (c *cluster) Log(string) (*histories.Log, error) { return c.log, c.logErr }
 
 // ServerGroup returns the members that Start has started, so that the nodes of another system can depend on them.
 func (c *cluster) ServerGroup() *places.Group { return c.servers.Group }
-
-// Terminate implements systems.Terminating.
-func (c *cluster) Terminate(ctx context.Context, node string) error {
-	return systems.TerminateOn(ctx, c.Hosts, node)
-}

@@ -150,7 +150,7 @@ func breakAndRead(t *testing.T, place systems.Place) {
 	if running.Links() == nil {
 		t.Skip("links cannot be broken here")
 	}
-	keys := running.(systems.Registering).Registers("test", "cas-register")
+	keys := running.Abilities().Registers("test", "cas-register")
 	if o := keys.Create(ctx, keys.Nodes()[0], "k", histories.Int(0)); o.Err != nil {
 		t.Fatal(o.Err)
 	}
@@ -266,7 +266,7 @@ func breakAndRead(t *testing.T, place systems.Place) {
 	if err := running.Close(); err != nil {
 		t.Error(err)
 	}
-	log, err := running.(systems.Registering).Log("test")
+	log, err := running.Abilities().RegisterLog("test")
 	if err != nil || !log.Complete || int64(len(log.Writes)) < written+1 {
 		t.Fatalf("the log of %d writes is %+v, %v", written+1, log, err)
 	}

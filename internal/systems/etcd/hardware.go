@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Lacks implements systems.Equipped.
+// Lacks implements systems.SystemAbilities.Lacks.
 func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
 	if h&systems.Clocks != 0 {
 		return places.ErrOwnTime
@@ -17,6 +17,3 @@ func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
 	}
 	return places.Lacks(p, h)
 }
-
-// Machine implements systems.Machines.
-func (c *cluster) Machine(node string) systems.Machine { return systems.MachineOf(c.Hosts, node) }

@@ -11,5 +11,5 @@ var marks = systems.Marks{
 	DataSettings: []string{"--data-dir", "-data-dir", "ETCD_DATA_DIR"},
 }
 
-// Marks implements systems.Marked.
+// Marks implements systems.SystemAbilities.Marks.
 func (*System) Marks() systems.Marks { return marks }

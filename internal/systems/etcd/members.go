@@ -34,7 +34,7 @@ func (m *member) listMembers(ctx context.Context) (list memberList, err error) {
 	return list, err
 }
 
-// RemoveMember implements systems.Reconfiguring.
+// RemoveMember implements systems.ClusterAbilities.RemoveMember.
 func (c *cluster) RemoveMember(ctx context.Context, node string) error {
 	if c.servers == nil {
 		return errors.ErrUnsupported
@@ -42,7 +42,7 @@ func (c *cluster) RemoveMember(ctx context.Context, node string) error {
 	return c.setMembership(ctx, node, false)
 }
 
-// AddMember implements systems.Reconfiguring. etcd never takes a removed member back, so the node
+// AddMember implements systems.ClusterAbilities.AddMember. etcd never takes a removed member back, so the node
 // always returns as a new one.
 func (c *cluster) AddMember(ctx context.Context, node string) error {
 	if err := c.RemoveMember(ctx, node); err != nil { // a member must not lose its data
@@ -101,7 +101,7 @@ func (m *member) setMembership(ctx context.Context, url string, belongs bool) er
 	return nil
 }
 
-// Upgrade implements systems.Upgrading.
+// Upgrade implements systems.ClusterAbilities.Upgrade.
 func (c *cluster) Upgrade(ctx context.Context, node string) error {
 	if c.upgrade.Path == "" {
 		return errors.ErrUnsupported

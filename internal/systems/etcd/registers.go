@@ -59,7 +59,7 @@ func (r *registers) Nodes() []string { return r.names }
 
 func (r *registers) remark(kind string, err error) { r.remarks.LoadOrStore(kind, err) }
 
-// Remarks implements systems.Remarking.
+// Remarks implements systems.DataAbilities.Remarks.
 func (r *registers) Remarks() (all []string) {
 	for _, err := range r.remarks.Range {
 		all = append(all, fmt.Sprint(err))

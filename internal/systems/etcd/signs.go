@@ -2,7 +2,7 @@ package etcd
 
 import "github.com/stalemate-io/stalemate/internal/systems"
 
-// Signs implements systems.Logging.
+// Signs implements systems.SystemAbilities.Signs.
 // etcd 3.7 logs a compaction only at the level debug, so a run neither counts it nor can wait for it there.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
@@ -14,7 +14,7 @@ func (*System) Signs() systems.Signs {
 	}
 }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (*System) Phrases() systems.Phrases {
 	return systems.Phrases{
 		StepDown: []string{"stepped down to follower", "became follower at term"},

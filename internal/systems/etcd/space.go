@@ -123,7 +123,7 @@ func (r *registers) measureSpace() {
 	}
 }
 
-// Growth implements systems.Growing.
+// Growth implements systems.DataAbilities.Growth.
 func (r *registers) Growth(writesPerSecond float64) string {
 	return fmt.Sprintf("etcd keeps every write until it is compacted, about %.0f MB a day; writes stop when half of its quota is in use",
 		max(1, writesPerSecond*revisionBytes*24*60*60/1e6))

@@ -6,79 +6,123 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// These assertions list the optional interfaces that each type implements. A run discovers them by
-// type assertion, so a method with a wrong signature would otherwise turn a feature off silently.
-//
-// The types are:
-//
-//   - System: the settings for a Kafka that the run starts itself.
-//   - Cluster: the running Kafka that System has started.
-//   - Existing: the settings for connecting to the user's Kafka.
-//   - existing: the user's Kafka, reached at addresses that the user gave.
-//   - adopted: the user's Kafka in containers or pods, which faults can hit.
-//   - adoptedQuorum: an adopted Kafka that uses KRaft.
-//   - logs: the topic that a run's clients use.
-//   - ownTopic: that topic in the user's Kafka, which the run creates and deletes.
+// Abilities returns those of a Kafka that the run starts itself.
+func (k *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Lacks:    k.Lacks,
+		Software: k.Software,
+		Releases: k.Releases,
+		Signs:    k.Signs,
+		Phrases:  k.Phrases,
+		Left:     k.Left,
+	}
+}
+
+// Abilities returns those of the user's Kafka.
+func (k *Existing) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Adoption: k.Adoption,
+		Marks:    k.Marks,
+		Phrases:  k.Phrases,
+	}
+}
+
+// Abilities returns those of the Kafka that System has started.
+func (c *Cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Logs:          c.Logs,
+		Topic:         c.Topic,
+		Client:        c.Client,
+		Committed:     c.Committed,
+		CaughtUp:      c.CaughtUp,
+		Leadership:    c.Leadership,
+		Reign:         c.Reign,
+		NodesOf:       c.NodesOf,
+		StoreLeader:   c.StoreLeader,
+		Dependencies:  c.Dependencies,
+		Pushed:        c.Pushed,
+		HoldPush:      c.HoldPush,
+		PushHeld:      c.PushHeld,
+		RemoveMember:  c.RemoveMember,
+		AddMember:     c.AddMember,
+		Upgrade:       c.Upgrade,
+		Machine:       c.Machine,
+		Updates:       c.Updates,
+		UpdatePattern: c.UpdatePattern,
+		TopicAdmin:    c.TopicAdmin,
+		ClientAddr:    c.ClientAddr,
+		ListWarnings:  c.Warnings,
+		LogFile:       c.Log,
+		Terminate:     c.Terminate,
+		InSync:        c.InSync,
+	}
+}
+
+// Abilities returns those of the user's Kafka, at addresses that the user gave.
+func (e *existing) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Logs:         e.Logs,
+		Topic:        e.Topic,
+		Client:       e.Client,
+		Committed:    e.Committed,
+		CaughtUp:     e.CaughtUp,
+		ClientAddr:   e.ClientAddr,
+		DataOf:       e.DataOf,
+		RemoveData:   e.RemoveData,
+		TopicRemarks: e.Remarks,
+		RemoveTopic:  e.Remove,
+	}
+}
+
+// Abilities returns those of the user's Kafka in containers or pods, which faults can hit.
+func (a *adopted) Abilities() systems.ClusterAbilities {
+	can := a.existing.Abilities()
+	can.Leadership = a.Leadership
+	can.NodesOf = a.NodesOf
+	can.StoreLeader = a.StoreLeader
+	can.Aliases = a.Aliases
+	can.Pushed = a.Pushed
+	can.HoldPush = a.HoldPush
+	can.PushHeld = a.PushHeld
+	can.Updates = a.Updates
+	can.UpdatePattern = a.UpdatePattern
+	can.TopicAdmin = a.TopicAdmin
+	can.ClientAddr = a.ClientAddr
+	can.InSync = a.InSync
+	return can
+}
+
+// Abilities returns those of an adopted Kafka that uses KRaft.
+func (q *adoptedQuorum) Abilities() systems.ClusterAbilities {
+	can := q.adopted.Abilities()
+	can.Leadership = q.Leadership
+	can.Reign = q.Reign
+	can.UpdatePattern = q.UpdatePattern
+	return can
+}
+
+// DataAbilities returns those of the topic that a run's clients use.
+func (l *logs) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{
+		LogLeadership: l.LogLeadership,
+		LogLeaders:    l.Leaders,
+	}
+}
+
+// DataAbilities returns those of such a topic in the user's Kafka, which the run creates and deletes.
+func (t *ownTopic) DataAbilities() systems.DataAbilities {
+	can := t.logs.DataAbilities()
+	can.Remarks = t.Remarks
+	can.Remove = t.Remove
+	return can
+}
+
+// A run finds these interfaces by type assertion, because package systems cannot name their types.
 var (
-	_ systems.Adopting = (*Existing)(nil)
-	_ systems.Marked   = (*Existing)(nil)
-
-	_ systems.Equipped   = (*System)(nil)
-	_ systems.Installing = (*System)(nil)
-	_ systems.Leaving    = (*System)(nil)
-	_ systems.Phrasing   = (*System)(nil)
-	_ systems.Phrasing   = (*Existing)(nil)
-	_ systems.Logging    = (*System)(nil)
-	_ systems.Versioned  = (*System)(nil)
-	_ nemesis.Faulting   = (*System)(nil)
-
-	_ systems.Brokers       = (*Cluster)(nil)
-	_ systems.Warner        = (*Cluster)(nil)
-	_ systems.Governed      = (*Cluster)(nil)
-	_ systems.CatchingUp    = (*Cluster)(nil)
-	_ systems.Dependent     = (*Cluster)(nil)
-	_ systems.Logged        = (*Cluster)(nil)
-	_ systems.Machines      = (*Cluster)(nil)
-	_ systems.Messaging     = (*Cluster)(nil)
-	_ systems.PushCounting  = (*Cluster)(nil)
-	_ systems.Pushing       = (*Cluster)(nil)
-	_ systems.Reigning      = (*Cluster)(nil)
-	_ systems.Reconfiguring = (*Cluster)(nil)
-	_ systems.Upgrading     = (*Cluster)(nil)
-	_ systems.Specialized   = (*Cluster)(nil)
-
-	_ systems.Aliased      = (*adopted)(nil)
-	_ systems.Governed     = (*adopted)(nil)
-	_ systems.Brokers      = (*adopted)(nil)
-	_ systems.CatchingUp   = (*adopted)(nil)
-	_ systems.Messaging    = (*adopted)(nil)
-	_ systems.PushCounting = (*adopted)(nil)
-	_ systems.Pushing      = (*adopted)(nil)
-	_ systems.Remarking    = (*adopted)(nil)
-	_ systems.Removable    = (*adopted)(nil)
-	_ systems.Specialized  = (*adopted)(nil)
-	_ systems.Tidy         = (*adopted)(nil)
-
-	_ systems.Reigning = (*adoptedQuorum)(nil)
-	_ systems.Governed = (*adoptedQuorum)(nil)
-
-	_ systems.Brokers    = (*existing)(nil)
-	_ systems.CatchingUp = (*existing)(nil)
-	_ systems.Messaging  = (*existing)(nil)
-	_ systems.Remarking  = (*existing)(nil)
-	_ systems.Removable  = (*existing)(nil)
-	_ systems.Tidy       = (*existing)(nil)
+	_ nemesis.Faulting = (*System)(nil)
 
 	_ kafkameta.Cluster = (*Cluster)(nil)
 	_ kafkameta.Cluster = (*existing)(nil)
 	_ kafkameta.Cluster = (*adopted)(nil)
 	_ kafkameta.Cluster = (*adoptedQuorum)(nil)
-
-	_ systems.Led          = (*logs)(nil)
-	_ systems.GovernedLogs = (*logs)(nil)
-
-	_ systems.Led          = (*ownTopic)(nil)
-	_ systems.GovernedLogs = (*ownTopic)(nil)
-	_ systems.Remarking    = (*ownTopic)(nil)
-	_ systems.Removable    = (*ownTopic)(nil)
 )

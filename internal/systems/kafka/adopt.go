@@ -25,7 +25,7 @@ import (
 // did not start. Its method adopt connects, and returns an adopted. For a cluster with KRaft, it
 // wraps that in an adoptedQuorum.
 
-// Adoption implements systems.Adopting. It gives a run the functions that recognise Kafka in
+// Adoption implements systems.SystemAbilities.Adoption. It gives a run the functions that recognise Kafka in
 // containers and connect to it, and the default workload and fault.
 func (k *Existing) Adoption() systems.Adoption {
 	return systems.Adoption{
@@ -135,7 +135,7 @@ func (a *adopted) Nodes() []string { return slices.Clone(a.nodes) }
 // ClientAddr returns where clients reach a broker.
 func (a *adopted) ClientAddr(node string) string { return a.Adopted.ClientAddr(node) }
 
-// Aliases implements systems.Aliased. It maps broker names such as b1 to containers.
+// Aliases implements systems.ClusterAbilities.Aliases. It maps broker names such as b1 to containers.
 func (a *adopted) Aliases() map[string]string {
 	aliases := map[string]string{}
 	for id := range a.at {
@@ -198,7 +198,7 @@ func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 	return nil
 }
 
-// Reign implements systems.Reigning. It returns the container of the active controller, and the
+// Reign implements systems.ClusterAbilities.Reign. It returns the container of the active controller, and the
 // epoch in which that controller was elected.
 func (q *adoptedQuorum) Reign(ctx context.Context) (leader string, epoch int64, err error) {
 	if q.discoveryErr != nil {

@@ -59,7 +59,7 @@ func listenerSecurity(listener string, config map[string]string) string {
 // errPushesEncrypted is returned by HoldPush if the controller reaches the brokers over TLS.
 var errPushesEncrypted = errors.New("late-push is not possible: the brokers use TLS between them, which hides the controller's pushes")
 
-// Pushed implements systems.Pushing. It lists the brokers to which a push can be delayed: all of
+// Pushed implements systems.ClusterAbilities.Pushed. It lists the brokers to which a push can be delayed: all of
 // them, or none if the links cannot hold a message back or pushes cannot be recognised.
 func (a *adopted) Pushed() []string {
 	if systems.LinkAbilitiesOf(a.Links()).HoldMessage == nil || len(a.controllers) == 0 || a.pushesUseTLS {
@@ -68,7 +68,7 @@ func (a *adopted) Pushed() []string {
 	return a.Adopted.Nodes()
 }
 
-// HoldPush implements systems.Pushing. It delays the next push to the broker to by d. A d of 0
+// HoldPush implements systems.ClusterAbilities.HoldPush. It delays the next push to the broker to by d. A d of 0
 // cancels that.
 func (a *adopted) HoldPush(to string, d time.Duration) error {
 	if a.pushesUseTLS {
@@ -80,6 +80,6 @@ func (a *adopted) HoldPush(to string, d time.Duration) error {
 	return a.pushHolds.holdNextPush(a.Links(), a.controllers, to, d)
 }
 
-// PushHeld implements systems.PushCounting. It reports whether the last HoldPush for a broker
+// PushHeld implements systems.ClusterAbilities.PushHeld. It reports whether the last HoldPush for a broker
 // caught a push.
 func (a *adopted) PushHeld(to string) bool { return a.pushHolds.hasHeldPush(to) }

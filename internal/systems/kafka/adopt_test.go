@@ -69,6 +69,10 @@ func (l listener) answer(q kmsg.Request) kmsg.Response {
 // found has where they are reached, by their names or by an advertised address.
 type containers struct{ found map[string]string }
 
+func (containers) HostAbilities() systems.HostAbilities {
+	return systems.HostAbilities{}
+}
+
 func (containers) Nodes() []string                 { return []string{"k1", "k2"} }
 func (c containers) ClientAddr(node string) string { return c.found[node] }
 

@@ -15,7 +15,7 @@ import (
 // This file finds the active controller of a cluster that the run has started itself. It does not
 // rely on the brokers' answers, which may be stale during a fault.
 
-// Reign implements systems.Reigning. It returns the active controller and its epoch.
+// Reign implements systems.ClusterAbilities.Reign. It returns the active controller and its epoch.
 func (c *Cluster) Reign(ctx context.Context) (leader string, epoch int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout)
 	defer cancel()

@@ -24,7 +24,7 @@ import (
 // A belief is a systems.OwnRole. Its field Leads says whether the node believes that it leads, and
 // its field Known is false if the node's response does not show that.
 
-// Leadership implements systems.Governed for a cluster that the run has started.
+// Leadership implements systems.ClusterAbilities.Leadership for a cluster that the run has started.
 func (c *Cluster) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(c.Reign), Nodes: c.NodesOf(systems.Controller),
@@ -39,7 +39,7 @@ func (c *Cluster) Leadership() systems.Leadership {
 	}
 }
 
-// Leadership implements systems.Governed for the user's containers with ZooKeeper.
+// Leadership implements systems.ClusterAbilities.Leadership for the user's containers with ZooKeeper.
 func (a *adopted) Leadership() systems.Leadership {
 	ids := map[string]protocol.ID{}
 	for id := range a.at {
@@ -53,7 +53,7 @@ func (a *adopted) Leadership() systems.Leadership {
 	}
 }
 
-// Leadership implements systems.Governed for the user's containers with KRaft.
+// Leadership implements systems.ClusterAbilities.Leadership for the user's containers with KRaft.
 func (q *adoptedQuorum) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(q.Reign), Nodes: slices.Sorted(maps.Keys(q.voters)),

@@ -519,12 +519,12 @@ func (t *ownTopic) Remove(ctx context.Context) error {
 	return err
 }
 
-// DataOf implements systems.Tidy.
+// DataOf implements systems.ClusterAbilities.DataOf.
 func (e *existing) DataOf(run string) string {
 	return "the topic " + ownPrefix + run + " with its groups"
 }
 
-// RemoveData implements systems.Tidy. It lists the groups, since asking for one by name makes
+// RemoveData implements systems.ClusterAbilities.RemoveData. It lists the groups, since asking for one by name makes
 // Kafka create its topic for groups.
 func (e *existing) RemoveData(ctx context.Context, run string) (bool, error) {
 	var groups []string

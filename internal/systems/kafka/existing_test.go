@@ -55,7 +55,7 @@ func TestForeignBrokers(t *testing.T) {
 			k.bootstrap = []string{c.ClientAddr("b2")}
 			foreign, err := k.Start(ctx, systems.Connected, "")
 			must(t, err)
-			sendAndPoll(ctx, t, foreign.(systems.Messaging))
+			sendAndPoll(ctx, t, foreign)
 			moveAndAsk(ctx, t, foreign.(*existing))
 			inheritAndRemove(ctx, t, c)
 		})

@@ -8,7 +8,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
@@ -16,13 +15,7 @@ import (
 // well before that. An operator restarts the next node only when no partition is under-replicated
 // any more, since a partition could otherwise lose its last in-sync replica.
 
-var (
-	_ systems.Resyncing = (*Cluster)(nil)
-	_ systems.Resyncing = (*adopted)(nil)
-	_ systems.Resyncing = (*adoptedQuorum)(nil)
-)
-
-// InSync implements systems.Resyncing for a cluster that the run has started. It returns nil once a
+// InSync implements systems.ClusterAbilities.InSync for a cluster that the run has started. It returns nil once a
 // broker is back in the in-sync replica set (ISR) of all its partitions, or once a KRaft controller
 // has the whole metadata log. After the last node of an upgrade, metadata.version must be raised too.
 func (c *Cluster) InSync(ctx context.Context, node string) error {
@@ -44,7 +37,7 @@ func (c *Cluster) InSync(ctx context.Context, node string) error {
 	return b.checkVoterCaughtUp(ctx, int32(c.at[id].number))
 }
 
-// InSync implements systems.Resyncing for the user's containers. If a container has both a broker
+// InSync implements systems.ClusterAbilities.InSync for the user's containers. If a container has both a broker
 // and a controller, both must have caught up.
 func (a *adopted) InSync(ctx context.Context, node string) error {
 	for number, container := range a.containers {

@@ -78,7 +78,7 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 	return value
 }
 
-// Remarks implements systems.Remarking. It reports the topic's effective settings, where each came
+// Remarks implements systems.DataAbilities.Remarks. It reports the topic's effective settings, where each came
 // from, and any clients that were left out.
 func (t *ownTopic) Remarks() []string {
 	describe := func(setting, value string, isInherited bool) string {
@@ -105,7 +105,7 @@ func (t *ownTopic) Remarks() []string {
 	return remarks
 }
 
-// Remarks implements systems.Remarking. Once the run's topic exists, it returns that topic's
+// Remarks implements systems.DataAbilities.Remarks. Once the run's topic exists, it returns that topic's
 // remarks. Before that, it only warns if the topic could not be deleted afterwards.
 func (e *existing) Remarks() []string {
 	switch {

@@ -13,7 +13,7 @@ import (
 // that still believes so after a successor was elected is a deposed leader. The type logs is the
 // topic that the run's clients use, with one log for each partition.
 
-// LogLeadership implements systems.GovernedLogs, for all partitions of the topic.
+// LogLeadership implements systems.DataAbilities.LogLeadership, for all partitions of the topic.
 func (l *logs) LogLeadership() systems.Leadership {
 	return l.leadershipOf(protocol.Partitions(l.topic, l.count))
 }

@@ -47,10 +47,10 @@ func TestWhatKafkaPromisesMessages(t *testing.T) {
 }
 
 // sendAndPoll has a client of each role do something, and everybody who polls get all of it.
-func sendAndPoll(ctx context.Context, t *testing.T, c systems.Messaging) {
-	l, err := c.Logs(ctx, "test", 2)
+func sendAndPoll(ctx context.Context, t *testing.T, c systems.Running) {
+	l, err := c.Abilities().Logs(ctx, "test", 2)
 	must(t, err)
-	leaders, err := l.(systems.Led).Leaders(ctx)
+	leaders, err := l.DataAbilities().LogLeaders(ctx)
 	if _, ours := c.(*Cluster); err != nil || ours && fmt.Sprint(leaders) != "[b1 b2]" {
 		t.Errorf("%v lead, %v", leaders, err)
 	}

@@ -30,5 +30,5 @@ var marks = systems.Marks{
 	Partners:     []systems.Marks{new(zookeeper.System).Marks()},
 }
 
-// Marks implements systems.Marked.
+// Marks implements systems.SystemAbilities.Marks.
 func (*Existing) Marks() systems.Marks { return marks }

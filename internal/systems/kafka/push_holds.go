@@ -25,7 +25,7 @@ type pushHolds struct {
 	byBroker map[string][]linkHold
 }
 
-// linkHold is a hold on one link, as returned by systems.Intercepting.HoldMessage. held returns how
+// linkHold is a hold on one link, as returned by systems.LinkAbilities.HoldMessage. held returns how
 // many messages it has caught.
 type linkHold struct {
 	held   func() int

@@ -53,7 +53,7 @@ func (c *Cluster) HoldPush(to string, d time.Duration) error {
 	return nil
 }
 
-// Warnings implements systems.Warner.
+// Warnings implements systems.ClusterAbilities.ListWarnings.
 func (c *Cluster) Warnings() []string {
 	return append(c.latePushWarnings(), c.ignoredSettingWarnings()...)
 }
@@ -70,7 +70,7 @@ func (c *Cluster) latePushWarnings() []string {
 		late, c.options.PushTimeout, late/2)}
 }
 
-// PushHeld implements systems.PushCounting.
+// PushHeld implements systems.ClusterAbilities.PushHeld.
 func (c *Cluster) PushHeld(to string) bool {
 	if !c.Proxied() {
 		return c.holds.traps.hasHeldPush(to)

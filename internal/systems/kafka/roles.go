@@ -25,7 +25,7 @@ func (o Options) roleSizes() systems.RoleSizes {
 	return systems.RoleSizes{Controllers: o.Controllers, Brokers: o.Brokers}
 }
 
-// NodesOf implements systems.Specialized.
+// NodesOf implements systems.ClusterAbilities.NodesOf.
 func (c *Cluster) NodesOf(role systems.NodeRole) []string {
 	switch role {
 	case systems.Controller:
@@ -46,7 +46,7 @@ func (c *Cluster) StoreLeader(ctx context.Context) (string, error) {
 	return c.store.Leader(ctx)
 }
 
-// NodesOf implements systems.Specialized.
+// NodesOf implements systems.ClusterAbilities.NodesOf.
 func (a *adopted) NodesOf(role systems.NodeRole) []string {
 	switch role {
 	case systems.Controller:

@@ -26,7 +26,7 @@ func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	return q
 }
 
-// CaughtUp implements systems.CatchingUp. It returns nil if no reassignment or upgrade is in
+// CaughtUp implements systems.ClusterAbilities.CaughtUp. It returns nil if no reassignment or upgrade is in
 // progress, and every broker has the latest metadata.
 func (c *Cluster) CaughtUp(ctx context.Context) error {
 	if err := checkNoReassignment(ctx, c.request, Topic); err != nil {
@@ -41,7 +41,7 @@ func (c *Cluster) CaughtUp(ctx context.Context) error {
 	return c.eachBroker(ctx, c.checkBrokerMatchesZooKeeper)
 }
 
-// CaughtUp implements systems.CatchingUp for the user's cluster. With ZooKeeper it checks only the
+// CaughtUp implements systems.ClusterAbilities.CaughtUp for the user's cluster. With ZooKeeper it checks only the
 // reassignments, since the run does not connect to the user's ZooKeeper.
 func (e *existing) CaughtUp(ctx context.Context) error {
 	if err := checkNoReassignment(ctx, e.request, e.topic.topic); err != nil || e.options.Mode != KRaft {

@@ -7,7 +7,7 @@ import (
 
 // This file has regular expressions for lines in Kafka's logs.
 
-// Signs implements systems.Logging. It returns the log lines that show events which a run counts,
+// Signs implements systems.SystemAbilities.Signs. It returns the log lines that show events which a run counts,
 // and which a fault can wait for. The two snapshot events refer to the KRaft metadata log.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
@@ -27,8 +27,8 @@ var phrases = systems.Phrases{
 	Probes:   new(zookeeper.System).Phrases().Probes,
 }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (*System) Phrases() systems.Phrases { return phrases }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (*Existing) Phrases() systems.Phrases { return phrases }

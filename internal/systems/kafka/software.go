@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 )
 
-// Software implements systems.Installing. It tells "stalemate doctor" how to find and download what
+// Software implements systems.SystemAbilities.Software. It tells "stalemate doctor" how to find and download what
 // this system needs: Java, ZooKeeper unless the mode is KRaft, and Kafka itself.
 func (k *System) Software() []systems.Software {
 	needs := []systems.Software{zookeeper.JavaSoftware()}
@@ -46,7 +46,7 @@ func (k *System) Software() []systems.Software {
 	return append(needs, systems.Software{Name: string(k.Mode), Title: string(k.Mode), Group: "kafka", Find: find, Get: get})
 }
 
-// Releases implements systems.Versioned. It names the settings that select a Kafka release, and
+// Releases implements systems.SystemAbilities.Releases. It names the settings that select a Kafka release, and
 // says how to download a version.
 func (k *System) Releases() systems.Releases {
 	return systems.Releases{

@@ -21,11 +21,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
-var (
-	_ systems.Administered = (*Cluster)(nil)
-	_ systems.Administered = (*adopted)(nil)
-)
-
 // topicAdmin implements systems.TopicAdmin, for the faults that delete topics and reassign
 // partitions. This file gets a request to the controller while brokers are cut off or down. The
 // requests themselves are in reassignments.go, and in idle_topics.go for the idle topics, which
@@ -49,7 +44,7 @@ type topicAdmin struct {
 	areIdleTopicsDeleted bool
 }
 
-// TopicAdmin implements systems.Administered for a Kafka that the run has started.
+// TopicAdmin implements systems.ClusterAbilities.TopicAdmin for a Kafka that the run has started.
 func (c *Cluster) TopicAdmin() systems.TopicAdmin {
 	if c.topicAdmin != nil {
 		return c.topicAdmin
@@ -64,7 +59,7 @@ func (c *Cluster) TopicAdmin() systems.TopicAdmin {
 	return c.topicAdmin
 }
 
-// TopicAdmin implements systems.Administered for a Kafka in the user's containers. a.copies() is
+// TopicAdmin implements systems.ClusterAbilities.TopicAdmin for a Kafka in the user's containers. a.copies() is
 // the replication factor of the run's topic.
 func (a *adopted) TopicAdmin() systems.TopicAdmin {
 	t := a.topic

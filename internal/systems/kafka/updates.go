@@ -9,12 +9,6 @@ import "github.com/stalemate-io/stalemate/internal/systems"
 // Cluster is a Kafka that the run has started. adopted is one in the user's containers, and
 // adoptedQuorum is the same with KRaft.
 
-var (
-	_ systems.Updating = (*Cluster)(nil)
-	_ systems.Updating = (*adopted)(nil)
-	_ systems.Updating = (*adoptedQuorum)(nil)
-)
-
 // keyFetch is the API key of a Fetch request.
 const keyFetch = 1
 
@@ -33,15 +27,15 @@ func (m Mode) updatePattern() systems.Pattern {
 	return systems.Pattern{Offset: updateMetadataPattern.Offset, Bytes: []byte{0, keyFetch}}
 }
 
-// Updates implements systems.Updating.
+// Updates implements systems.ClusterAbilities.Updates.
 func (c *Cluster) Updates() systems.Updates { return c.options.Mode.updates() }
 
-// UpdatePattern implements systems.Updating.
+// UpdatePattern implements systems.ClusterAbilities.UpdatePattern.
 func (c *Cluster) UpdatePattern(_, _ string) systems.Pattern { return c.options.Mode.updatePattern() }
 
 const hiddenByTLS = "the brokers and the controller use TLS between them, which hides the updates among other requests"
 
-// Updates implements systems.Updating. With TLS, it also says why updates cannot be recognised.
+// Updates implements systems.ClusterAbilities.Updates. With TLS, it also says why updates cannot be recognised.
 func (a *adopted) Updates() systems.Updates {
 	updates := a.options.Mode.updates()
 	if a.pushesUseTLS || a.votersUseTLS {
@@ -50,10 +44,10 @@ func (a *adopted) Updates() systems.Updates {
 	return updates
 }
 
-// UpdatePattern implements systems.Updating.
+// UpdatePattern implements systems.ClusterAbilities.UpdatePattern.
 func (a *adopted) UpdatePattern(_, _ string) systems.Pattern { return ZooKeeper.updatePattern() }
 
-// UpdatePattern implements systems.Updating. The pattern includes the controller's port, since a
+// UpdatePattern implements systems.ClusterAbilities.UpdatePattern. The pattern includes the controller's port, since a
 // node that is also a broker receives the fetches of partition replicas on another port.
 func (q *adoptedQuorum) UpdatePattern(controller, _ string) systems.Pattern {
 	pattern := KRaft.updatePattern()

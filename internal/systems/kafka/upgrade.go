@@ -104,7 +104,7 @@ func checkNoDowngrade(from, to string) error {
 	return nil
 }
 
-// Upgrade implements systems.Upgrading. Once it has been called for every node, the upgrade is
+// Upgrade implements systems.ClusterAbilities.Upgrade. Once it has been called for every node, the upgrade is
 // finalized in the background. InSync and CaughtUp return an error until that is done.
 func (c *Cluster) Upgrade(ctx context.Context, node string) error {
 	u, n := c.upgrade, c.Members[node]

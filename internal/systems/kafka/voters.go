@@ -80,7 +80,7 @@ func (c *Cluster) awaitFirstVoters(ctx context.Context, started string) error {
 	})
 }
 
-// RemoveMember implements systems.Reconfiguring. The controller goes on following the log, without a vote.
+// RemoveMember implements systems.ClusterAbilities.RemoveMember. The controller goes on following the log, without a vote.
 func (c *Cluster) RemoveMember(ctx context.Context, node string) error {
 	if err := c.checkCanVote(node); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (c *Cluster) RemoveMember(ctx context.Context, node string) error {
 	})
 }
 
-// AddMember implements systems.Reconfiguring. If the controller was killed, it is first restarted
+// AddMember implements systems.ClusterAbilities.AddMember. If the controller was killed, it is first restarted
 // with an empty disk, as a new machine would be.
 func (c *Cluster) AddMember(ctx context.Context, node string) error {
 	if err := c.checkCanVote(node); err != nil {

@@ -1,24 +1,42 @@
 package nats
 
-import "github.com/stalemate-io/stalemate/internal/systems"
-
-// The optional abilities that each type has.
-var (
-	_ systems.Adopting   = (*System)(nil)
-	_ systems.Marked     = (*System)(nil)
-	_ systems.Equipped   = (*System)(nil)
-	_ systems.Installing = (*System)(nil)
-	_ systems.Phrasing   = (*System)(nil)
-	_ systems.Versioned  = (*System)(nil)
-
-	_ systems.Machines    = (*cluster)(nil)
-	_ systems.Terminating = (*cluster)(nil)
-	_ systems.Governed    = (*cluster)(nil)
-	_ systems.Registering = (*cluster)(nil)
-	_ systems.Tidy        = (*cluster)(nil)
-
-	_ systems.Probing   = (*registers)(nil)
-	_ systems.Recorded  = (*registers)(nil)
-	_ systems.Remarking = (*registers)(nil)
-	_ systems.Removable = (*registers)(nil)
+import (
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
+
+// Abilities implements systems.System.
+func (s *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Adoption: s.Adoption,
+		Marks:    s.Marks,
+		Lacks:    s.Lacks,
+		Software: s.Software,
+		Releases: s.Releases,
+		Phrases:  s.Phrases,
+	}
+}
+
+// Abilities implements systems.Cluster.
+func (c *cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:   c.Registers,
+		RegisterLog: c.Log,
+		Leadership:  c.Leadership,
+		Machine:     c.Machine,
+		ClientAddr:  c.ClientAddr,
+		DataOf:      c.DataOf,
+		RemoveData:  c.RemoveData,
+		Terminate:   c.Terminate,
+	}
+}
+
+// DataAbilities implements systems.Keys.
+func (r *registers) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{
+		Accepts:  r.Accepts,
+		Forget:   r.Forget,
+		Remarks:  r.Remarks,
+		Remove:   r.Remove,
+		Forwards: r.Forwards,
+	}
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/internal/roster"
 )
 
-// Adoption implements systems.Adopting.
+// Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
 	return systems.Adoption{CheckFiles: s.checkFiles, Port: 4222, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster}
 }

@@ -89,6 +89,3 @@ func (l knownLinks) Heal(from, to string) error {
 	l.cuts.set(link{from, to}, time.Time{})
 	return l.Links.Heal(from, to)
 }
-
-// Unwrap lets systems.LinkAbilitiesOf find what else the links can do.
-func (l knownLinks) Unwrap() systems.Links { return l.Links }

@@ -274,8 +274,3 @@ func (s *System) credsFile() (string, error) {
 	}
 	return file, nil
 }
-
-// Terminate implements systems.Terminating.
-func (c *cluster) Terminate(ctx context.Context, node string) error {
-	return systems.TerminateOn(ctx, c.Hosts, node)
-}

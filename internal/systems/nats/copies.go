@@ -52,7 +52,7 @@ func (r *registers) createBucket(ctx context.Context, js jetstream.JetStream) er
 	return err
 }
 
-// Remarks implements systems.Remarking.
+// Remarks implements systems.DataAbilities.Remarks.
 func (r *registers) Remarks() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

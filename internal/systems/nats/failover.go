@@ -10,7 +10,7 @@ import (
 // probeTimeout is how long Accepts waits. A request that meets no leader is never answered.
 const probeTimeout = 150 * time.Millisecond
 
-// Accepts implements systems.Probing. Every server passes writes on once it reaches a leader.
+// Accepts implements systems.DataAbilities.Accepts. Every server passes writes on once it reaches a leader.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
 	js, err := r.probeOf(node)
 	if err != nil {

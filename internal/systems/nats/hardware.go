@@ -5,13 +5,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Lacks implements systems.Equipped.
+// Lacks implements systems.SystemAbilities.Lacks.
 func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
 	if h&systems.Clocks != 0 {
 		return places.ErrOwnTime
 	}
 	return places.Lacks(p, h)
 }
-
-// Machine implements systems.Machines.
-func (c *cluster) Machine(node string) systems.Machine { return systems.MachineOf(c.Hosts, node) }

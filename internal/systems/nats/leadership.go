@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Leadership implements systems.Governed. NATS tells clients no terms, but only an election makes a follower lead.
+// Leadership implements systems.ClusterAbilities.Leadership. NATS tells clients no terms, but only an election makes a follower lead.
 func (c *cluster) Leadership() systems.Leadership {
 	if c.keys == nil {
 		return systems.Leadership{}

@@ -11,5 +11,5 @@ var marks = systems.Marks{
 	DataSettings: []string{"--store_dir", "-store_dir", "--sd", "-sd"},
 }
 
-// Marks implements systems.Marked.
+// Marks implements systems.SystemAbilities.Marks.
 func (*System) Marks() systems.Marks { return marks }

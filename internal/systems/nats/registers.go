@@ -164,10 +164,10 @@ func (r *registers) Remove(ctx context.Context) error {
 
 const bucketPrefix = "stalemate-"
 
-// DataOf implements systems.Tidy.
+// DataOf implements systems.ClusterAbilities.DataOf.
 func (c *cluster) DataOf(run string) string { return "the bucket " + bucketPrefix + run }
 
-// RemoveData implements systems.Tidy.
+// RemoveData implements systems.ClusterAbilities.RemoveData.
 func (c *cluster) RemoveData(ctx context.Context, run string) (found bool, err error) {
 	err = systems.OnAny(ctx, c.Nodes(), func(ctx context.Context, node string) error {
 		conn, js, err := c.dial(node)

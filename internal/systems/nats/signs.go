@@ -2,7 +2,7 @@ package nats
 
 import "github.com/stalemate-io/stalemate/internal/systems"
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (*System) Phrases() systems.Phrases {
 	return systems.Phrases{
 		StepDown: []string{"JetStream cluster stream .* has NO quorum"},

@@ -9,10 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Software implements systems.Installing.
+// Software implements systems.SystemAbilities.Software.
 func (*System) Software() []systems.Software { return []systems.Software{release.Program(Software)} }
 
-// Releases implements systems.Versioned.
+// Releases implements systems.SystemAbilities.Releases.
 func (*System) Releases() systems.Releases {
 	return systems.Releases{
 		Program: "nats-server", Image: "nats-image", Tag: "nats:",

@@ -5,38 +5,66 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// The optional abilities that each type has.
-var (
-	_ systems.Equipped  = (*System)(nil)
-	_ systems.Exclusive = (*System)(nil)
-	_ systems.Phrasing  = (*System)(nil)
-	_ nemesis.Faulting  = (*System)(nil)
+// Abilities implements systems.System.
+func (s *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Lacks:            s.Lacks,
+		SharesMachine:    s.SharesMachine,
+		Phrases:          s.Phrases,
+		HasCommandFaults: s.HasCommandFaults,
+		Masker:           s.Masker,
+		WritesSecrets:    s.WritesSecrets,
+	}
+}
 
-	_ systems.Contending   = (*cluster)(nil)
-	_ systems.SignDoubting = (*cluster)(nil)
-	_ systems.Recovering   = (*cluster)(nil)
-	_ systems.StoreNaming  = (*cluster)(nil)
-	_ systems.Dating       = (*cluster)(nil)
-	_ systems.Dependent    = (*cluster)(nil)
-	_ systems.Electing     = (*cluster)(nil)
-	_ systems.Governed     = (*cluster)(nil)
-	_ systems.Machines     = (*cluster)(nil)
-	_ systems.Terminating  = (*cluster)(nil)
-	_ systems.Messaging    = (*cluster)(nil)
-	_ systems.Registering  = (*cluster)(nil)
-	_ systems.Specialized  = (*cluster)(nil)
-	_ systems.Supervised   = (*cluster)(nil)
-	_ systems.Transacting  = (*cluster)(nil)
-	_ systems.Unsharded    = (*cluster)(nil)
-	_ systems.Warner       = (*cluster)(nil)
+// Abilities implements systems.Cluster.
+func (c *cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:     c.Registers,
+		RegisterLog:   c.Log,
+		Lists:         c.Lists,
+		Logs:          c.Logs,
+		Leadership:    c.Leadership,
+		RoleSigns:     c.RoleSigns,
+		DoubtfulSigns: c.DoubtfulSigns,
+		LongestReign:  c.LongestReign,
+		NoteFaults:    c.NoteFaults,
+		Elects:        c.Elects,
+		NodesOf:       c.NodesOf,
+		StoreLeader:   c.StoreLeader,
+		BrokerLeads:   c.BrokerLeads,
+		Dependencies:  c.Dependencies,
+		StoreName:     c.StoreName,
+		IsReady:       c.IsReady,
+		Delete:        c.Delete,
+		Comeback:      c.Comeback,
+		Machine:       c.Machine,
+		ClientAddr:    c.ClientAddr,
+		ListWarnings:  c.Warnings,
+		Terminate:     c.Terminate,
+	}
+}
 
-	_ systems.Dating       = (*registers)(nil)
-	_ systems.GovernedKeys = (*registers)(nil)
-	_ systems.Probing      = (*registers)(nil)
-	_ systems.Removable    = (*registers)(nil)
-	_ systems.Routed       = (*registers)(nil)
-	_ systems.Sharded      = (*registers)(nil)
+// DataAbilities implements systems.Keys.
+func (r *registers) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{
+		OpenAt:          r.OpenAt,
+		Accepts:         r.Accepts,
+		KeyLeadership:   r.KeyLeadership,
+		KeyLeaders:      r.LeadersOf,
+		LongestReign:    r.LongestReign,
+		Remarks:         r.Remarks,
+		Remove:          r.Remove,
+		DoubtfulAnswers: r.DoubtfulAnswers,
+	}
+}
 
-	_ systems.GovernedLogs = (*logs)(nil)
-	_ systems.Led          = (*logs)(nil)
-)
+// DataAbilities adds the leaders of logs to the abilities of registers.
+func (l *logs) DataAbilities() systems.DataAbilities {
+	can := l.registers.DataAbilities()
+	can.LogLeadership = l.LogLeadership
+	can.LogLeaders = l.Leaders
+	return can
+}
+
+var _ nemesis.Faulting = (*System)(nil)

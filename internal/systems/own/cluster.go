@@ -201,7 +201,7 @@ func (c *cluster) Start(ctx context.Context, node string) error {
 	return c.awaitReady(ctx, node)
 }
 
-// Warnings implements systems.Warner.
+// Warnings implements systems.ClusterAbilities.ListWarnings.
 func (c *cluster) Warnings() (all []string) {
 	if c.hangs.Load() > 0 {
 		all = append(all, c.leaderHangs()+". Leader changes may have been noticed late, or not at all")

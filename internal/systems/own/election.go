@@ -47,7 +47,7 @@ func (f *file) logDelays() rolelines.Delays {
 	return processDelays
 }
 
-// RoleSigns implements systems.Contending.
+// RoleSigns implements systems.ClusterAbilities.RoleSigns.
 func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign {
 	in := c.contenders[node]
 	asked := time.Now()

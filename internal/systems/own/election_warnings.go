@@ -52,7 +52,7 @@ func (c *cluster) workWarnings() []string {
 	return nil
 }
 
-// DoubtfulSigns implements systems.SignDoubting.
+// DoubtfulSigns implements systems.ClusterAbilities.DoubtfulSigns.
 func (c *cluster) DoubtfulSigns() string {
 	return c.mask().Hide(c.contenders.sharedApplication().Doubt(c.flushRemedy()))
 }

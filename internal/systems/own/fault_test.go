@@ -15,6 +15,8 @@ import (
 // ledByB is a cluster that can only be asked who leads.
 type ledByB struct{ systems.Cluster }
 
+func (ledByB) Abilities() systems.ClusterAbilities { return systems.ClusterAbilities{} }
+
 func (ledByB) Leader(context.Context) (string, error) { return "b", nil }
 
 func TestAFaultCanBeAimedAtTheLeader(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Lacks implements systems.Equipped.
+// Lacks implements systems.SystemAbilities.Lacks.
 func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
 	if s.foreign || s.usesContainersOrPods() {
 		return errors.New("it needs nodes that stalemate starts as processes, each with a command in the file")

@@ -25,7 +25,7 @@ func (s *System) AdoptionIn(dir string) systems.Adoption {
 		if !ok {
 			return nil, errors.New("the hosts are no systems.Site")
 		}
-		can := systems.HostAbilitiesOf(site)
+		can := site.HostAbilities()
 		c := &cluster{file: &s.file, Group: new(places.Group), adopted: site, created: can.Created, contenders: contenders}
 		return c.begin(ctx, dir, func() (err error) {
 			if can.Proxy != nil {
@@ -63,16 +63,24 @@ func (s *System) findHostsAndConnect(ctx context.Context, dir string) (systems.R
 	return adoption.Connect(ctx, containers)
 }
 
-// Delete implements systems.Supervised for such a cluster, as Comeback does.
+// hostAbilities returns those of the user's containers or pods. Nodes in other places have none.
+func (c *cluster) hostAbilities() systems.HostAbilities {
+	if c.adopted == nil {
+		return systems.HostAbilities{}
+	}
+	return c.adopted.HostAbilities()
+}
+
+// Delete deletes the pod of a node. It is unsupported for a node that is no pod.
 func (c *cluster) Delete(ctx context.Context, node string) error {
-	if del := systems.HostAbilitiesOf(c.adopted).Delete; del != nil {
+	if del := c.hostAbilities().Delete; del != nil {
 		return del(ctx, node)
 	}
 	return errors.ErrUnsupported
 }
 
 func (c *cluster) Comeback(node string) systems.Comeback {
-	if comeback := systems.HostAbilitiesOf(c.adopted).Comeback; comeback != nil {
+	if comeback := c.hostAbilities().Comeback; comeback != nil {
 		return comeback(node)
 	}
 	return systems.Comeback{}

@@ -135,7 +135,7 @@ func (r *registers) askForKeys(ctx context.Context, keys []string) []systems.Lea
 	})
 }
 
-// KeyLeadership implements systems.GovernedKeys.
+// KeyLeadership implements systems.DataAbilities.KeyLeadership.
 func (r *registers) KeyLeadership(keys []string) (l systems.Leadership) {
 	if r.keyLeader != "" {
 		l.LongestReign = r.LongestReign
@@ -150,7 +150,7 @@ func (r *registers) KeyLeadership(keys []string) (l systems.Leadership) {
 	return l
 }
 
-// LeadersOf implements systems.Sharded.
+// LeadersOf implements systems.DataAbilities.KeyLeaders.
 func (r *registers) LeadersOf(ctx context.Context, keys []string) (nodes []string, err error) {
 	if !r.isSharded() {
 		return nil, errors.ErrUnsupported
@@ -161,10 +161,10 @@ func (r *registers) LeadersOf(ctx context.Context, keys []string) (nodes []strin
 	return nodes, nil
 }
 
-// LogLeadership implements systems.GovernedLogs.
+// LogLeadership implements systems.DataAbilities.LogLeadership.
 func (l *logs) LogLeadership() systems.Leadership { return l.KeyLeadership(l.logNames()) }
 
-// Leaders implements systems.Led.
+// Leaders implements systems.DataAbilities.LogLeaders.
 func (l *logs) Leaders(ctx context.Context) ([]string, error) { return l.LeadersOf(ctx, l.logNames()) }
 
 func (l *logs) logNames() []string {

@@ -16,7 +16,7 @@ func (c *cluster) Elects() bool {
 	return c.isSharded() || (!c.leaderless() && !slices.Contains(c.Nodes(), c.leader))
 }
 
-// Leadership implements systems.Governed. What nodes say about themselves replaces what their writes show.
+// Leadership implements systems.ClusterAbilities.Leadership. What nodes say about themselves replaces what their writes show.
 func (c *cluster) Leadership() (l systems.Leadership) {
 	if c.asksClusterRoles() {
 		l.Nodes = c.roleCandidates()

@@ -20,14 +20,14 @@ func TestALeaderCommandThatHangsGetsAWarning(t *testing.T) {
 	defer r.Close()
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := r.Leader(ended); err == nil || len(r.(systems.Warner).Warnings()) > 0 {
+	if _, err := r.Leader(ended); err == nil || len(r.Abilities().ListWarnings()) > 0 {
 		t.Errorf("the end of a run: got %v and a warning", err)
 	}
 	limited, cancel := context.WithTimeout(t.Context(), hangThreshold+time.Second)
 	defer cancel()
 	_, err = r.Leader(limited)
 	const want = "redis.yaml:5: the command leader hung"
-	if warnings := r.(systems.Warner).Warnings(); err == nil || !strings.Contains(err.Error(), want) || len(warnings) != 1 || !strings.Contains(warnings[0], want) {
+	if warnings := r.Abilities().ListWarnings(); err == nil || !strings.Contains(err.Error(), want) || len(warnings) != 1 || !strings.Contains(warnings[0], want) {
 		t.Errorf("got %v and %q", err, warnings)
 	}
 }

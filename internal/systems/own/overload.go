@@ -128,7 +128,7 @@ func (p *clientProgramStats) waysToReduceLoad(finalPath string) (all []string) {
 	return append(all, "a lower --rate")
 }
 
-// Remarks implements systems.Remarking. It says if the machine seems overloaded, and what helps.
+// Remarks implements systems.DataAbilities.Remarks. It says if the machine seems overloaded, and what helps.
 func (r *registers) Remarks() []string {
 	p := &r.programs
 	p.mu.Lock()
@@ -139,5 +139,3 @@ func (r *registers) Remarks() []string {
 	remedies := systems.Either(p.waysToReduceLoad(r.reads[0].Name))
 	return []string{fmt.Sprintf("the machine seems overloaded, since %d client programs were slow to start or end; use %s", p.slowCount(), remedies)}
 }
-
-var _ systems.Remarking = (*registers)(nil)

@@ -143,7 +143,7 @@ func start(t *testing.T, node, client string) (systems.Running, systems.Register
 		return nil, nil, err
 	}
 	t.Cleanup(func() { must(t, r.Close()) })
-	regs := r.(systems.Registering).Registers("x", "register")
+	regs := r.Abilities().Registers("x", "register")
 	t.Cleanup(func() { must(t, regs.Close()) })
 	return r, regs, regs.Create(t.Context(), regs.Nodes()[0], "k", histories.Int(7)).Err
 }

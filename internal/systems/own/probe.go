@@ -16,7 +16,7 @@ const (
 	maxProbesInFlight = 8
 )
 
-// OpenAt implements systems.Routed. The first operation starts the client's program; what the node
+// OpenAt implements systems.DataAbilities.OpenAt. The first operation starts the client's program; what the node
 // answers does not matter.
 func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Client, error) {
 	r.programs.noteSeat(clientPurpose{node: node, path: path, spare: true})
@@ -39,7 +39,7 @@ func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Clie
 	return c, nil
 }
 
-// Accepts implements systems.Probing with a write that is not recorded.
+// Accepts implements systems.DataAbilities.Accepts with a write that is not recorded.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
 	idle, err := r.probes.Get(node, func() (chan *client, error) { return r.newProbes(node) })
 	if err != nil {

@@ -28,5 +28,5 @@ func (f *file) readPattern(n *yaml.Node, to *string, check func(string) error) e
 	return nil
 }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (s *System) Phrases() systems.Phrases { return s.patterns.Phrases() }

@@ -144,10 +144,10 @@ func (f *file) brokerLeads() bool {
 		(f.serves == nil || slices.Contains(f.serves, string(systems.Broker)))
 }
 
-// BrokerLeads implements systems.Unsharded.
+// BrokerLeads implements systems.ClusterAbilities.BrokerLeads.
 func (c *cluster) BrokerLeads() bool { return c.brokerLeads() }
 
-// Dependencies implements systems.Dependent.
+// Dependencies implements systems.ClusterAbilities.Dependencies.
 func (c *cluster) Dependencies() []string { return c.dependencyNodes() }
 
 func (f *file) dependencyNodes() []string {

@@ -56,7 +56,7 @@ func (c *cluster) connectStore(ctx context.Context) (err error) {
 }
 
 func (c *cluster) storeAdoption() systems.Adoption {
-	return systems.SystemAbilitiesOf(c.store.system).Adoption()
+	return c.store.system.Abilities().Adoption()
 }
 
 func (c *cluster) awaitStoreServer(ctx context.Context, node string) error {
@@ -93,7 +93,7 @@ func (storeHosts) ReadFile(context.Context, string, string) ([]byte, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// StoreLeader implements systems.Specialized.
+// StoreLeader implements systems.ClusterAbilities.StoreLeader.
 func (c *cluster) StoreLeader(ctx context.Context) (string, error) {
 	if c.storeCluster == nil {
 		return "", errors.New("the store's leader is not known")
@@ -101,5 +101,5 @@ func (c *cluster) StoreLeader(ctx context.Context) (string, error) {
 	return c.storeCluster.Leader(ctx)
 }
 
-// StoreName implements systems.StoreNaming.
+// StoreName implements systems.ClusterAbilities.StoreName.
 func (f *file) StoreName() string { return f.store.name() }

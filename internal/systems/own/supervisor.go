@@ -169,7 +169,7 @@ func (c *cluster) processesDied() (err error) {
 	return err
 }
 
-// IsReady implements systems.Recovering.
+// IsReady implements systems.ClusterAbilities.IsReady.
 func (c *cluster) IsReady(ctx context.Context, node string) bool {
 	if in := c.contenders[node]; in != nil && in.hasExited.Load() {
 		return false

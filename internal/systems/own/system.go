@@ -243,7 +243,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 	return shape
 }
 
-// SharesMachine implements systems.Exclusive. Nodes that take neither their address nor their folder
+// SharesMachine implements systems.SystemAbilities.SharesMachine. Nodes that take neither their address nor their folder
 // from a run may have fixed ones.
 func (s *System) SharesMachine() bool {
 	fixed := func(n node) bool { return !uses(n.command, "dir") }

@@ -121,15 +121,15 @@ func (t *takeoverTimes) earliestOf(node string) time.Time {
 	return t.earliest[node]
 }
 
-// NoteFaults implements systems.Dating.
+// NoteFaults implements systems.ClusterAbilities.NoteFaults.
 func (c *cluster) NoteFaults(inForce bool) { c.faultPeriods.recordChange(inForce, time.Now()) }
 
-// LongestReign implements systems.Dating for the leader of the cluster.
+// LongestReign implements systems.ClusterAbilities.LongestReign for the leader of the cluster.
 func (c *cluster) LongestReign(_ histories.Value, node string) time.Duration {
 	return time.Since(c.leadership.takeovers.earliestOf(node))
 }
 
-// LongestReign implements systems.Dating for the leader of a register or a log.
+// LongestReign implements systems.DataAbilities.LongestReign for the leader of a register or a log.
 func (r *registers) LongestReign(key histories.Value, node string) time.Duration {
 	name, _ := key.AsString()
 	if log, isLog := key.AsInt(); isLog {

@@ -5,37 +5,67 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// The optional abilities that each type has.
-var (
-	_ systems.Adopting   = (*System)(nil)
-	_ systems.Marked     = (*System)(nil)
-	_ systems.Equipped   = (*System)(nil)
-	_ systems.Installing = (*System)(nil)
-	_ systems.Phrasing   = (*System)(nil)
-	_ systems.Logging    = (*System)(nil)
-	_ systems.Sweeping   = (*System)(nil)
-	_ nemesis.Faulting   = (*System)(nil)
+// Abilities implements systems.System.
+func (s *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Adoption: s.Adoption,
+		Marks:    s.Marks,
+		Lacks:    s.Lacks,
+		Software: s.Software,
+		Sweep:    s.Sweep,
+		Signs:    s.Signs,
+		Phrases:  s.Phrases,
+	}
+}
 
-	_ systems.Claiming    = (*Cluster)(nil)
-	_ systems.Electing    = (*Cluster)(nil)
-	_ systems.Machines    = (*Cluster)(nil)
-	_ systems.Registering = (*Cluster)(nil)
-	_ systems.Tidy        = (*Cluster)(nil)
-	_ systems.Transacting = (*Cluster)(nil)
+// Abilities returns those of servers that the run has started.
+func (c *Cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:   c.Registers,
+		RegisterLog: c.Log,
+		Lists:       c.Lists,
+		Claim:       c.Claim,
+		Elects:      c.Elects,
+		Machine:     c.Machine,
+		ClientAddr:  c.ClientAddr,
+		DataOf:      c.DataOf,
+		RemoveData:  c.RemoveData,
+		Terminate:   c.Terminate,
+	}
+}
 
-	_ systems.Claiming = (*adoptedServers)(nil)
-	_ systems.Electing = (*adoptedServers)(nil)
+// Abilities returns those of the user's servers, at addresses that the user gave.
+func (f *foreign) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:   f.Registers,
+		RegisterLog: f.Log,
+		Lists:       f.Lists,
+		Claim:       f.Claim,
+		Elects:      f.Elects,
+		ClientAddr:  f.ClientAddr,
+		DataOf:      f.DataOf,
+		RemoveData:  f.RemoveData,
+	}
+}
 
-	_ systems.Claiming    = (*foreign)(nil)
-	_ systems.Electing    = (*foreign)(nil)
-	_ systems.Registering = (*foreign)(nil)
-	_ systems.Tidy        = (*foreign)(nil)
-	_ systems.Transacting = (*foreign)(nil)
+// Abilities returns those of the user's servers in containers or pods.
+func (a *adoptedServers) Abilities() systems.ClusterAbilities {
+	can := a.foreign.Abilities()
+	can.Claim = a.Claim
+	can.Elects = a.Elects
+	return can
+}
 
-	_ systems.Removable = (*keys)(nil)
+// DataAbilities implements systems.Keys.
+func (k *keys) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{Remove: k.Remove}
+}
 
-	_ systems.Removable = (*lists)(nil)
+// DataAbilities adds Forget to the abilities of all keys.
+func (r *registers) DataAbilities() systems.DataAbilities {
+	can := r.keys.DataAbilities()
+	can.Forget = r.Forget
+	return can
+}
 
-	_ systems.Recorded  = (*registers)(nil)
-	_ systems.Removable = (*registers)(nil)
-)
+var _ nemesis.Faulting = (*System)(nil)

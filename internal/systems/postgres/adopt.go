@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/internal/roster"
 )
 
-// Adoption implements systems.Adopting.
+// Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
 	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 5432, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster, NeedsFailoverManager: true}
 }
@@ -77,11 +77,11 @@ func onlyPrimary(views []serverView) (serverView, error) {
 	return serverView{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services, --containers or --pods", primaries[0].node, primaries[1].node)
 }
 
-// Elects implements systems.Electing. The servers cannot tell whether something would promote a
+// Elects implements systems.ClusterAbilities.Elects. The servers cannot tell whether something would promote a
 // standby, so a fault waits for that.
 func (a *adoptedServers) Elects() bool { return true }
 
-// Claim implements systems.Claiming. It also informs the clients of a promotion, which they would not
+// Claim implements systems.ClusterAbilities.Claim. It also informs the clients of a promotion, which they would not
 // notice as long as the old primary serves.
 func (a *adoptedServers) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	c := a.askers[node]

@@ -24,7 +24,7 @@ func TestClientsFindThePrimaryAfterAFailover(t *testing.T) {
 	listServers(t, theirs, s)
 	running, err := s.Start(ctx, systems.Connected, "")
 	must(err)
-	keys := running.(systems.Registering).Registers("test", "")
+	keys := running.Abilities().Registers("test", "")
 	must(keys.Create(ctx, s.Addresses[0], "k", histories.Int(0)).Err)
 	clients := map[string]systems.Client{}
 	for _, path := range []string{"", PathPrimary, PathStandby, PathAny} {

@@ -19,5 +19,5 @@ var marks = systems.Marks{
 	}},
 }
 
-// Marks implements systems.Marked.
+// Marks implements systems.SystemAbilities.Marks.
 func (*System) Marks() systems.Marks { return marks }

@@ -59,13 +59,13 @@ func (k *keys) errIfPublished(ctx context.Context, conn *pgconn.PgConn) error {
 	}
 }
 
-// DataOf implements systems.Tidy.
+// DataOf implements systems.ClusterAbilities.DataOf.
 func (d *directory) DataOf(run string) string {
 	config := d.servers[0].config
 	return "the schema " + schemaPrefix + run + " of the database " + cmp.Or(config.Database, config.User)
 }
 
-// RemoveData implements systems.Tidy.
+// RemoveData implements systems.ClusterAbilities.RemoveData.
 func (d *directory) RemoveData(ctx context.Context, run string) (bool, error) {
 	primary, err := d.Leader(ctx)
 	if err != nil {

@@ -58,7 +58,7 @@ func TestForeignTablesAreNeverPublished(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := running.(systems.Transacting).Lists("test").Open(t.Context(), s.Addresses[1], ""); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := running.Abilities().Lists("test").Open(t.Context(), s.Addresses[1], ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("lists: %v, want %s", err, want)
 		}
 		if n, err := theirs.ask(t.Context(), "p1", "select count(*) from pg_namespace where nspname like 'stalemate%'"); n != 0 || err != nil {

@@ -2,7 +2,7 @@ package postgres
 
 import "github.com/stalemate-io/stalemate/internal/systems"
 
-// Signs implements systems.Logging. Checkpoints are the snapshots.
+// Signs implements systems.SystemAbilities.Signs. Checkpoints are the snapshots.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
 		systems.Snapshot: "point complete: wrote",
@@ -10,7 +10,7 @@ func (*System) Signs() systems.Signs {
 	}
 }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (*System) Phrases() systems.Phrases {
 	return systems.Phrases{
 		StepDown: []string{`received \w+ shutdown request`, "entering standby mode"},

@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Software implements systems.Installing.
+// Software implements systems.SystemAbilities.Software.
 func (*System) Software() []systems.Software {
 	return []systems.Software{release.Packaged(Server, func(ctx context.Context) (systems.Installed, error) {
 		in, err := Find(ctx, "")
@@ -15,7 +15,7 @@ func (*System) Software() []systems.Software {
 	})}
 }
 
-// Sweep implements systems.Sweeping.
+// Sweep implements systems.SystemAbilities.Sweep.
 func (*System) Sweep() (removed []string) {
 	for _, folder := range RemoveLeftovers() {
 		removed = append(removed, "the databases in "+folder)

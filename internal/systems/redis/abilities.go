@@ -1,35 +1,69 @@
 package redis
 
-import "github.com/stalemate-io/stalemate/internal/systems"
-
-// The optional abilities that each type has.
-var (
-	_ systems.Adopting   = (*System)(nil)
-	_ systems.Marked     = (*System)(nil)
-	_ systems.Equipped   = (*System)(nil)
-	_ systems.Installing = (*System)(nil)
-	_ systems.Phrasing   = (*System)(nil)
-	_ systems.Logging    = (*System)(nil)
-
-	_ systems.Registering = (*adoptedServers)(nil)
-	_ systems.Governed    = (*adoptedServers)(nil)
-	_ systems.Tidy        = (*adoptedServers)(nil)
-	_ systems.Warner      = (*adoptedServers)(nil)
-
-	_ systems.Dependent   = (*cluster)(nil)
-	_ systems.Governed    = (*cluster)(nil)
-	_ systems.Restricted  = (*cluster)(nil)
-	_ systems.Machines    = (*cluster)(nil)
-	_ systems.Registering = (*cluster)(nil)
-	_ systems.Reigning    = (*cluster)(nil)
-	_ systems.Tidy        = (*cluster)(nil)
-
-	_ systems.Registering = (*foreign)(nil)
-	_ systems.Governed    = (*foreign)(nil)
-	_ systems.Tidy        = (*foreign)(nil)
-
-	_ systems.Probing   = (*registers)(nil)
-	_ systems.Recorded  = (*registers)(nil)
-	_ systems.Removable = (*registers)(nil)
-	_ systems.Routed    = (*registers)(nil)
+import (
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
+
+// Abilities implements systems.System.
+func (s *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Adoption: s.Adoption,
+		Marks:    s.Marks,
+		Lacks:    s.Lacks,
+		Software: s.Software,
+		Signs:    s.Signs,
+		Phrases:  s.Phrases,
+	}
+}
+
+// Abilities returns those of servers that the run has started.
+func (c *cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:    c.Registers,
+		RegisterLog:  c.Log,
+		Leadership:   c.Leadership,
+		LeaderOnly:   c.LeaderOnly,
+		Reign:        c.Reign,
+		Dependencies: c.Dependencies,
+		Machine:      c.Machine,
+		ClientAddr:   c.ClientAddr,
+		DataOf:       c.DataOf,
+		RemoveData:   c.RemoveData,
+		Terminate:    c.Terminate,
+	}
+}
+
+// Abilities returns those of the user's servers, at addresses that the user gave.
+func (f *foreign) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:   f.Registers,
+		RegisterLog: f.Log,
+		Leadership:  f.Leadership,
+		ClientAddr:  f.ClientAddr,
+		DataOf:      f.DataOf,
+		RemoveData:  f.RemoveData,
+	}
+}
+
+// Abilities returns those of the user's servers in containers or pods.
+func (a *adoptedServers) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Registers:    a.Registers,
+		RegisterLog:  a.Log,
+		Leadership:   a.Leadership,
+		ClientAddr:   a.ClientAddr,
+		ListWarnings: a.Warnings,
+		DataOf:       a.DataOf,
+		RemoveData:   a.RemoveData,
+	}
+}
+
+// DataAbilities implements systems.Keys.
+func (r *registers) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{
+		OpenAt:  r.OpenAt,
+		Accepts: r.Accepts,
+		Forget:  r.Forget,
+		Remove:  r.Remove,
+	}
+}

@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/internal/secured"
 )
 
-// Adoption implements systems.Adopting.
+// Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
 	return systems.Adoption{
 		CheckFiles: s.access.CheckFiles, Port: 6379, Serves: s.checkServes, Connect: s.adoptCluster, OtherPorts: []int{sentinelPort}, Roster: s.fetchRoster,
@@ -104,5 +104,5 @@ func (s *System) adoptCluster(ctx context.Context, hosts systems.Adopted) (syste
 // Versions returns the version that the master reports.
 func (a *adoptedServers) Versions() map[string]string { return a.versions }
 
-// Warnings implements systems.Warner.
+// Warnings implements systems.ClusterAbilities.ListWarnings.
 func (a *adoptedServers) Warnings() []string { return slices.Clone(a.warnings) }

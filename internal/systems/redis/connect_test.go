@@ -89,7 +89,7 @@ sentinel down-after-milliseconds any 1000
 	if err != nil {
 		t.Fatal(err)
 	}
-	keys := running.(systems.Registering).Registers("test", "")
+	keys := running.Abilities().Registers("test", "")
 	defer keys.Close()
 	if o := keys.Create(ctx, keys.Nodes()[0], "k", histories.Int(0)); o.Err != nil {
 		t.Fatal(o.Err)

@@ -6,7 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// OpenAt implements systems.Routed. Only clients of the master stay: the other paths are defined by
+// OpenAt implements systems.DataAbilities.OpenAt. Only clients of the master stay: the other paths are defined by
 // where they lead.
 func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Client, error) {
 	if path == pathReplica || path == pathAny {
@@ -15,7 +15,7 @@ func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Clie
 	return &client{registers: r, node: node, path: path, stays: true}, nil
 }
 
-// Accepts implements systems.Probing. A replica is a master from its promotion on, which is before
+// Accepts implements systems.DataAbilities.Accepts. A replica is a master from its promotion on, which is before
 // the Sentinels name it.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, lookEvery)

@@ -5,5 +5,5 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Lacks implements systems.Equipped.
+// Lacks implements systems.SystemAbilities.Lacks.
 func (s *System) Lacks(p systems.Place, h systems.Hardware) error { return places.Lacks(p, h) }

@@ -8,12 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Leadership implements systems.Governed where no Sentinels are asked: each promotion begins a term.
+// Leadership implements systems.ClusterAbilities.Leadership where no Sentinels are asked: each promotion begins a term.
 func (d *directory) Leadership() systems.Leadership {
 	return systems.Leadership{Nodes: d.names, Roles: d.askRole}
 }
 
-// Leadership implements systems.Governed. The Sentinels number the terms.
+// Leadership implements systems.ClusterAbilities.Leadership. The Sentinels number the terms.
 func (c *cluster) Leadership() systems.Leadership {
 	l := c.directory.Leadership()
 	l.Leaders = roles.FromReign(c.Reign)
@@ -34,7 +34,7 @@ func (d *directory) startedAsMaster(ctx context.Context, node string) bool {
 	return fields["total_net_repl_input_bytes"] == "0" && fields["cmdstat_replicaof"] == "" && fields["cmdstat_slaveof"] == ""
 }
 
-// LeaderOnly implements systems.Restricted. A replica answers reads too, but not on the path master: its
+// LeaderOnly implements systems.ClusterAbilities.LeaderOnly. A replica answers reads too, but not on the path master: its
 // clients check the role on each new connection, and a Sentinel closes all connections in the transaction
 // that demotes a master. Somebody else's servers may be demoted in other ways.
 func (*cluster) LeaderOnly() histories.LeaderOnly {

@@ -12,5 +12,5 @@ var marks = systems.Marks{
 	DialledBy:    "Sentinels",
 }
 
-// Marks implements systems.Marked.
+// Marks implements systems.SystemAbilities.Marks.
 func (*System) Marks() systems.Marks { return marks }

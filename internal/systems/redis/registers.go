@@ -121,10 +121,10 @@ func (r *registers) Remove(ctx context.Context) error {
 
 func prefixOf(run string) string { return "stalemate-" + run + ":" }
 
-// DataOf implements systems.Tidy.
+// DataOf implements systems.ClusterAbilities.DataOf.
 func (d *directory) DataOf(run string) string { return "the keys with the prefix " + prefixOf(run) }
 
-// RemoveData implements systems.Tidy.
+// RemoveData implements systems.ClusterAbilities.RemoveData.
 func (d *directory) RemoveData(ctx context.Context, run string) (found bool, err error) {
 	master, err := d.Leader(ctx)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 )
 
-// Reign implements systems.Reigning. The epoch is the Sentinels' configuration epoch.
+// Reign implements systems.ClusterAbilities.Reign. The epoch is the Sentinels' configuration epoch.
 func (c *cluster) Reign(ctx context.Context) (leader string, epoch int64, err error) {
 	var views []map[string]string
 	for _, s := range c.sentinels {

@@ -2,7 +2,7 @@ package redis
 
 import "github.com/stalemate-io/stalemate/internal/systems"
 
-// Signs implements systems.Logging.
+// Signs implements systems.SystemAbilities.Signs.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
 		systems.Snapshot:         "Background (AOF rewrite|saving) terminated with success",
@@ -11,7 +11,7 @@ func (*System) Signs() systems.Signs {
 	}
 }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (*System) Phrases() systems.Phrases {
 	return systems.Phrases{
 		StepDown: []string{"REPLICAOF .* enabled", "SLAVEOF .* enabled"},

@@ -5,5 +5,5 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Software implements systems.Installing.
+// Software implements systems.SystemAbilities.Software.
 func (*System) Software() []systems.Software { return []systems.Software{release.Program(Software)} }

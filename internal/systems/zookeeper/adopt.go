@@ -13,7 +13,7 @@ import (
 // This file connects a run to a ZooKeeper ensemble in the user's own containers or pods, which the
 // project calls adopting the ensemble.
 
-// Adoption implements systems.Adopting.
+// Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
 	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 2181, Serves: s.checkServesClients, Connect: s.adopt, Roster: s.listMembers, FixedRoster: true}
 }
@@ -76,7 +76,7 @@ func (a *adopted) queryRoles(ctx context.Context) Roles { return askAll(ctx, a.N
 
 func (a *adopted) Leader(ctx context.Context) (string, error) { return leader(ctx, a.queryRoles) }
 
-// Claim implements systems.Claiming. It reports whether a server believes that it leads, and in
+// Claim implements systems.ClusterAbilities.Claim. It reports whether a server believes that it leads, and in
 // which epoch.
 func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	return claimFromStatus(a.queryStatus(ctx, node))

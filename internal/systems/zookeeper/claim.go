@@ -8,12 +8,12 @@ import (
 // This file queries a server for whether it believes that it leads, and in which epoch. A run polls
 // that to see how long a deposed leader keeps its role after a successor was elected.
 
-// Claim implements systems.Claiming for servers that the run has started.
+// Claim implements systems.ClusterAbilities.Claim for servers that the run has started.
 func (e *Ensemble) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	return claimFromStatus(Ask(ctx, e.ClientAddr(node)))
 }
 
-// Claim implements systems.Claiming for servers that the user runs. node is an address.
+// Claim implements systems.ClusterAbilities.Claim for servers that the user runs. node is an address.
 func (r *Remote) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	return claimFromStatus(ask(ctx, r.access, node))
 }

@@ -14,6 +14,6 @@ var deposedLeader = systems.Failover{
 	Fault: "isolate-leader",
 }
 
-// WriteBlocksReads implements systems.Blocking. Before ZooKeeper 3.6, a leader answers no read
+// WriteBlocksReads implements systems.ClusterAbilities.WriteBlocksReads. Before ZooKeeper 3.6, a leader answers no read
 // while a write waits for its commit. A write to a deposed leader would then hide its stale reads.
 func (r *running) WriteBlocksReads() bool { return fourletter.WriteBlocksReads(r.Version()) }

@@ -5,11 +5,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Lacks implements systems.Equipped. It returns an error if nodes in the place p, such as local
+// Lacks implements systems.SystemAbilities.Lacks. It returns an error if nodes in the place p, such as local
 // processes or containers, cannot be started with the simulated disks or clocks in h, which disk
 // and clock faults need.
 func (s *System) Lacks(p systems.Place, h systems.Hardware) error { return places.Lacks(p, h) }
-
-// Machine implements systems.Machines. It returns the handle through which faults break a node's
-// disk and clock, or nil if the node has none.
-func (r *running) Machine(node string) systems.Machine { return systems.MachineOf(r.ensemble, node) }

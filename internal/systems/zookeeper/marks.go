@@ -13,5 +13,5 @@ var marks = systems.Marks{
 	DataSettings: []string{"ZOO_DATA_DIR", "ZOO_DATA_LOG_DIR"},
 }
 
-// Marks implements systems.Marked.
+// Marks implements systems.SystemAbilities.Marks.
 func (*System) Marks() systems.Marks { return marks }

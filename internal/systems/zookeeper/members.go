@@ -42,7 +42,7 @@ func (e *Ensemble) serverID(node string) string {
 	return strconv.Itoa(slices.Index(e.Nodes(), node) + 1)
 }
 
-// RemoveMember implements systems.Reconfiguring. The server goes on serving, without a vote.
+// RemoveMember implements systems.ClusterAbilities.RemoveMember. The server goes on serving, without a vote.
 func (r *running) RemoveMember(ctx context.Context, node string) error {
 	if r.ours == nil {
 		return errors.ErrUnsupported
@@ -50,7 +50,7 @@ func (r *running) RemoveMember(ctx context.Context, node string) error {
 	return r.ours.reconfigure(ctx, node, nil, []string{r.ours.serverID(node)})
 }
 
-// AddMember implements systems.Reconfiguring. If the server was killed, it is first restarted
+// AddMember implements systems.ClusterAbilities.AddMember. If the server was killed, it is first restarted
 // without its data, as a replacement machine would be.
 func (r *running) AddMember(ctx context.Context, node string) error {
 	e := r.ours
@@ -112,7 +112,7 @@ func (e *Ensemble) reconfigure(ctx context.Context, node string, joining, leavin
 	})
 }
 
-// Upgrade implements systems.Upgrading. It shuts a server down, so that its next start runs the
+// Upgrade implements systems.ClusterAbilities.Upgrade. It shuts a server down, so that its next start runs the
 // version of --upgrade-to.
 func (r *running) Upgrade(ctx context.Context, node string) error {
 	if r.upgraded == nil {
@@ -152,8 +152,3 @@ func (s *System) newRunning(ctx context.Context, e *Ensemble, from map[string]st
 // ServerGroup returns the servers that the run has started, so that the nodes of another system can
 // depend on them.
 func (r *running) ServerGroup() *places.Group { return r.ours.Group }
-
-// Terminate implements systems.Terminating.
-func (r *running) Terminate(ctx context.Context, node string) error {
-	return systems.TerminateOn(ctx, r.ensemble, node)
-}

@@ -23,7 +23,7 @@ type Remote struct {
 	version string
 }
 
-var _ systems.Cluster = (*Remote)(nil)
+var _ ensemble = (*Remote)(nil)
 
 // Connect checks that a server of an ensemble serves. addrs are the client addresses as
 // host:port, and access may be nil. Servers that do not allow the four letter word srvr

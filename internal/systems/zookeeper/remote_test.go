@@ -106,7 +106,7 @@ func TestAForeignEnsembleWithTLSAndUsers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	registers := running.(systems.Registering).Registers("run", "")
+	registers := running.Abilities().Registers("run", "")
 	if o := registers.Create(t.Context(), at, "k0", histories.Int(0)); o.Err != nil {
 		t.Fatal(o.Err)
 	}

@@ -4,7 +4,7 @@ import "github.com/stalemate-io/stalemate/internal/systems"
 
 // This file has regular expressions for lines in ZooKeeper's logs.
 
-// Signs implements systems.Logging. It returns the log lines that show events which a run counts,
+// Signs implements systems.SystemAbilities.Signs. It returns the log lines that show events which a run counts,
 // and which a fault can wait for. The snapshot of the empty tree, at zxid 0x0, does not count.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
@@ -15,7 +15,7 @@ func (*System) Signs() systems.Signs {
 	}
 }
 
-// Phrases implements systems.Phrasing. It returns the log lines that a report quotes when a leader
+// Phrases implements systems.SystemAbilities.Phrases. It returns the log lines that a report quotes when a leader
 // steps down or takes over. Probes are lines that our own polling and reconnecting cause, which
 // reports leave out.
 func (*System) Phrases() systems.Phrases {

@@ -13,7 +13,7 @@ import (
 
 // This file tells "stalemate doctor" how to find and download what a run of ZooKeeper needs.
 
-// Software implements systems.Installing.
+// Software implements systems.SystemAbilities.Software.
 func (*System) Software() []systems.Software {
 	return []systems.Software{JavaSoftware(), JarsSoftware()}
 }
@@ -68,12 +68,12 @@ func getJars(ctx context.Context, say func(string)) error {
 	return err
 }
 
-// Releases implements systems.Versioned. It names the settings that select a ZooKeeper release.
+// Releases implements systems.SystemAbilities.Releases. It names the settings that select a ZooKeeper release.
 func (*System) Releases() systems.Releases {
 	return systems.Releases{Program: "zookeeper", Image: "zookeeper-image", Tag: "zookeeper:"}
 }
 
-// ImageToPull implements systems.Pulling. It returns the image that a run in containers would have
+// ImageToPull implements systems.SystemAbilities.ImageToPull. It returns the image that a run in containers would have
 // to pull, or "" if Docker already has it or cannot be queried.
 func (*System) ImageToPull(ctx context.Context) string {
 	engine, err := docker.Connect(ctx)

@@ -245,10 +245,9 @@ func (s *System) connect(ctx context.Context) (*running, error) {
 
 // ensemble has the methods that all ensembles share, whoever runs them.
 type ensemble interface {
-	systems.Cluster
-	systems.Claiming
-	Died() error
-	ClientAddr(node string) string
+	systems.Hosts
+	Leader(ctx context.Context) (string, error)
+	Claim(ctx context.Context, node string) (epoch int64, leads bool, err error)
 	Version() string
 }
 
@@ -266,8 +265,6 @@ type running struct {
 	// quietLeader is the address of a leader that serves no clients, and so is no node.
 	quietLeader string
 }
-
-var _ systems.Warner = (*running)(nil)
 
 // Warnings names a leader that was left out.
 func (r *running) Warnings() []string {

@@ -11,12 +11,12 @@ import (
 // uses it after a run was killed. All znodes of a run are below one root, which is derived from the
 // run's name.
 
-// DataOf implements systems.Tidy. It describes a run's data for a message to the user.
+// DataOf implements systems.ClusterAbilities.DataOf. It describes a run's data for a message to the user.
 func (r *running) DataOf(run string) string {
 	return "the znodes of " + r.registers(run).root
 }
 
-// RemoveData implements systems.Tidy. It deletes a run's znodes through any server that answers,
+// RemoveData implements systems.ClusterAbilities.RemoveData. It deletes a run's znodes through any server that answers,
 // and reports whether there were any.
 func (r *running) RemoveData(ctx context.Context, run string) (bool, error) {
 	registers := r.registers(run)

@@ -35,7 +35,7 @@ func (t timeouts) takeoverTime() time.Duration {
 	return time.Duration(cmp.Or(t.syncLimit, assumedSyncLimit)+1) * t.tick
 }
 
-// Tick implements systems.Ticking. It returns the ensemble's tickTime.
+// Tick implements systems.ClusterAbilities.Tick. It returns the ensemble's tickTime.
 func (r *running) Tick(ctx context.Context) time.Duration {
 	if r.ours != nil { // the run has started the ensemble itself
 		return r.ours.options.TickTime

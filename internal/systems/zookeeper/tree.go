@@ -46,6 +46,10 @@ func (r *running) Tree(run string) tree.Tree {
 
 func (z *znodeTree) Nodes() []string { return z.registers.Nodes() }
 
+func (*znodeTree) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{}
+}
+
 // memberTimeout is the session timeout of the clients that change the tree. It is about as long as
 // a failover, so that some sessions survive an election and others expire during a fault.
 func (z *znodeTree) memberTimeout() time.Duration {

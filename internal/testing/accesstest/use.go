@@ -30,7 +30,7 @@ func Use(t *testing.T, s systems.System, paths ...string) (err error) {
 	if len(running.Versions()) == 0 {
 		return errors.New("the version is unknown")
 	}
-	keys := running.(systems.Registering).Registers("test", "register")
+	keys := running.Abilities().Registers("test", "register")
 	defer func() { err = errors.Join(err, keys.Close()) }()
 	node := keys.Nodes()[0]
 	if o := keys.Create(ctx, node, "k", histories.Int(0)); o.Err != nil {
@@ -67,11 +67,11 @@ func Use(t *testing.T, s systems.System, paths ...string) (err error) {
 		}
 	}
 	// What a killed run has left is removed by its name, and nothing with a longer one.
-	killed := running.(systems.Registering).Registers("tes", "register")
+	killed := running.Abilities().Registers("tes", "register")
 	if err := errors.Join(killed.Create(ctx, node, "k", histories.Int(0)).Err, killed.Close()); err != nil {
 		return err
 	}
-	tidy := running.(systems.Tidy)
+	tidy := running.Abilities()
 	remove := func(run string, want bool) error {
 		if found, err := tidy.RemoveData(ctx, run); err != nil || found != want {
 			return fmt.Errorf("removing %s: found %v, want %v: %v", tidy.DataOf(run), found, want, err)

@@ -1,18 +1,39 @@
 package processes
 
-import "github.com/stalemate-io/stalemate/internal/systems"
-
-// The optional abilities that each type has.
-var (
-	_ systems.Brokers     = (*Cluster)(nil)
-	_ systems.Claiming    = (*Cluster)(nil)
-	_ systems.Dependent   = (*Cluster)(nil)
-	_ systems.Logged      = (*Cluster)(nil)
-	_ systems.Machines    = (*Cluster)(nil)
-	_ systems.Messaging   = (*Cluster)(nil)
-	_ systems.Specialized = (*Cluster)(nil)
-
-	_ systems.Brokers = (*Remote)(nil)
-
-	_ systems.Led = (*logs)(nil)
+import (
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
+
+// Abilities implements systems.Cluster.
+func (c *Cluster) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Logs:          c.Logs,
+		Topic:         c.Topic,
+		Client:        c.Client,
+		Committed:     c.Committed,
+		Claim:         c.Claim,
+		NodesOf:       c.NodesOf,
+		StoreLeader:   c.StoreLeader,
+		Dependencies:  c.Dependencies,
+		Machine:       c.Machine,
+		Updates:       c.Updates,
+		UpdatePattern: c.UpdatePattern,
+		ClientAddr:    c.ClientAddr,
+		LogFile:       c.Log,
+		Terminate:     c.Terminate,
+	}
+}
+
+// Abilities implements systems.Cluster.
+func (r *Remote) Abilities() systems.ClusterAbilities {
+	return systems.ClusterAbilities{
+		Topic:     r.Topic,
+		Client:    r.Client,
+		Committed: r.Committed,
+	}
+}
+
+// DataAbilities implements systems.Logs.
+func (l *logs) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{LogLeaders: l.Leaders}
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys/tcp"
 )
 
-// Claim implements systems.Claiming for the controllers.
+// Claim implements systems.ClusterAbilities.Claim for the controllers.
 func (c *Cluster) Claim(ctx context.Context, name string) (epoch int64, leads bool, err error) {
 	if !slices.Contains(c.options.ControllerIDs(), node.ID(name)) {
 		return 0, false, errors.ErrUnsupported

@@ -153,7 +153,7 @@ func (c *Cluster) Dependencies() []string {
 	return c.store.Nodes()
 }
 
-// NodesOf implements systems.Specialized.
+// NodesOf implements systems.ClusterAbilities.NodesOf.
 func (c *Cluster) NodesOf(role systems.NodeRole) []string {
 	switch role {
 	case systems.Controller:

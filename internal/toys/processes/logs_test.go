@@ -72,7 +72,7 @@ func TestADeposedLeaderLosesMessagesThatOnlyItHas(t *testing.T) {
 				}
 				return d.Err
 			}))
-			leaders, err := of.(systems.Led).Leaders(ctx)
+			leaders, err := of.DataAbilities().LogLeaders(ctx)
 			if err != nil || leaders[0] == "" || leaders[0] == deposed {
 				t.Errorf("%s leads, %v", leaders[0], err)
 			}

@@ -8,8 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys/wire"
 )
 
-var _ systems.Updating = (*Cluster)(nil)
-
 // Updates says how the brokers learn who leads.
 func (s Settings) Updates() systems.Updates {
 	if s.System == "push" {
@@ -18,10 +16,10 @@ func (s Settings) Updates() systems.Updates {
 	return systems.Updates{By: systems.ByFetch}
 }
 
-// Updates implements systems.Updating.
+// Updates implements systems.ClusterAbilities.Updates.
 func (c *Cluster) Updates() systems.Updates { return c.options.Updates() }
 
-// UpdatePattern implements systems.Updating.
+// UpdatePattern implements systems.ClusterAbilities.UpdatePattern.
 func (c *Cluster) UpdatePattern(controller, broker string) (p systems.Pattern) {
 	if c.Updates().By == systems.ByPush {
 		p.Bytes, p.Offset = wire.RequestName(node.ID(controller), &push.UpdateMetadataRequest{})

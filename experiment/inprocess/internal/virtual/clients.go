@@ -26,10 +26,13 @@ type keySpace struct {
 	seen map[string]histories.Value
 }
 
-var (
-	_ systems.Routed  = (*keySpace)(nil)
-	_ systems.Probing = (*keySpace)(nil)
-)
+func (k *keySpace) DataAbilities() systems.DataAbilities {
+	return systems.DataAbilities{
+		OpenAt:  k.OpenAt,
+		Accepts: k.Accepts,
+		Remove:  k.Remove,
+	}
+}
 
 func newKeys(c *cluster, model string) *keySpace {
 	k := &keySpace{cluster: c, Words: keyops.Of(model), probing: map[string]*atomic.Bool{}, seen: map[string]histories.Value{}}
@@ -127,7 +130,7 @@ const (
 	probeTimeout = time.Second
 )
 
-// Accepts implements systems.Probing.
+// Accepts implements systems.DataAbilities.Accepts.
 func (k *keySpace) Accepts(ctx context.Context, node string) bool {
 	if !k.probing[node].CompareAndSwap(false, true) {
 		return false
@@ -170,7 +173,7 @@ func (k *keySpace) Open(_ context.Context, node, path string) (systems.Client, e
 	return k.newClient(node, path), nil
 }
 
-// OpenAt implements systems.Routed.
+// OpenAt implements systems.DataAbilities.OpenAt.
 func (k *keySpace) OpenAt(_ context.Context, node, path string) (systems.Client, error) {
 	return &client{keys: k, home: node, node: node, path: path, isPinned: true}, nil
 }

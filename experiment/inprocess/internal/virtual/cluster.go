@@ -51,7 +51,7 @@ func newCluster(p Deployment, needs place.Needs) (*cluster, error) {
 	return c, nil
 }
 
-func (c *cluster) abilities() systems.ClusterAbilities {
+func (c *cluster) Abilities() systems.ClusterAbilities {
 	store := c.deployment.System
 	can := systems.ClusterAbilities{
 		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },

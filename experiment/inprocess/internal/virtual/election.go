@@ -81,7 +81,7 @@ func (c *cluster) forElection(can *systems.ClusterAbilities) {
 	}
 }
 
-// roleSigns returns what an instance has shown of its role since the last call, as systems.Contending describes.
+// roleSigns returns what an instance has shown of its role since the last call, as systems.ClusterAbilities.RoleSigns describes.
 func (c *cluster) roleSigns(_ context.Context, name string) []systems.RoleSign {
 	lines := c.nodes[name].roleLines
 	if lines == nil {

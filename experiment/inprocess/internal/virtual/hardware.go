@@ -11,6 +11,13 @@ type hardware struct {
 	node *node
 }
 
+func (h hardware) MachineAbilities() systems.MachineAbilities {
+	return systems.MachineAbilities{
+		AwaitTear: h.AwaitTear,
+		LosePower: h.LosePower,
+	}
+}
+
 // BreakDisk also tells the node of a power loss, which switches the disk off and then kills the node.
 func (h hardware) BreakDisk(what systems.DiskFault) (hits func() int, heal func(), err error) {
 	hits, healDisk, err := h.Disk.BreakDisk(what)

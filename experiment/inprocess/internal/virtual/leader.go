@@ -195,7 +195,7 @@ func (w *writeFollower) noteClaim(node string, term uint64) (first string) {
 }
 
 // maxTimeAsLeader returns for how long a node that was just named as the leader can have led at most: the
-// time since it last refused a write. See systems.Dating.
+// time since it last refused a write. See systems.ClusterAbilities.LongestReign.
 func (w *writeFollower) maxTimeAsLeader(_ histories.Value, node string) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -200,7 +200,7 @@ func (n *node) kill() error {
 	return nil
 }
 
-// terminate returns once the node has ended, as systems.Terminating describes.
+// terminate returns once the node has ended, as systems.Hosts.Terminate describes.
 func (n *node) terminate() error {
 	const gracePeriod = systems.DefaultGracePeriod
 	if p := n.runningProcess(); p != nil {

@@ -120,14 +120,22 @@ func (*System) Bear(time.Duration)                        {}
 func (*System) Check(systems.Place) error                 { return nil }
 func (*System) Find(context.Context, systems.Place) error { return nil }
 
+// Abilities implements systems.System.
+func (s *System) Abilities() systems.SystemAbilities {
+	return systems.SystemAbilities{
+		Lacks:   s.Lacks,
+		Phrases: s.Phrases,
+	}
+}
+
 func (*System) Start(context.Context, systems.Place, string) (systems.Running, error) {
 	return nil, errors.New("only its place can start a store in virtual time")
 }
 
-// Phrases implements systems.Phrasing.
+// Phrases implements systems.SystemAbilities.Phrases.
 func (s *System) Phrases() systems.Phrases { return s.Patterns.Phrases() }
 
-// Lacks implements systems.Equipped.
+// Lacks implements systems.SystemAbilities.Lacks.
 func (s *System) Lacks(_ systems.Place, h systems.Hardware) error {
 	if h&systems.Clocks != 0 && !s.Seeded {
 		return errors.New("without the seeded runtime, all nodes share one clock")
@@ -265,5 +273,5 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 		return nil, errors.Join(err, c.Close())
 	}
 	c.inspector = startInspector(c)
-	return &place.Cluster{ClusterWithAbilities: systems.ClusterWithAbilities{Running: c, Can: c.abilities()}, Warnings: c.warnings}, nil
+	return &place.Cluster{ClusterWithAbilities: systems.WithAbilities(c), Warnings: c.warnings}, nil
 }

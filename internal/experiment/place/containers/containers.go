@@ -40,7 +40,7 @@ func (p Deployment) Choice() docker.Choice { return p.choiceFor(p.AdoptionIn("")
 
 func (p Deployment) choiceFor(adoption systems.Adoption) docker.Choice {
 	choice := p.Chosen.Of(adoption)
-	if marks := systems.SystemAbilitiesOf(p.System).Marks; marks != nil {
+	if marks := p.System.Abilities().Marks; marks != nil {
 		choice.Marks = marks()
 	}
 	return choice

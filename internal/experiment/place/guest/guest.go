@@ -32,7 +32,7 @@ type Guest struct {
 // BuiltIn returns a system as a guest, if it can be one. port is where its nodes listen for clients, or 0
 // for the usual port.
 func BuiltIn(s systems.System, port int) (_ Guest, ok bool) {
-	adoption := systems.SystemAbilitiesOf(s).Adoption
+	adoption := s.Abilities().Adoption
 	in := func(string) systems.Adoption {
 		a := adoption()
 		a.Port = cmp.Or(port, a.Port)
@@ -107,7 +107,6 @@ func (g Guest) Prepare(dir string) (systems.Adoption, error) {
 // Hosts are containers or pods in which a cluster was found.
 type Hosts interface {
 	systems.Adopted
-	systems.Terminating
 	// Others lists the containers or pods that work with the nodes, but are not nodes themselves.
 	Others() []string
 	Warnings() []string

@@ -81,7 +81,7 @@ func (s suite) startsWithAllAbilities(t *testing.T) {
 	}
 	must(t, c.Died())
 	has := reflect.ValueOf(c.Can)
-	for field, ability := range reflect.ValueOf(systems.AbilitiesOf(c.Running)).Fields() {
+	for field, ability := range reflect.ValueOf(c.Running.Abilities()).Fields() {
 		if !ability.IsNil() && has.FieldByIndex(field.Index).IsNil() {
 			t.Errorf("the system's ability %s is lost", field.Name)
 		}

@@ -58,7 +58,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	c := &place.Cluster{ClusterWithAbilities: systems.WithAbilities(running)}
 	terminates := func(f nemesis.Fault) bool { return f.Action() == nemesis.Terminate }
 	if slices.ContainsFunc(needs.Faults, terminates) && c.Can.Terminate == nil {
-		return nil, errors.Join(errors.New("the fault terminate needs a cluster that implements systems.Terminating, as places.Group does"), running.Close())
+		return nil, errors.Join(errors.New("the fault terminate needs a cluster with the ability Terminate"), running.Close())
 	}
 	if address := c.Can.ClientAddr; address != nil {
 		c.Listens = func(ctx context.Context, node string) error { return checkListening(ctx, address(node)) }

@@ -45,7 +45,7 @@ func (m *Monitor) newWatch(cut []systems.Link) *cutWatch {
 	}
 }
 
-// WatchBypass implements systems.Bypassable. If the sockets cannot be read, the cut is not proven,
+// WatchBypass implements systems.LinkAbilities.WatchBypass. If the sockets cannot be read, the cut is not proven,
 // and stop says so.
 func (m *Monitor) WatchBypass(cut []systems.Link) (stop func() string) {
 	w := m.newWatch(cut)

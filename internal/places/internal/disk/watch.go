@@ -96,7 +96,7 @@ func (d *Disk) notifyWatches(c *heldCall) {
 	}
 }
 
-// AwaitFileOp implements systems.FileOpWatcher. It skips the calls on deleted files, which AwaitSync counts.
+// AwaitFileOp implements systems.MachineAbilities.AwaitFileOp. It skips the calls on deleted files, which AwaitSync counts.
 func (d *Disk) AwaitFileOp(ctx context.Context, matches func(op, previous systems.FileOp) bool) (release func(), err error) {
 	return d.awaitCall(ctx, func(c *heldCall, op systems.FileOp) bool { return !c.deleted && matches(op, d.lastOp) })
 }

@@ -32,7 +32,7 @@ func (l *Links) withSenderHelper(from, to string, do func(context.Context, Helpe
 	return nil
 }
 
-// Reset implements systems.Connections, as Hold does.
+// Reset implements systems.LinkAbilities.Reset, as Hold does.
 func (l *Links) Reset(a, b string) (n int, err error) {
 	err = l.withSenderHelper(a, b, func(ctx context.Context, h Helper) (err error) {
 		n, err = h.Reset(ctx, b)
@@ -45,12 +45,12 @@ func (l *Links) Hold(from, to string) (held func() int, release func(), err erro
 	return l.holdTraffic(from, to, nil)
 }
 
-// HoldMessage implements systems.Intercepting.
+// HoldMessage implements systems.LinkAbilities.HoldMessage.
 func (l *Links) HoldMessage(from, to string, p systems.Pattern, d time.Duration) (held func() int, cancel func(), err error) {
 	return l.holdTraffic(from, to, &helper.Message{Pattern: p, Delay: d})
 }
 
-// CatchMessages implements systems.Catching.
+// CatchMessages implements systems.LinkAbilities.CatchMessages.
 func (l *Links) CatchMessages(from, to string, c systems.Catch) (caught func() int, release func(), err error) {
 	return l.holdTraffic(from, to, &helper.Message{Pattern: c.Pattern, Drop: c.Drop})
 }

@@ -38,14 +38,7 @@ type linkCondition struct {
 	delay time.Duration
 }
 
-var (
-	_ systems.Links        = (*Links)(nil)
-	_ systems.Bypassable   = (*Links)(nil)
-	_ systems.Connections  = (*Links)(nil)
-	_ systems.Counting     = (*Links)(nil)
-	_ systems.Intercepting = (*Links)(nil)
-	_ systems.Simultaneous = (*Links)(nil)
-)
+var _ systems.Links = (*Links)(nil)
 
 // OpenLinks returns the links between the members, which need helpers. strangers has a sentence for each
 // member of the cluster that the fleet lacks.
@@ -253,8 +246,21 @@ func (l *Links) trafficCounts(from, to string) helper.Counts {
 	return counts
 }
 
-// Held implements systems.Counting.
+// Held implements systems.LinkAbilities.Held.
 func (l *Links) Held(from, to string) int64 { return l.trafficCounts(from, to).Held }
+
+// LinkAbilities implements systems.Links.
+func (l *Links) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{
+		Together:      l.Together,
+		WatchBypass:   l.WatchBypass,
+		Reset:         l.Reset,
+		Hold:          l.Hold,
+		HoldMessage:   l.HoldMessage,
+		Held:          l.Held,
+		CatchMessages: l.CatchMessages,
+	}
+}
 
 // countInterval is how often KeepCounts asks a helper.
 const countInterval = 200 * time.Millisecond

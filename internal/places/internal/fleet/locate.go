@@ -19,7 +19,7 @@ type endpoint struct {
 // Locate returns the host to which an address leads that a system advertises, or "". The port may be missing.
 func (f *Fleet) Locate(address string) string { return f.locateAddress(address).host }
 
-// Spread implements systems.Spreading.
+// Spread implements systems.HostAbilities.Spread.
 func (f *Fleet) Spread(address string) (all []string) {
 	name, port := splitAddress(address)
 	for _, other := range f.hostNames() {

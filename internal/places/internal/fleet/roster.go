@@ -15,12 +15,16 @@ type site struct {
 	nodes []string
 }
 
-var (
-	_ systems.Site      = site{}
-	_ systems.Spreading = site{}
-)
+var _ systems.Site = site{}
 
 func (s site) Nodes() []string { return slices.Clone(s.nodes) }
+
+func (s site) HostAbilities() systems.HostAbilities {
+	return systems.HostAbilities{
+		Spread: s.Spread,
+		Proxy:  s.Proxy,
+	}
+}
 
 // member is an entry of the roster, whose Container is set if it is in one of the hosts.
 type member = systems.RosterEntry

@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/nemesis"
 )
 
 const moduleRoot = "../../../.."
@@ -126,7 +128,7 @@ func systemFolder(s systems.System) string {
 	return strings.TrimPrefix(value.Type().PkgPath(), "github.com/stalemate-io/stalemate/")
 }
 
-func adopts(s systems.System) bool { return systems.SystemAbilitiesOf(s).Adoption != nil }
+func adopts(s systems.System) bool { return s.Abilities().Adoption != nil }
 
 func runsOn(place systems.Place) func(systems.System) bool {
 	return func(s systems.System) bool { return slices.Contains(s.Describe().Places, place) }
@@ -138,5 +140,18 @@ func onlyIf(belongs func(systems.System) bool, entry func(systems.System) string
 			return ""
 		}
 		return entry(s)
+	}
+}
+
+func TestSystemsDescribeTheirOwnFaults(t *testing.T) {
+	for _, system := range experiment.Systems() {
+		var own []string
+		for _, f := range nemesis.OwnFaultsOf(system) {
+			own = append(own, f.Name())
+		}
+		slices.Sort(own)
+		if d := system.Describe(); !slices.Equal(own, slices.Sorted(maps.Keys(d.Faults))) {
+			t.Errorf("%s has the faults %v, and describes %v", d.Name, own, d.Faults)
+		}
 	}
 }

@@ -168,7 +168,7 @@ func (d *Disk) DropUnsynced(ctx context.Context) error {
 	return err
 }
 
-// LosePower implements systems.Powered.
+// LosePower implements systems.MachineAbilities.LosePower.
 func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.DiskLoss, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

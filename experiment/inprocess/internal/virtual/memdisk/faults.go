@@ -156,7 +156,7 @@ func (d *Disk) AwaitSync(ctx context.Context, pattern string, nth int) (release 
 	})
 }
 
-// AwaitTear implements systems.Powered.
+// AwaitTear implements systems.MachineAbilities.AwaitTear.
 func (d *Disk) AwaitTear(ctx context.Context) (release func(), err error) {
 	return d.awaitSync(ctx, func(_ string, n *inode) bool { return n.canTear() })
 }

@@ -68,6 +68,15 @@ type Network struct {
 	traced   int
 }
 
+// LinkAbilities implements systems.Links.
+func (n *Network) LinkAbilities() systems.LinkAbilities {
+	return systems.LinkAbilities{
+		Reset: n.Reset,
+		Hold:  n.Hold,
+		Held:  n.Held,
+	}
+}
+
 // link carries what one host sends to another, or to itself.
 type link struct {
 	from, to *Host
@@ -193,7 +202,7 @@ func (n *Network) Heal(from, to string) error {
 	})
 }
 
-// Held implements systems.Counting.
+// Held implements systems.LinkAbilities.Held.
 func (n *Network) Held(from, to string) int64 {
 	n.Lock()
 	defer n.Unlock()
@@ -203,7 +212,7 @@ func (n *Network) Held(from, to string) int64 {
 	return 0
 }
 
-// Reset implements systems.Connections.
+// Reset implements systems.LinkAbilities.Reset.
 func (n *Network) Reset(a, b string) (count int, err error) {
 	err = n.changeLink(a, b, func(l *link) {
 		for _, c := range n.openConnectionsOn(l) {
@@ -229,7 +238,7 @@ type messageHold struct {
 // maxHeldPackets is how many packets a hold catches. Later ones overtake them.
 const maxHeldPackets = 3
 
-// Hold implements systems.Connections. It catches the next message on each open connection, and the next
+// Hold implements systems.LinkAbilities.Hold. It catches the next message on each open connection, and the next
 // few packets.
 func (n *Network) Hold(from, to string) (held func() int, release func(), err error) {
 	h := new(messageHold)

@@ -26,6 +26,11 @@ type Site struct {
 	Others map[string]string
 }
 
+// HostAbilities implements systems.Site.
+func (*Site) HostAbilities() systems.HostAbilities {
+	return systems.HostAbilities{}
+}
+
 // Of returns a Site with the nodes of a cluster.
 func Of(c roster.Nodes) *Site {
 	s := &Site{Serving: map[string]string{}, Containers: map[string]string{}, Others: map[string]string{}}
@@ -87,9 +92,9 @@ func (s *Site) Roles(entries []systems.RosterEntry) string {
 }
 
 // Expect fails the test unless a system lists the Roles that it wants.
-func (s *Site) Expect(t *testing.T, system systems.Adopting, want string) {
+func (s *Site) Expect(t *testing.T, system systems.System, want string) {
 	t.Helper()
-	entries, err := system.Adoption().Roster(t.Context(), s)
+	entries, err := system.Abilities().Adoption().Roster(t.Context(), s)
 	if got := s.Roles(entries); got != want || err != nil {
 		t.Errorf("the roster is %q, want %q; %v", got, want, err)
 	}
