@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file answers the conditions on an application's election, such as "at most one leader". An

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
