@@ -7,7 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
@@ -15,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // "Not linearizable" is true both of a replica that lags by a millisecond and of two leaders that contradict each other.
@@ -149,7 +149,7 @@ func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, st
 		return nil, err
 	}
 	judge := judgeAsWhole
-	if c.Model.Subject == level.OfObjects {
+	if c.Model.Subject == verdicts.OfObjects {
 		judge = checkObjects
 	}
 	v, err := judge(ctx, c)

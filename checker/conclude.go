@@ -9,10 +9,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This is the only file that sets the result of a verdict. All other files collect evidence, so no
@@ -39,20 +38,6 @@ import (
 // None of these steps improves Kept. Package policy finally compares the verdict with what the user
 // requires.
 
-// rank orders classes from best to worst.
-func (c Class) rank() int { return level.Class(c).Rank() }
-
-// rank orders answers from best to worst.
-func (a Answer) rank() int { return level.Answer(a).Rank() }
-
-// worseAnswer returns the worse of two answers. If b is "", it returns a.
-func worseAnswer(a, b Answer) Answer {
-	if b.rank() > a.rank() {
-		return b
-	}
-	return a
-}
-
 // conclude returns the verdict that follows from the findings on one read path of a model.
 func conclude(f *findings.Path, d *catalog.Descriptor) *Verdict {
 	v := unfinishedVerdict(f, d.Name)
@@ -61,14 +46,14 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *Verdict {
 	}
 	v.concludeLevels()
 	keptLimit := v.judgeStalenessLimit(f)
-	v.Kept = worseAnswer(v.Kept, keptLimit)
+	v.Kept = verdicts.Worse(v.Kept, keptLimit)
 	v.Reason = cmp.Or(f.Reason, v.reasonOf(f, d))
 	if f.HitSearchLimit {
 		v.setDoubtIfUndecided(CodeSearchLimit)
 	}
 	// If the user accepts some anomalies, the levels still count them, but the answer does not.
 	if f.IgnoringAllowed != nil {
-		v.Kept = worseAnswer(Answer(f.IgnoringAllowed.Promise), keptLimit)
+		v.Kept = verdicts.Worse(f.IgnoringAllowed.Promise, keptLimit)
 		v.Reason = cmp.Or(f.IgnoringAllowed.Reason, v.Reason)
 	}
 	if f.HasNoClients {
@@ -79,13 +64,13 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *Verdict {
 
 // unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
 // takes the list of levels from like, the verdict on another path.
-func unexaminedVerdict(like *Verdict, d *catalog.Descriptor, promise level.Level, why string) *Verdict {
+func unexaminedVerdict(like *Verdict, d *catalog.Descriptor, promise verdicts.Level, why string) *Verdict {
 	f := findings.New(promise, "")
 	for l := range like.Levels {
-		f.Levels[level.Level(l)] = level.Undecided
+		f.Levels[l] = verdicts.Undecided
 	}
-	f.Levels[promise] = level.Undecided
-	f.Levels[level.None] = level.Holds
+	f.Levels[promise] = verdicts.Undecided
+	f.Levels[verdicts.None] = verdicts.Holds
 	f.Reason = why
 	v := conclude(f, d)
 	// The path is undecided even if it promised nothing, since a limit on staleness was not examined either.
@@ -118,7 +103,7 @@ func (v *Verdict) concludeElection() {
 // concludeWithoutClients handles a history in which no client has two operations. A promise about the
 // order within each client cannot be tested then, and the reason says so.
 func (v *Verdict) concludeWithoutClients() {
-	if v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
+	if v.Promise.NeedsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
 		v.Kept = Undecided
 		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClientsText, recordClientsAdvice)
 		v.setDoubtIfUndecided(CodeNoClients)
@@ -171,12 +156,12 @@ func (v *Verdict) concludePaths() {
 		if p.isWorseThan(v.Paths[worstPath]) {
 			worstPath = name
 		}
-		if p.Kept.rank() > v.Kept.rank() {
+		if p.Kept.Rank() > v.Kept.Rank() {
 			v.Promise = p.Promise
 			v.Kept = p.Kept
 		}
 		for l, a := range p.Levels {
-			v.Levels[l] = worseAnswer(a, v.Levels[l])
+			v.Levels[l] = verdicts.Worse(a, v.Levels[l])
 		}
 	}
 	// The sequential and causal levels are checked only on the paths that promise them. So the loop
@@ -190,10 +175,10 @@ func (v *Verdict) concludePaths() {
 	v.Reason = v.reasonOfPaths(names, worstPath)
 	// A smaller group of paths that breaks its promise takes the name Together, and must not hide what all paths show.
 	if all := v.allPaths; all != nil {
-		v.Kept = worseAnswer(v.Kept, all.Kept)
-		v.Levels[Linearizable] = worseAnswer(v.Levels[Linearizable], all.Levels[Linearizable])
-		v.Levels[OrderedLag] = worseAnswer(v.Levels[OrderedLag], all.Levels[OrderedLag])
-		if all.Levels[OrderedLag] != Holds && all.Verdict.rank() > v.Verdict.rank() {
+		v.Kept = verdicts.Worse(v.Kept, all.Kept)
+		v.Levels[Linearizable] = verdicts.Worse(v.Levels[Linearizable], all.Levels[Linearizable])
+		v.Levels[OrderedLag] = verdicts.Worse(v.Levels[OrderedLag], all.Levels[OrderedLag])
+		if all.Levels[OrderedLag] != Holds && all.Verdict.Rank() > v.Verdict.Rank() {
 			v.Verdict = all.Verdict
 			v.Reason = "all paths together: " + all.Reason + "; " + v.Reason
 		}
@@ -211,7 +196,7 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 	if v.Verdict == ClassOrderedLag && other.Verdict == ClassOrderedLag {
 		return v.StalenessMS.Max > other.StalenessMS.Max
 	}
-	return v.Verdict.rank() > other.Verdict.rank()
+	return v.Verdict.Rank() > other.Verdict.Rank()
 }
 
 // concludeBesidesLost combines two verdicts on a history with lost writes. seen is the verdict on the
@@ -224,15 +209,15 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	// Clone the levels, because the verdict of a single path shares the map.
 	v.Levels = maps.Clone(v.Levels)
 	for l, a := range seen.Levels {
-		if a.rank() > v.Levels[l].rank() {
+		if a.Rank() > v.Levels[l].Rank() {
 			v.Levels[l] = a
 		}
 	}
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	if seen.Verdict.rank() > v.Verdict.rank() {
+	if seen.Verdict.Rank() > v.Verdict.Rank() {
 		v.Verdict = seen.Verdict
 	}
-	v.Kept = worseAnswer(v.Kept, seen.Kept)
+	v.Kept = verdicts.Worse(v.Kept, seen.Kept)
 }
 
 // concludeWithoutRealTime concludes a verdict on a history that records only responses, and no
@@ -243,7 +228,7 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 // used only for a promise that does not depend on that order. See untimed.go.
 func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 	v.concludeLevels()
-	if !v.Promise.needsRealTime() {
+	if !v.Promise.NeedsRealTime() {
 		v.Kept = timed.Kept
 	}
 	// Choose the reason. With several read paths, concludePaths derives the whole result from
@@ -259,7 +244,7 @@ func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 		v.Reason = v.Anomalies[0].Text
 	case v.Kept == Holds:
 		v.Reason = string(v.Promise) + " holds; without invokes, nothing shows whether reads were stale"
-	case v.Promise.needsRealTime():
+	case v.Promise.NeedsRealTime():
 		v.Reason = fmt.Sprintf("%s needs real time, and the history has no invokes; require a level such as %s", v.Promise, Causal)
 		v.setDoubtIfUndecided(histories.CodeNoRealTime)
 	default:
@@ -281,9 +266,9 @@ func (v *Verdict) concludeLoss(lost Lost) {
 // limitOrderedLag lowers ordered lag, and each level that implies it, for the reads of one path. With a
 // proof the levels are violated, and otherwise undecided. why becomes the reason.
 func (v *Verdict) limitOrderedLag(path string, why Note, proof *Anomaly) {
-	if own := v.Paths[recorded.PathName(path)]; own != nil {
+	if own := v.Paths[verdicts.PathName(path)]; own != nil {
 		own.limitOrderedLag(path, why, proof)
-		if all := v.Paths[Together]; all != nil && slices.Contains(all.ReadPaths, recorded.PathName(path)) {
+		if all := v.Paths[Together]; all != nil && slices.Contains(all.ReadPaths, verdicts.PathName(path)) {
 			all.limitOrderedLag(path, why, proof)
 		}
 		v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
@@ -308,13 +293,13 @@ func (v *Verdict) limitOwnOrderedLag(why Note, proof *Anomaly) {
 	if proof != nil {
 		limit = Violated
 	}
-	if v.Levels[OrderedLag].rank() >= limit.rank() {
+	if v.Levels[OrderedLag].Rank() >= limit.Rank() {
 		return
 	}
 	v.Levels = maps.Clone(v.Levels)
 	for l, answer := range v.Levels {
 		if l.Implies(OrderedLag) {
-			v.Levels[l] = worseAnswer(answer, limit)
+			v.Levels[l] = verdicts.Worse(answer, limit)
 		}
 	}
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
@@ -325,7 +310,7 @@ func (v *Verdict) limitOwnOrderedLag(why Note, proof *Anomaly) {
 		v.AnomalyCounts[proof.Kind]++
 	}
 	if v.Promise.Implies(OrderedLag) {
-		v.Kept = worseAnswer(v.Kept, limit)
+		v.Kept = verdicts.Worse(v.Kept, limit)
 		v.Doubts = nil
 		v.setDoubtIfUndecided(why.Code)
 	}
@@ -404,7 +389,7 @@ func (v *Verdict) Answer() Answer {
 	if v.OutageLimit == nil {
 		return v.PromiseAnswer()
 	}
-	return worseAnswer(v.PromiseAnswer(), v.OutageLimit.Kept)
+	return verdicts.Worse(v.PromiseAnswer(), v.OutageLimit.Kept)
 }
 
 // PromiseAnswer is like Answer, but ignores OutageLimit.
@@ -436,7 +421,7 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 		l.Reason = "outages were not measured, which needs a time for every operation"
 	case longest.MS > limitMS:
 		l.Kept = Violated
-		l.Reason = "no write, or no read, succeeded for " + outageLength(longest.MS)
+		l.Reason = "no write, or no read, succeeded for " + verdicts.OutageLength(longest.MS)
 		if v.Election != nil {
 			l.Reason = (&Outage{Of: Leading, LengthMS: longest.MS}).Summary()
 		}
@@ -444,19 +429,19 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 			l.Reason = fmt.Sprintf("%s, from %s on", listed.Summary(), timetext.Time(timetext.FromMS(*listed.FromMS)))
 		}
 	case longest.MostMS > limitMS && v.Election != nil:
-		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", since the instances did not show their roles all the time"
+		l.Reason = "one may have lasted " + verdicts.OutageLength(longest.MostMS) + ", since the instances did not show their roles all the time"
 	case listed.LengthMS > limitMS:
 		l.Reason = listed.Summary() + ", which exceeds the limit by less than the error of the clocks"
 	case longest.MostMS > limitMS:
-		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", but clients tried too seldom, or only what a healthy system may refuse too"
+		l.Reason = "one may have lasted " + verdicts.OutageLength(longest.MostMS) + ", but clients tried too seldom, or only what a healthy system may refuse too"
 		if longest.IfWritesLost {
-			l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", in which only a cut-off node acknowledged writes, and nothing shows that these lasted"
+			l.Reason = "one may have lasted " + verdicts.OutageLength(longest.MostMS) + ", in which only a cut-off node acknowledged writes, and nothing shows that these lasted"
 		}
 	case verification.Refusal != "":
 		l.Reason = verification.Refusal
 	default:
 		l.Kept = Holds
-		l.Reason = "none was longer than " + outageLength(longest.MostMS)
+		l.Reason = "none was longer than " + verdicts.OutageLength(longest.MostMS)
 	}
 	return l
 }
@@ -605,11 +590,11 @@ func (v *Verdict) concludeLegacyDoubts(doubts []Note) {
 // then restores each level that follows from a stronger one, such as linearizability.
 func withholdClientLevels(answers map[Level]Answer) {
 	for l, answer := range answers {
-		if answer == Holds && l.needsClients() {
+		if answer == Holds && l.NeedsClients() {
 			answers[l] = Undecided
 		}
 	}
-	applyImplications(answers)
+	verdicts.ApplyImplications(answers)
 }
 
 const (

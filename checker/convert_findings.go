@@ -1,11 +1,10 @@
 package checker
 
 import (
-	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file copies the findings of the internal packages into the public types. It decides nothing.
@@ -22,25 +21,25 @@ func newVerdict(model string) *Verdict {
 // reason or doubts.
 func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 	v := &Verdict{
-		Format: Format, Model: model, Promise: Level(f.Promise), Levels: convertAnswers[Level, Answer](f.Levels),
-		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy),
+		Format: Format, Model: model, Promise: f.Promise, Levels: convertAnswers[Level, Answer](f.Levels),
+		Engine: f.Engine, ConfirmedBy: f.ConfirmedBy,
 		Operations: f.Operations, Reads: f.Reads, Unknown: f.Unknown,
 		Anomalies: xslices.ConvertAll(f.Anomalies, anomalyOf), AnomalyCounts: countsOf(f.AnomalyCounts), MayHide: f.MayHide,
 		Measured: f.Measured, LowerBounds: f.LowerBounds, StaleReads: f.StaleReads, Untimed: f.Untimed,
-		StalenessMS: Spread(f.StalenessMS), VersionsBehind: Spread(f.VersionsBehind), StalenessMostMS: (*Spread)(f.StalenessMostMS),
+		StalenessMS: f.StalenessMS, VersionsBehind: f.VersionsBehind, StalenessMostMS: f.StalenessMostMS,
 		Nodes: xslices.ConvertAll(f.Nodes, shareOf), Keys: xslices.ConvertAll(f.Keys, shareOf),
-		Convergence:  xslices.ConvertAll(f.Convergence, func(c findings.Convergence) Convergence { return Convergence(c) }),
+		Convergence:  xslices.ConvertAll(f.Convergence, func(c verdicts.Convergence) Convergence { return c }),
 		MoreEpisodes: len(f.OmittedPeriods), Warnings: []string{}, hasInternalError: f.HasInternalError,
 	}
 	if e := f.Elements; e != nil {
-		v.Elements = &Elements{Attempted: e.Attempted, Stable: e.Stable, Lost: e.Lost, NeverRead: e.NeverRead, Stale: e.Stale, StableMS: Spread(e.StableMS)}
+		v.Elements = &Elements{Attempted: e.Attempted, Stable: e.Stable, Lost: e.Lost, NeverRead: e.NeverRead, Stale: e.Stale, StableMS: e.StableMS}
 	}
 	for _, found := range f.Episodes {
 		e := episodeOf(found.Period, found.Description)
 		e.KeyName = found.KeyName
 		if found.Story != nil {
 			e.Divergence = new(*found.Story)
-			e.fillSentences(e.Divergence, *e.known)
+			e.Tell(e.KnownStory()) // now also fills in the sentences of the divergence
 		}
 		if found.Proof != nil {
 			e.Proof = new(anomalyOf(*found.Proof))
@@ -48,7 +47,7 @@ func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 		v.Episodes = append(v.Episodes, e)
 	}
 	for _, p := range f.OmittedPeriods {
-		if p.Kind == incident.DeposedLeader || p.Open != nil {
+		if p.Kind == verdicts.EpisodeDeposedLeader || p.Open != nil {
 			v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
 		}
 	}
@@ -57,31 +56,31 @@ func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 	return v
 }
 
-func anomalyOf(a explain.Anomaly) Anomaly {
+func anomalyOf(a verdicts.Anomaly) Anomaly {
 	return Anomaly{
-		Kind: Kind(a.Kind), Key: a.Key, Node: a.Node, Text: a.Text, Claim: a.Claim,
-		Witness: xslices.ConvertAll(a.Witness, witnessOf), Cycle: xslices.ConvertAll(a.Cycle, func(l explain.Link) Link { return Link(l) }),
+		Kind: a.Kind, Key: a.Key, Node: a.Node, Text: a.Text, Claim: a.Claim,
+		Witness: xslices.ConvertAll(a.Witness, witnessOf), Cycle: xslices.ConvertAll(a.Cycle, func(l verdicts.Link) Link { return l }),
 	}
 }
 
-func witnessOf(w explain.Witness) Witness { return Witness(w) }
+func witnessOf(w verdicts.Witness) Witness { return w }
 
-func shareOf(s findings.Share) Share {
-	return Share{Name: s.Name, Reads: s.Reads, StaleReads: s.StaleReads, StalenessMS: Spread(s.StalenessMS), VersionsBehind: Spread(s.VersionsBehind)}
+func shareOf(s verdicts.Share) Share {
+	return Share{Name: s.Name, Reads: s.Reads, StaleReads: s.StaleReads, StalenessMS: s.StalenessMS, VersionsBehind: s.VersionsBehind}
 }
 
-func withinOf(w findings.Within) Within {
-	return Within{Node: w.Node, Behind: w.Behind, Ahead: w.Ahead, Reads: w.Reads, OlderReads: w.OlderReads, LagMS: Spread(w.LagMS)}
+func withinOf(w verdicts.Within) Within {
+	return Within{Node: w.Node, Behind: w.Behind, Ahead: w.Ahead, Reads: w.Reads, OlderReads: w.OlderReads, LagMS: w.LagMS}
 }
 
 // countsOf converts the counts of anomalies. A nil map stays nil.
-func countsOf(counts map[level.Kind]int) map[Kind]int {
+func countsOf(counts map[verdicts.Kind]int) map[Kind]int {
 	if counts == nil {
 		return nil
 	}
 	converted := make(map[Kind]int, len(counts))
 	for kind, n := range counts {
-		converted[Kind(kind)] = n
+		converted[kind] = n
 	}
 	return converted
 }

@@ -13,9 +13,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A check finds the facts first, and applies requirements last:
@@ -98,7 +99,7 @@ func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeade
 		why.Text += ", and nothing shows that the first stepped down; to tell, record a new epoch for every election, or when each leader resigns"
 	}
 	for _, path := range h.Paths {
-		hasVerdict := len(v.Paths) == 0 || v.Paths[recorded.PathName(path)] != nil
+		hasVerdict := len(v.Paths) == 0 || v.Paths[verdicts.PathName(path)] != nil
 		if hasVerdict && o.selects(path) {
 			v.limitOrderedLag(path, why, proof)
 		}

@@ -8,19 +8,17 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file explains the divergences of a verdict to the user. Suppose that the checks have found reads
@@ -50,8 +48,8 @@ const maxStories = 50
 // be true, and yet not be the reason why a level is broken.
 var kindsWithStories = []Kind{
 	KindConflict, KindDualLeader, KindPhantom, KindFork, KindRegress, KindStuck, KindUnconverged, KindLost, KindLostCommit, KindNotLinearizable,
-	Kind(isolation.Garbage), Kind(isolation.AbortedRead), Kind(isolation.IncompatibleOrder), Kind(isolation.LongFork),
-	Kind(logs.InconsistentOffsets), Kind(logs.Unsent), Kind(logs.LostWrite), Kind(logs.OffsetReused),
+	verdicts.KindGarbage, verdicts.KindAbortedRead, verdicts.KindIncompatibleOrder, verdicts.KindLongFork,
+	verdicts.KindInconsistentOffsets, verdicts.KindUnsent, verdicts.KindLostWrite, verdicts.KindOffsetReused,
 }
 
 // storyWriter adds the stories to one verdict.
@@ -106,9 +104,9 @@ func (s storyWriter) introduceNames() {
 	for _, episodes := range [][]Episode{s.v.Episodes, s.v.OtherDivergences} {
 		for i := range episodes {
 			e := &episodes[i]
-			story := *e.known
+			story := e.KnownStory()
 			story.Nouns = nouns
-			e.tell(story)
+			e.Tell(story)
 			if e.Divergence != nil {
 				e.Divergence.Summary = nouns.Introduce(e.Divergence.Summary)
 			}
@@ -152,12 +150,12 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 		isReplaced := func(step words.Step) bool {
 			return step.Rank == words.Detail || (step.Rank == words.Behaviour && !e.DeposedLeader)
 		}
-		context := slices.DeleteFunc(slices.Clone(e.known.Steps), isReplaced)
+		context := slices.DeleteFunc(slices.Clone(e.KnownStory().Steps), isReplaced)
 		if builder.Story.Kind == divergence.TwoValues && len(e.Faults()) == 0 {
 			// The episode may have only the later of two answers, long after the node that gave the first was cut off.
 			context = append(context, incident.StepsOfCauses(s.History, incident.CutsDuring(s.History, recorded.Faults(s.History), builder.Evidence()))...)
 		}
-		e.setStory(builder, context)
+		setStory(e, builder, context)
 	default:
 		// No story fits, so the placeholder stays. The table still needs a builder.
 		builder = s.BuildWithoutStory(proofWithRead, firstWrongRead)
@@ -195,7 +193,7 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 		}
 	}
 	x := explain.Explainer{History: s.History}
-	proof := anomalyOf(explain.Anomaly{Node: story.Blamed, Text: story.Summary, Witness: x.Witness(builder.Evidence()...)})
+	proof := anomalyOf(verdicts.Anomaly{Node: story.Blamed, Text: story.Summary, Witness: x.Witness(builder.Evidence()...)})
 	if key := story.Facts[0].Key; !key.IsNil() {
 		proof.Key = s.History.KeyLabel(key)
 	}
@@ -215,7 +213,7 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 // proofOfRead returns a divergent anomaly of a path that includes the read invoked at position
 // index. If the verdict lists none, it returns an anomaly that consists only of that read.
 func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
-	for _, a := range cmp.Or(s.v.Paths[recorded.PathName(path)], s.v).Anomalies {
+	for _, a := range cmp.Or(s.v.Paths[verdicts.PathName(path)], s.v).Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == index }) {
 			return &a
 		}
@@ -232,9 +230,9 @@ func (s storyWriter) findStory(path string, proof *Anomaly) *narrate.StoryBuilde
 }
 
 // setStory sets the story of an episode. context has the steps that are known besides, such as the fault.
-func (e *Episode) setStory(builder *narrate.StoryBuilder, context []words.Step) {
+func setStory(e *Episode, builder *narrate.StoryBuilder, context []words.Step) {
 	e.Divergence = new(builder.Story)
-	e.tell(words.Story{Steps: slices.Concat(builder.Steps, context), Format: builder.TimeFormat})
+	e.Tell(words.Story{Steps: slices.Concat(builder.Steps, context), Format: builder.TimeFormat})
 }
 
 // addTableForLaggingBroker adds the table of copies to the episode of a broker that only lagged, so that a
@@ -415,8 +413,8 @@ func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 	}
 	builder := s.BuildWithoutStory(s.proofForNarrator(path, proof), conflicting...)
 	if builder.ViolatingOp() != nil {
-		builder.Story.Summary = words.Node("") + " " + incident.FitsNoOrder
-		builder.Steps = []words.Step{words.NewStep(words.Behaviour, recorded.EndOf(builder.ViolatingOp()), words.Node(""), incident.FitsNoOrder)}
+		builder.Story.Summary = words.Node("") + " " + verdicts.FitsNoOrder
+		builder.Steps = []words.Step{words.NewStep(words.Behaviour, recorded.EndOf(builder.ViolatingOp()), words.Node(""), verdicts.FitsNoOrder)}
 		s.addOtherDivergence(path, builder, proof)
 	}
 }
@@ -431,11 +429,11 @@ func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuild
 	e.FromMS = words.KnownMS(end.Time)
 	e.ToMS = e.FromMS
 	if builder.Split != nil {
-		e.blameSplit(builder)
+		blameSplit(&e, builder)
 	} else {
 		causes := s.causesOfProof(e.Proof)
-		e.setCause(causes)
-		e.setStory(builder, incident.StepsOfCauses(s.History, causes))
+		setCause(&e, causes)
+		setStory(&e, builder, incident.StepsOfCauses(s.History, causes))
 	}
 	e.Copies = builder.BuildTable(s.proofForNarrator(path, e.Proof), s.causesOf(&e))
 	s.v.OtherDivergences = append(s.v.OtherDivergences, e)
@@ -462,7 +460,7 @@ func (s storyWriter) causesOfProof(proof *Anomaly) []*recorded.Fault {
 func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 	p := narrate.Proof{
 		Path:      int16(slices.Index(s.History.Paths, path)),
-		ShowsLoss: a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused),
+		ShowsLoss: a.Kind == verdicts.KindLostWrite || a.Kind == verdicts.KindOffsetReused,
 	}
 	for _, w := range a.Witness {
 		p.Parts = append(p.Parts, narrate.Part{Index: w.Index, Log: w.Key, Message: w.Value, Offset: w.Version, IsSend: w.F == "send"})
@@ -510,7 +508,7 @@ func narratedData(d *catalog.Descriptor, h *histories.History) (data narrate.Dat
 		return 0, false
 	case d.FirstState != nil: // the model has one initial value for all keys together
 		return 0, false
-	case d.Subject == level.OfMessages:
+	case d.Subject == verdicts.OfMessages:
 		return narrate.Logs, true
 	case d.CollectsElements:
 		return narrate.Lists, true
@@ -570,25 +568,25 @@ type splitEpisodes map[splitKey]*Episode
 func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (isMerged bool) {
 	key := splitKey{builder.Story.Blamed, e.Path, builder.Split.Fault.Start}
 	if first := all[key]; first != nil {
-		first.mergeReads(e)
+		mergeReads(first, e)
 		return true
 	}
 	all[key] = e
-	e.blameSplit(builder)
+	blameSplit(e, builder)
 	return false
 }
 
 // blameSplit reassigns an episode to the node that accepted writes during a split brain, and makes
 // the fault behind the split its only cause.
-func (e *Episode) blameSplit(builder *narrate.StoryBuilder) {
+func blameSplit(e *Episode, builder *narrate.StoryBuilder) {
 	e.Node = builder.Story.Blamed
 	e.Candidates = nil
 	e.Fault = new(faultOf(&builder.Split.Fault.FaultSpan))
-	e.setStory(builder, nil)
+	setStory(e, builder, nil)
 }
 
 // mergeReads adds the reads of another episode to e, and widens the time span of e to include them.
-func (e *Episode) mergeReads(other *Episode) {
+func mergeReads(e *Episode, other *Episode) {
 	e.StaleReads += other.StaleReads
 	e.ContradictoryReads += other.ContradictoryReads
 	e.VersionsBehind = max(e.VersionsBehind, other.VersionsBehind)

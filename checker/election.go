@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file checks the leader election of an application. Such a history has no client operations.
@@ -20,64 +20,6 @@ import (
 //
 // The verdict is about no consistency level, so its Promise is None. A doubt (Verdict.Doubt) is a
 // warning that also turns a pass into undecided.
-
-// These describe the election of an application: see histories.History.Instances. docs/reference/verdict.schema.json
-// lists their fields.
-type (
-	// Election says when the instances acted as leader.
-	// For its fields, see [leaders.Election]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Election
-	Election = leaders.Election
-	// Tenure is a period in which an instance considered itself the leader. For its fields, see
-	// [leaders.Tenure]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Tenure
-	Tenure = leaders.Tenure
-	// Takeover compares the tenure of a new leader with the tenure of an earlier leader. For its
-	// fields, see [leaders.Takeover]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Takeover
-	Takeover = leaders.Takeover
-	// Fencing says whether a resource could have refused an old leader's work by comparing fencing
-	// tokens.
-	Fencing = leaders.Fencing
-	// Cut is an outside event that ended an overlap, so that it is unknown how long the overlap
-	// would have lasted.
-	Cut = leaders.Cut
-	// Crowd describes an overlap in which more than two instances took part.
-	// For its fields, see [leaders.Crowd]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Crowd
-	Crowd = leaders.Crowd
-	// DoubleWork is the part of an overlap up to the old leader's last work.
-	// For its fields, see [leaders.DoubleWork]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.DoubleWork
-	DoubleWork = leaders.DoubleWork
-)
-
-// The values of Fencing.
-const (
-	// Fenced means that all the old leader's work in the overlap had a lower token than any of the new leader.
-	Fenced = leaders.Fenced
-	// Unfenced means that some of the old leader's work in the overlap had no token, or a token
-	// that was not lower.
-	Unfenced = leaders.Unfenced
-	// MaybeFenced means that one of the two leaders showed no token, or that it is unknown which of
-	// them was the new one.
-	MaybeFenced = leaders.MaybeFenced
-)
-
-// The values of Cut.
-const (
-	// CutByHeal is the end of a fault that may have kept one leader from noticing the other.
-	CutByHeal = leaders.CutByHeal
-	// CutByFault is a kill or a pause of one of the leaders.
-	CutByFault = leaders.CutByFault
-	// CutByEnd is the end of the history.
-	CutByEnd = leaders.CutByEnd
-)
 
 // minListedVacancy is the shortest time without a leader that a verdict lists.
 const minListedVacancy = int64(100 * time.Millisecond)
@@ -91,7 +33,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	v := &Verdict{
 		Format: Format, Facts: &Facts{}, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
 		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},
-		MoreEpisodes:  max(0, len(measured.Overlaps)-findings.MaxEpisodes),
+		MoreEpisodes:  max(0, len(measured.Overlaps)-verdicts.MaxEpisodes),
 		LongestOutage: &LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)},
 	}
 	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
@@ -119,13 +61,13 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	// A history may well end during a failover, or just after its instances were shut down. So a
 	// vacancy at the end counts only if it is the longest one, and too long for an ordinary
 	// election.
-	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > leaders.LongestElection
+	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > verdicts.LongestElection
 	// A run waits for a leader after it has healed all faults. settled is false if the run recorded
 	// that it waited in vain.
 	if !recorded.Settled(h) {
 		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
 	} else if isLeftVacant {
-		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
+		v.Doubt(CodeUnsettled, "no instance led in the last "+verdicts.OutageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
 	}
 	if measured.Changes > 0 && measured.Length < minPlausibleElection {
 		v.Facts.IsBriefElection = true
@@ -166,7 +108,7 @@ func validateElection(h *histories.History, o Options) error {
 // should have stopped.
 func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 	e := Episode{
-		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: Evidence(leaders.Claimed),
+		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: verdicts.EvidenceClaimed,
 		FromMS: new(words.MS(o.From)), ToMS: new(words.MS(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
 		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Assumes: assumes,
 	}
@@ -176,8 +118,8 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 		e.Node = o.New
 		e.Successor = &Term{Node: o.Old, FromMS: new(words.MS(o.OldElectedAt))}
 	}
-	e.setCause(o.Faults)
-	e.tell(words.Story{Steps: o.Steps})
+	setCause(&e, o.Faults)
+	e.Tell(words.Story{Steps: o.Steps})
 	return e
 }
 
@@ -187,7 +129,7 @@ func outageOfVacancy(vacancy leaders.Vacancy) Outage {
 	for _, f := range vacancy.Faults {
 		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Majority: MajorityUnknown})
 	}
-	o.Text = o.describe()
+	o.Text = o.Describe()
 	return o
 }
 
@@ -198,14 +140,14 @@ func (v *Verdict) JudgeWork(about About, limit time.Duration) (_ Answer, why str
 		return v.JudgeLeaders(about, limit)
 	}
 	answer := v.judgeElection(about, limit, true /* byWork */)
-	return Answer(answer.Result), answer.Why, answer.Assumes
+	return answer.Answer, answer.Why, answer.Assumes
 }
 
 // judgeElection answers one requirement about an election. limit is used only for AboutOverlap, and
 // byWork is set for JudgeWork. Requirements that are not about leaders get the answer for
 // AboutOneLeader.
-func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) leaders.Answer {
-	found := leaders.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder, ByWork: byWork}
+func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) verdicts.ConditionResult {
+	found := verdicts.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder, ByWork: byWork}
 	switch about {
 	case AboutStaleLeader:
 		return found.NoOverlap()
@@ -215,7 +157,7 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 		// If the times seem to have the wrong unit, every overlap looks far shorter than it was, and
 		// would pass any ordinary limit.
 		if v.KnownFacts().IsBriefElection && len(v.Episodes) > 0 && int64(limit) >= minPlausibleElection {
-			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + timeUnitAdvice}
+			return verdicts.ConditionResult{Answer: Undecided, Why: "the limit is longer than the whole election; " + timeUnitAdvice}
 		}
 		return found.OverlapWithin(limit)
 	case AboutOneLeader:

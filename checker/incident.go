@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides which episode a report begins with, and in which order the others follow. An
@@ -16,18 +14,6 @@ import (
 // A verdict has two lists of episodes. Verdict.Episodes has the ordinary ones. Verdict.OtherDivergences
 // has the explanations of how nodes came to disagree that belong to no ordinary episode. Its entries
 // have the type Episode too, so that they can be ranked with the others, but they count no reads.
-
-// Incident is the episode that all reports begin with, together with what a run knows about it. Like
-// every episode, it explains a verdict and never changes it.
-type Incident struct {
-	Episode
-	// Quotes are the lines that the servers logged about the incident. Only a run has them. In Go, Check
-	// leaves them empty.
-	Quotes []Quote `json:"quotes,omitempty"`
-	// Why says why the system behaves this way, and what a client can do about it. In Go, Check leaves it
-	// empty too.
-	Why string `json:"why,omitempty"`
-}
 
 // RankedEpisodes returns v.Episodes and v.OtherDivergences in the order in which reports show them.
 //
@@ -78,7 +64,7 @@ func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answe
 	// Answer.rank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
 	// just above Holds. That rank keeps a deposed leader ahead of a brief contradiction on another
 	// path, where contradictions are allowed.
-	rankOf := func(answer Answer) int { return 2 * answer.rank() }
+	rankOf := func(answer Answer) int { return 2 * answer.Rank() }
 	holdsWithDeposedLeader := rankOf(Holds) + 1
 	ranks := map[string]int{}
 	for _, e := range episodes {
@@ -94,7 +80,7 @@ func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answe
 
 // verdictOfPath returns the verdict on one path, or v if the path has none of its own.
 func (v *Verdict) verdictOfPath(path string) *Verdict {
-	return cmp.Or(v.Paths[recorded.PathName(path)], v)
+	return cmp.Or(v.Paths[verdicts.PathName(path)], v)
 }
 
 // episodesAndDivergences returns OtherDivergences followed by Episodes. A divergence goes to the
@@ -154,60 +140,4 @@ func (v *Verdict) withReadCounts(entry Episode) Episode {
 		entry.Candidates = e.Candidates
 	}
 	return entry
-}
-
-// Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads
-// of t-4".
-func (e *Episode) Summary() string {
-	if e.Takeover != nil {
-		return e.Takeover.Summary()
-	}
-	node := words.Node(e.Node)
-	key := cmp.Or(e.KeyName, e.Key)
-	switch e.Kind {
-	case EpisodeDeposedLeader:
-		reads := "stale reads"
-		if e.StaleReads == 0 {
-			reads = "contradictory reads"
-		}
-		return "the deposed leader " + node + " served " + reads + words.Prefixed(" of ", key)
-	case EpisodeRolledBack:
-		return node + " showed writes" + words.Prefixed(" to ", key) + " that appear to have been rolled back"
-	case EpisodeContradiction:
-		if e.Divergence != nil {
-			return e.Divergence.Summary
-		}
-		return node + " " + incident.FitsNoOrder
-	case EpisodeFormerLeader:
-		return node + " named former leaders"
-	}
-	if e.Open != nil {
-		return node + " served stale reads, and may have been a deposed leader"
-	}
-	return node + " served stale reads"
-}
-
-// QuoteKind says why an [Incident] quotes a line of a server's log.
-type QuoteKind string
-
-// The kinds of quotes.
-const (
-	// QuoteStepDown is the line in which a deposed leader gave up its role.
-	QuoteStepDown QuoteKind = "step-down"
-	// QuoteTakeOver is the line in which its successor began to lead.
-	QuoteTakeOver QuoteKind = "take-over"
-	// QuoteFatal is a panic or another fatal line.
-	QuoteFatal QuoteKind = "fatal"
-	// QuoteRare is a line of a kind that is rare in the run's logs. It may be unrelated to the
-	// incident.
-	QuoteRare QuoteKind = "rare"
-)
-
-// Quote is a line of a server's log. Quotes explain a verdict and never change it.
-type Quote struct {
-	Kind QuoteKind `json:"kind"`
-	Node string    `json:"node"` // The server that logged the line.
-	// AtMS is when the line arrived, on the history's clock.
-	AtMS float64 `json:"at_ms"`
-	Text string  `json:"text"` // The line itself.
 }

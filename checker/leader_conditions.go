@@ -6,9 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file answers the requirements about leaders, such as --fail-on stale-leader and
@@ -19,31 +18,6 @@ import (
 // A deposed leader is a node that still acts as leader after another has taken over. An overlap is
 // the time for which both act as leader.
 
-// These describe what an answer about leaders rests on. docs/reference/verdict.schema.json lists the assumptions and the fields.
-type (
-	// Assumptions is a set of assumptions. The zero value is empty, and Verdict.Explain lists any other.
-	Assumptions = leaders.Assumptions
-	// Assumption is something that an answer takes for granted, with the event that would replace it.
-	// For its fields, see [leaders.Assumption]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Assumption
-	Assumption = leaders.Assumption
-	// LeaderBasis says which assumptions each limit on overlaps would need.
-	// For its fields, see [leaders.Basis]:
-	//
-	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Basis
-	LeaderBasis = leaders.Basis
-	// Recorder says who recorded a history, and so what the user can do to get a better one.
-	Recorder = leaders.Recorder
-)
-
-// The recorders of runs. The zero Recorder is a program of the user's.
-const (
-	RecorderOfExperimentFile = leaders.ExperimentFile
-	RecorderOfGoTest         = leaders.GoTest
-	RecorderOfBuiltInSystem  = leaders.BuiltInSystem
-)
-
 // JudgeLeaders answers one requirement about leaders: AboutStaleLeader, AboutUntested or
 // AboutOverlap, and for an election also AboutOneLeader. limit is the longest allowed overlap, and
 // is used only for AboutOverlap. why explains the answer, and assumes is what it takes for granted.
@@ -51,7 +25,7 @@ const (
 // For the requirements of a pipeline, use package policy, which calls JudgeLeaders and also
 // considers the doubts of a run.
 func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
-	var answer leaders.Answer
+	var answer verdicts.ConditionResult
 	switch found := v.leaderFindings(); {
 	case v.Election != nil:
 		const byWork = false // count the whole overlap, and not only while the old leader worked
@@ -64,29 +38,29 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 		answer = found.OverlapWithin(limit)
 	}
 	// Prefer the advice that fits the format of the user's file (see AdviseOnRoles).
-	if Answer(answer.Result) == Undecided && v.roleAdvice != "" && !v.NamesLeaders() {
+	if answer.Answer == Undecided && v.roleAdvice != "" && !v.NamesLeaders() {
 		answer.Why = "nothing shows which node led; to decide it, " + v.roleAdvice
 	}
 	// Operations that were not checked may hide a violation, so a pass becomes undecided.
 	// AboutUntested is exempt: it only asks whether some read reached an old leader, and further
 	// operations cannot change a yes.
-	if Answer(answer.Result) == Holds && about != AboutUntested && v.KnownFacts().HasUncheckedWork {
+	if answer.Answer == Holds && about != AboutUntested && v.KnownFacts().HasUncheckedWork {
 		return Undecided, uncheckedWorkText, 0
 	}
-	return Answer(answer.Result), answer.Why, answer.Assumes
+	return answer.Answer, answer.Why, answer.Assumes
 }
 
 // leaderFindings collects the parts of v that package leaders needs to answer a requirement.
-func (v *Verdict) leaderFindings() *leaders.Findings {
+func (v *Verdict) leaderFindings() *verdicts.LeaderFindings {
 	// A verdict does not say whether all operations had times. But outages are measured only if they
 	// had.
 	operationsHaveTimes := v.LongestOutage != nil
 	termsHaveTimes := !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil })
 	facts := v.KnownFacts()
-	f := &leaders.Findings{
-		Basis:         v.leaderBasis(),
-		Failovers:     xslices.ConvertAll(v.Failovers, Failover.forConditions),
-		LateAnswer:    (*leaders.OpenRead)(v.LateAnswer),
+	f := &verdicts.LeaderFindings{
+		LeaderBasis:   v.leaderBasis(),
+		Failovers:     v.Failovers,
+		LateAnswer:    v.LateAnswer,
 		NamesLeaders:  v.NamesLeaders(),
 		HasTimes:      operationsHaveTimes && termsHaveTimes,
 		NothingStale:  v.Levels[Linearizable] == Holds,
@@ -94,11 +68,10 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 		Untested:      v.WhyUntested(),
 		IsDamaged:     facts.HasInternalError,
 	}
-	if worst := v.WorstFailover(); worst != nil {
-		f.Worst = new(worst.forConditions())
-	}
+	f.Worst = v.WorstFailover()
 	f.Cleared |= v.CompletedByLog().leaderBasis().Cleared // see addClearingAssumptions
-	facts.addTo(f)
+	f.Deposed = xslices.ConvertAll(facts.DeposedLeaders, func(d DeposedLeader) verdicts.ConditionResult { return verdicts.ConditionViolated(d.Text, d.Assumes) })
+	f.Open = facts.OpenReads
 	f.Incomplete = v.whyEpisodesAreIncomplete()
 	return f
 }
@@ -124,7 +97,7 @@ func (v *Verdict) whyEpisodesAreIncomplete() string {
 		}
 	}
 	onlyContradictions := !slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.ContradictoryReads == 0 })
-	if v.MoreEpisodes > 0 && (onlyContradictions || slices.Contains(slices.Collect(maps.Values(contradictions)), findings.MaxEpisodes)) {
+	if v.MoreEpisodes > 0 && (onlyContradictions || slices.Contains(slices.Collect(maps.Values(contradictions)), verdicts.MaxEpisodes)) {
 		return "the verdict has no room for all episodes"
 	}
 	return ""
@@ -157,7 +130,7 @@ func (v *Verdict) SetRecorder(recorder Recorder) {
 	// AllOpen lists the operations that may or may not have been a deposed leader's. It returns
 	// pointers into v, so this loop changes the advice in v itself.
 	for _, open := range v.leaderFindings().AllOpen() {
-		open.Remedy = leaders.Remedy(open.Missing, recorder)
+		open.Remedy = verdicts.Remedy(open.Missing, recorder)
 	}
 }
 
@@ -171,14 +144,14 @@ func (v *Verdict) SetRecorder(recorder Recorder) {
 // Each argument may be empty.
 func (v *Verdict) AdviseOnRoles(advice, resignation string) {
 	v.roleAdvice = advice
-	aboutRoles := []leaders.Missing{leaders.MissingRole, leaders.MissingTakeover, leaders.MissingEpoch, leaders.MissingLeader}
-	seen := map[*leaders.OpenRead]bool{} // the verdict may refer to one OpenRead in several places
+	aboutRoles := []verdicts.Missing{verdicts.MissingRole, verdicts.MissingTakeover, verdicts.MissingEpoch, verdicts.MissingLeader}
+	seen := map[*verdicts.OpenRead]bool{} // the verdict may refer to one OpenRead in several places
 	for _, open := range v.leaderFindings().AllOpen() {
 		switch {
 		case seen[open]:
 		case advice != "" && slices.Contains(aboutRoles, open.Missing):
 			open.Remedy = advice
-		case resignation != "" && open.Missing == leaders.MissingRole:
+		case resignation != "" && open.Missing == verdicts.MissingRole:
 			open.Remedy += ", with lines like " + resignation
 		}
 		seen[open] = true

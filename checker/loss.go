@@ -1,34 +1,14 @@
 package checker
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
-
-// Lost counts the acknowledged writes that are lost: the system's own complete log lacks them, or the
-// history proves that they are gone. This differs from a stale read, which returns an
-// earlier state. Most are lost when a primary is replaced but keeps accepting writes.
-type Lost struct {
-	Writes       int `json:"writes"`       // The number of lost writes.
-	Acknowledged int `json:"acknowledged"` // The number of acknowledged writes, including the lost ones.
-}
-
-func (l *Lost) String() string {
-	are := "are"
-	if l.Writes == 1 {
-		are = "is"
-	}
-	return fmt.Sprintf("%d of %s %s lost", l.Writes, english.Count(l.Acknowledged, "acknowledged write"), are)
-}
 
 // LostText says how many acknowledged writes are proven to be lost. It is empty if none is.
 func (v *Verdict) LostText() string {
@@ -43,7 +23,7 @@ func (v *Verdict) LostText() string {
 
 // ProvenLosses returns how many acknowledged writes, messages or transactions are at least lost.
 func (v *Verdict) ProvenLosses() int {
-	most := max(v.AnomalyCounts[Kind(logs.LostWrite)], v.AnomalyCounts[Kind(logs.OffsetReused)], v.AnomalyCounts[KindLostCommit])
+	most := max(v.AnomalyCounts[verdicts.KindLostWrite], v.AnomalyCounts[verdicts.KindOffsetReused], v.AnomalyCounts[KindLostCommit])
 	if v.Lost != nil {
 		most = max(most, v.Lost.Writes)
 	}
@@ -51,30 +31,6 @@ func (v *Verdict) ProvenLosses() int {
 		most = max(most, path.ProvenLosses())
 	}
 	return most
-}
-
-// LossStatus says how much a history shows about lost writes.
-type LossStatus string
-
-// The statuses, from worst to best.
-const (
-	// LossProven means that an acknowledged write is gone.
-	LossProven LossStatus = loss.StatusProven
-	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
-	// the warning CodeMaybeLost.
-	LossSuspected LossStatus = loss.StatusSuspected
-	// LossUnknown means that the history cannot rule out a loss.
-	LossUnknown LossStatus = loss.StatusUnknown
-	// LossNone means that the system's own record has every write, or that every write which a read lacked is accounted for.
-	LossNone LossStatus = loss.StatusNone
-)
-
-// LossDecision is the answer to whether any acknowledged write was lost.
-type LossDecision struct {
-	Status LossStatus `json:"status"`
-	Reason string     `json:"reason"` // The reason for the status.
-	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
-	Remedy string `json:"remedy,omitempty"`
 }
 
 // JudgeLoss returns whether any acknowledged write was lost. It normally returns v.LossDecision. In two
@@ -101,16 +57,10 @@ func (v *Verdict) JudgeLossUnder(level Level) LossDecision {
 	usual := v.JudgeLoss()
 	milder := v.KnownFacts().LossWithConflicts
 	isAlarming := usual.Status == LossProven || usual.Status == LossSuspected
-	if milder == nil || !isAlarming || level.ordersWritesByRealTime() {
+	if milder == nil || !isAlarming || level.OrdersWritesByRealTime() {
 		return usual
 	}
 	return *milder
-}
-
-// ordersWritesByRealTime reports whether, under l, a write replaces every write that was acknowledged before it began.
-func (l Level) ordersWritesByRealTime() bool {
-	isDefault := l == ""
-	return isDefault || l.Implies(OrderedLag) || l.Implies(Level(isolation.StrongReadUncommitted))
 }
 
 // addProvenLosses sets v.Lost, unless the system's own log has done so.
@@ -120,7 +70,7 @@ func (v *Verdict) addProvenLosses(lost loss.Proven) {
 	}
 	if lost.Count != nil {
 		v.LostAtLeast = lost.IsLowerBound
-		v.concludeLoss(Lost(*lost.Count))
+		v.concludeLoss(*lost.Count)
 	}
 }
 
@@ -136,7 +86,7 @@ func (v *Verdict) addLossDecision(evidence loss.Evidence) {
 
 // decideLoss combines the evidence with the losses that v has counted.
 func (v *Verdict) decideLoss(evidence loss.Evidence) LossDecision {
-	known := loss.Known{Count: (*loss.Count)(v.Lost), Text: v.LostText(), Proven: v.ProvenLosses(), IsInDoubt: v.CompletedByLog().IsInDoubt()}
+	known := loss.Known{Count: v.Lost, Text: v.LostText(), Proven: v.ProvenLosses(), IsInDoubt: v.CompletedByLog().IsInDoubt()}
 	return lossDecisionOf(loss.Decide(evidence, known))
 }
 
@@ -150,7 +100,7 @@ func (v *Verdict) reportedLosses() loss.Reported {
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		for _, a := range part.Anomalies {
 			// The first operation of the witness is the send of the lost message.
-			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 {
+			if (a.Kind == verdicts.KindLostWrite || a.Kind == verdicts.KindOffsetReused) && len(a.Witness) > 0 {
 				reported.Sends = append(reported.Sends, int32(a.Witness[0].Index))
 			}
 		}
@@ -174,12 +124,12 @@ func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
 func (v *Verdict) orderFacts(paths []string) loss.OrderFacts {
 	logged := v.CompletedByLog()
 	f := loss.OrderFacts{
-		Linearizable: level.Answer(v.Levels[Linearizable]), OrderedLag: level.Answer(v.Levels[OrderedLag]),
-		Logged: convertAnswers[level.Level, level.Answer](logged.Levels), IsOnlyStuck: v.Levels[OrderedLag] == Violated,
-		LostByLog: (*loss.Count)(v.Lost), LostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), HasLog: v.WithLog != nil,
+		Linearizable: v.Levels[Linearizable], OrderedLag: v.Levels[OrderedLag],
+		Logged: convertAnswers[verdicts.Level, verdicts.Answer](logged.Levels), IsOnlyStuck: v.Levels[OrderedLag] == Violated,
+		LostByLog: v.Lost, LostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), HasLog: v.WithLog != nil,
 	}
 	for _, name := range paths {
-		own := logged.Paths[recorded.PathName(name)]
+		own := logged.Paths[verdicts.PathName(name)]
 		f.IsPathLinearizable = append(f.IsPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
 		f.PathOnlyLags = append(f.PathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // eachMixture makes random histories of every mixture of what can be missing:
@@ -58,7 +58,7 @@ func judgedEvents(t *testing.T, events []histories.Event, o checker.Options) (*c
 func byPath(h *histories.History, v *checker.Verdict) map[int]*checker.Verdict {
 	all := map[int]*checker.Verdict{-1: v}
 	for p, name := range h.Paths {
-		if of := v.Paths[recorded.PathName(name)]; of != nil {
+		if of := v.Paths[verdicts.PathName(name)]; of != nil {
 			all[p] = of
 		}
 	}

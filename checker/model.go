@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -98,7 +97,7 @@ func ParseModel(name string) (Model, error) {
 func (m Model) String() string { return m.described().Name }
 
 // Subject returns what the model is about, which determines its levels.
-func (m Model) Subject() Subject { return Subject(m.described().Subject) }
+func (m Model) Subject() Subject { return m.described().Subject }
 
 // IsRegister reports whether each key holds one written value, so that reads can be stale by a
 // number of versions.
@@ -110,7 +109,7 @@ func (m Model) described() *catalog.Descriptor { return cmp.Or(m.d, catalog.Unsp
 // Ask returns an error if histories of the model cannot be checked against a level, which
 // may be about something else. KeyValue has the levels of a register, of which Check refuses
 // those that are only checked on request if the history has appends.
-func (m Model) Ask(l Level) error { return m.described().ValidateLevel(level.Level(l)) }
+func (m Model) Ask(l Level) error { return m.described().ValidateLevel(l) }
 
 // Definition defines an object: what its operations do when they come one at a time. S is
 // its state; two states are the same if they are ==.

@@ -8,12 +8,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/hints"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options defines what a history is checked against. The zero Options uses what the
@@ -56,23 +55,6 @@ type Options struct {
 	MemoryMB int
 }
 
-// Engine is a method of deciding linearizability. If a check used several, a verdict joins their names, as
-// in "fast+windowed". In Go, see [Options].
-type Engine string
-
-// The engines. The zero Engine means EngineAuto. EngineVersions cannot be requested, but a verdict
-// may name it.
-const (
-	EngineAuto      Engine = Engine(linear.EngineAuto)      // the fastest one that applies to each key
-	EngineFast      Engine = Engine(linear.EngineFast)      // exact rules
-	EngineWindowed  Engine = Engine(linear.EngineWindowed)  // just-in-time search
-	EnginePorcupine Engine = Engine(linear.EnginePorcupine) // Wing-Gong-Lowe search by porcupine
-	EngineVersions  Engine = Engine(linear.EngineVersions)  // no search; versions give the one possible order
-)
-
-// Engines lists the engines that can be requested.
-func Engines() []Engine { return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine} }
-
 // withTimeLimit returns the context for a whole check. An earlier deadline of ctx stays in force.
 //
 // One time limit covers all read paths, searches, proofs and hints. When it expires, every search gives up. Only
@@ -93,19 +75,19 @@ func (o Options) modelOf(h *histories.History, v *Verdict) *catalog.Descriptor {
 
 // selects reports whether the reads of a path are to be checked.
 func (o *Options) selects(path string) bool {
-	return len(o.Paths) == 0 || slices.Contains(o.Paths, recorded.PathName(path))
+	return len(o.Paths) == 0 || slices.Contains(o.Paths, verdicts.PathName(path))
 }
 
 // forChecks converts the options for the internal packages.
 func (o *Options) forChecks() *prepare.Options {
-	promises := map[string]level.Level{}
+	promises := map[string]verdicts.Level{}
 	for path, promise := range o.Promises {
-		promises[path] = level.Level(promise)
+		promises[path] = promise
 	}
 	return &prepare.Options{
 		Model: o.Model.d, Initial: o.Initial, Default: o.Default,
-		Promise: level.Level(o.Promise), Promises: promises, MaxStaleness: o.MaxStaleness, Paths: o.Paths, Allowed: convertNames[level.Kind](o.Allowed),
-		Names: o.Names, Engine: linear.Engine(o.Engine), Timeout: o.Timeout, MemoryMB: o.MemoryMB,
+		Promise: o.Promise, Promises: promises, MaxStaleness: o.MaxStaleness, Paths: o.Paths, Allowed: convertNames[verdicts.Kind](o.Allowed),
+		Names: o.Names, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB,
 	}
 }
 

@@ -2,108 +2,19 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
-	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Package outage measures when a system did not serve its clients. This file has the public types for
 // its results, and puts them into words. A node is cut off while a network partition separates it
 // from the other nodes.
-
-// Outage is a period in which clients tried, and no write or no read succeeded on any node.
-//
-// It is what the clients saw. A write of unknown outcome does not end it, even if a later read or the
-// system's own log shows that the write took effect. Nor does a write that a node acknowledged while it
-// was cut off, and that is or appears lost.
-type Outage struct {
-	// Of says what did not succeed.
-	Of Service `json:"of"`
-	// FromMS and ToMS are milliseconds since the start of the run at which the outage began and ended. Both are always set.
-	FromMS *float64 `json:"from_ms"`
-	ToMS   *float64 `json:"to_ms"`
-	// LengthMS is the time between FromMS and ToMS.
-	LengthMS float64 `json:"length_ms"`
-	// Faults lists the faults that were in force for some of the time, at most 32 of them.
-	Faults []OutageFault `json:"faults,omitempty"`
-	// Majority is yes if a majority of the nodes was connected all the time, and no if at some time
-	// no majority was.
-	Majority Majority `json:"majority_connected"`
-	// LostWrites counts the writes that a cut-off node acknowledged during the outage, and that are
-	// or appear lost.
-	LostWrites int `json:"lost_writes,omitempty"`
-	// Text describes the outage in two sentences.
-	Text string `json:"text"`
-}
-
-// OutageFault is a fault that was in force during an outage.
-type OutageFault struct {
-	Fault
-	// Whole is true if the outage lasted from about the start of the fault until it healed.
-	Whole bool `json:"whole,omitempty"`
-	// OnlyTargetsAsked is true if clients then tried only the nodes that the fault hit.
-	OnlyTargetsAsked bool `json:"only_targets_asked,omitempty"`
-	// Majority says whether a majority of the nodes was connected, for the part of the outage in which this
-	// fault was in force.
-	Majority Majority `json:"majority_connected"`
-}
-
-// LongestOutage is the length of the longest outage of either service, even if that is too short to
-// be listed.
-type LongestOutage struct {
-	// MS is the length that the history proves, in milliseconds.
-	MS float64 `json:"ms"`
-	// MostMS is the longest that an outage may have lasted. It exceeds MS if the history leaves
-	// open whether the system served, as between two failed requests that are a minute apart.
-	MostMS float64 `json:"most_ms"`
-	// IfWritesLost is set if MostMS assumes the loss of writes that a cut-off node acknowledged.
-	IfWritesLost bool `json:"if_writes_lost,omitempty"`
-}
-
-// Service is what an outage denies to clients.
-type Service string
-
-// The services.
-const (
-	Writes = Service(outage.Writes) // No write succeeded.
-	Reads  = Service(outage.Reads)  // No read succeeded.
-	// Leading is the only service of an election. It is unavailable while no instance acts as
-	// leader.
-	Leading Service = "leader"
-)
-
-// Majority says whether more than half of the nodes were running, and reached each other. If nodes have roles, such
-// as brokers and controllers, each role has its own majority. The value is then yes or no only if that is true of every role.
-type Majority string
-
-// The values of Majority.
-const (
-	MajorityYes     = Majority(outage.MajorityYes)     // A majority was connected all the time.
-	MajorityNo      = Majority(outage.MajorityNo)      // At some time, no majority was connected.
-	MajorityUnknown = Majority(outage.MajorityUnknown) // The history shows neither.
-)
-
-// afterDoubt returns what remains of m if more may have been broken than the history records. Only
-// MajorityNo stays certain.
-func (m Majority) afterDoubt() Majority {
-	if m == MajorityNo {
-		return m
-	}
-	return MajorityUnknown
-}
-
-// maxFaultsInText is how many faults the text of an outage names.
-const maxFaultsInText = 3
 
 // measureOutages sets v.Outages and v.LongestOutage, if all operations of h have times. cutOff has
 // the writes that a cut-off node acknowledged. Such a write does not end an outage if it was lost.
@@ -111,7 +22,7 @@ const maxFaultsInText = 3
 // If few requests succeeded even without faults, the history shows little. v then gets the doubt
 // CodeStarved, which turns a pass into undecided.
 func (v *Verdict) measureOutages(h *histories.History, d *catalog.Descriptor, cutOff loss.CutOffWrites) {
-	cluster := outage.Cluster{History: h, Roles: d.RolesIn(h), ValuesAreLeaders: d.ValuesAreLeaders, HasBrokers: d.ValuesAreLeaders || d.Subject == level.OfMessages}
+	cluster := outage.Cluster{History: h, Roles: d.RolesIn(h), ValuesAreLeaders: d.ValuesAreLeaders, HasBrokers: d.ValuesAreLeaders || d.Subject == verdicts.OfMessages}
 	found, timed := cluster.Measure(cutOff.Lost)
 	if !timed {
 		return
@@ -136,77 +47,12 @@ func (v *Verdict) measureOutages(h *histories.History, d *catalog.Descriptor, cu
 }
 
 func outageOf(p *outage.Period) Outage {
-	o := Outage{Of: Service(p.Service), FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From), Majority: Majority(p.Majority), LostWrites: p.LostWrites}
+	o := Outage{Of: p.Service, FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From), Majority: p.Majority, LostWrites: p.LostWrites}
 	for _, f := range p.Faults {
-		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: Majority(f.Majority)})
+		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: f.Majority})
 	}
-	o.Text = o.describe()
+	o.Text = o.Describe()
 	return o
-}
-
-// Unexplained returns a fault that the system should have survived: no write succeeded while the fault
-// lasted, although a majority was connected and clients sent writes to that majority. It returns nil if
-// the outage has no such fault.
-func (o *Outage) Unexplained() *OutageFault {
-	for i := range o.Faults {
-		f := &o.Faults[i]
-		clientsTriedMajority := f.Majority == MajorityYes && !f.OnlyTargetsAsked
-		if o.Of == Writes && f.Whole && clientsTriedMajority {
-			return f
-		}
-	}
-	return nil
-}
-
-// Summary says what did not succeed and for how long, such as "no write succeeded for 5.1 s".
-func (o *Outage) Summary() string {
-	if o.Of == Leading {
-		return "no instance led for " + outageLength(o.LengthMS)
-	}
-	what := "write"
-	if o.Of == Reads {
-		what = "read"
-	}
-	text := fmt.Sprintf("no %s succeeded for %s", what, outageLength(o.LengthMS))
-	if o.LostWrites > 0 {
-		text += fmt.Sprintf(" (not counting %s that a cut-off node acknowledged and lost)", english.Count(o.LostWrites, "write"))
-	}
-	return text
-}
-
-// outageLength formats milliseconds.
-func outageLength(ms float64) string { return timetext.Length(timetext.FromMS(ms)) }
-
-// describe returns the value for Outage.Text.
-func (o *Outage) describe() string {
-	var faults []string
-	for i := range o.Faults {
-		if label := o.Faults[i].Label(); !slices.Contains(faults, label) {
-			faults = append(faults, label)
-		}
-	}
-	if len(faults) > maxFaultsInText {
-		faults = append(faults[:maxFaultsInText-1], "other faults")
-	}
-	under := "with no fault recorded"
-	if len(faults) > 0 {
-		under = "under " + strings.Join(faults, " and ")
-	}
-	what := fmt.Sprintf("From %s to %s %s, %s.", timetext.Time(timetext.FromMS(*o.FromMS)), timetext.Time(timetext.FromMS(*o.ToMS)), o.Summary(), under)
-	if o.Of == Leading {
-		return what
-	}
-	majority := "Whether a majority was connected is unknown."
-	switch o.Majority {
-	case MajorityYes:
-		majority = "A majority was connected."
-		if i := slices.IndexFunc(o.Faults, func(f OutageFault) bool { return f.OnlyTargetsAsked }); i >= 0 {
-			majority = fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, words.Nodes(o.Faults[i].Targets))
-		}
-	case MajorityNo:
-		majority = "For some or all of that time, no majority was connected."
-	}
-	return what + " " + majority
 }
 
 // DoubtMajorities changes every claim that a majority was connected during an outage to unknown. A
@@ -215,19 +61,11 @@ func (v *Verdict) DoubtMajorities() {
 	v.Outages = slices.Clone(v.Outages)
 	for i := range v.Outages {
 		o := &v.Outages[i]
-		o.Majority = o.Majority.afterDoubt()
+		o.Majority = o.Majority.AfterDoubt()
 		o.Faults = slices.Clone(o.Faults)
 		for k := range o.Faults {
-			o.Faults[k].Majority = o.Faults[k].Majority.afterDoubt()
+			o.Faults[k].Majority = o.Faults[k].Majority.AfterDoubt()
 		}
-		o.Text = o.describe()
+		o.Text = o.Describe()
 	}
-}
-
-// OutageLimit says whether the outages of a history stayed within a limit.
-type OutageLimit struct {
-	Limit time.Duration `json:"limit_ns"` // The longest outage that is allowed.
-	Kept  Answer        `json:"holds"`    // Whether all outages stayed within the limit.
-	// Reason explains the answer.
-	Reason string `json:"reason"`
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/messages"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
@@ -20,17 +19,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/transactions"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file checks each read path of a history, and then the reads of all paths together. Package readpath says which
 // reads and which promise belong to each of these checks.
 
-// Together names the verdict on the reads of several paths as one history. Each path may
-// show one order, and yet they may contradict each other.
-const Together = readpath.Together
-
 // judgePath checks the reads of one path of a history of objects against a level.
-func judgePath(ctx context.Context, c *prepare.Input, path int16, promise level.Level) (*Verdict, error) {
+func judgePath(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*Verdict, error) {
 	found, err := objects.Judge(ctx, c, path, promise)
 	if err != nil {
 		return nil, err
@@ -126,9 +122,9 @@ func objectPaths(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 // each of their paths alone, or nil.
 func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone map[string]*Verdict) (worstGroup, allPaths *Verdict, _ error) {
 	var judged []int16
-	for _, promise := range []level.Level{level.Linearizable, level.OrderedLag, level.Sequential, level.CausalConvergent, level.Causal, level.Eventual, level.None} {
+	for _, promise := range []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag, verdicts.Sequential, verdicts.CausalConvergent, verdicts.Causal, verdicts.Eventual, verdicts.None} {
 		var group []int16
-		var promises []level.Level
+		var promises []verdicts.Level
 		for _, p := range paths {
 			if l := c.PromiseOf(c.History.Paths[p]); l.Implies(promise) {
 				group = append(group, p)
@@ -159,7 +155,7 @@ func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone m
 // isWorseThanItsPaths reports whether a verdict on several paths has a worse answer than each of them has alone.
 func (v *Verdict) isWorseThanItsPaths(alone map[string]*Verdict) bool {
 	isWorse := func(answer func(*Verdict) Answer) bool {
-		isAsBad := func(name string) bool { return answer(alone[name]).rank() >= answer(v).rank() }
+		isAsBad := func(name string) bool { return answer(alone[name]).Rank() >= answer(v).Rank() }
 		return answer(v) != Holds && !slices.ContainsFunc(v.ReadPaths, isAsBad)
 	}
 	breaks := func(l Level) bool { return isWorse(func(v *Verdict) Answer { return v.Levels[l] }) }
@@ -170,7 +166,7 @@ func (v *Verdict) isWorseThanItsPaths(alone map[string]*Verdict) bool {
 // seriousness ranks the verdicts on groups of paths. The promised level comes first, since no other verdict would show
 // that it is broken.
 func (v *Verdict) seriousness() []int {
-	return []int{v.keptLevel().rank(), v.Kept.rank(), v.Levels[OrderedLag].rank()}
+	return []int{v.keptLevel().Rank(), v.Kept.Rank(), v.Levels[OrderedLag].Rank()}
 }
 
 // keptLevel is like Kept, but holds if only the limit on staleness is in question.
@@ -194,13 +190,13 @@ func judgeAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 }
 
 // checkWholeHistory checks all operations of a history against one level, without regard to their paths.
-func checkWholeHistory(ctx context.Context, c *prepare.Input, promise level.Level) (*Verdict, error) {
+func checkWholeHistory(ctx context.Context, c *prepare.Input, promise verdicts.Level) (*Verdict, error) {
 	var found *findings.Path
 	var err error
 	switch c.Model.Subject {
-	case level.OfTransactions:
+	case verdicts.OfTransactions:
 		found, err = transactions.Judge(ctx, c, promise)
-	case level.OfMessages:
+	case verdicts.OfMessages:
 		found, err = messages.Judge(c, promise)
 	default:
 		found, err = coordination.Judge(c, promise)
@@ -215,9 +211,9 @@ func checkWholeHistory(ctx context.Context, c *prepare.Input, promise level.Leve
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
 func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	paths := readpath.WithReads(c)
-	promiseOf := func(p int16) level.Level { return c.PromiseOf(c.History.Paths[p]) }
+	promiseOf := func(p int16) verdicts.Level { return c.PromiseOf(c.History.Paths[p]) }
 	hasOtherPromise := func(p int16) bool { return promiseOf(p) != promiseOf(paths[0]) }
-	if c.Model.Subject == level.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
+	if c.Model.Subject == verdicts.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
 		// A message that was delivered on another path is not lost. So if all paths have the same
 		// promise, act as if there were only one path. The switch below then checks the undivided
 		// history.
@@ -235,7 +231,7 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 		v.warnOfManyPaths(paths)
 		return v, err
 	}
-	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, c *prepare.Input, p int16, promise level.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, c *prepare.Input, p int16, promise verdicts.Level) (*Verdict, error) {
 		return checkWholeHistory(ctx, readpath.OnlyTransactionReadsOver(c, []int16{p}), promise)
 	})
 	if err != nil {
@@ -262,11 +258,11 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 // judgeEachPath calls judge for each read path with the level that the path promises, and returns
 // the verdicts by path name. A path may use half of the time that is left, so that a hard path does
 // not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
-func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, *prepare.Input, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
+func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, *prepare.Input, int16, verdicts.Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
-		name := recorded.PathName(c.History.Paths[p])
+		name := verdicts.PathName(c.History.Paths[p])
 		promise := c.PromiseOf(c.History.Paths[p])
 		if why := c.SearchOptions().Exceeded(ctx, 0); why != "" && last != nil {
 			all[name] = unexaminedVerdict(last, c.Model, promise, why)
@@ -305,7 +301,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict
 	}
 	out.Within = xslices.ConvertAll(findings.ComparePathsOfNodes(c.History), withinOf)
 	out.warnOfAll(warningsOfHistory(c.History))
-	engines := map[linear.Engine]bool{}
+	engines := map[verdicts.Engine]bool{}
 	for _, name := range names {
 		p := paths[name]
 		if name == Together { // its reads are those of the others
@@ -319,11 +315,11 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict
 		out.Operations = max(out.Operations, p.Operations-p.Reads)
 		out.LowerBounds = out.LowerBounds || p.LowerBounds
 		out.Measured = out.Measured && p.Measured
-		out.StalenessMS.widen(p.StalenessMS)
-		out.VersionsBehind.widen(p.VersionsBehind)
+		widen(&out.StalenessMS, p.StalenessMS)
+		widen(&out.VersionsBehind, p.VersionsBehind)
 		out.ConfirmedBy = cmp.Or(out.ConfirmedBy, p.ConfirmedBy)
 		if p.Engine != "" {
-			engines[linear.Engine(p.Engine)] = true
+			engines[p.Engine] = true
 		}
 	}
 	if slices.ContainsFunc(names, func(name string) bool {
@@ -332,14 +328,14 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict
 		out.ConfirmedBy = ""
 	}
 	out.Operations += out.Reads
-	out.Engine = Engine(linear.Joined(engines))
+	out.Engine = linear.Joined(engines)
 	out.setStalenessBounds(allPaths.stalenessBounds())
 	out.concludePaths()
 	return out
 }
 
 // widen replaces each number by the larger one of two spreads.
-func (s *Spread) widen(t Spread) {
+func widen(s *Spread, t Spread) {
 	s.P50, s.P99, s.Max = max(s.P50, t.P50), max(s.P99, t.P99), max(s.Max, t.Max)
 }
 

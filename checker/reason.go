@@ -8,12 +8,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Verdict.Reason explains a verdict in one sentence. This file builds that sentence, for one read path
@@ -22,11 +21,11 @@ import (
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
 func (v *Verdict) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 	switch {
-	case d.Subject == level.OfObjects:
+	case d.Subject == verdicts.OfObjects:
 		return v.objectSentence(f, d.Object.Register)
-	case d.Subject == level.OfTransactions:
+	case d.Subject == verdicts.OfTransactions:
 		return isolationSentence(v, f.WhyUndecided)
-	case d.Subject == level.OfMessages && len(v.WeakestBroken) > 0, v.Verdict == ClassDivergent:
+	case d.Subject == verdicts.OfMessages && len(v.WeakestBroken) > 0, v.Verdict == ClassDivergent:
 		return brokenLevelSentence(v)
 	}
 	return cmp.Or(f.WhyUndecided, f.Summary)
@@ -144,7 +143,7 @@ func describeWorstStaleEpisode(v *Verdict) string {
 	} else if e.Open != nil {
 		text += ", which may have been a deposed leader,"
 	}
-	text += " served " + english.Count(e.StaleReads, "stale read") + " " + e.toIncidentEpisode().When() + e.toIncidentEpisode().Age()
+	text += " served " + english.Count(e.StaleReads, "stale read") + " " + e.When() + e.Age()
 	if more := v.StaleReads - e.StaleReads; more > 0 {
 		text += fmt.Sprintf(", and other episodes have %d more", more)
 	}
@@ -177,9 +176,9 @@ func isolationSentence(v *Verdict, undecided string) string {
 // repeatable read, and the strong forms also keep the order of clients or real time.
 func strength(l Level) int {
 	switch {
-	case !slices.Contains(isolation.Levels(), isolation.Level(l)):
+	case !slices.Contains(verdicts.IsolationLevels(), l):
 		return 3
-	case l != StrictSerializable && isolation.Level(l).Implies(isolation.StrongSessionReadUncommitted):
+	case l != StrictSerializable && l.Implies(verdicts.StrongSessionReadUncommitted):
 		return 2
 	case l == RepeatableRead:
 		return 1

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAHistoryThatCouldNotHaveFailedDoesNotPass(t *testing.T) {
@@ -230,12 +230,12 @@ func TestLevelsOfMessages(t *testing.T) {
 		{"txn [[:send 1 5] [:send 2 6]] info; " + poll, checker.Options{}, "undecided, at-least-once holds"},
 		{
 			sent + "send [[:send 1 6]] -> [[:send 1 [1 6]]]; " + poll + "; 2: assign [1] seek-to-beginning?=true; 2: poll [[:poll]] -> [[:poll {1 [[1 6]]}]]",
-			checker.Options{}, "violated, " + string(logs.PollSkip),
+			checker.Options{}, "violated, " + string(verdicts.KindPollSkip),
 		},
 		// The second and the third message stand behind one that another client sent later.
 		{
 			"send [[:send 1 7]] -> [[:send 1 [2 7]]]; 2: send [[:send 1 6]] -> [[:send 1 [1 6]]]; " + sent + "1: poll [[:poll]] -> [[:poll {1 [[0 5] [1 6] [2 7]]}]]",
-			checker.Options{}, "violated, 2 " + string(logs.ReorderedSend),
+			checker.Options{}, "violated, 2 " + string(verdicts.KindReorderedSend),
 		},
 		{sent + sent + poll, checker.Options{}, "refused: "},
 		{"enqueue 1; enqueue 2 fail; enqueue 3 info; dequeue 1; ack 1; drain []", checker.Options{}, "holds, 5 operations, 2 reads, 1 unknown"},

@@ -6,19 +6,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
-
-// StalenessBounds says how stale the stalest read was. The bounds differ if the order of some writes is open.
-type StalenessBounds struct {
-	// AtLeast is a staleness that some read has in every order of the writes.
-	AtLeast time.Duration `json:"at_least_ns"`
-	// AtMost is a staleness that no read exceeds in an order that was found. It counts only if HasAtMost is set.
-	AtMost time.Duration `json:"at_most_ns"`
-	// HasAtMost is set if an order was found that has a place and a time for every read.
-	HasAtMost bool `json:"has_at_most"`
-}
 
 // JudgeStaleness decides a limit on the staleness of every read, or on its 99th percentile if about is
 // AboutP99Staleness. Only the lower bound can break the limit, and only an upper bound can keep it.
@@ -69,7 +59,7 @@ func (v *Verdict) setStalenessBounds(b StalenessBounds) {
 // judgeStalenessLimit records the bounds that the checks have found, and decides Options.MaxStaleness from them. If they
 // leave it open, a search may still give an upper bound. The result is "" if there is no limit.
 func (v *Verdict) judgeStalenessLimit(f *findings.Path) Answer {
-	v.setStalenessBounds(StalenessBounds(f.StalenessBounds))
+	v.setStalenessBounds(f.Bounds)
 	if f.MaxStaleness <= 0 {
 		return ""
 	}
@@ -84,6 +74,6 @@ func (v *Verdict) judgeStalenessLimit(f *findings.Path) Answer {
 	}
 	limit := words.MS(f.MaxStaleness.Nanoseconds())
 	v.StalenessMostMS = &Spread{P50: limit, P99: limit, Max: limit}
-	v.StalenessBounds = &StalenessBounds{AtLeast: f.StalenessBounds.AtLeast, AtMost: f.MaxStaleness, HasAtMost: true}
+	v.StalenessBounds = &StalenessBounds{AtLeast: f.Bounds.AtLeast, AtMost: f.MaxStaleness, HasAtMost: true}
 	return Holds
 }

@@ -9,13 +9,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAPathLeavesHalfOfTheTime(t *testing.T) {
@@ -58,7 +58,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	c, _ := prepare.NewInput(h, &prepare.Options{}, prepare.State{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, _ *prepare.Input, p int16, promise level.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, _ *prepare.Input, p int16, promise verdicts.Level) (*Verdict, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
@@ -67,7 +67,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, *prepare.Input, int16, level.Level) (*Verdict, error) {
+	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, *prepare.Input, int16, verdicts.Level) (*Verdict, error) {
 		return nil, ErrNothingChecked
 	}); err == nil {
 		t.Error("the error of a path is dropped")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Some histories record only the results of operations, and no invocations. They give each client's
@@ -16,10 +17,6 @@ import (
 // time, such as sequential consistency, stay valid: any order that explains the operations proves
 // them, and their violations do not depend on real time. All other levels become undecided.
 
-// needsRealTime reports whether a level depends on the real-time order. Sequential is the strongest
-// level that does not.
-func (l Level) needsRealTime() bool { return !Sequential.Implies(l) }
-
 // withoutRealTime returns a new verdict with only the parts of v that do not depend on real time.
 func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 	w := &Verdict{
@@ -28,11 +25,11 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 		Levels: maps.Clone(v.Levels), Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{},
 	}
 	for l := range w.Levels {
-		if l.needsRealTime() {
+		if l.NeedsRealTime() {
 			w.Levels[l] = Undecided
 		}
 	}
-	applyImplications(w.Levels)
+	verdicts.ApplyImplications(w.Levels)
 	hasNoClients := !recorded.ClientOrderOf(h).IsShown
 	// If the history does not say which client made each operation, the levels about a client's own
 	// order, such as read-your-writes, may have held only because real time implied them.

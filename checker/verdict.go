@@ -4,35 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-)
-
-// Answer is the result of one check.
-type Answer string
-
-// The answers. There is no default: a check that did not run has no answer.
-const (
-	Holds     Answer = Answer(level.Holds)     // What was required is true of the history.
-	Violated  Answer = Answer(level.Violated)  // The history breaks what was required.
-	Undecided Answer = Answer(level.Undecided) // The check could show neither.
-)
-
-// Class is the one-word summary of a verdict.
-type Class string
-
-// The classes, from best to worst; ClassUndecided if none could be shown.
-const (
-	ClassLinearizable Class = Class(level.ClassLinearizable) // One order of all operations agrees with real time and with every result.
-	ClassOrderedLag   Class = Class(level.ClassOrderedLag)   // Some reads were stale, but all observers moved forward through one order of writes.
-	ClassDivergent    Class = Class(level.ClassDivergent)    // No single order explains the results, or an observer never caught up.
-	ClassUndecided    Class = Class(level.ClassUndecided)    // The history says too little, a search hit its limit, or the run tested too little.
-)
-
-// The classes of an election. Two leaders may be harmless: see Fencing.
-const (
-	ClassOneLeader  Class = "one-leader"  // No two instances of an election were seen to act as leader at once.
-	ClassTwoLeaders Class = "two-leaders" // Two instances of an election acted as leader at once.
 )
 
 // Format is the version of the format of verdict.json.
@@ -207,22 +179,6 @@ type Verdict struct {
 	checked checkedReads
 }
 
-// Spread summarizes a distribution over the stale reads, by nearest rank.
-type Spread struct {
-	P50 float64 `json:"p50"` // The median.
-	P99 float64 `json:"p99"` // The 99th percentile.
-	Max float64 `json:"max"` // The largest value.
-}
-
-// Share describes the stale reads of one node or key.
-type Share struct {
-	Name           string `json:"name"`            // The node or key.
-	Reads          int    `json:"reads"`           // The number of its reads that returned.
-	StaleReads     int    `json:"stale_reads"`     // How many of them missed a write.
-	StalenessMS    Spread `json:"staleness_ms"`    // For how long a newer value had been known when a stale read began.
-	VersionsBehind Spread `json:"versions_behind"` // How many writes a stale read missed.
-}
-
 // ParseVerdict parses the content of a verdict.json; errors begin with name.
 func ParseVerdict(text []byte, name string) (*Verdict, error) {
 	v := &Verdict{}
@@ -239,58 +195,4 @@ func ParseVerdict(text []byte, name string) (*Verdict, error) {
 	v.addReasonBesidesLoss()
 	v.setHolds()
 	return v, nil
-}
-
-// Convergence is how long reads stayed stale after a fault ended: from the end of the
-// fault to the invocation of the last stale read before the next fault began or the
-// history ended.
-type Convergence struct {
-	Fault    string  `json:"fault"`     // The name of the fault.
-	HealedMS float64 `json:"healed_ms"` // When it was healed.
-	// ConvergedMS is how long reads stayed stale after the heal. It is 0 if none was stale.
-	ConvergedMS float64 `json:"converged_ms"`
-}
-
-// Elements reports what became of the elements added to a set, as Jepsen's set-full does.
-// An element is known once its add was acknowledged or a read that saw it completed. It
-// is stable if the latest read to begin saw it, lost if it was known before the latest
-// read that missed it began and no later read saw it, and never read if no read saw it or
-// could be expected to. It was stale if it became stable only after a read had missed it
-// while it was known.
-type Elements struct {
-	Attempted int `json:"attempted"`  // The number of elements that clients tried to add.
-	Stable    int `json:"stable"`     // The number of elements that the latest read saw.
-	Lost      int `json:"lost"`       // The number of elements that were known, and then were gone for good.
-	NeverRead int `json:"never_read"` // The number of elements that no read saw or could be expected to see.
-	Stale     int `json:"stale"`      // The number of stable elements that a read missed while they were known.
-	// StableMS is how long it took until every read saw the stale elements.
-	StableMS Spread `json:"stable_ms"`
-}
-
-// Within compares two read paths of one node, which are two places where it keeps the
-// same data: how far one was behind the other. Since each answer is compared with earlier
-// ones of the same node, differences between nodes do not matter, nor does the system's
-// own order.
-type Within struct {
-	Node string `json:"node"` // The node that answered over both paths.
-	// Behind is the path whose answers were older than what the node had already answered
-	// over the path Ahead.
-	Behind string `json:"behind"`
-	Ahead  string `json:"ahead"`
-	// Reads counts the reads over Behind, OlderReads those of them that were older.
-	Reads      int `json:"reads"`
-	OlderReads int `json:"older_reads"`
-	// LagMS is how long ago the node had first answered with newer data.
-	LagMS Spread `json:"lag_ms"`
-}
-
-// RecordsBehind says how far one node lagged behind a metadata log, such as Kafka's, on one read
-// path. It is measured in records of that log, and so needs responses that include their offset in
-// it.
-type RecordsBehind struct {
-	Node string `json:"node"` // The node that answered.
-	Path string `json:"path"` // The read path over which it answered.
-	// Max is the largest number of records that one response lacked. It counts only records that
-	// other responses or writes had shown to exist, so it is a lower bound.
-	Max int64 `json:"max"`
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
@@ -252,7 +251,7 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 		if before.Verdict == checker.ClassUndecided || after.Verdict == checker.ClassUndecided {
 			return
 		}
-		if level.Class(after.Verdict).Rank() < level.Class(before.Verdict).Rank() {
+		if after.Verdict.Rank() < before.Verdict.Rank() {
 			t.Fatalf("from %s to %s:\n%s", before.Verdict, after.Verdict, modeltest.Show(h))
 		}
 	})

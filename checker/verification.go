@@ -2,15 +2,6 @@ package checker
 
 import "slices"
 
-// Verification is the answer of the verifier to one claim of a verdict. The verifier shares no code with the checks.
-// It is asked only about claims that could give a pass, and only for the models that it covers.
-type Verification struct {
-	// About is the requirement that the claim would meet. The level is always ordered lag.
-	About About `json:"about"`
-	// Refusal is empty if the claim is confirmed. Otherwise it says why not, and the requirement cannot hold.
-	Refusal string `json:"refusal,omitempty"`
-}
-
 // addVerification records the verifier's answer to a claim. refusal is nil if the claim is confirmed.
 func (v *Verdict) addVerification(about About, refusal error) {
 	answer := Verification{About: about}

@@ -47,7 +47,7 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 	found := v.leaderFindings()
 
 	// A deposed leader that was caught shows by itself that the history could catch one.
-	if Answer(found.Tested().Result) == Holds && len(found.Deposed) == 0 {
+	if found.Tested().Answer == Holds && len(found.Deposed) == 0 {
 		var cited verify.Test
 		if test, _ := timeline.Failovers.FindTest(); test != nil {
 			cited = verify.Test{Takeover: test.Takeover, Write: recorded.IndexOf(h, test.Write), Shown: recorded.IndexOf(h, test.Shown), Read: recorded.IndexOf(h, test.Read)}
@@ -66,10 +66,10 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 	}
 	lacksNode := func(s verify.StaleRead) bool { return h.Operations[s.Read].Node == 0 }
 	oldLeaders := roles.Replaced(stale, upToDate)
-	if answer := found.NoStaleLeader(); Answer(answer.Result) == Holds && hasAllStaleReads && !slices.ContainsFunc(stale, lacksNode) {
+	if answer := found.NoStaleLeader(); answer.Answer == Holds && hasAllStaleReads && !slices.ContainsFunc(stale, lacksNode) {
 		v.addVerification(AboutStaleLeader, oldLeaders.NoStaleLeader(v.namesOf(answer.Assumes)))
 	}
-	if Answer(found.OverlapWithin(noLimit).Result) == Holds {
+	if found.OverlapWithin(noLimit).Answer == Holds {
 		claim := verify.OverlapClaim{Longest: timetext.FromMS(found.ClaimedOverlapMS()), NamedBelow: map[string]time.Duration{}}
 		for _, excluded := range found.Excluded {
 			for _, name := range v.namesOf(excluded.Assumes) {

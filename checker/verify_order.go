@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -15,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file asks the verifier about the claims that rest on an order of the writes. Ordered lag and staleness are
@@ -43,7 +43,7 @@ type claim struct {
 // verifyPath has the claims of one check verified, and takes back those that are refused.
 func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads {
 	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}}
-	if (found.Levels[level.Linearizable] == level.Holds && found.Order == nil) || recorded.LacksRealTime(c.History) {
+	if (found.Levels[verdicts.Linearizable] == verdicts.Holds && found.Order == nil) || recorded.LacksRealTime(c.History) {
 		return checked
 	}
 	objects := verify.Objects{
@@ -51,12 +51,12 @@ func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads
 		Initial: c.Spec.Start, Path: path, IgnoresNilReads: c.Spec.NilReads == model.NilUnconstrained,
 	}
 	staleness := verify.UnknownStaleness
-	if found.Levels[level.OrderedLag] == level.Holds {
+	if found.Levels[verdicts.OrderedLag] == verdicts.Holds {
 		var lag claim
 		lag, staleness = verifyOrderedLag(c, objects, found)
 		checked.claims = append(checked.claims, lag)
 	}
-	if found.StalenessBounds.HasAtMost || found.MaxStaleness > 0 {
+	if found.Bounds.HasAtMost || found.MaxStaleness > 0 {
 		checked.claims = append(checked.claims, verifyStaleness(c, objects, found, staleness))
 	}
 	if path == order.EveryPath {
@@ -81,8 +81,8 @@ func verifyOrderedLag(c *prepare.Input, objects verify.Objects, found *findings.
 		return claim{about: AboutLevel, isCovered: refusal == nil}, staleness
 	}
 	for l := range found.Levels {
-		if l.Implies(level.OrderedLag) && found.Levels[l] == level.Holds {
-			found.Levels[l] = level.Undecided
+		if l.Implies(verdicts.OrderedLag) && found.Levels[l] == verdicts.Holds {
+			found.Levels[l] = verdicts.Undecided
 		}
 	}
 	found.Order = nil
@@ -94,7 +94,7 @@ func verifyOrderedLag(c *prepare.Input, objects verify.Objects, found *findings.
 // verifyStaleness confirms the upper bound on staleness. If that bound does not keep the user's limit, it offers the
 // verifier a better order. inOrder is the result of verifyOrderedLag.
 func verifyStaleness(c *prepare.Input, objects verify.Objects, found *findings.Path, inOrder time.Duration) claim {
-	bounds := &found.StalenessBounds
+	bounds := &found.Bounds
 	limit := found.MaxStaleness
 	result := claim{about: AboutStaleness, isCovered: bounds.HasAtMost && inOrder <= bounds.AtMost}
 	if !result.isCovered && found.OrdersOfKeys != nil && mayBeRefused(c) {

@@ -7,9 +7,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/hints"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
@@ -47,15 +44,15 @@ func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options,
 
 func (v *Verdict) forHints() hints.Result {
 	return hints.Result{
-		Class: level.Class(v.Verdict), Kept: level.Answer(v.Kept), Linearizable: level.Answer(v.Levels[Linearizable]),
-		Engine: linear.Engine(v.Engine), HasPhantomValue: hasPhantomValue(v),
+		Class: v.Verdict, Kept: v.Kept, Linearizable: v.Levels[Linearizable],
+		Engine: v.Engine, HasPhantomValue: hasPhantomValue(v),
 	}
 }
 
 // hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
 // client wrote.
 func hasPhantomValue(v *Verdict) bool {
-	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 || v.hasPath(hasPhantomValue)
+	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0 || v.hasPath(hasPhantomValue)
 }
 
 // warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
@@ -125,7 +122,7 @@ func warnOfNilReads(c *prepare.Input, v *Verdict) {
 	if empty > 0 {
 		v.Warn(CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
 	}
-	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != level.OfObjects {
+	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != verdicts.OfObjects {
 		return
 	}
 	actions := c.Spec.Actions(c.History)
@@ -191,7 +188,7 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 		return part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds
 	}
 	lags := isLagging(v) || v.hasPath(isLagging)
-	if c.Model.Subject == level.OfMessages {
+	if c.Model.Subject == verdicts.OfMessages {
 		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
 		// of steps, such as sends and polls, whereas a queue's operations have none.
 		isLog := c.History.Data.StepCount() > 0
@@ -208,7 +205,7 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 	//   - Coordination: always.
 	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.
 	//   - Registers, sets and counters: never, since the check of each read path has already warned.
-	needsOverlapWarning := c.Model.Subject == level.OfCoordination || (lags && c.Model.Subject == level.OfTransactions)
+	needsOverlapWarning := c.Model.Subject == verdicts.OfCoordination || (lags && c.Model.Subject == verdicts.OfTransactions)
 	if len(c.Clients.Overlaps) > 0 && needsOverlapWarning {
 		v.Warn(CodeClientsOverlap, objects.ClientsOverlapText)
 	}

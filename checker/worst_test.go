@@ -6,11 +6,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheWorstPathGivesTheReason(t *testing.T) {
@@ -66,9 +65,9 @@ func TestDoubtsFollowTheAnswer(t *testing.T) {
 }
 
 func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
-	f := findings.New(level.Linearizable, "")
-	f.Levels[level.Linearizable] = level.Violated
-	f.Levels[level.OrderedLag] = level.Violated
+	f := findings.New(verdicts.Linearizable, "")
+	f.Levels[verdicts.Linearizable] = verdicts.Violated
+	f.Levels[verdicts.OrderedLag] = verdicts.Violated
 	f.ReportInternalError("a bug")
 	v := conclude(f, catalog.Counter)
 	if v.Kept != Violated || !v.Warns(CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
@@ -82,9 +81,9 @@ func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
 		want   string
 	}{
 		{[]Level{RepeatableRead, SnapshotIsolation}, "snapshot-isolation is broken"},
-		{[]Level{Level(isolation.StrongSessionReadUncommitted), RepeatableRead}, "serializable is broken"},
+		{[]Level{verdicts.StrongSessionReadUncommitted, RepeatableRead}, "serializable is broken"},
 	} {
-		v := &Verdict{Verdict: ClassOrderedLag, WeakestBroken: c.broken, Anomalies: []Anomaly{{Kind: Kind(isolation.LostUpdate)}}}
+		v := &Verdict{Verdict: ClassOrderedLag, WeakestBroken: c.broken, Anomalies: []Anomaly{{Kind: verdicts.KindLostUpdate}}}
 		if got := isolationSentence(v, ""); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%v: got %q, want %s", c.broken, got, c.want)
 		}
@@ -106,7 +105,7 @@ func TestLostIsToldInWords(t *testing.T) {
 
 func TestLevelsAndKindsImplyEachOther(t *testing.T) {
 	answers := map[Level]Answer{MonotonicWrites: Violated, OrderedLag: Undecided, Linearizable: Undecided, MonotonicReads: Holds}
-	applyImplications(answers)
+	verdicts.ApplyImplications(answers)
 	if answers[OrderedLag] != Violated || answers[Linearizable] != Violated || answers[MonotonicReads] != Holds {
 		t.Errorf("without monotonic writes: %v", answers)
 	}
@@ -115,7 +114,7 @@ func TestLevelsAndKindsImplyEachOther(t *testing.T) {
 			t.Errorf("%s is divergent, and breaks no level of that kind", k)
 		}
 	}
-	late := Kind(isolation.Skew + isolation.OfRealtime)
+	late := Kind(verdicts.KindSkew + verdicts.SuffixOfRealTime)
 	if !late.Breaks(StrictSerializable) || late.Breaks(Serializable) {
 		t.Errorf("%s must break strict serializability, and nothing weaker", late)
 	}

@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Choose returns the requested specification, or the one that the functions of the
@@ -121,7 +121,7 @@ func chooseOwn(h *histories.History, used []bool) (*Descriptor, error) {
 // modelled reports whether a basic model has the function: one that is not written as a Definition.
 func modelled(h *histories.History, f histories.Func) bool {
 	return slices.ContainsFunc(All, func(m *Descriptor) bool {
-		return m.Subject == level.OfObjects && m.Object.Own == nil && m.Object.Actions(h)[f] != model.NoAction
+		return m.Subject == verdicts.OfObjects && m.Object.Own == nil && m.Object.Actions(h)[f] != model.NoAction
 	})
 }
 

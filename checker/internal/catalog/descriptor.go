@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -13,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Descriptor says how the histories of a model are checked.
@@ -20,7 +20,7 @@ type Descriptor struct {
 	Name string
 	// Subject says whether the history is about single objects, transactions, messages or
 	// coordination.
-	Subject level.Subject
+	Subject verdicts.Subject
 	// Object is the sequential specification: its functions, its exact rule for linearizability,
 	// and the evidence that a pass needs. If the subject is not OfObjects, it has only the name.
 	Object *model.Model
@@ -77,21 +77,21 @@ type Descriptor struct {
 // HasRegistersInSteps reports whether the model has transactions whose steps read and write
 // registers, as RWRegister does. Unlike lists, such registers may have initial values.
 func (d *Descriptor) HasRegistersInSteps() bool {
-	return d.Subject == level.OfTransactions && !d.CollectsElements
+	return d.Subject == verdicts.OfTransactions && !d.CollectsElements
 }
 
 // HasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
 // a separate register. That is true of the model key-value, although its clients may also append.
 // It is not true of model.Registers, which treats several registers as one object.
 func (d *Descriptor) HasRegistersAsKeys() bool {
-	return d.Subject == level.OfObjects && d.ValueKind() == written.Registers && d.Object != model.Registers
+	return d.Subject == verdicts.OfObjects && d.ValueKind() == written.Registers && d.Object != model.Registers
 }
 
 // ValueKind returns what the reads of a model return, such as the values of registers or whole
 // sets. The zero Model and transactions count as registers.
 func (d *Descriptor) ValueKind() written.Kind {
 	isZeroModel := d.Object == nil
-	if isZeroModel || d.Object.Register || d.Subject == level.OfTransactions {
+	if isZeroModel || d.Object.Register || d.Subject == verdicts.OfTransactions {
 		return written.Registers
 	}
 	return d.Values
@@ -127,47 +127,44 @@ func (d *Descriptor) RolesIn(h *histories.History) *recorded.Roles {
 }
 
 // LevelNames lists levels for an error message.
-func LevelNames(all []level.Level) string {
-	names := xslices.ConvertAll(all, func(l level.Level) string { return string(l) })
+func LevelNames(all []verdicts.Level) string {
+	names := xslices.ConvertAll(all, func(l verdicts.Level) string { return string(l) })
 	return strings.Join(names, ", ")
 }
 
-// LevelsCommand lists the levels.
-const LevelsCommand = "stalemate help levels"
-
 // ValidateLevel returns an error if histories of the model cannot be checked against a level.
-func (d *Descriptor) ValidateLevel(l level.Level) error {
+func (d *Descriptor) ValidateLevel(l verdicts.Level) error {
 	if register := d.WithoutAppends; register != nil {
 		return register.ValidateLevel(l)
 	}
 	about := d.Subject
-	if l == level.StrongSessionReadAtomic && about != level.OfTransactions {
-		return d.refuseLevelOf(level.OfTransactions, l)
+	if l == verdicts.StrongSessionReadAtomic && about != verdicts.OfTransactions {
+		return d.refuseLevelOf(verdicts.OfTransactions, l)
 	}
-	if l.IsAboutSessions() && (about == level.OfTransactions || d.hasCausalLevels) {
+	if l.IsAboutSessions() && (about == verdicts.OfTransactions || d.hasCausalLevels) {
 		return nil
 	} else if l.IsAboutSessions() {
 		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, d.Name, LevelNames(about.Levels()))
 	}
-	if l == level.Eventual && d.NewFinalReadCheck != nil {
+	if l == verdicts.Eventual && d.NewFinalReadCheck != nil {
 		return nil
-	} else if l == level.Eventual {
+	} else if l == verdicts.Eventual {
 		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, d.Name, LevelNames(about.Levels()))
 	}
-	if slices.Contains(about.Levels(), l) || (about == level.OfTransactions && slices.Contains([]level.Level{level.Linearizable, level.OrderedLag, level.None}, l)) {
+	if slices.Contains(about.Levels(), l) || (about == verdicts.OfTransactions && slices.Contains([]verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag, verdicts.None}, l)) {
 		return nil
 	}
-	for _, other := range []level.Subject{level.OfObjects, level.OfTransactions, level.OfMessages} {
+	for _, other := range []verdicts.Subject{verdicts.OfObjects, verdicts.OfTransactions, verdicts.OfMessages} {
 		if slices.Contains(other.Levels(), l) {
 			return d.refuseLevelOf(other, l)
 		}
 	}
-	possible := slices.DeleteFunc(level.All(), func(known level.Level) bool { return d.ValidateLevel(known) != nil })
-	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, LevelsCommand))
+	possible := slices.DeleteFunc(verdicts.Levels(), func(known verdicts.Level) bool { return d.ValidateLevel(known) != nil })
+	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, verdicts.LevelsCommand))
 }
 
 // refuseLevelOf returns the error for a level of another subject.
-func (d *Descriptor) refuseLevelOf(other level.Subject, l level.Level) error {
+func (d *Descriptor) refuseLevelOf(other verdicts.Subject, l verdicts.Level) error {
 	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, d.Name, d.Subject, LevelNames(d.Subject.Levels()))
 }
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // calling returns a history in which one client calls each function once, with success.
@@ -33,7 +33,7 @@ func TestTheDeclaredFunctionsAreThoseOfTheModels(t *testing.T) {
 	var had []string
 	for _, m := range append(slices.Clone(All), Counter.withSums) {
 		switch object := m.Object; {
-		case m.Subject != level.OfObjects:
+		case m.Subject != verdicts.OfObjects:
 			had = append(had, m.Functions...)
 		case object.Own != nil:
 			reads, updates := object.Own.Functions()

@@ -3,11 +3,11 @@ package catalog
 import (
 	"cmp"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file lists the models. A model says what the system stores, such as registers or queues, and
@@ -53,15 +53,15 @@ var (
 	FencedLock     = objectModel(model.FencedLock, Descriptor{})
 	AckQueue       = objectModel(model.AckQueue, Descriptor{})
 	Bank           = objectModel(model.Bank, Descriptor{})
-	ListAppend     = wholeHistoryModel("list-append", level.OfTransactions, Descriptor{CollectsElements: true}, functions.Txn)
-	RWRegister     = wholeHistoryModel("rw-register", level.OfTransactions, Descriptor{OrdersByVersion: true, Fallback: Registers}, functions.Txn)
+	ListAppend     = wholeHistoryModel("list-append", verdicts.OfTransactions, Descriptor{CollectsElements: true}, functions.Txn)
+	RWRegister     = wholeHistoryModel("rw-register", verdicts.OfTransactions, Descriptor{OrdersByVersion: true, Fallback: Registers}, functions.Txn)
 	// To relate polls to sends, each message of a log is treated like a value that was written to a register.
-	Log = wholeHistoryModel("log", level.OfMessages, Descriptor{Values: written.Registers},
+	Log = wholeHistoryModel("log", verdicts.OfMessages, Descriptor{Values: written.Registers},
 		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)
-	MessageQueue = wholeHistoryModel("message-queue", level.OfMessages, Descriptor{},
+	MessageQueue = wholeHistoryModel("message-queue", verdicts.OfMessages, Descriptor{},
 		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)
 	UniqueIDs    = objectModel(model.UniqueIDs, Descriptor{})
-	Coordination = wholeHistoryModel("coordination", level.OfCoordination, Descriptor{},
+	Coordination = wholeHistoryModel("coordination", verdicts.OfCoordination, Descriptor{},
 		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)
 )
 
@@ -73,7 +73,7 @@ var All = []*Descriptor{
 }
 
 // Unspecified stands for a model that has not been chosen yet. It may turn out to be any object.
-var Unspecified = &Descriptor{Object: &model.Model{}, Subject: level.OfObjects, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
+var Unspecified = &Descriptor{Object: &model.Model{}, Subject: verdicts.OfObjects, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
 
 // UserDefined returns the descriptor of an object that a user has defined.
 func UserDefined(object *model.Model) *Descriptor {
@@ -86,14 +86,14 @@ var registerDefaults = Descriptor{MayBeZero: true, hasCausalLevels: true, NewFin
 // objectModel completes the descriptor of a model in which every key is a separate object.
 func objectModel(object *model.Model, d Descriptor) *Descriptor {
 	d.Name = cmp.Or(d.Name, object.Name)
-	d.Subject = level.OfObjects
+	d.Subject = verdicts.OfObjects
 	d.Object = object
 	return &d
 }
 
 // wholeHistoryModel completes the descriptor of a model whose keys cannot be checked separately. allowed
 // lists the functions that its histories may have.
-func wholeHistoryModel(name string, subject level.Subject, d Descriptor, allowed ...functions.Function) *Descriptor {
+func wholeHistoryModel(name string, subject verdicts.Subject, d Descriptor, allowed ...functions.Function) *Descriptor {
 	d.Name = name
 	d.Subject = subject
 	d.Object = &model.Model{Name: name}

@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A levelComparison compares the checker's answer for each promise with the result of trying every order.
@@ -147,7 +147,7 @@ func TestCausalLevelsOfTransactionsAgreeWithTheDefinitions(t *testing.T) {
 		want[checker.StrongSessionReadAtomic] = transactions.IsSessionReadAtomic()
 		if !want[checker.Causal] {
 			want[checker.Sequential] = false
-			want[checker.Level(isolation.StrongSessionPrefixConsistent)] = false
+			want[verdicts.StrongSessionPrefixConsistent] = false
 		}
 		c.counts[fmt.Sprint(m, ", read atomic, with sessions, causal: ", want[checker.ReadAtomic], want[checker.StrongSessionReadAtomic], want[checker.Causal])]++
 		c.compare(seed, h, m, want, false)

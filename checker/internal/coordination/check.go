@@ -5,27 +5,27 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Kind is the kind of an anomaly, as named in verdicts.
-type Kind = level.Kind
+type Kind = verdicts.Kind
 
 // The kinds of anomalies that this package finds.
 const (
-	Conflict    = level.KindConflict
-	DualLeader  = level.KindDualLeader
-	Phantom     = level.KindPhantom
-	Regress     = level.KindRegress
-	Stuck       = level.KindStuck
-	Lost        = level.KindLost
-	Stale       = level.KindStale
-	TwoLeaders  = level.KindTwoLeaders
-	Unfenced    = level.KindUnfenced
-	Orphan      = level.KindOrphan
-	Undeleted   = level.KindUndeleted
-	MissedWatch = level.KindMissedWatch
+	Conflict    = verdicts.KindConflict
+	DualLeader  = verdicts.KindDualLeader
+	Phantom     = verdicts.KindPhantom
+	Regress     = verdicts.KindRegress
+	Stuck       = verdicts.KindStuck
+	Lost        = verdicts.KindLost
+	Stale       = verdicts.KindStale
+	TwoLeaders  = verdicts.KindTwoLeaders
+	Unfenced    = verdicts.KindUnfenced
+	Orphan      = verdicts.KindOrphan
+	Undeleted   = verdicts.KindUndeleted
+	MissedWatch = verdicts.KindMissedWatch
 )
 
 // Anomaly is one violation.

@@ -9,15 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file turns the result of the search into findings. In it, a node is a server, not a znode.
@@ -25,7 +24,7 @@ import (
 // Judge returns the findings on a history of the model Coordination. The model has two
 // levels, linearizable and ordered lag. A level is violated if an anomaly breaks it, undecided if the
 // search could not settle it, and otherwise holds.
-func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
+func Judge(c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	if paths := recorded.ReadPaths(c.History); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.Model.Name, len(paths))
 	}
@@ -33,9 +32,9 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := findings.New(promise, linear.EngineFast)
-	v.Levels[level.OrderedLag] = level.Holds
-	v.Levels[level.Linearizable] = level.Holds
+	v := findings.New(promise, verdicts.EngineFast)
+	v.Levels[verdicts.OrderedLag] = verdicts.Holds
+	v.Levels[verdicts.Linearizable] = verdicts.Holds
 	all := order.NewView(c.History, order.EveryPath)
 	v.CountOperations(&all)
 	if len(found.Anomalies) == 0 && (v.Reads == 0 || found.Changes == 0) {
@@ -47,12 +46,12 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	whyUndecided := markUndecidedCoordination(c, v, x, found)
 	contradictory := addCoordinationAnomalies(c, v, x, found.Anomalies)
 	stale := measureCoordinationStaleness(c, v, &all, found)
-	v.BoundStaleness(c, stale, stale, v.Levels[level.OrderedLag] == level.Holds && v.Levels[level.Linearizable] != level.Undecided)
+	v.BoundStaleness(c, stale, stale, v.Levels[verdicts.OrderedLag] == verdicts.Holds && v.Levels[verdicts.Linearizable] != verdicts.Undecided)
 	v.AddTooStale(c, x, stale)
 	// Group the stale and the contradictory reads into episodes.
 	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return c.Cluster().WrongReads(stale, contradictory) })
 	findings.SetEpisodes(c, v, x)
-	slices.SortStableFunc(v.Anomalies, func(a, b explain.Anomaly) int { return a.Kind.Graver(b.Kind) })
+	slices.SortStableFunc(v.Anomalies, func(a, b verdicts.Anomaly) int { return a.Kind.Graver(b.Kind) })
 	// If the search was incomplete, the anomalies found may not be the only ones.
 	v.MayHide = whyUndecided != "" && v.BreaksAnyLevel()
 	v.WhyUndecided = whyUndecided
@@ -61,9 +60,9 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	// Final reads are made after the system has settled. Without them, a node that is stuck looks like
 	// a node that is only late.
 	if recorded.FinalReads(c.History) == histories.Open {
-		v.Warn(findings.CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
+		v.Warn(verdicts.CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
 	} else if hasStaleNodeWithoutFinalRead(c, stale) {
-		v.Warn(findings.CodeNoFinalReads, "a node was stale, and no final read shows whether it caught up")
+		v.Warn(verdicts.CodeNoFinalReads, "a node was stale, and no final read shows whether it caught up")
 	}
 	return v, nil
 }
@@ -93,13 +92,13 @@ func markUndecidedCoordination(c *prepare.Input, v *findings.Path, x *explain.Ex
 		whyUndecided = "found no outcomes for the unknown changes that together explain the " + x.Text(found.Unexplained)
 	}
 	if whyUndecided != "" {
-		v.Levels[level.OrderedLag] = level.Undecided
-		v.Levels[level.Linearizable] = level.Undecided
-	} else if found.MaybeStale != -1 && !c.Allows(level.KindStale) {
+		v.Levels[verdicts.OrderedLag] = verdicts.Undecided
+		v.Levels[verdicts.Linearizable] = verdicts.Undecided
+	} else if found.MaybeStale != -1 && !c.Allows(verdicts.KindStale) {
 		// found.MaybeStale is an operation that the search could explain only by letting a read be stale.
 		// That is enough for ordered lag, but not for linearizability.
 		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.Text(found.MaybeStale)
-		v.Levels[level.Linearizable] = level.Undecided
+		v.Levels[verdicts.Linearizable] = verdicts.Undecided
 	}
 	return whyUndecided
 }
@@ -120,7 +119,7 @@ func addCoordinationAnomalies(c *prepare.Input, v *findings.Path, x *explain.Exp
 		}
 		for l := range v.Levels {
 			if kind.Breaks(l) {
-				v.Levels[l] = level.Violated
+				v.Levels[l] = verdicts.Violated
 			}
 		}
 	}
@@ -145,11 +144,11 @@ func hasStaleNodeWithoutFinalRead(c *prepare.Input, stale []order.StaleRead) boo
 
 // coordinationAnomaly describes a finding of package coordination. The last of its operations is
 // the one that shows the anomaly.
-func coordinationAnomaly(x *explain.Explainer, found Anomaly) explain.Anomaly {
+func coordinationAnomaly(x *explain.Explainer, found Anomaly) verdicts.Anomaly {
 	last := found.Ops[len(found.Ops)-1]
 	steps := xslices.ConvertAll(found.Ops, x.Text)
 	op := &x.History.Operations[last]
-	return explain.Anomaly{
+	return verdicts.Anomaly{
 		Kind: found.Kind, Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],
 		Text: found.Why + ": " + strings.Join(steps, "; ") + x.CauseClause(last, found.Ops...), Witness: x.Witness(found.Ops...),
 	}

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -59,13 +59,13 @@ func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options) 
 	h = h.Fork()
 	f := &Finder{isUserDefined: d.IsUserDefined}
 	switch d.Subject {
-	case level.OfObjects:
+	case verdicts.OfObjects:
 		f.spec = prepare.SpecOf(h, d.Object, o)
 		h, _ = prepare.WithDeletesAsWrites(h, &f.spec)
 		if recorded.HasVersions(h) {
 			f.spec.Model = cmp.Or(f.spec.Model.WithVersions, f.spec.Model)
 		}
-	case level.OfTransactions:
+	case verdicts.OfTransactions:
 		f.spec = prepare.SpecOf(h, model.Registers, o) // which collects the initial values of all keys
 		f.spec.Model = model.SerialTransactions
 		f.spec.NilReads = model.NilAbsent

@@ -13,13 +13,13 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // MaxOperations is the most operations that a drawing by porcupine can have: its verbose
@@ -38,7 +38,7 @@ func Draw(h *histories.History, o *prepare.Options, operations []int32) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	if m.Subject != level.OfObjects {
+	if m.Subject != verdicts.OfObjects {
 		return nil, fmt.Errorf("porcupine cannot draw the model %s", s.Model)
 	}
 	h, _ = prepare.WithDeletesAsWrites(h, &s)

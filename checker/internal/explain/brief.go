@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The proof of a violation is a set of operations that cannot all be right, also called its witness.
@@ -36,7 +36,7 @@ func ShortenProof(proof []int32, mustShow int32) (shown []int32, clause string) 
 }
 
 // describeLongFlaw describes a long proof that no order of a register's writes explains the reads.
-func (x *Explainer) describeLongFlaw(f *order.Flaw, kind level.Kind) Anomaly {
+func (x *Explainer) describeLongFlaw(f *order.Flaw, kind verdicts.Kind) verdicts.Anomaly {
 	last := f.Ops[len(f.Ops)-1]
 	shown, _ := ShortenProof(f.Ops, last)
 	text := fmt.Sprintf("no order of these %d operations and %d earlier ones agrees with what each observer saw", len(shown), len(f.Ops)-len(shown))
@@ -56,7 +56,7 @@ func (x *Explainer) describeLongFlaw(f *order.Flaw, kind level.Kind) Anomaly {
 	if f.Key != order.NoKey {
 		key = x.Key(f.Key)
 	}
-	return Anomaly{Kind: kind, Key: key, Node: x.History.Nodes[x.History.Operations[last].Node], Text: text + x.CauseClause(last, shown...), Witness: x.Witness(slices.Clone(shown)...)}
+	return verdicts.Anomaly{Kind: kind, Key: key, Node: x.History.Nodes[x.History.Operations[last].Node], Text: text + x.CauseClause(last, shown...), Witness: x.Witness(slices.Clone(shown)...)}
 }
 
 // maxStatesInText is how many states describeStates lists.
@@ -66,9 +66,9 @@ const maxStatesInText = 4
 const maxStateWidth = 61
 
 // describeAbridgedFailure describes a violation of linearizability by its brief, which must be set.
-func (x *Explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
+func (x *Explainer) describeAbridgedFailure(f *linear.Failure) verdicts.Anomaly {
 	b := f.Brief
-	a := Anomaly{Kind: level.KindNotLinearizable, Key: x.Key(f.Key), Witness: x.Witness(slices.Clone(b.Shown)...)}
+	a := verdicts.Anomaly{Kind: verdicts.KindNotLinearizable, Key: x.Key(f.Key), Witness: x.Witness(slices.Clone(b.Shown)...)}
 	these := "these " + english.Count(len(b.Shown), "operation")
 	if len(b.Shown) == 1 {
 		these = "this operation"

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file turns a causal.Flaw, which proves a violation of sequential or causal consistency, into
@@ -18,12 +18,12 @@ import (
 // explainer (explain.go) describes single operations, and lists them as the anomaly's witness.
 
 // CausalAnomaly describes what each client in the flaw did, and why that is a contradiction.
-func (x *Explainer) CausalAnomaly(f *causal.Flaw) Anomaly {
-	a := Anomaly{Kind: level.Kind(level.CausalLevels[f.Breaks]), Witness: x.Witness(slices.Clone(f.Ops)...)}
+func (x *Explainer) CausalAnomaly(f *causal.Flaw) verdicts.Anomaly {
+	a := verdicts.Anomaly{Kind: verdicts.Kind(causal.Levels[f.Breaks]), Witness: x.Witness(slices.Clone(f.Ops)...)}
 	// If the system returned versions, only orders that agree with them were tried. The text must say
 	// so, since another order might fit the values.
 	byVersions := ""
-	if x.History.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {
+	if x.History.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w verdicts.Witness) bool { return w.Version != nil }) {
 		byVersions = " that follows the versions"
 	}
 	var conclusion string
@@ -66,10 +66,10 @@ func (x *Explainer) CausalAnomaly(f *causal.Flaw) Anomaly {
 
 // causalLinks describes each step of the flaw's cycle. The links refer to operations by their index
 // in witness.
-func (x *Explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link) {
+func (x *Explainer) causalLinks(f *causal.Flaw, witness []verdicts.Witness) (links []verdicts.Link) {
 	for n, i := range f.Chain {
 		first, second := &x.History.Operations[i], &x.History.Operations[f.Chain[(n+1)%len(f.Chain)]]
-		link := Link{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.History.Keys[first.Key]}
+		link := verdicts.Link{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.History.Keys[first.Key]}
 		// Transactions are called T1, T2 and so on, by their place in the witness.
 		firstName, secondName := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
 		if first.F != histories.Txn {

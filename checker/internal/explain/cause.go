@@ -2,7 +2,7 @@ package explain
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file names the faults that may have caused an anomaly. A fault is a candidate only if it
@@ -31,8 +31,8 @@ func (x *Explainer) CauseClause(last int32, proof ...int32) string {
 // causeClauseOfFlaw is like CauseClause for a contradiction in the order of writes. If one of two
 // conflicting values comes from a node that was cut off, that network partition is the cause,
 // whatever happened to the node that returned the other value.
-func (x *Explainer) causeClauseOfFlaw(kind level.Kind, last int32, proof []int32) string {
-	if kind == level.KindConflict || kind == level.KindDualLeader {
+func (x *Explainer) causeClauseOfFlaw(kind verdicts.Kind, last int32, proof []int32) string {
+	if kind == verdicts.KindConflict || kind == verdicts.KindDualLeader {
 		if partitions := incident.CutsDuringWrites(x.History, x.Faults, proof); len(partitions) > 0 {
 			return incident.CauseClause(partitions, &x.History.Operations[last])
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A divergence of registers is proven by a cycle (order.Flaw): each operation must come before the
@@ -14,7 +15,7 @@ import (
 
 // describeCycle returns one link for each step of a flaw. witness must have all operations of the
 // steps, since links refer to them by index.
-func (x *Explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Link) {
+func (x *Explainer) describeCycle(f *order.Flaw, witness []verdicts.Witness) (links []verdicts.Link) {
 	for _, step := range f.Steps {
 		first := &x.History.Operations[step.First]
 		second := &x.History.Operations[step.Second]
@@ -32,41 +33,41 @@ func (x *Explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Lin
 
 // indexInWitness returns the index of an operation in witness, or -1. A Witness identifies its
 // operation by the position of the invocation.
-func indexInWitness(witness []Witness, op *histories.Operation) int {
-	return slices.IndexFunc(witness, func(w Witness) bool { return w.Index == int(op.Invoked) })
+func indexInWitness(witness []verdicts.Witness, op *histories.Operation) int {
+	return slices.IndexFunc(witness, func(w verdicts.Witness) bool { return w.Index == int(op.Invoked) })
 }
 
 // describeLink says why the operation first must come before the operation second.
-func (x *Explainer) describeLink(first, second *histories.Operation, reason order.Reason) Link {
+func (x *Explainer) describeLink(first, second *histories.Operation, reason order.Reason) verdicts.Link {
 	key := x.History.Keys[first.Key]
 	firstName, secondName := x.describeOp(first), x.describeOp(second)
 	switch reason {
 	case order.ByTime:
-		return Link{Label: "was over before", Text: firstName + " was over before " + secondName + " began"}
+		return verdicts.Link{Label: "was over before", Text: firstName + " was over before " + secondName + " began"}
 	case order.ByClient:
-		return Link{Label: "then, by the same client", Text: firstName + " was over before the same client began " + secondName}
+		return verdicts.Link{Label: "then, by the same client", Text: firstName + " was over before the same client began " + secondName}
 	case order.ByObserver:
 		label := "then, at the same node"
 		if first.Node == 0 {
 			label = "then, by the same client"
 		}
 		observer := order.ObserverOf(x.History, first).Name(x.History)
-		return Link{Label: label, Text: observer + " read " + x.valueAndEvent(first) + ", and then " + x.valueAndEvent(second)}
+		return verdicts.Link{Label: label, Text: observer + " read " + x.valueAndEvent(first) + ", and then " + x.valueAndEvent(second)}
 	case order.ByVersion:
-		return Link{Key: key, Label: "has a lower version than", Text: firstName + " has a lower version than " + secondName}
+		return verdicts.Link{Key: key, Label: "has a lower version than", Text: firstName + " has a lower version than " + secondName}
 	case order.ByExpected:
-		return Link{Key: key, Label: "is followed by", Text: firstName + " left the value that " + secondName + " expected"}
+		return verdicts.Link{Key: key, Label: "is followed by", Text: firstName + " left the value that " + secondName + " expected"}
 	case order.ByInitial:
-		return Link{Key: key, Label: "had not seen", Text: firstName + " has the initial value, from before " + secondName}
+		return verdicts.Link{Key: key, Label: "had not seen", Text: firstName + " has the initial value, from before " + secondName}
 	case order.ByReading:
-		return Link{Key: key, Label: "was read by", Text: firstName + " was seen by " + secondName}
+		return verdicts.Link{Key: key, Label: "was read by", Text: firstName + " was seen by " + secondName}
 	}
 	// What remains is order.ByOrderOfKey: the order of the key's values puts first before second.
 	label := "is followed by"
 	if first.F == histories.Read {
 		label = "had not seen"
 	}
-	return Link{Key: key, Label: label, Text: firstName + " has an older value than " + secondName}
+	return verdicts.Link{Key: key, Label: label, Text: firstName + " has an older value than " + secondName}
 }
 
 // describeOp names an operation on a register in a few words: "the read of x=1 (event 4)".

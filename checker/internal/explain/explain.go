@@ -6,16 +6,16 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Explainer describes violations in words: what was done, when, through which server,
@@ -29,23 +29,23 @@ type Explainer struct {
 	WrongReads      func() []incident.WrongRead
 	LostInvocations []int32 // lost writes, see State.LostInvocations
 	// Contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
-	Contradiction func(read int32) *Anomaly
+	Contradiction func(read int32) *verdicts.Anomaly
 	// Describe, if it is set, says what an operation did, in place of deed.
 	Describe func(int32) string
 }
 
 // Witness describes the operations of a proof, in order of invocation.
-func (x *Explainer) Witness(ops ...int32) []Witness {
+func (x *Explainer) Witness(ops ...int32) []verdicts.Witness {
 	slices.Sort(ops)
 	ops = slices.Compact(ops)
-	out := make([]Witness, 0, len(ops))
+	out := make([]verdicts.Witness, 0, len(ops))
 	for _, i := range ops {
 		out = append(out, x.one(i))
 	}
 	return out
 }
 
-func (x *Explainer) one(i int32) Witness {
+func (x *Explainer) one(i int32) verdicts.Witness {
 	op := &x.History.Operations[i]
 	w := x.Frame(op)
 	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.History, op.F), x.Key(op.Key), x.value(op), x.Text(i)
@@ -56,8 +56,8 @@ func (x *Explainer) one(i int32) Witness {
 }
 
 // Frame returns who did an operation, where, when, and its outcome.
-func (x *Explainer) Frame(op *histories.Operation) Witness {
-	w := Witness{Index: int(op.Invoked), Process: int(op.Process), Node: x.History.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
+func (x *Explainer) Frame(op *histories.Operation) verdicts.Witness {
+	w := verdicts.Witness{Index: int(op.Invoked), Process: int(op.Process), Node: x.History.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
 	origin := x.History.OriginOf(op)
 	w.Client = x.History.ClientNames[op.Process]
 	w.File = origin.File
@@ -222,12 +222,12 @@ func (x *Explainer) span(op *histories.Operation) string {
 }
 
 // StaleRead describes a stale read.
-func (x *Explainer) StaleRead(s *order.StaleRead, kind level.Kind, proof ...int32) Anomaly {
+func (x *Explainer) StaleRead(s *order.StaleRead, kind verdicts.Kind, proof ...int32) verdicts.Anomaly {
 	h := x.History
 	read, missed := &h.Operations[s.Op], &h.Operations[s.Missed]
 	if read.F != histories.Read || x.Index == nil || x.Index.Register(written.Key(read.Key)) == nil {
 		text := fmt.Sprintf("%s, though a newer state was known %s earlier: %s", x.Text(s.Op), words.Milliseconds(s.Lag), x.Text(s.Missed))
-		return Anomaly{Kind: kind, Key: x.Key(read.Key), Node: h.Nodes[read.Node], Text: text + x.CauseClause(s.Op, s.Missed), Witness: x.Witness(s.Op, s.Missed)}
+		return verdicts.Anomaly{Kind: kind, Key: x.Key(read.Key), Node: h.Nodes[read.Node], Text: text + x.CauseClause(s.Op, s.Missed), Witness: x.Witness(s.Op, s.Missed)}
 	}
 	var b strings.Builder
 	b.WriteString(x.Text(s.Op))
@@ -266,7 +266,7 @@ func (x *Explainer) StaleRead(s *order.StaleRead, kind level.Kind, proof ...int3
 			ops = append(ops, write)
 		}
 	}
-	return Anomaly{Kind: kind, Key: x.Key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.Witness(ops...)}
+	return verdicts.Anomaly{Kind: kind, Key: x.Key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.Witness(ops...)}
 }
 
 // sightingOf returns the writes of a stale value, and the operations which show that they came before the missed write.
@@ -319,26 +319,26 @@ func (x *Explainer) writerOf(i int32) int32 {
 }
 
 // Flaw describes a violation of one order.
-func (x *Explainer) Flaw(f *order.Flaw, kind level.Kind) Anomaly {
+func (x *Explainer) Flaw(f *order.Flaw, kind verdicts.Kind) verdicts.Anomaly {
 	last := f.Ops[len(f.Ops)-1]
 	if f.Leap != nil || f.Searched && len(f.Ops) > model.MaxProofOpsShown {
 		return x.describeLongFlaw(f, kind)
 	}
-	a := Anomaly{Kind: kind, Witness: x.Witness(x.Order.Proof(f)...)}
+	a := verdicts.Anomaly{Kind: kind, Witness: x.Witness(x.Order.Proof(f)...)}
 	a.Node = x.History.Nodes[x.History.Operations[last].Node]
 	if f.Key != order.NoKey {
 		a.Key = x.Key(f.Key)
 	}
 	claim := f.Why
 	switch a.Kind {
-	case level.KindRegress:
+	case verdicts.KindRegress:
 		a.Node, claim = x.whoWentBack(f)
 		a.Text = x.regress(f, claim)
-	case level.KindPhantom:
+	case verdicts.KindPhantom:
 		failed := x.failedWrites(f)
 		a.Text = x.phantom(f, failed)
 		a.Witness = x.Witness(append(x.Order.Proof(f), failed...)...)
-	case level.KindFork:
+	case verdicts.KindFork:
 		a.Node = ""
 		claim = "no single order of the writes explains what nodes or clients saw"
 		a.Text = x.fork(f)
@@ -436,11 +436,11 @@ func (x *Explainer) list(head string, ops []int32) string {
 }
 
 // LinearizabilityFailure describes a failure of the linearizability check.
-func (x *Explainer) LinearizabilityFailure(f *linear.Failure) Anomaly {
+func (x *Explainer) LinearizabilityFailure(f *linear.Failure) verdicts.Anomaly {
 	if f.Brief != nil {
 		return x.describeAbridgedFailure(f)
 	}
-	a := Anomaly{Kind: level.KindNotLinearizable, Key: x.Key(f.Key), Witness: x.Witness(slices.Clone(f.Witness)...)}
+	a := verdicts.Anomaly{Kind: verdicts.KindNotLinearizable, Key: x.Key(f.Key), Witness: x.Witness(slices.Clone(f.Witness)...)}
 	for n := range a.Witness {
 		if slices.Contains(f.Loose, f.Witness[n]) {
 			a.Witness[n].Text += "; only its invocation matters"
@@ -469,18 +469,18 @@ func (x *Explainer) LinearizabilityFailure(f *linear.Failure) Anomaly {
 }
 
 // sessionWords describes how each guarantee is violated.
-var sessionWords = map[level.Level]string{
-	level.MonotonicReads:    "a client read an older value after a newer one",
-	level.ReadYourWrites:    "a client did not read its own write",
-	level.MonotonicWrites:   "a client's writes took effect in the wrong order",
-	level.WritesFollowReads: "a client's write took effect before what it had read",
+var sessionWords = map[verdicts.Level]string{
+	verdicts.MonotonicReads:    "a client read an older value after a newer one",
+	verdicts.ReadYourWrites:    "a client did not read its own write",
+	verdicts.MonotonicWrites:   "a client's writes took effect in the wrong order",
+	verdicts.WritesFollowReads: "a client's write took effect before what it had read",
 }
 
-func (x *Explainer) SessionFlaw(f *order.SessionFlaw) Anomaly {
+func (x *Explainer) SessionFlaw(f *order.SessionFlaw) verdicts.Anomaly {
 	op := &x.History.Operations[f.Second]
-	return Anomaly{
-		Kind: level.Kind(f.Level), Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],
-		Text:    x.list(sessionWords[level.Level(f.Level)], []int32{f.First, f.Second}) + x.CauseClause(f.Second, f.First),
+	return verdicts.Anomaly{
+		Kind: verdicts.Kind(f.Level), Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],
+		Text:    x.list(sessionWords[verdicts.Level(f.Level)], []int32{f.First, f.Second}) + x.CauseClause(f.Second, f.First),
 		Witness: x.Witness(append(x.Order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
 	}
 }

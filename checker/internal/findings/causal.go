@@ -6,8 +6,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Package causal decides the levels that ignore real time: sequential, causal and read-atomic
@@ -32,28 +32,28 @@ type CausalCheck func(causal.Level, causal.Stop) causal.Result
 // reason replaces the verdict's ordinary reason, unless it is "". limited is set if the promise
 // stays undecided because the search reached a limit.
 func AddCausalLevels(ctx context.Context, c *prepare.Input, v *Path, decide CausalCheck, propagate func()) (reason string, limited bool) {
-	promised := causal.Level(slices.Index(level.CausalLevels, v.Promise))
+	promised := causal.Level(slices.Index(causal.Levels, v.Promise))
 	// Add the levels that the verdict will show. For the promise Sequential, these are Causal,
 	// CausalConvergent and Sequential. A promise that is weaker than Causal is shown alone.
-	for _, l := range level.CausalLevels[min(causal.Causal, promised) : promised+1] {
-		v.Levels[l] = level.Undecided
+	for _, l := range causal.Levels[min(causal.Causal, promised) : promised+1] {
+		v.Levels[l] = verdicts.Undecided
 	}
 	propagate()
-	if v.Levels[v.Promise] != level.Undecided {
+	if v.Levels[v.Promise] != verdicts.Undecided {
 		return "", false
 	}
 	result := RunCausalCheck(ctx, c, promised, decide)
 	// Copy the result into v. The check returns the strongest level that it has shown to hold
 	// (result.Held). If it found a flaw, result.Flaw.Breaks is the level that the flaw violates. The
 	// verdict does not report levels above the promise.
-	if held := level.CausalLevels[min(result.Held, promised)]; v.Levels[held] == level.Undecided {
-		v.Levels[held] = level.Holds
+	if held := causal.Levels[min(result.Held, promised)]; v.Levels[held] == verdicts.Undecided {
+		v.Levels[held] = verdicts.Holds
 	}
 	if result.Flaw != nil && result.Flaw.Breaks <= promised {
 		reason = addCausalFlaw(c, v, result.Flaw)
 	}
 	propagate()
-	if v.Levels[v.Promise] != level.Undecided {
+	if v.Levels[v.Promise] != verdicts.Undecided {
 		return reason, false
 	}
 	return result.Undecided, !result.IsBug
@@ -74,7 +74,7 @@ func RunCausalCheck(ctx context.Context, c *prepare.Input, asked causal.Level, d
 func addCausalFlaw(c *prepare.Input, v *Path, flaw *causal.Flaw) string {
 	x := &explain.Explainer{History: c.History, Faults: c.Faults, LostInvocations: c.State.LostInvocations}
 	a := x.CausalAnomaly(flaw)
-	v.Levels[level.CausalLevels[flaw.Breaks]] = level.Violated
+	v.Levels[causal.Levels[flaw.Breaks]] = verdicts.Violated
 	v.Anomalies = slices.Insert(v.Anomalies, 0, a)
 	v.AnomalyCounts[a.Kind]++
 	v.MayHide = true // the check reports only one flaw, so there may be others

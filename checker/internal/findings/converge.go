@@ -6,20 +6,15 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// Convergence is how long reads stayed stale after a fault ended.
-type Convergence struct {
-	Fault                 string
-	HealedMS, ConvergedMS float64
-}
-
 // ConvergenceAfterFaults measures the time for every healed fault, in a history with times.
-func ConvergenceAfterFaults(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
-	var out []Convergence
+func ConvergenceAfterFaults(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []verdicts.Convergence {
+	var out []verdicts.Convergence
 	reads := xslices.ConvertAll(stale, func(s order.StaleRead) int32 { return s.Op })
 	slices.Sort(reads) // operations are in order of invocation
 	for k := range faults {
@@ -28,7 +23,7 @@ func ConvergenceAfterFaults(h *histories.History, faults []recorded.Fault, stale
 			continue
 		}
 		until := recorded.NextFaultStart(faults, f.Stop)
-		c := Convergence{Fault: f.String(), HealedMS: words.MS(f.To)}
+		c := verdicts.Convergence{Fault: f.String(), HealedMS: words.MS(f.To)}
 		first := sort.Search(len(reads), func(i int) bool { return h.Operations[reads[i]].Invoked > f.Stop })
 		for _, read := range reads[first:] {
 			op := &h.Operations[read]

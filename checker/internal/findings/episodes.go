@@ -6,11 +6,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file groups wrong reads into episodes, which are periods in which one node served such reads. An episode
@@ -23,7 +23,7 @@ type Episode struct {
 	// KeyName is the user's name for the period's key, if there is one.
 	KeyName string
 	// Proof is set for the worst episode and the worst deposed leader of each path, and Story for an episode with contradictory reads.
-	Proof *explain.Anomaly
+	Proof *verdicts.Anomaly
 	Story *divergence.Story
 }
 
@@ -31,9 +31,9 @@ type Episode struct {
 //
 // It prefers a contradictory read, which is a read that lag cannot explain. If v.Anomalies has no
 // anomaly with such a read yet, proofOf builds one and adds it. Otherwise it uses the stalest read.
-func proofOf(x *explain.Explainer, p *incident.Period, v *Path) *explain.Anomaly {
+func proofOf(x *explain.Explainer, p *incident.Period, v *Path) *verdicts.Anomaly {
 	// A Witness is one operation of a proof, and is identified by the position of its invocation.
-	isOfEpisode := func(w explain.Witness) bool {
+	isOfEpisode := func(w verdicts.Witness) bool {
 		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.History.Operations[read].Invoked) == w.Index })
 	}
 	for _, a := range v.Anomalies {
@@ -45,7 +45,7 @@ func proofOf(x *explain.Explainer, p *incident.Period, v *Path) *explain.Anomaly
 		if a := x.Contradiction(p.Contradictory[0]); a != nil {
 			// List the anomaly, because a run looks for the causes only of listed anomalies.
 			v.Anomalies = append(v.Anomalies, *a)
-			slices.SortStableFunc(v.Anomalies, func(a, b explain.Anomaly) int { return a.Kind.Graver(b.Kind) })
+			slices.SortStableFunc(v.Anomalies, func(a, b verdicts.Anomaly) int { return a.Kind.Graver(b.Kind) })
 			return a
 		}
 	}
@@ -54,17 +54,14 @@ func proofOf(x *explain.Explainer, p *incident.Period, v *Path) *explain.Anomaly
 	case p.StaleReads == 0:
 		return nil
 	case x.Order != nil: // the order of the writes is known, which allows a fuller description
-		return new(x.StaleRead(&s, level.KindStale))
+		return new(x.StaleRead(&s, verdicts.KindStale))
 	}
 	read := &x.History.Operations[s.Op]
-	return &explain.Anomaly{
-		Kind: level.KindStale, Key: x.Key(read.Key), Node: x.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed),
+	return &verdicts.Anomaly{
+		Kind: verdicts.KindStale, Key: x.Key(read.Key), Node: x.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed),
 		Text: fmt.Sprintf("%s, missed what was known from the %s", x.Text(s.Op), x.Text(s.Missed)),
 	}
 }
-
-// MaxEpisodes is how many episodes a verdict lists for one path.
-const MaxEpisodes = 200
 
 // SetEpisodes sets the episodes of one read path. It gets the wrong reads from x.wrong,
 // which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
@@ -73,13 +70,13 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 	failed := Safely(func() {
 		cluster := c.Cluster()
 		periods := cluster.Periods(x.WrongReads())
-		listed := min(len(periods), MaxEpisodes)
+		listed := min(len(periods), verdicts.MaxEpisodes)
 		v.OmittedPeriods = periods[listed:]
 		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
 		// killed leader comes back as a follower". The verdict must name these assumptions, even for
 		// the periods beyond MaxEpisodes.
 		for _, p := range periods {
-			if p.Kind != incident.DeposedLeader {
+			if p.Kind != verdicts.EpisodeDeposedLeader {
 				v.Cleared |= p.Assumes
 			}
 		}
@@ -100,7 +97,7 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 				// placeholder, which package checker replaces if it can explain the reads.
 				e.Story = placeholderStory(c.History, &c.History.Operations[p.Contradictory[0]])
 			}
-			isDeposed := p.Kind == incident.DeposedLeader
+			isDeposed := p.Kind == verdicts.EpisodeDeposedLeader
 			if !hasProof[p.Path] || (isDeposed && !hasDeposedProof[p.Path]) {
 				e.Proof = proofOf(x, p, v)
 			}
@@ -139,7 +136,7 @@ func totalsByPath(periods []*incident.Period, v *Path) map[string]incident.Total
 func placeholderStory(h *histories.History, read *histories.Operation) *divergence.Story {
 	node := h.Nodes[read.Node]
 	return &divergence.Story{
-		Kind: divergence.Other, Summary: words.Node(node) + " " + incident.FitsNoOrder, Outcome: divergence.Unknown,
+		Kind: divergence.Other, Summary: words.Node(node) + " " + verdicts.FitsNoOrder, Outcome: divergence.Unknown,
 		Facts: []divergence.Fact{{Role: divergence.Conflicting, Index: int(read.Invoked), Node: node, AtMS: words.KnownMS(read.Return)}},
 	}
 }

@@ -6,13 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Path is what the checks of a model found about the reads of one read path. Checks do not set
@@ -20,9 +17,9 @@ import (
 // passing and failing are in one place. checker.Verdict explains the fields that it has too.
 type Path struct {
 	// Promise is the level that the reads were checked against. Levels has the answer for each level.
-	Promise             level.Level
-	Levels              map[level.Level]level.Answer
-	Engine, ConfirmedBy linear.Engine
+	Promise             verdicts.Level
+	Levels              map[verdicts.Level]verdicts.Answer
+	Engine, ConfirmedBy verdicts.Engine
 	// Order is the certificate of ordered lag for registers, appends and sets: all reads, and the writes that took
 	// effect, in one order. Registers also have it if only stale final reads break that level. It is nil if the
 	// reads are linearizable in the order of each client.
@@ -32,7 +29,7 @@ type Path struct {
 	// MaxStaleness, if positive, is the limit that StalenessBounds has to keep. FindsOrderWithinLimit searches for an order
 	// in which no read exceeds it. It is nil if the model has no such search.
 	MaxStaleness          time.Duration
-	StalenessBounds       StalenessBounds
+	Bounds                verdicts.StalenessBounds
 	FindsOrderWithinLimit func() bool
 	// IgnoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
 	// decides the overall answer.
@@ -44,25 +41,25 @@ type Path struct {
 	HasNoClients bool
 
 	Operations, Reads, Unknown int
-	Anomalies                  []explain.Anomaly
-	AnomalyCounts              map[level.Kind]int
+	Anomalies                  []verdicts.Anomaly
+	AnomalyCounts              map[verdicts.Kind]int
 	MayHide                    bool
 
 	// Stale has the reads that are stale in every order, and the next fields say how stale they were.
 	Stale                       []order.StaleRead
 	Measured, LowerBounds       bool
 	StaleReads, Untimed         int
-	StalenessMS, VersionsBehind Spread
-	StalenessMostMS             *Spread
-	Nodes, Keys                 []Share
-	Convergence                 []Convergence
-	Elements                    *Elements
+	StalenessMS, VersionsBehind verdicts.Spread
+	StalenessMostMS             *verdicts.Spread
+	Nodes, Keys                 []verdicts.Share
+	Convergence                 []verdicts.Convergence
+	Elements                    *verdicts.Elements
 
 	// Episodes has the worst periods of wrong reads, and OmittedPeriods the others. Cleared has the
 	// assumptions under which their nodes were not deposed leaders.
 	Episodes       []Episode
 	OmittedPeriods []*incident.Period
-	Cleared        leaders.Assumptions
+	Cleared        verdicts.Assumptions
 
 	// The verdict's reason is made from the next four texts, which may all be empty.
 	// Reason replaces the ordinary sentence. WhyUndecided says why some level is undecided. Summary says what was
@@ -77,32 +74,18 @@ type Path struct {
 // IgnoringAllowed says whether the promised level holds if the accepted anomalies are
 // ignored.
 type IgnoringAllowed struct {
-	Promise level.Answer
+	Promise verdicts.Answer
 	// Reason replaces the reason of the verdict, unless it is "".
 	Reason string
 }
 
 // New returns the findings of a check that has found nothing yet.
-func New(promise level.Level, engine linear.Engine) *Path {
+func New(promise verdicts.Level, engine verdicts.Engine) *Path {
 	return &Path{
-		Promise: promise, Engine: engine, Levels: map[level.Level]level.Answer{level.None: level.Holds},
-		Anomalies: []explain.Anomaly{}, AnomalyCounts: map[level.Kind]int{},
+		Promise: promise, Engine: engine, Levels: map[verdicts.Level]verdicts.Answer{verdicts.None: verdicts.Holds},
+		Anomalies: []verdicts.Anomaly{}, AnomalyCounts: map[verdicts.Kind]int{},
 	}
 }
-
-// The codes of the warnings that the checks of the models give.
-const (
-	CodeInternalError  histories.Code = "internal-error"
-	CodeNotMeasured    histories.Code = "staleness-not-measured"
-	CodeOpenOrder      histories.Code = "order-open"
-	CodeBoundUndecided histories.Code = "bound-undecided"
-	CodeClientsOverlap histories.Code = "clients-overlap"
-	CodeSkew           histories.Code = "skew"
-	CodeLateWrite      histories.Code = "late-write"
-	CodeVersionsUnused histories.Code = "versions-unused"
-	CodeNoFinalReads   histories.Code = "no-final-reads"
-	CodeMaybeLost      histories.Code = "maybe-lost"
-)
 
 // Warn adds a warning.
 func (v *Path) Warn(code histories.Code, text string) {
@@ -111,7 +94,7 @@ func (v *Path) Warn(code histories.Code, text string) {
 
 // BreaksAnyLevel reports whether the findings show any level to be violated.
 func (v *Path) BreaksAnyLevel() bool {
-	return slices.Contains(slices.Collect(maps.Values(v.Levels)), level.Violated)
+	return slices.Contains(slices.Collect(maps.Values(v.Levels)), verdicts.Violated)
 }
 
 // Safely runs a step that a verdict does not depend on: a bug in an explanation or a
@@ -144,5 +127,5 @@ func (v *Path) CountOperations(view *order.View) {
 // ReportInternalError records a panic that Safely has caught.
 func (v *Path) ReportInternalError(text string) {
 	v.HasInternalError = true
-	v.Warn(CodeInternalError, text)
+	v.Warn(verdicts.CodeInternalError, text)
 }

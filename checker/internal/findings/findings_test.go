@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A bug in an explanation is reported, and does not cost the answer.
@@ -19,13 +20,13 @@ func TestAFailedExplanationIsReported(t *testing.T) {
 func TestAPathIsBehindTheFirstNewerAnswerOfItsNode(t *testing.T) {
 	const x, y = " node=a path=x; ", " node=a path=y"
 	got := ComparePathsOfNodes(script.History(t, "default process=0", "read 1 version=1"+x+"read 2 version=2"+x+"read 2 version=2"+x+"read 1 version=1"+y))
-	if want := []Within{{"a", "y", "x", 1, 1, Spread{19, 19, 19}}}; !slices.Equal(got, want) {
+	if want := []verdicts.Within{{"a", "y", "x", 1, 1, verdicts.Spread{19, 19, 19}}}; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
 func TestAReadWithoutATimeIsLeftOutOfTheLags(t *testing.T) {
-	if lag, _ := Summary([]order.StaleRead{{Lag: 0}, {Lag: 5e6}, {Lag: -1}}); lag != (Spread{0, 5, 5}) {
+	if lag, _ := Summary([]order.StaleRead{{Lag: 0}, {Lag: 5e6}, {Lag: -1}}); lag != (verdicts.Spread{0, 5, 5}) {
 		t.Errorf("lags of 0 ms, 5 ms and one without a time give %+v", lag)
 	}
 }

@@ -6,43 +6,28 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // maxShares is how many keys a verdict lists.
 const maxShares = 32
 
-// Spread summarizes a distribution, by nearest rank.
-type Spread struct{ P50, P99, Max float64 }
-
-// Share describes the stale reads of one node or key.
-type Share struct {
-	Name                        string
-	Reads, StaleReads           int
-	StalenessMS, VersionsBehind Spread
-}
-
-// Elements counts what became of the elements of sets, as checker.Elements defines it.
-type Elements struct {
-	Attempted, Stable, Lost, NeverRead, Stale int
-	StableMS                                  Spread
-}
-
 // SpreadOf summarizes values, which it sorts: the 50th and 99th percentile by nearest rank,
 // and the largest.
-func SpreadOf(values []float64) Spread {
+func SpreadOf(values []float64) verdicts.Spread {
 	if len(values) == 0 {
-		return Spread{}
+		return verdicts.Spread{}
 	}
 	slices.Sort(values)
 	rank := func(percent int) float64 { return values[max((len(values)*percent+99)/100, 1)-1] }
-	return Spread{rank(50), rank(99), values[len(values)-1]}
+	return verdicts.Spread{rank(50), rank(99), values[len(values)-1]}
 }
 
 // Summary returns the spreads of lag and of versions behind for some stale reads.
-func Summary(stale []order.StaleRead) (lag, behind Spread) {
+func Summary(stale []order.StaleRead) (lag, behind verdicts.Spread) {
 	lags := make([]float64, 0, len(stale))
 	versions := make([]float64, 0, len(stale))
 	for i := range stale {
@@ -63,7 +48,7 @@ func (v *Path) MeasureStaleness(stale []order.StaleRead) {
 }
 
 // shares divides stale reads among groups.
-func shares(v *order.View, stale []order.StaleRead, groups int, group func(*histories.Operation) int, name func(int) string) []Share {
+func shares(v *order.View, stale []order.StaleRead, groups int, group func(*histories.Operation) int, name func(int) string) []verdicts.Share {
 	reads := make([]int, groups)
 	split := make([][]order.StaleRead, groups)
 	for _, op := range v.Operations {
@@ -84,15 +69,15 @@ func shares(v *order.View, stale []order.StaleRead, groups int, group func(*hist
 		g := group(&v.History.Operations[stale[i].Op])
 		split[g] = append(split[g], stale[i])
 	}
-	var out []Share
+	var out []verdicts.Share
 	for g := range groups {
 		if reads[g] == 0 {
 			continue
 		}
 		if out == nil {
-			out = make([]Share, 0, groups-g)
+			out = make([]verdicts.Share, 0, groups-g)
 		}
-		s := Share{Name: name(g), Reads: reads[g], StaleReads: len(split[g])}
+		s := verdicts.Share{Name: name(g), Reads: reads[g], StaleReads: len(split[g])}
 		s.StalenessMS, s.VersionsBehind = Summary(split[g])
 		out = append(out, s)
 	}
@@ -101,7 +86,7 @@ func shares(v *order.View, stale []order.StaleRead, groups int, group func(*hist
 
 // ByNode returns each node's share, in order of name; nothing if the history names no
 // nodes.
-func ByNode(v *order.View, stale []order.StaleRead) []Share {
+func ByNode(v *order.View, stale []order.StaleRead) []verdicts.Share {
 	h := v.History
 	if len(h.Nodes) < 2 {
 		return nil
@@ -109,12 +94,12 @@ func ByNode(v *order.View, stale []order.StaleRead) []Share {
 	out := shares(v, stale, len(h.Nodes),
 		func(op *histories.Operation) int { return int(op.Node) },
 		func(n int) string { return h.Nodes[n] })
-	slices.SortFunc(out, func(a, b Share) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b verdicts.Share) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }
 
 // ByKey returns the shares of the keys with stale reads, worst first.
-func ByKey(v *order.View, stale []order.StaleRead) []Share {
+func ByKey(v *order.View, stale []order.StaleRead) []verdicts.Share {
 	h := v.History
 	if len(h.Keys) < 2 || len(stale) == 0 {
 		return nil
@@ -122,7 +107,7 @@ func ByKey(v *order.View, stale []order.StaleRead) []Share {
 	out := shares(v, stale, len(h.Keys),
 		func(op *histories.Operation) int { return int(op.Key) },
 		func(k int) string { return h.KeyLabel(h.Keys[k]) })
-	out = slices.DeleteFunc(out, func(s Share) bool { return s.StaleReads == 0 })
-	slices.SortStableFunc(out, func(a, b Share) int { return cmp.Compare(b.StalenessMS.Max, a.StalenessMS.Max) })
+	out = slices.DeleteFunc(out, func(s verdicts.Share) bool { return s.StaleReads == 0 })
+	slices.SortStableFunc(out, func(a, b verdicts.Share) int { return cmp.Compare(b.StalenessMS.Max, a.StalenessMS.Max) })
 	return out[:min(len(out), maxShares)]
 }

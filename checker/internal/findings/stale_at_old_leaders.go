@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // WithStaleAtOldLeaders returns the list stale, extended by further stale reads that a deposed leader
@@ -68,13 +68,13 @@ func WithStaleAtOldLeaders(c *prepare.Input, stale []order.StaleRead, path int16
 // Staleness is measured along one order of the writes. In a split brain, a key has two branches of
 // writes, one under each leader. The measurement follows one branch, and so may overlook stale
 // reads on the other.
-func HasAllStaleReads(d *catalog.Descriptor, linearizable, orderedLag level.Answer, isMeasured bool, kinds []level.Kind) bool {
+func HasAllStaleReads(d *catalog.Descriptor, linearizable, orderedLag verdicts.Answer, isMeasured bool, kinds []verdicts.Kind) bool {
 	switch {
-	case linearizable == level.Holds: // no read was stale
+	case linearizable == verdicts.Holds: // no read was stale
 		return true
 	case !isMeasured: // staleness was not measured at all
 		return false
-	case orderedLag != level.Violated: // nothing shows a second branch
+	case orderedLag != verdicts.Violated: // nothing shows a second branch
 		return true
 	}
 	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
@@ -84,7 +84,7 @@ func HasAllStaleReads(d *catalog.Descriptor, linearizable, orderedLag level.Answ
 
 // MayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are
 // about what one node or client saw, and when.
-func MayShowTwoBranches(kind level.Kind) bool {
-	isAboutObserver := []level.Kind{level.KindStale, level.KindTooStale, level.KindNotLinearizable, level.KindStuck, level.KindFork, level.KindRegress}
-	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(level.SessionGuarantees, level.Level(kind))
+func MayShowTwoBranches(kind verdicts.Kind) bool {
+	isAboutObserver := []verdicts.Kind{verdicts.KindStale, verdicts.KindTooStale, verdicts.KindNotLinearizable, verdicts.KindStuck, verdicts.KindFork, verdicts.KindRegress}
+	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(verdicts.SessionGuarantees, verdicts.Level(kind))
 }

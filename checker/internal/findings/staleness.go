@@ -6,29 +6,23 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
-
-// StalenessBounds says how stale the stalest read was, as checker.StalenessBounds defines it.
-type StalenessBounds struct {
-	AtLeast, AtMost time.Duration
-	HasAtMost       bool
-}
 
 // BoundStaleness records the bounds on staleness, and the limit of the options. certain has reads that are stale in every
 // order. If hasOrder is set, inOrder has all reads that are stale in one possible order.
 func (v *Path) BoundStaleness(c *prepare.Input, certain, inOrder []order.StaleRead, hasOrder bool) {
-	if !c.Allows(level.KindTooStale) {
+	if !c.Allows(verdicts.KindTooStale) {
 		v.MaxStaleness = c.Options.MaxStaleness
 	}
-	v.StalenessBounds = StalenessBounds{AtLeast: longestLag(certain)}
+	v.Bounds = verdicts.StalenessBounds{AtLeast: longestLag(certain)}
 	if hasOrder && !slices.ContainsFunc(inOrder, isUntimed) {
-		v.StalenessBounds.AtMost = longestLag(inOrder)
-		v.StalenessBounds.HasAtMost = true
+		v.Bounds.AtMost = longestLag(inOrder)
+		v.Bounds.HasAtMost = true
 	}
 }
 
@@ -44,12 +38,12 @@ func longestLag(stale []order.StaleRead) (longest time.Duration) {
 // AddTooStale adds the anomalies for the reads that were staler than the limit of the options.
 func (v *Path) AddTooStale(c *prepare.Input, x *explain.Explainer, stale []order.StaleRead) {
 	if limit := c.Options.MaxStaleness.Nanoseconds(); limit > 0 {
-		v.AddStale(x, level.KindTooStale, slices.DeleteFunc(slices.Clone(stale), func(s order.StaleRead) bool { return s.Lag <= limit }))
+		v.AddStale(x, verdicts.KindTooStale, slices.DeleteFunc(slices.Clone(stale), func(s order.StaleRead) bool { return s.Lag <= limit }))
 	}
 }
 
 // AddStale counts stale reads as anomalies of a kind, and describes the worst read of the worst nodes.
-func (v *Path) AddStale(x *explain.Explainer, kind level.Kind, stale []order.StaleRead) {
+func (v *Path) AddStale(x *explain.Explainer, kind verdicts.Kind, stale []order.StaleRead) {
 	if len(stale) == 0 {
 		return
 	}

@@ -6,21 +6,14 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
-
-// Within says how far one read path of a node was behind another, as checker.Within defines it.
-type Within struct {
-	Node, Behind, Ahead string
-	Reads, OlderReads   int
-	LagMS               Spread
-}
 
 // ComparePathsOfNodes compares the paths of every node that answered over several, for reads that
 // return versions. Pairs in which one was never behind are left out.
-func ComparePathsOfNodes(h *histories.History) []Within {
-	var out []Within
+func ComparePathsOfNodes(h *histories.History) []verdicts.Within {
+	var out []verdicts.Within
 	var reads []int32
 	hasTwoPaths := false
 	for i := range h.Operations {
@@ -45,7 +38,7 @@ func ComparePathsOfNodes(h *histories.History) []Within {
 
 // withinNode compares the paths of one node, whose reads are sorted by key, by path and
 // by completion. Of very many paths there are too many pairs, and it returns none.
-func withinNode(h *histories.History, reads []int32) []Within {
+func withinNode(h *histories.History, reads []int32) []verdicts.Within {
 	type pair struct{ behind, ahead int16 }
 	found := map[pair][]order.StaleRead{}
 	counts := map[int16]int{}
@@ -76,15 +69,15 @@ func withinNode(h *histories.History, reads []int32) []Within {
 			}
 		}
 	}
-	var out []Within
+	var out []verdicts.Within
 	for p, older := range found {
 		lags, _ := Summary(older)
-		out = append(out, Within{
-			Node: h.Nodes[h.Operations[reads[0]].Node], Behind: recorded.PathName(h.Paths[p.behind]), Ahead: recorded.PathName(h.Paths[p.ahead]),
+		out = append(out, verdicts.Within{
+			Node: h.Nodes[h.Operations[reads[0]].Node], Behind: verdicts.PathName(h.Paths[p.behind]), Ahead: verdicts.PathName(h.Paths[p.ahead]),
 			Reads: counts[p.behind], OlderReads: len(older), LagMS: lags,
 		})
 	}
-	slices.SortFunc(out, func(a, b Within) int {
+	slices.SortFunc(out, func(a, b verdicts.Within) int {
 		return cmp.Or(cmp.Compare(a.Behind, b.Behind), cmp.Compare(a.Ahead, b.Ahead))
 	})
 	return out

@@ -4,18 +4,17 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Result is what the hints need to know about the verdict of a check.
 type Result struct {
-	Class level.Class
+	Class verdicts.Class
 	// Kept is the answer for the promised level.
-	Kept, Linearizable level.Answer
-	Engine             linear.Engine
+	Kept, Linearizable verdicts.Answer
+	Engine             verdicts.Engine
 	// HasPhantomValue is set if a read returned a value that no client wrote.
 	HasPhantomValue bool
 }
@@ -39,11 +38,11 @@ type Guesser struct {
 // duplicates.
 func (f *Guesser) OtherQueue(ctx context.Context) string {
 	o := f.Options
-	if o.Model != nil || f.Model.Unordered == nil || f.Result.Class != level.ClassDivergent {
+	if o.Model != nil || f.Model.Unordered == nil || f.Result.Class != verdicts.ClassDivergent {
 		return ""
 	}
 	o.Model = f.Model.Unordered
-	if again, err := f.Recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
+	if again, err := f.Recheck(ctx, o); err != nil || again.Class != verdicts.ClassLinearizable {
 		return "to see which elements were lost and which came twice, try --model message-queue"
 	}
 	return "only the order in which elements were dequeued is wrong; if the system does not promise the oldest first, try --model unordered-queue"

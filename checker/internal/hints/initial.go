@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
@@ -17,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds out whether a bad verdict is only due to wrong initial values. By default every
@@ -64,14 +63,14 @@ func (f *Guesser) tryUnwrittenValues(ctx context.Context) string {
 	h := f.History
 	v := f.Result
 	o := f.Options
-	hasViolation := v.Class == level.ClassDivergent || v.Class == level.ClassOrderedLag
+	hasViolation := v.Class == verdicts.ClassDivergent || v.Class == verdicts.ClassOrderedLag
 	// A phantom value is a value that was read, although no client wrote it.
 	if !hasViolation || !v.HasPhantomValue {
 		return ""
 	}
 	// improvedClass checks again with the guessed options, and returns the verdict's class if it has
 	// improved. From best to worst, the classes are linearizable, ordered lag, undecided and divergent.
-	improvedClass := func(o prepare.Options) (level.Class, bool) {
+	improvedClass := func(o prepare.Options) (verdicts.Class, bool) {
 		again, err := f.Recheck(ctx, o)
 		if err != nil || ctx.Err() != nil || again.Class.Rank() >= v.Class.Rank() {
 			return "", false
@@ -139,7 +138,7 @@ func (f *Guesser) tryIgnoringNilReads(ctx context.Context) string {
 	// Skip the guess if it would make a fast check slow. The fast engine needs no search, because each
 	// value identifies its write. If a client wrote 0 and the key also begins as 0, a read of 0 no
 	// longer does, and a search is needed. For a long history, that is too slow for a hint.
-	isLongAndWasFast := v.Engine == linear.EngineFast && len(h.Operations) >= longHistoryOps
+	isLongAndWasFast := v.Engine == verdicts.EngineFast && len(h.Operations) >= longHistoryOps
 	if isLongAndWasFast && isWritten(h, o.Default) {
 		return ""
 	}
@@ -150,7 +149,7 @@ func (f *Guesser) tryIgnoringNilReads(ctx context.Context) string {
 	if doesEveryReadCount && hasStaleReadOfWrittenValue(h, f.index()) {
 		return ""
 	}
-	if again, err := f.Recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
+	if again, err := f.Recheck(ctx, o); err != nil || again.Class != verdicts.ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value. Without these reads, the verdict is linearizable. " +
@@ -160,7 +159,7 @@ func (f *Guesser) tryIgnoringNilReads(ctx context.Context) string {
 // mayGuessZero reports whether 0 is worth trying as the default: the history is not linearizable,
 // the user gave no default, and tests of this model often start their keys at 0.
 func (f *Guesser) mayGuessZero() bool {
-	return f.Result.Linearizable == level.Violated && f.Options.Default.IsNil() && f.Model.MayBeZero
+	return f.Result.Linearizable == verdicts.Violated && f.Options.Default.IsNil() && f.Model.MayBeZero
 }
 
 // isNilRead reports whether an operation is a successful read that returned nil.
@@ -269,7 +268,7 @@ func hasSignOfInitialZero(h *histories.History) bool {
 // original one. Undecided does not count as better, since it does not show that the guess explains
 // anything.
 func hasBetterDecidedClass(withGuess, original Result) bool {
-	return withGuess.Class != level.ClassUndecided && withGuess.Class.Rank() < original.Class.Rank()
+	return withGuess.Class != verdicts.ClassUndecided && withGuess.Class.Rank() < original.Class.Rank()
 }
 
 // tryValueWrittenLater covers a case that tryUnwrittenValues misses. In "read 3, write 3", the keys
@@ -281,7 +280,7 @@ func (f *Guesser) tryValueWrittenLater(ctx context.Context) string {
 	h := f.History
 	v := f.Result
 	o := f.Options
-	if v.Class != level.ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
+	if v.Class != verdicts.ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
 		return ""
 	}
 	firstChange := slices.IndexFunc(h.Operations, func(op histories.Operation) bool { return op.F != histories.Read && op.Outcome == histories.Happened })

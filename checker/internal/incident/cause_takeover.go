@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds the injected faults that may have caused a takeover, in which one node replaces
@@ -34,7 +35,7 @@ func (c *Cluster) faultsThatMayHaveEnded(term *leaders.Term, from, to int32) []*
 	faults := faultsAffecting(term.Node, c.Faults, from, to)
 	lastKnownToLead := term.ReplacedBy.Began.Earliest
 	return slices.DeleteFunc(slices.Clone(faults), func(f *recorded.Fault) bool {
-		if f.To < lastKnownToLead-leaders.LongestElection {
+		if f.To < lastKnownToLead-verdicts.LongestElection {
 			return true // any election that this fault caused would have been over by then
 		}
 		return slices.ContainsFunc(faults, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
@@ -70,7 +71,7 @@ func (c *Cluster) lastCommittedWriteStart(term *leaders.Term, before int32) int3
 	lastKnownToLead := term.ReplacedBy.Began.Earliest
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
 		op := &ops[i]
-		if op.Invoked < term.Began.Position || op.Call < lastKnownToLead-leaders.LongestElection {
+		if op.Invoked < term.Began.Position || op.Call < lastKnownToLead-verdicts.LongestElection {
 			break
 		}
 		isAcknowledged := order.Writes(op) && c.Roles.Writes(op) && op.Outcome == histories.Happened && op.Completed < before

@@ -28,6 +28,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Cluster is the input of this package: a history, and what its model says about the system.
@@ -50,30 +51,6 @@ type Cluster struct {
 	cachedTerms   termsByKey                   // set by the method terms
 }
 
-// Kind says why the reads of an episode were wrong.
-type Kind string
-
-// These are the values of checker.EpisodeKind, which documents them in full.
-const (
-	DeposedLeader Kind = "deposed-leader" // a leader still answered after it had been replaced
-	Contradiction Kind = "contradiction"  // lag cannot explain the reads
-	RolledBack    Kind = "rolled-back"    // an old leader's writes never reached its successor
-	FormerLeader  Kind = "former-leader"  // the reads named a former leader of a partition
-	Lag           Kind = "lag"            // the node was behind
-)
-
-// Episode has the fields of checker.Episode that say which node did what when. They are documented
-// there. This package cannot use that type, because checker imports this package.
-type Episode struct {
-	Node, Path, Key                string
-	Kind                           Kind
-	StaleReads, ContradictoryReads int
-	FromMS, ToMS, StalenessMS      *float64
-	LowerBounds                    bool              // set if the true staleness may be greater
-	Open                           *leaders.OpenRead // set if it is undecided whether the node was a deposed leader
-	FirstEvent, LastEvent          int
-}
-
 // episodeGap is how many nanoseconds must pass without a sign of lag for a node's episode to end.
 const episodeGap = int64(time.Second)
 
@@ -83,12 +60,12 @@ const noOp = int32(-1)
 // WorseFirst compares episodes for sorting. Contradictions come first, then deposed leaders, then
 // writes that were rolled back, then nodes that may have been deposed leaders. Ties are broken by
 // the greater staleness, and then by the greater number of stale reads.
-func WorseFirst(a, b *Episode) int {
+func WorseFirst(a, b *verdicts.Episode) int {
 	var zero float64 // stands in for an unknown staleness
 	return cmp.Or(
 		xslices.TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0),
-		xslices.TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
-		xslices.TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack),
+		xslices.TrueFirst(a.Kind == verdicts.EpisodeDeposedLeader, b.Kind == verdicts.EpisodeDeposedLeader),
+		xslices.TrueFirst(a.Kind == verdicts.EpisodeRolledBack, b.Kind == verdicts.EpisodeRolledBack),
 		xslices.TrueFirst(a.Open != nil, b.Open != nil),
 		cmp.Compare(*cmp.Or(b.StalenessMS, &zero), *cmp.Or(a.StalenessMS, &zero)),
 		cmp.Compare(b.StaleReads, a.StaleReads),

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A node that goes wrong once often returns many wrong reads. A read is wrong if it is stale (it missed
@@ -239,7 +240,7 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	}
 
 	// recorded.Reaction is 100 ms. r.Lag is -1 if it is unknown.
-	maxSlightLag := max(recorded.Reaction, slightLagFactor*node.usualLag)
+	maxSlightLag := max(verdicts.Reaction, slightLagFactor*node.usualLag)
 	isSlight := !r.contradictory && r.Lag >= 0 && r.Lag <= maxSlightLag
 	sameWrongValue := last.origin != nil && last.Result == read.Result
 	wasAlreadyWrong := last.origin != nil && !last.origin.isSlight

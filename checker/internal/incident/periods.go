@@ -6,8 +6,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file groups wrong reads into episodes, so that a report can say "from 8 s to 10 s, n2 served
@@ -26,13 +27,7 @@ import (
 // Period is the working form of an episode: the Episode that is reported, plus the details that are
 // needed to build and describe it.
 type Period struct {
-	Episode
-	VersionsBehind  int
-	AnsweredAfterMS *float64 // as in checker.Episode
-	// Evidence is what shows that a deposed leader still acted as leader at its last read.
-	Evidence leaders.Evidence
-	// Assumes has the assumptions that are needed to call the node a deposed leader, or to rule that out.
-	Assumes leaders.Assumptions
+	verdicts.Episode
 	// Stalest is the read with the greatest lag. Contradictory has the operation indexes of the
 	// first contradictory reads.
 	Stalest       order.StaleRead
@@ -106,7 +101,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		// The exception is the doubt MissingTakeover. It arises if the leader lacks a write that another
 		// node knew, which may mean that the leader was replaced unnoticed. A stranded write explains
 		// the same thing without an unnoticed takeover, so try that explanation first.
-		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != leaders.MissingTakeover
+		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != verdicts.MissingTakeover
 		if mayBeDeposed || !g.addStranded(r, blame) {
 			g.addRead(r, blame)
 		}
@@ -140,7 +135,7 @@ func earliestTakeovers(periods []*Period) map[*leaders.Term]histories.Moment {
 // beginPeriod opens a new episode of a node. first is the operation with which the episode begins.
 func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
-		Episode: Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
+		Episode: verdicts.Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
 		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
 	}
 	g.latest[key] = p
@@ -250,7 +245,7 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	// read" needs only one read, so take the read with the fewest assumptions.
 	if lostTerm == nil {
 		p.Assumes |= blame.Assumes
-	} else if leaders.Fewer(blame.Assumes, p.Assumes) {
+	} else if verdicts.Fewer(blame.Assumes, p.Assumes) {
 		p.Assumes = blame.Assumes
 	}
 	// If it is undecided whether the node was deposed, the report explains that for the last such read.
@@ -338,7 +333,7 @@ func (p *Period) classify() {
 	p.StalenessMS = words.KnownMS(p.Stalest.Lag)
 	// Staleness is measured up to the start of a read. The time up to its response is reported only
 	// if it is much longer: by more than half, and by more than 200 ms.
-	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*recorded.Reaction, lag/2) {
+	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*verdicts.Reaction, lag/2) {
 		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}
 	if p.lostTerm != nil {
@@ -346,15 +341,15 @@ func (p *Period) classify() {
 	}
 	switch {
 	case p.lackingNodes != nil:
-		p.Kind = RolledBack
+		p.Kind = verdicts.EpisodeRolledBack
 	case p.lostTerm != nil:
-		p.Kind = DeposedLeader
+		p.Kind = verdicts.EpisodeDeposedLeader
 	case p.ContradictoryReads > 0:
-		p.Kind = Contradiction
+		p.Kind = verdicts.EpisodeContradiction
 	case p.namedFormerLeader:
-		p.Kind = FormerLeader
+		p.Kind = verdicts.EpisodeFormerLeader
 	default:
-		p.Kind = Lag
+		p.Kind = verdicts.EpisodeLag
 	}
 }
 

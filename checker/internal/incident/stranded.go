@@ -5,9 +5,9 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A leader that is being replaced may accept writes that its successor never receives. This file finds
@@ -84,7 +84,7 @@ func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operatio
 	}
 	// Long after its fault, the old leader is assumed to be a follower that forwards writes, unless
 	// it is known to have still acted as leader.
-	isLongAfterFault := missed.Invoked > term.Fault.Stop && missed.Call > term.Fault.To+leaders.LongestElection
+	isLongAfterFault := missed.Invoked > term.Fault.Stop && missed.Call > term.Fault.To+verdicts.LongestElection
 	if isLongAfterFault && !f.Blamer.WasServedIn(term, missed) {
 		return nil
 	}
@@ -140,7 +140,7 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 		if wasSeenWhileCutOff(term, op) {
 			return true
 		}
-		dueAtSuccessor := max(op.Return, takeover.Latest) + recorded.Reaction
+		dueAtSuccessor := max(op.Return, takeover.Latest) + verdicts.Reaction
 		return !f.hasVersions && lackedAfter(dueAtSuccessor, op, successorReads)
 	})
 	if first < 0 {
@@ -177,7 +177,7 @@ func (s *strandedWrites) seenOnlyOnOldSide(f *strandedFinder, reads []opWithValu
 		if w == nil || (w.Node != 0 && !s.isOnOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
 			return false
 		}
-		isBeforeFaultEnded := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
+		isBeforeFaultEnded := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-verdicts.Reaction < term.Fault.To)
 		return isBeforeFaultEnded || f.Blamer.WasServedIn(term, w)
 	}
 	// Find the old leader's writes that arrived outside the old side, because a read there returned

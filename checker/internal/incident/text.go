@@ -3,14 +3,13 @@ package incident
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file writes the steps of an episode, a group of wrong reads. For example:
@@ -30,9 +29,6 @@ type Description struct {
 	Successor *histories.Term
 	Steps     []words.Step
 }
-
-// FitsNoOrder describes a node whose contradictory reads have no more specific explanation.
-const FitsNoOrder = "gave answers that no single order explains"
 
 // Totals says how the stale reads of an episode relate to those that the verdict counts for its path.
 type Totals struct {
@@ -128,15 +124,15 @@ func (c *Cluster) takeoverStep(t *histories.Term) words.Step {
 // behaviourText says what the episode's node did. key names what the node had led, or is empty.
 func (p *Period) behaviourText(key string) string {
 	switch {
-	case p.Kind == RolledBack:
+	case p.Kind == verdicts.EpisodeRolledBack:
 		return "showed writes" + words.Prefixed(" to ", key) + " that appear to have been rolled back, since the other nodes never returned them"
-	case p.Kind == DeposedLeader && p.Evidence == leaders.CutOff: // it is not known to have claimed the lead
+	case p.Kind == verdicts.EpisodeDeposedLeader && p.Evidence == verdicts.EvidenceCutOff: // it is not known to have claimed the lead
 		return "still answered" + words.Prefixed(" for ", key)
-	case p.Kind == DeposedLeader:
+	case p.Kind == verdicts.EpisodeDeposedLeader:
 		return "still answered as leader" + words.Prefixed(" of ", key)
-	case p.Kind == Contradiction:
-		return FitsNoOrder
-	case p.Kind == FormerLeader:
+	case p.Kind == verdicts.EpisodeContradiction:
+		return verdicts.FitsNoOrder
+	case p.Kind == verdicts.EpisodeFormerLeader:
 		return "named former leaders"
 	case p.wasJustElected && p.Open == nil:
 		return "had just been elected, and was behind"
@@ -147,7 +143,7 @@ func (p *Period) behaviourText(key string) string {
 // readsText returns a text such as "3 of the 5 stale reads on path local, up to 1200 ms old".
 func (p *Period) readsText(totals Totals) string {
 	onPath := words.Prefixed(" on path ", p.Path)
-	if p.Kind == Contradiction || p.StaleReads == 0 {
+	if p.Kind == verdicts.EpisodeContradiction || p.StaleReads == 0 {
 		return english.Count(p.ContradictoryReads, "contradictory read") + onPath
 	}
 	if !totals.AreIncluded {
@@ -161,55 +157,10 @@ func (p *Period) readsText(totals Totals) string {
 		text = "at least " + text
 	}
 	switch {
-	case p.Kind == RolledBack:
+	case p.Kind == verdicts.EpisodeRolledBack:
 		return "later, that caused " + text + ", at " + words.Nodes(p.lackingNodes)
 	case p.AnsweredAfterMS != nil:
 		return text + p.Age() + "; reads had to wait, so an answer came " + words.Moment(p.answeredAfter, 0) + " after the write that it missed"
 	}
 	return text + p.Age()
-}
-
-// Age returns a clause about the staleness of the reads, such as ", up to 1200 ms old". It is empty
-// if the staleness is zero or unknown. If e.LowerBounds is set, the true staleness may be greater.
-func (e *Episode) Age() string {
-	if e.StalenessMS == nil || *e.StalenessMS == 0 {
-		return ""
-	}
-	age := tableNumber(*e.StalenessMS) + " ms"
-	switch {
-	case e.LowerBounds && e.StaleReads == 1:
-		return ", at least " + age + " old"
-	case e.LowerBounds:
-		return ", the oldest at least " + age + " old"
-	case e.StaleReads == 1:
-		return ", " + age + " old"
-	}
-	return ", up to " + age + " old"
-}
-
-// tableNumber rounds as the tables of reports do, so that a reader finds the same figure there.
-func tableNumber(ms float64) string {
-	switch {
-	case ms == math.Trunc(ms) || ms >= 100:
-		return fmt.Sprintf("%.0f", ms)
-	case ms < 1:
-		return fmt.Sprintf("%.2f", ms)
-	}
-	return fmt.Sprintf("%.1f", ms)
-}
-
-// When returns "from 8.0 s to 10.0 s", or "at 8.0 s". It uses event numbers if the history has no times.
-func (e *Episode) When() string {
-	// words.Moment prints a time, or else the index of the event.
-	at := func(ms *float64, position int) string {
-		if ms == nil {
-			return words.Moment(histories.UnknownTime, int32(position))
-		}
-		return words.Moment(int64(math.Round(*ms*1e6)), 0)
-	}
-	from, to := at(e.FromMS, e.FirstEvent), at(e.ToMS, e.LastEvent)
-	if from == to {
-		return "at " + from
-	}
-	return "from " + from + " to " + to
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A dependency is removed only if it lies on a cycle of an allowed kind. So a cycle that shares no
@@ -27,8 +28,8 @@ import (
 // In the result, only the answer for Level is meaningful. The zero Apart removes nothing.
 type Apart struct {
 	// Level is the level in question; empty for ordered lag.
-	Level   Level
-	Allowed []Kind
+	Level   verdicts.Level
+	Allowed []verdicts.Kind
 	// Final, if positive, is the position at which the system had settled. If the order of writes to
 	// registers is not known, Lag holds only by an order in which no later read is stale.
 	Final int32
@@ -60,17 +61,17 @@ func (a Apart) CheckRegisters(of *histories.History, stop Stop) (r *Result, err 
 	return r, err
 }
 
-func (a Apart) allows(k Kind) bool { return slices.Contains(a.Allowed, k) }
+func (a Apart) allows(k verdicts.Kind) bool { return slices.Contains(a.Allowed, k) }
 
 // impliedRules returns the rules of the level and of all that it implies. The rules that ignore clients
 // and time come first, so that a cycle is met under its most serious name.
 func (a Apart) impliedRules() (all []*rule) {
 	for _, l := range levels {
-		if r := ruleOf(l.level); r != nil && cmp.Or(a.Level, PrefixConsistent).Implies(l.level) {
+		if r := ruleOf(l.level); r != nil && cmp.Or(a.Level, verdicts.PrefixConsistent).Implies(l.level) {
 			all = append(all, r)
 		}
 	}
-	if a.Level == ofLag || a.Level.Implies(StrongPrefixConsistent) {
+	if a.Level == ofLag || a.Level.Implies(verdicts.StrongPrefixConsistent) {
 		all = append(all, &lag)
 	}
 	rank := func(r *rule) int {
@@ -82,7 +83,7 @@ func (a Apart) impliedRules() (all []*rule) {
 
 // dropAllowed forgets the allowed anomalies of single transactions and keys.
 func (h *history) dropAllowed() {
-	maps.DeleteFunc(h.found.counts, func(k Kind, _ int) bool { return h.leave.allows(k) })
+	maps.DeleteFunc(h.found.counts, func(k verdicts.Kind, _ int) bool { return h.leave.allows(k) })
 	h.found.some = slices.DeleteFunc(h.found.some, func(f finding) bool { return h.leave.allows(f.kind) })
 }
 
@@ -132,15 +133,15 @@ func (b *breadth) cutWithin(steps int) (cut, starved bool) {
 // cutAllowedCycle removes a dependency of a cycle, if the cycle is allowed: a missed write if it has
 // one, else a read, else the order of two writes.
 func (b *breadth) cutAllowedCycle(c Cycle) bool {
-	if n := b.lostUpdate(c); n >= 0 && b.leave.allows(LostUpdate) {
+	if n := b.lostUpdate(c); n >= 0 && b.leave.allows(verdicts.KindLostUpdate) {
 		return b.removeStep(c, n)
 	}
 	kind := c.kind()
 	if b.rule == &lag {
-		kind = Fork
+		kind = verdicts.KindFork
 	}
 	fractured := len(c) == 2 && c.count(rw) == 1 && c.count(wr) == 1
-	if !b.leave.allows(kind) && !(fractured && b.leave.allows(FracturedRead)) {
+	if !b.leave.allows(kind) && !(fractured && b.leave.allows(verdicts.KindFracturedRead)) {
 		return false
 	}
 	for _, e := range []edge{late, rw, older, wr, ww} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Whenever a check is ended, what it says by then is what it would have said, and the rest is
@@ -42,20 +43,20 @@ func TestACheckThatIsEndedSaysNothingWrong(t *testing.T) {
 				if ended && got.Reason != "enough" {
 					t.Fatalf("ended for the reason %q", got.Reason)
 				}
-				for _, l := range isolation.Levels() {
+				for _, l := range verdicts.IsolationLevels() {
 					switch got.Levels[l] {
-					case isolation.Undecided:
+					case verdicts.Undecided:
 						open++
 					case whole.Levels[l]:
 						decided++
 					default:
 						t.Fatalf("%s is %q when ended at look %d, and %s in the end\n%s", l, got.Levels[l], most, whole.Levels[l], show(txns))
 					}
-					if got.Levels[l] == isolation.Violated && len(got.Anomalies) == 0 {
+					if got.Levels[l] == verdicts.Violated && len(got.Anomalies) == 0 {
 						t.Fatalf("%s is broken, and nothing shows it", l)
 					}
 				}
-				if got.Lag != isolation.Undecided && got.Lag != whole.Lag {
+				if got.Lag != verdicts.Undecided && got.Lag != whole.Lag {
 					t.Fatalf("lag is %q when ended at look %d, and %s in the end\n%s", got.Lag, most, whole.Lag, show(txns))
 				}
 				if got.Measured && len(got.Stale) != len(whole.Stale) {

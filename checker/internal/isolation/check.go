@@ -8,20 +8,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Result is the result of checking a history of transactions.
 type Result struct {
 	// Levels has the answer for every level. If one is undecided, Reason explains why.
-	Levels map[Level]Answer
+	Levels map[verdicts.Level]verdicts.Answer
 	Reason string
 	// Lag reports whether there is one order of all commits that agrees with real time,
 	// such that every transaction read a prefix of it, and the prefixes seen by an
 	// observer never shrink.
-	Lag Answer
+	Lag verdicts.Answer
 	// Anomalies shows a few of each kind, Counts has their total numbers.
 	Anomalies []Anomaly
-	Counts    map[Kind]int
+	Counts    map[verdicts.Kind]int
 	// Stale lists the transactions that read something old, if Measured.
 	Stale    []Stale
 	Measured bool
@@ -36,15 +37,15 @@ func Check(of *histories.History, stop Stop) (r *Result, err error) {
 }
 
 func newResult() *Result {
-	return &Result{Levels: make(map[Level]Answer), Counts: make(map[Kind]int)}
+	return &Result{Levels: make(map[verdicts.Level]verdicts.Answer), Counts: make(map[verdicts.Kind]int)}
 }
 
 // finish answers what is still open.
 func (r *Result) finish(b *bounds) {
-	for _, l := range Levels() {
-		r.Levels[l] = cmp.Or(r.Levels[l], Undecided)
+	for _, l := range verdicts.IsolationLevels() {
+		r.Levels[l] = cmp.Or(r.Levels[l], verdicts.Undecided)
 	}
-	r.Lag = cmp.Or(r.Lag, Undecided)
+	r.Lag = cmp.Or(r.Lag, verdicts.Undecided)
 	r.Reason = cmp.Or(b.reason, r.Reason)
 }
 
@@ -60,12 +61,12 @@ func (h *history) result(r *Result) error {
 			if err := h.replay(sorted); err != nil {
 				return err
 			}
-			r.record(StrictSerializable, Holds)
-			r.Lag, r.Measured = Holds, true
+			r.record(verdicts.StrictSerializable, verdicts.Holds)
+			r.Lag, r.Measured = verdicts.Holds, true
 			return nil
 		}
 	}
-	j := &judgement{Result: r, graph: &graph{history: h}, circles: make(map[Level][]Cycle)}
+	j := &judgement{Result: r, graph: &graph{history: h}, circles: make(map[verdicts.Level][]Cycle)}
 	h.dropAllowed()
 	j.findings()
 	h.within(func() {
@@ -79,7 +80,7 @@ func (h *history) result(r *Result) error {
 			r.Stale, r.Measured = h.stale(), true
 		}
 	})
-	if r.Levels[StrictSerializable] == Holds && len(h.leave.Allowed) == 0 {
+	if r.Levels[verdicts.StrictSerializable] == verdicts.Holds && len(h.leave.Allowed) == 0 {
 		return errUnsorted
 	}
 	j.explain()
@@ -92,24 +93,24 @@ func (h *history) count() int {
 }
 
 // record sets the answer for a level, and for all that follow from it.
-func (r *Result) record(l Level, a Answer) {
+func (r *Result) record(l verdicts.Level, a verdicts.Answer) {
 	for i := range levels {
 		if _, isListed := r.Levels[levels[i].level]; !isListed {
 			r.Levels[levels[i].level] = ""
 		}
 	}
 	r.Levels[l] = a
-	implication.Apply(r.Levels, Level.Implies)
+	implication.Apply(r.Levels, verdicts.Level.Implies)
 }
 
 // Decide sets the answer to whether the history is strict serializable, found by other
 // means.
-func (r *Result) Decide(a Answer) {
-	if a != Undecided {
-		r.record(StrictSerializable, a)
+func (r *Result) Decide(a verdicts.Answer) {
+	if a != verdicts.Undecided {
+		r.record(verdicts.StrictSerializable, a)
 	}
-	if a == Holds {
-		r.Lag, r.Measured = Holds, true // nothing is stale
+	if a == verdicts.Holds {
+		r.Lag, r.Measured = verdicts.Holds, true // nothing is stale
 	}
 }
 
@@ -119,13 +120,13 @@ type judgement struct {
 	*graph
 	cycles *components // under the strictest rule; every other cycle lies in one of these
 	// circles are short cycles for the levels that cycles were found to break.
-	circles map[Level][]Cycle
+	circles map[verdicts.Level][]Cycle
 }
 
 // findings derives answers from single transactions and keys.
 func (j *judgement) findings() {
 	for kind := range j.found.counts {
-		j.record(excludes[kind], Violated)
+		j.record(excludes[kind], verdicts.Violated)
 	}
 	j.beyondLag()
 }
@@ -134,52 +135,52 @@ func (j *judgement) findings() {
 // isolation forbids were found only under its strong forms.
 func (j *judgement) beyondLag() {
 	for kind := range j.found.counts {
-		if excludes[kind] != SnapshotIsolation {
-			j.Lag = Violated
+		if excludes[kind] != verdicts.SnapshotIsolation {
+			j.Lag = verdicts.Violated
 		}
 	}
 }
 
 // first lists the levels to check first: they are likely to decide many others.
-var first = []Level{StrongSnapshotIsolation, Serializable, SnapshotIsolation, StrongPrefixConsistent}
+var first = []verdicts.Level{verdicts.StrongSnapshotIsolation, verdicts.Serializable, verdicts.SnapshotIsolation, verdicts.StrongPrefixConsistent}
 
 func (j *judgement) levels() {
-	for _, l := range slices.Concat(first, Levels()) {
+	for _, l := range slices.Concat(first, verdicts.IsolationLevels()) {
 		if r := ruleOf(l); r != nil && j.Levels[l] == "" {
 			j.record(l, j.level(l, r))
 		}
 	}
-	if j.Levels[ReadAtomic] == "" && j.isPartial() {
-		j.record(ReadAtomic, j.readAtomicWithoutOrder())
+	if j.Levels[verdicts.ReadAtomic] == "" && j.isPartial() {
+		j.record(verdicts.ReadAtomic, j.readAtomicWithoutOrder())
 	}
-	if j.Levels[ReadAtomic] == "" {
-		j.Levels[ReadAtomic] = j.readAtomic()
+	if j.Levels[verdicts.ReadAtomic] == "" {
+		j.Levels[verdicts.ReadAtomic] = j.readAtomic()
 	}
 	// Reads are by key, so these two cannot be distinguished.
-	j.Levels[RepeatableRead], j.circles[RepeatableRead] = j.Levels[Serializable], j.circles[Serializable]
+	j.Levels[verdicts.RepeatableRead], j.circles[verdicts.RepeatableRead] = j.Levels[verdicts.Serializable], j.circles[verdicts.Serializable]
 }
 
 // readAtomicWithoutOrder decides read atomic for registers whose order of writes is not known. Unlike that of
 // Biswas and Enea (2019), this level ignores sessions. A reader of two writers has
 // the newer value of each key that both wrote. So it holds if these orders have no cycle, and no reader has
 // the initial value of a key that one of its writers wrote.
-func (j *judgement) readAtomicWithoutOrder() Answer {
-	if answer := j.readAtomic(); answer != Holds || j.leave.allows(FracturedRead) {
+func (j *judgement) readAtomicWithoutOrder() verdicts.Answer {
+	if answer := j.readAtomic(); answer != verdicts.Holds || j.leave.allows(verdicts.KindFracturedRead) {
 		return answer
 	}
 	if c := j.components(&atomic, j.cycles); len(c.Cycles) > 0 {
-		j.circles[ReadAtomic] = j.shortest(&atomic, c)
-		return Violated
+		j.circles[verdicts.ReadAtomic] = j.shortest(&atomic, c)
+		return verdicts.Violated
 	}
-	if !j.registers.compared || j.Levels[ReadCommitted] == Violated {
-		return Undecided
+	if !j.registers.compared || j.Levels[verdicts.ReadCommitted] == verdicts.Violated {
+		return verdicts.Undecided
 	}
-	return Holds
+	return verdicts.Holds
 }
 
-func ruleOf(l Level) *rule {
-	if l == RepeatableRead {
-		l = Serializable // see levels
+func ruleOf(l verdicts.Level) *rule {
+	if l == verdicts.RepeatableRead {
+		l = verdicts.Serializable // see levels
 	}
 	for i := range levels {
 		if levels[i].level == l {
@@ -190,49 +191,49 @@ func ruleOf(l Level) *rule {
 }
 
 // level reports whether the graph has no cycle under a rule.
-func (j *judgement) level(l Level, r *rule) Answer {
+func (j *judgement) level(l verdicts.Level, r *rule) verdicts.Answer {
 	c := j.components(r, j.cycles)
 	if len(c.Cycles) > 0 {
 		j.circles[l] = j.shortest(r, c)
-		return Violated
+		return verdicts.Violated
 	}
 	if j.isPartial() {
-		return Undecided
+		return verdicts.Undecided
 	}
-	if r[ww].to == snapshot && r[rw].from == snapshot && !j.leave.allows(Overlap) {
+	if r[ww].to == snapshot && r[rw].from == snapshot && !j.leave.allows(verdicts.KindOverlap) {
 		a := j.apart(r, c)
-		if a == Undecided {
+		if a == verdicts.Undecided {
 			j.Reason = "the last elements of some keys were never read, so their order is not known; read every key once at the end"
 		}
 		return a
 	}
-	return Holds
+	return verdicts.Holds
 }
 
 // lag checks whether the history shows nothing worse than lag.
 func (j *judgement) lag() {
-	if j.beyondLag(); j.Lag == Violated {
+	if j.beyondLag(); j.Lag == verdicts.Violated {
 		return
 	}
 	switch c := j.components(&lag, j.cycles); {
 	case len(c.Cycles) > 0:
 		j.circles[ofLag] = j.shortest(&lag, c)
-		j.Lag = Violated
+		j.Lag = verdicts.Violated
 	case j.isPartial():
-		j.Lag = Undecided
+		j.Lag = verdicts.Undecided
 	default:
-		j.Lag = Holds
+		j.Lag = verdicts.Holds
 	}
 }
 
 // ofLag is the key for ordered lag in circles.
-const ofLag Level = ""
+const ofLag verdicts.Level = ""
 
 // weakest returns the broken levels that no weaker broken one explains, the strongest
 // first.
-func (r *Result) weakest() []Level {
-	broken := func(l Level) bool { return r.Levels[l] == Violated }
-	return xslices.Filter(Levels(), func(l Level) bool { return broken(l) && !slices.ContainsFunc(l.Next(), broken) })
+func (r *Result) weakest() []verdicts.Level {
+	broken := func(l verdicts.Level) bool { return r.Levels[l] == verdicts.Violated }
+	return xslices.Filter(verdicts.IsolationLevels(), func(l verdicts.Level) bool { return broken(l) && !slices.ContainsFunc(l.NextWeaker(), broken) })
 }
 
 // moreCircles looks for cycles if something else broke a level first.
@@ -242,7 +243,7 @@ func (j *judgement) moreCircles() {
 			j.circles[l] = j.shortest(r, j.components(r, j.cycles))
 		}
 	}
-	if j.Lag == Violated && j.circles[ofLag] == nil {
+	if j.Lag == verdicts.Violated && j.circles[ofLag] == nil {
 		j.circles[ofLag] = j.shortest(&lag, j.components(&lag, j.cycles))
 	}
 }

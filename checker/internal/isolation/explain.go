@@ -9,48 +9,22 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Anomaly is one violation, with the transactions that prove it.
 type Anomaly struct {
-	Kind Kind
+	Kind verdicts.Kind
 	// Ops are the transactions in order of invocation, as indexes into History.Operations.
 	// Texts call the first T1, the second T2 and so on.
 	Ops  []int32
 	Text string
 	// Cycle explains, for a cycle, why each transaction has to come before the next.
-	Cycle []Link
+	Cycle []verdicts.Link
 }
-
-// Link explains why one transaction of an anomaly has to come before another.
-type Link struct {
-	From, To int             // indexes into Ops
-	Key      histories.Value // the key concerned; nil if the reason is time
-	Label    string          // in a few words, for a picture
-	Text     string          // in a sentence
-}
-
-// The anomalies that are cycles, by Adya's names. A name has a suffix if the cycle
-// depends on the order in which a client made its transactions, or on real time.
-const (
-	WriteCycle    Kind = "G0"
-	ReadCycle     Kind = "G1c"
-	ReadSkew      Kind = "G-single"
-	ManySnapshots Kind = "G-nonadjacent"
-	LongFork      Kind = "long-fork" // the shortest G-nonadjacent
-	Skew          Kind = "G2-item"
-	WriteSkew     Kind = "write-skew" // the shortest G2-item
-	Fork          Kind = "fork"       // no single order of commits
-)
-
-// The suffixes of names.
-const (
-	OfProcess  = "-process"
-	OfRealtime = "-realtime"
-)
 
 // kind returns the name of a cycle, determined by its edges.
-func (c Cycle) kind() Kind {
+func (c Cycle) kind() verdicts.Kind {
 	reads, adjacent, forked := c.count(rw)+c.count(late), false, true
 	missed := func(e edge) bool { return e == rw || e == late }
 	for n, r := range c {
@@ -58,30 +32,30 @@ func (c Cycle) kind() Kind {
 		adjacent = adjacent || missed(r.edge) && missed(before)
 		forked = forked && (r.edge == rw && before == wr || r.edge == wr && before == rw)
 	}
-	kind := Skew
+	kind := verdicts.KindSkew
 	switch {
 	case c.count(older) > 0 && c.count(older)+c.count(ww)+c.count(wr) == len(c):
-		return FracturedRead
+		return verdicts.KindFracturedRead
 	case reads == 0 && c.count(older) > 0:
-		kind = ManySnapshots
+		kind = verdicts.KindManySnapshots
 	case reads == 0 && c.count(wr) == 0:
-		kind = WriteCycle
+		kind = verdicts.KindWriteCycle
 	case reads == 0:
-		kind = ReadCycle
+		kind = verdicts.KindReadCycle
 	case reads == 1:
-		kind = ReadSkew
+		kind = verdicts.KindReadSkew
 	case !adjacent && forked && len(c) == 4:
-		return LongFork
+		return verdicts.KindLongFork
 	case !adjacent:
-		kind = ManySnapshots
+		kind = verdicts.KindManySnapshots
 	case len(c) == 2 && c.count(late) == 0:
-		return WriteSkew
+		return verdicts.KindWriteSkew
 	}
 	if c.count(realtime)+c.count(late) > 0 {
-		return kind + OfRealtime
+		return kind + verdicts.SuffixOfRealTime
 	}
 	if c.count(process) > 0 {
-		return kind + OfProcess
+		return kind + verdicts.SuffixOfProcess
 	}
 	return kind
 }
@@ -98,15 +72,15 @@ func (j *judgement) explain() {
 	for _, l := range j.weakest() {
 		j.tellCircles(j.circles[l], &t, "")
 	}
-	if j.Lag == Violated {
-		j.tellCircles(j.circles[ofLag], &t, Fork)
+	if j.Lag == verdicts.Violated {
+		j.tellCircles(j.circles[ofLag], &t, verdicts.KindFork)
 	}
 }
 
 // tellCircles adds cycles, under the given name or else one determined by their edges.
-func (j *judgement) tellCircles(all []Cycle, t *teller, name Kind) {
+func (j *judgement) tellCircles(all []Cycle, t *teller, name verdicts.Kind) {
 	for _, cycle := range all {
-		if j.Counts[VersionConflict] > 0 && j.registers.hasTie && cycle.count(ww)+cycle.count(rw) > 0 {
+		if j.Counts[verdicts.KindVersionConflict] > 0 && j.registers.hasTie && cycle.count(ww)+cycle.count(rw) > 0 {
 			continue // it may rest on the tie, which already breaks every level
 		}
 		kind := cmp.Or(name, cycle.kind())
@@ -178,42 +152,42 @@ func (t *teller) aborted(reader, key int32) int32 {
 func (t *teller) finding(f finding) Anomaly {
 	key := strings.ReplaceAll(t.key(f.key), "%", "%%") // it becomes part of a format
 	switch f.kind {
-	case Garbage:
+	case verdicts.KindGarbage:
 		if f.op == nobody {
 			f.op = t.reader(f.key, f.state)
 		}
 		return t.tell(f.kind, "%s read a value of "+key+" that was never written", f.op, nobody)
-	case DuplicateElements:
+	case verdicts.KindDuplicateElements:
 		return t.tell(f.kind, "%s read a list of "+key+" that contains one element twice", t.reader(f.key, f.state), nobody)
-	case IncompatibleOrder:
+	case verdicts.KindIncompatibleOrder:
 		return t.incompatibleOrder(f, key)
-	case MisorderedAppends:
+	case verdicts.KindMisorderedAppends:
 		return t.tell(f.kind, "%s appended two elements to "+key+", and %s read a list that has the second without the first before it", f.op, t.reader(f.key, f.state))
-	case AbortedRead:
+	case verdicts.KindAbortedRead:
 		if f.other == nobody {
 			f.other = t.aborted(f.op, f.key)
 		}
 		return t.tell(f.kind, "%s read of "+key+" what %s had written, which failed", f.op, f.other)
-	case DirtyUpdate:
+	case verdicts.KindDirtyUpdate:
 		return t.dirtyUpdate(f, key)
-	case IntermediateRead:
+	case verdicts.KindIntermediateRead:
 		return t.tell(f.kind, "%s read "+key+" as an intermediate write of %s had left it", f.op, f.other)
-	case FutureRead:
+	case verdicts.KindFutureRead:
 		return t.tell(f.kind, "%s read a value of "+key+" before it had written it", f.op, nobody)
-	case Internal:
+	case verdicts.KindInternal:
 		return t.tell(f.kind, "what %s read of "+key+" contradicts what it had read or written there before", f.op, nobody)
-	case FracturedRead:
+	case verdicts.KindFracturedRead:
 		return t.tell(f.kind, "%s read something that %s had written, yet missed its write to "+key, f.op, f.other)
-	case VersionConflict:
+	case verdicts.KindVersionConflict:
 		return t.versionConflict(f, key)
-	case Overlap:
+	case verdicts.KindOverlap:
 		return t.tell(f.kind, "%s and %s both appended to "+key+", and in no order of commits has each such transaction committed before the next began", f.op, f.other)
 	}
 	return t.tell(f.kind, "%s and %s read the same state of "+key+" and both wrote on top of it, so one of them did not see the other", f.op, f.other)
 }
 
 // tell builds an anomaly of some transactions, whose names are inserted into the text.
-func (t *teller) tell(kind Kind, text string, named ...int32) Anomaly {
+func (t *teller) tell(kind verdicts.Kind, text string, named ...int32) Anomaly {
 	named = slices.DeleteFunc(named, func(i int32) bool { return i == nobody })
 	ops := slices.Compact(slices.Sorted(slices.Values(named)))
 	names := xslices.ConvertAll(named, func(i int32) any { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) })
@@ -227,7 +201,7 @@ func (t *teller) key(key int32) string {
 // mostTold is how many transactions of a cycle are reported. A longer one is truncated.
 const mostTold = 64
 
-func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
+func (t *teller) cycle(kind verdicts.Kind, c Cycle) Anomaly {
 	a := Anomaly{Kind: kind}
 	told := c[:min(len(c), mostTold)]
 	a.Ops = xslices.ConvertAll(told, func(r Reason) int32 { return r.Op })
@@ -245,12 +219,12 @@ func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 	for n, r := range told {
 		next := told[(n+1)%len(told)].Op
 		from, to := slices.Index(a.Ops, r.Op), slices.Index(a.Ops, next)
-		var l Link
+		var l verdicts.Link
 		if n == len(told)-1 && len(told) < len(c) {
 			more := fmt.Sprintf("%d more transactions", len(c)-len(told))
-			l = Link{From: from, To: to, Label: "then, after " + more, Text: fmt.Sprintf("T%d comes before %s in the same way, and the last of these before T%d", from+1, more, to+1)}
+			l = verdicts.Link{From: from, To: to, Label: "then, after " + more, Text: fmt.Sprintf("T%d comes before %s in the same way, and the last of these before T%d", from+1, more, to+1)}
 		} else if r.edge == older {
-			l = Link{From: from, To: to, Label: "is followed by", Text: fmt.Sprintf("T%d wrote %s before T%d did, since T%d saw T%d and read the value of T%d",
+			l = verdicts.Link{From: from, To: to, Label: "is followed by", Text: fmt.Sprintf("T%d wrote %s before T%d did, since T%d saw T%d and read the value of T%d",
 				from+1, t.key(shownBy[n].key), to+1, slices.Index(a.Ops, shownBy[n].reader)+1, from+1, to+1)}
 		} else {
 			l = t.link(r.Op, next, r.edge, from, to)
@@ -264,15 +238,15 @@ func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 		all = append(all, fmt.Sprintf("and %d more", len(c)-most))
 	}
 	a.Text = strings.Join(all, "; ") + ": each must come before the next, and the last before the first, which is impossible"
-	if kind == ReadSkew && t.lostUpdate(c) >= 0 {
+	if kind == verdicts.KindReadSkew && t.lostUpdate(c) >= 0 {
 		a.Text += "; this is a lost update"
 	}
 	return a
 }
 
 // link explains why transaction a comes before b, given their positions in a proof.
-func (t *teller) link(a, b int32, e edge, from, to int) Link {
-	l := Link{From: from, To: to}
+func (t *teller) link(a, b int32, e edge, from, to int) verdicts.Link {
+	l := verdicts.Link{From: from, To: to}
 	first, second := fmt.Sprintf("T%d", from+1), fmt.Sprintf("T%d", to+1)
 	switch e {
 	case process:

@@ -1,6 +1,9 @@
 package isolation
 
-import "github.com/stalemate-io/stalemate/internal/histories"
+import (
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // CountLooks is Check, and also returns its work in calls of look.
 func CountLooks(of *histories.History) (*Result, int, error) {
@@ -27,7 +30,7 @@ func Serialize(of *histories.History) (positions, witness []int32, ok bool) {
 }
 
 // Search runs the search once, with a limit on its steps.
-func Search(of *histories.History, steps int) (Answer, error) {
+func Search(of *histories.History, steps int) (verdicts.Answer, error) {
 	h, err := joinRegisters(of, &bounds{}, true, nil)
 	if err != nil {
 		return "", err

@@ -1,37 +1,19 @@
 package isolation
 
-// Kind is the name of an anomaly.
-type Kind string
-
-// The anomalies that a single transaction or key shows. G1a and G1b are Adya's names.
-const (
-	Garbage           Kind = "garbage"
-	DuplicateElements Kind = "duplicate-elements"
-	IncompatibleOrder Kind = "incompatible-order"
-	MisorderedAppends Kind = "misordered-appends"
-	AbortedRead       Kind = "G1a"
-	IntermediateRead  Kind = "G1b"
-	FutureRead        Kind = "future-read"
-	DirtyUpdate       Kind = "dirty-update"
-	Internal          Kind = "internal"
-	FracturedRead     Kind = "fractured-read"
-	LostUpdate        Kind = "lost-update"
-	Overlap           Kind = "overlap"
-	VersionConflict   Kind = "conflicting-versions"
-)
+import "github.com/stalemate-io/stalemate/internal/verdicts"
 
 // excludes maps each anomaly to the weakest level that it violates.
-var excludes = map[Kind]Level{
-	Garbage: ReadUncommitted, DuplicateElements: ReadUncommitted, IncompatibleOrder: ReadUncommitted,
-	MisorderedAppends: ReadUncommitted, VersionConflict: ReadUncommitted,
-	AbortedRead: ReadCommitted, IntermediateRead: ReadCommitted, FutureRead: ReadCommitted, DirtyUpdate: ReadCommitted,
-	Internal: ReadAtomic, FracturedRead: ReadAtomic,
-	LostUpdate: SnapshotIsolation, Overlap: SnapshotIsolation,
+var excludes = map[verdicts.Kind]verdicts.Level{
+	verdicts.KindGarbage: verdicts.ReadUncommitted, verdicts.KindDuplicateElements: verdicts.ReadUncommitted, verdicts.KindIncompatibleOrder: verdicts.ReadUncommitted,
+	verdicts.KindMisorderedAppends: verdicts.ReadUncommitted, verdicts.KindVersionConflict: verdicts.ReadUncommitted,
+	verdicts.KindAbortedRead: verdicts.ReadCommitted, verdicts.KindIntermediateRead: verdicts.ReadCommitted, verdicts.KindFutureRead: verdicts.ReadCommitted, verdicts.KindDirtyUpdate: verdicts.ReadCommitted,
+	verdicts.KindInternal: verdicts.ReadAtomic, verdicts.KindFracturedRead: verdicts.ReadAtomic,
+	verdicts.KindLostUpdate: verdicts.SnapshotIsolation, verdicts.KindOverlap: verdicts.SnapshotIsolation,
 }
 
 // finding is an anomaly at a state of a key.
 type finding struct {
-	kind  Kind
+	kind  verdicts.Kind
 	op    int32 // the transaction that shows it, or nobody if any that read the state does
 	key   int32
 	state uint32
@@ -40,7 +22,7 @@ type finding struct {
 
 // findings counts anomalies and keeps the first few of each kind.
 type findings struct {
-	counts map[Kind]int
+	counts map[verdicts.Kind]int
 	some   []finding
 }
 
@@ -49,7 +31,7 @@ const kept = 3
 
 func (f *findings) add(found finding) {
 	if f.counts == nil {
-		f.counts = make(map[Kind]int)
+		f.counts = make(map[verdicts.Kind]int)
 	}
 	if f.counts[found.kind]++; f.counts[found.kind] <= kept {
 		f.some = append(f.some, found)
@@ -96,10 +78,10 @@ func (h *history) judge() {
 func (h *history) judgeAppend(i, key int32, state uint32, g *glance) {
 	k := &h.keys[key]
 	if g.read && state <= g.highest {
-		h.found.add(finding{FutureRead, i, key, state, nobody})
+		h.found.add(finding{verdicts.KindFutureRead, i, key, state, nobody})
 	}
 	if state < g.newest { // states that were never read come last, in the order of the steps
-		h.found.add(finding{MisorderedAppends, i, key, state, nobody})
+		h.found.add(finding{verdicts.KindMisorderedAppends, i, key, state, nobody})
 	}
 	if g.written == 0 {
 		g.first, g.row = state, true
@@ -121,23 +103,23 @@ func (h *history) updateUnread(i, key int32) {
 	if k.updater == nobody {
 		k.updater = i
 	} else if k.updater != i {
-		h.found.add(finding{LostUpdate, i, key, k.read, k.updater})
+		h.found.add(finding{verdicts.KindLostUpdate, i, key, k.read, k.updater})
 	}
 }
 
 func (h *history) judgeRead(i, key int32, state uint32, g *glance) {
 	if state == nowhere {
-		h.found.add(finding{IncompatibleOrder, i, key, state, nobody})
+		h.found.add(finding{verdicts.KindIncompatibleOrder, i, key, state, nobody})
 		return
 	}
 	k := &h.keys[key]
 	own := g.written > 0
 	if own && (!g.row || g.newest != state || g.read && g.first != g.state+1) || !own && g.read && g.state != state {
-		h.found.add(finding{Internal, i, key, state, nobody})
+		h.found.add(finding{verdicts.KindInternal, i, key, state, nobody})
 	}
 	base := h.base(i, key, state)
 	if base > 0 && h.middle[k.first+base-1] {
-		h.found.add(finding{IntermediateRead, i, key, base, h.writer(key, base)})
+		h.found.add(finding{verdicts.KindIntermediateRead, i, key, base, h.writer(key, base)})
 	}
 	if !g.read {
 		g.base = base

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // atOnce returns the history of a story in which a transaction without a time overlaps the one before it.
@@ -20,34 +21,34 @@ func atOnce(t *testing.T, story string) *histories.History {
 func TestAnomaliesHaveTheirNames(t *testing.T) {
 	for _, c := range []struct {
 		history string
-		want    map[isolation.Kind]int
+		want    map[verdicts.Kind]int
 		text    string // of the first anomaly
 	}{
-		{"txn [[:r x [7]]]", map[isolation.Kind]int{"garbage": 1}, "T1 read a value of key x that was never written"},
-		{"txn [[:append x 1]]; txn [[:r x [1 1]]]", map[isolation.Kind]int{"duplicate-elements": 1}, "T2 read a list of key x|T1 read a list of key x"},
-		{"txn [[:append x 1]]; txn [[:append x 2]]; txn [[:r x [1 2]]]; txn [[:r x [2]]]", map[isolation.Kind]int{"incompatible-order": 1}, "of which neither begins with the other"},
-		{"txn [[:append x 1] [:append x 2] [:append x 3]]; txn [[:r x [2 1 3]]]", map[isolation.Kind]int{"misordered-appends": 1}, "T1 appended two elements to key x, and T2 read"},
-		{"txn [[:append x 1] [:append x 2]]; txn [[:r x [2]]]", map[isolation.Kind]int{"misordered-appends": 1}, "has the second without the first before it"},
-		{`txn [[:r "5%" [7]]]`, map[isolation.Kind]int{"garbage": 1}, "T1 read a value of key 5% that was never written"},
-		{"txn [[:append x 1]] fail; txn [[:r x [1]]]", map[isolation.Kind]int{"G1a": 1}, "T2 read of key x what T1 had written, which failed"},
-		{"txn [[:append x 1]] fail; txn [[:append x 2]]; txn [[:r x [1 2]]]", map[isolation.Kind]int{"G1a": 1, "dirty-update": 1}, ""},
-		{"txn [[:append x 1] [:append x 2]]; txn [[:r x [1]]]", map[isolation.Kind]int{"G1b": 1}, "T2 read key x as an intermediate write of T1 had left it"},
-		{"txn [[:r x [1]] [:append x 1]]", map[isolation.Kind]int{"future-read": 1}, "T1 read a value of key x before it had written it"},
-		{"txn [[:append x 1]]; txn [[:r x []] [:r x [1]]]", map[isolation.Kind]int{"internal": 1, "G-single": 1}, ""},
-		{"txn [[:append x 1]]; txn [[:append x 2] [:r x [1]]]", map[isolation.Kind]int{"internal": 1}, ""},
-		{"txn [[:append x 1] [:r x []]]", map[isolation.Kind]int{"internal": 1}, ""},
-		{"txn [[:append x 1] [:r x [1]] [:append x 2] [:r x [1 2]]]", map[isolation.Kind]int{}, ""},
-		{"txn [[:r x []] [:append x 1]]; txn [[:r x []] [:append x 2]]", map[isolation.Kind]int{"lost-update": 1, "write-skew": 1}, "T1 read the same state|T2 and T1 read the same state"},
-		{"txn [[:append x 1]]; txn [[:r x [1]] [:append x 2]]; txn [[:r x [1]] [:append x 3]]", map[isolation.Kind]int{"lost-update": 1, "write-skew": 1}, ""},
-		{"txn [[:r x []] [:append x 1] [:append x 2]]; txn [[:r x []]]", map[isolation.Kind]int{}, ""},
-		{"txn [[:append x 1]]; txn [[:append x 2]]; txn [[:r x []]]", map[isolation.Kind]int{}, ""},
-		{"txn [[:append x 1] [:append y 1]]; txn [[:append x 2] [:append y 2]]; txn [[:r x [1 2]] [:r y [2 1]]]", map[isolation.Kind]int{"G0": 1}, "T1 wrote key x before T2 appended 2|T2 wrote key y before T1 appended 1"},
-		{"txn [[:append x 1] [:r y [1]]]; txn [[:append y 1] [:r x [1]]]", map[isolation.Kind]int{"G1c": 1}, ""},
-		{"txn [[:append x 1] [:append y 1]]; txn [[:r x [1]] [:r y []]]", map[isolation.Kind]int{"fractured-read": 1, "G-single": 1}, ""},
-		{"0: txn [[:append x 1]]; 1s 0: txn [[:r x []]]", map[isolation.Kind]int{"G-single-process": 1}, ""},
-		{"txn [[:append x 1]] info; txn [[:r x [1]]]", map[isolation.Kind]int{}, ""},
-		{"txn [[:append x 1] [:append y 1]] info; txn [[:r x [1]] [:r y []]]", map[isolation.Kind]int{"fractured-read": 1, "G-single": 1}, ""},
-		{"txn [[:r x []] [:append x 1]]; txn [[:r x []] [:append x 2]]; txn [[:r x []] [:append x 3]]; txn [[:r x []] [:append x 4]]; txn [[:r x []] [:append x 5]]", map[isolation.Kind]int{"lost-update": 4, "write-skew": 1}, ""},
+		{"txn [[:r x [7]]]", map[verdicts.Kind]int{"garbage": 1}, "T1 read a value of key x that was never written"},
+		{"txn [[:append x 1]]; txn [[:r x [1 1]]]", map[verdicts.Kind]int{"duplicate-elements": 1}, "T2 read a list of key x|T1 read a list of key x"},
+		{"txn [[:append x 1]]; txn [[:append x 2]]; txn [[:r x [1 2]]]; txn [[:r x [2]]]", map[verdicts.Kind]int{"incompatible-order": 1}, "of which neither begins with the other"},
+		{"txn [[:append x 1] [:append x 2] [:append x 3]]; txn [[:r x [2 1 3]]]", map[verdicts.Kind]int{"misordered-appends": 1}, "T1 appended two elements to key x, and T2 read"},
+		{"txn [[:append x 1] [:append x 2]]; txn [[:r x [2]]]", map[verdicts.Kind]int{"misordered-appends": 1}, "has the second without the first before it"},
+		{`txn [[:r "5%" [7]]]`, map[verdicts.Kind]int{"garbage": 1}, "T1 read a value of key 5% that was never written"},
+		{"txn [[:append x 1]] fail; txn [[:r x [1]]]", map[verdicts.Kind]int{"G1a": 1}, "T2 read of key x what T1 had written, which failed"},
+		{"txn [[:append x 1]] fail; txn [[:append x 2]]; txn [[:r x [1 2]]]", map[verdicts.Kind]int{"G1a": 1, "dirty-update": 1}, ""},
+		{"txn [[:append x 1] [:append x 2]]; txn [[:r x [1]]]", map[verdicts.Kind]int{"G1b": 1}, "T2 read key x as an intermediate write of T1 had left it"},
+		{"txn [[:r x [1]] [:append x 1]]", map[verdicts.Kind]int{"future-read": 1}, "T1 read a value of key x before it had written it"},
+		{"txn [[:append x 1]]; txn [[:r x []] [:r x [1]]]", map[verdicts.Kind]int{"internal": 1, "G-single": 1}, ""},
+		{"txn [[:append x 1]]; txn [[:append x 2] [:r x [1]]]", map[verdicts.Kind]int{"internal": 1}, ""},
+		{"txn [[:append x 1] [:r x []]]", map[verdicts.Kind]int{"internal": 1}, ""},
+		{"txn [[:append x 1] [:r x [1]] [:append x 2] [:r x [1 2]]]", map[verdicts.Kind]int{}, ""},
+		{"txn [[:r x []] [:append x 1]]; txn [[:r x []] [:append x 2]]", map[verdicts.Kind]int{"lost-update": 1, "write-skew": 1}, "T1 read the same state|T2 and T1 read the same state"},
+		{"txn [[:append x 1]]; txn [[:r x [1]] [:append x 2]]; txn [[:r x [1]] [:append x 3]]", map[verdicts.Kind]int{"lost-update": 1, "write-skew": 1}, ""},
+		{"txn [[:r x []] [:append x 1] [:append x 2]]; txn [[:r x []]]", map[verdicts.Kind]int{}, ""},
+		{"txn [[:append x 1]]; txn [[:append x 2]]; txn [[:r x []]]", map[verdicts.Kind]int{}, ""},
+		{"txn [[:append x 1] [:append y 1]]; txn [[:append x 2] [:append y 2]]; txn [[:r x [1 2]] [:r y [2 1]]]", map[verdicts.Kind]int{"G0": 1}, "T1 wrote key x before T2 appended 2|T2 wrote key y before T1 appended 1"},
+		{"txn [[:append x 1] [:r y [1]]]; txn [[:append y 1] [:r x [1]]]", map[verdicts.Kind]int{"G1c": 1}, ""},
+		{"txn [[:append x 1] [:append y 1]]; txn [[:r x [1]] [:r y []]]", map[verdicts.Kind]int{"fractured-read": 1, "G-single": 1}, ""},
+		{"0: txn [[:append x 1]]; 1s 0: txn [[:r x []]]", map[verdicts.Kind]int{"G-single-process": 1}, ""},
+		{"txn [[:append x 1]] info; txn [[:r x [1]]]", map[verdicts.Kind]int{}, ""},
+		{"txn [[:append x 1] [:append y 1]] info; txn [[:r x [1]] [:r y []]]", map[verdicts.Kind]int{"fractured-read": 1, "G-single": 1}, ""},
+		{"txn [[:r x []] [:append x 1]]; txn [[:r x []] [:append x 2]]; txn [[:r x []] [:append x 3]]; txn [[:r x []] [:append x 4]]; txn [[:r x []] [:append x 5]]", map[verdicts.Kind]int{"lost-update": 4, "write-skew": 1}, ""},
 	} {
 		r, err := isolation.Check(atOnce(t, c.history), nil)
 		if err != nil {
@@ -58,7 +59,7 @@ func TestAnomaliesHaveTheirNames(t *testing.T) {
 		if !maps.Equal(r.Counts, c.want) {
 			t.Errorf("%s: found %v, want %v", c.history, r.Counts, c.want)
 		}
-		shown := map[isolation.Kind]int{}
+		shown := map[verdicts.Kind]int{}
 		told := ""
 		for _, a := range r.Anomalies {
 			shown[a.Kind]++
@@ -82,42 +83,42 @@ func TestAnomaliesHaveTheirNames(t *testing.T) {
 func TestAnomaliesOfRegistersHaveTheirNames(t *testing.T) {
 	for _, c := range []struct {
 		history string
-		want    map[isolation.Kind]int
+		want    map[verdicts.Kind]int
 	}{
 		{"txn [[:w x 1]]; txn [[:r x 1]]; txn [[:r x nil]]", nil},
-		{"txn [[:r x 7]]", map[isolation.Kind]int{"garbage": 1}},
-		{"txn [[:r x 7] [:w x 1]]; txn [[:r x nil] [:w x 2]]", map[isolation.Kind]int{"garbage": 1}},
-		{"txn [[:r x 1] [:w x 1]]", map[isolation.Kind]int{"future-read": 1}},
+		{"txn [[:r x 7]]", map[verdicts.Kind]int{"garbage": 1}},
+		{"txn [[:r x 7] [:w x 1]]; txn [[:r x nil] [:w x 2]]", map[verdicts.Kind]int{"garbage": 1}},
+		{"txn [[:r x 1] [:w x 1]]", map[verdicts.Kind]int{"future-read": 1}},
 		{"txn [[:w x 1] [:r x 1]]", nil},
-		{"txn [[:w x 1]] fail; txn [[:r x 1]]", map[isolation.Kind]int{"G1a": 1}},
-		{"txn [[:w x 1] [:r x nil]]", map[isolation.Kind]int{"internal": 1}},
-		{"txn [[:w x 1] [:w x 2]]; txn [[:r x 1]]", map[isolation.Kind]int{"G1b": 1}},
+		{"txn [[:w x 1]] fail; txn [[:r x 1]]", map[verdicts.Kind]int{"G1a": 1}},
+		{"txn [[:w x 1] [:r x nil]]", map[verdicts.Kind]int{"internal": 1}},
+		{"txn [[:w x 1] [:w x 2]]; txn [[:r x 1]]", map[verdicts.Kind]int{"G1b": 1}},
 		{"txn [[:w x 1] [:w x 2]]; txn [[:r x 2]]", nil},
-		{"txn [[:w x 1]]; txn [[:r x 1] [:w x 2]]; txn [[:r x 1] [:w x 3]]", map[isolation.Kind]int{"lost-update": 1, "write-skew": 1}},
+		{"txn [[:w x 1]]; txn [[:r x 1] [:w x 2]]; txn [[:r x 1] [:w x 3]]", map[verdicts.Kind]int{"lost-update": 1, "write-skew": 1}},
 		{"txn [[:w x 1]]; txn [[:r x 1] [:w x 2]]; txn [[:r x 1]]", nil},
-		{"txn [[:r x nil] [:w y 1]]; txn [[:r y nil] [:w x 1]]", map[isolation.Kind]int{"write-skew": 1}},
-		{"txn [[:w x 1]]; txn [[:w y 1]]; txn [[:r x 1] [:r y nil]]; txn [[:r x nil] [:r y 1]]", map[isolation.Kind]int{"long-fork": 1}},
+		{"txn [[:r x nil] [:w y 1]]; txn [[:r y nil] [:w x 1]]", map[verdicts.Kind]int{"write-skew": 1}},
+		{"txn [[:w x 1]]; txn [[:w y 1]]; txn [[:r x 1] [:r y nil]]; txn [[:r x nil] [:r y 1]]", map[verdicts.Kind]int{"long-fork": 1}},
 		// Who reads y of the first has seen its x too, so that the second wrote x later; and the
 		// other way round.
-		{"txn [[:w x 1] [:w y 1]]; txn [[:w x 2] [:w y 2]]; txn [[:r x 2] [:r y 1]]", map[isolation.Kind]int{"fractured-read": 1}},
+		{"txn [[:w x 1] [:w y 1]]; txn [[:w x 2] [:w y 2]]; txn [[:r x 2] [:r y 1]]", map[verdicts.Kind]int{"fractured-read": 1}},
 		// Only real time says that 2 replaced 1.
-		{"0: txn [[:w x 1]]; 1s 0: txn [[:w x 2]]; 2s 0: txn [[:r x 1]]", map[isolation.Kind]int{"G-single-realtime": 1}},
+		{"0: txn [[:w x 1]]; 1s 0: txn [[:w x 2]]; 2s 0: txn [[:r x 1]]", map[verdicts.Kind]int{"G-single-realtime": 1}},
 		// With versions.
-		{"txn [[:w x 1 7] [:w y 1 7]]; txn [[:w x 2 8] [:w y 2 6]]", map[isolation.Kind]int{"G0": 1}},
-		{"txn [[:w x 1 7]]; txn [[:w x 2 8] [:w y 1 8]]; txn [[:r x 1] [:r y 1]]", map[isolation.Kind]int{"fractured-read": 1, "G-single": 1}},
+		{"txn [[:w x 1 7] [:w y 1 7]]; txn [[:w x 2 8] [:w y 2 6]]", map[verdicts.Kind]int{"G0": 1}},
+		{"txn [[:w x 1 7]]; txn [[:w x 2 8] [:w y 1 8]]; txn [[:r x 1] [:r y 1]]", map[verdicts.Kind]int{"fractured-read": 1, "G-single": 1}},
 		{"txn [[:w x 1 7]]; txn [[:w x 2 8]]; txn [[:r x 1]]; txn [[:r x nil]]", nil},
 		{"txn [[:w x 1 7]]; txn [[:w x 2 8]]; txn [[:w y 1]]; txn [[:r x 2] [:r y 1]]", nil},
-		{"txn [[:w x 1 7]]; txn [[:w x 2 7]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 7] [:w x 2 6]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 7]]; txn [[:r x 1 8]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 7]]; txn [[:r x 1 0]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 7]]; txn [[:r x nil 7]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 7]]; txn [[:r x nil 9]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1]]; txn [[:r x 1 7] [:r x 1 8]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 0]]; txn [[:r x 1 8]]", map[isolation.Kind]int{"conflicting-versions": 1}},
-		{"txn [[:w x 1 0] [:w y 1 1]]; txn [[:w x 2 1] [:w y 2 0]]", map[isolation.Kind]int{"G0": 1}},
+		{"txn [[:w x 1 7]]; txn [[:w x 2 7]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 7] [:w x 2 6]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 7]]; txn [[:r x 1 8]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 7]]; txn [[:r x 1 0]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 7]]; txn [[:r x nil 7]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 7]]; txn [[:r x nil 9]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1]]; txn [[:r x 1 7] [:r x 1 8]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 0]]; txn [[:r x 1 8]]", map[verdicts.Kind]int{"conflicting-versions": 1}},
+		{"txn [[:w x 1 0] [:w y 1 1]]; txn [[:w x 2 1] [:w y 2 0]]", map[verdicts.Kind]int{"G0": 1}},
 		// One wrote between two writes of another, and nobody knows when the third did.
-		{"txn [[:w x 1 5] [:w x 3 9]]; txn [[:w x 2 7]]; txn [[:w x 4]]", map[isolation.Kind]int{"G0": 1}},
+		{"txn [[:w x 1 5] [:w x 3 9]]; txn [[:w x 2 7]]; txn [[:w x 4]]", map[verdicts.Kind]int{"G0": 1}},
 	} {
 		r, err := isolation.CheckRegisters(atOnce(t, c.history), nil)
 		if err != nil {
@@ -128,8 +129,8 @@ func TestAnomaliesOfRegistersHaveTheirNames(t *testing.T) {
 		if !maps.Equal(r.Counts, c.want) {
 			t.Errorf("%s: found %v, want %v", c.history, r.Counts, c.want)
 		}
-		if holds := r.Levels[isolation.StrictSerializable] == isolation.Holds; holds != (len(c.want) == 0) || holds && (!r.Measured || r.Reason != "") {
-			t.Errorf("%s: strict-serializable is %s (%s), and staleness measured: %v", c.history, r.Levels[isolation.StrictSerializable], r.Reason, r.Measured)
+		if holds := r.Levels[verdicts.StrictSerializable] == verdicts.Holds; holds != (len(c.want) == 0) || holds && (!r.Measured || r.Reason != "") {
+			t.Errorf("%s: strict-serializable is %s (%s), and staleness measured: %v", c.history, r.Levels[verdicts.StrictSerializable], r.Reason, r.Measured)
 		}
 	}
 }
@@ -163,7 +164,7 @@ func TestALateReadOfARegisterIsLag(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Levels[isolation.StrictSerializable] != isolation.Violated || r.Levels[isolation.Serializable] != isolation.Holds || r.Lag != isolation.Holds {
+	if r.Levels[verdicts.StrictSerializable] != verdicts.Violated || r.Levels[verdicts.Serializable] != verdicts.Holds || r.Lag != verdicts.Holds {
 		t.Errorf("%v, lag %s", r.Levels, r.Lag)
 	}
 }
@@ -171,13 +172,13 @@ func TestALateReadOfARegisterIsLag(t *testing.T) {
 func TestLevelsOfRegistersWithoutVersions(t *testing.T) {
 	for _, c := range []struct {
 		history string
-		level   isolation.Level
-		want    isolation.Answer
+		level   verdicts.Level
+		want    verdicts.Answer
 	}{
 		// The writes to x have an order only against real time.
-		{"0: txn [[:w x 2] [:r y 1]]; 1s 0: txn [[:w x 1] [:w y 1]]", isolation.Serializable, isolation.Holds},
+		{"0: txn [[:w x 2] [:r y 1]]; 1s 0: txn [[:w x 1] [:w y 1]]", verdicts.Serializable, verdicts.Holds},
 		// The read is fractured in either order of the writes.
-		{"txn [[:w x 1] [:w y 1]]; txn [[:w x 2] [:w y 2]]; txn [[:r x 2] [:r y 1]]", isolation.ReadAtomic, isolation.Violated},
+		{"txn [[:w x 1] [:w y 1]]; txn [[:w x 2] [:w y 2]]; txn [[:r x 2] [:r y 1]]", verdicts.ReadAtomic, verdicts.Violated},
 	} {
 		r, err := isolation.CheckRegisters(atOnce(t, c.history), nil)
 		if err != nil || r.Levels[c.level] != c.want {
@@ -189,21 +190,21 @@ func TestLevelsOfRegistersWithoutVersions(t *testing.T) {
 // The garbage already rules out lag, and the fork is worth showing too.
 func TestAForkIsShownBesideOtherAnomalies(t *testing.T) {
 	r, err := isolation.Check(atOnce(t, "txn [[:r g [7]]]; txn [[:append a 1]]; txn [[:append b 1]]; txn [[:r a [1]] [:r b []]]; txn [[:r a []] [:r b [1]]]"), nil)
-	if want := (map[isolation.Kind]int{isolation.Garbage: 1, isolation.Fork: 1}); err != nil || !maps.Equal(r.Counts, want) {
+	if want := (map[verdicts.Kind]int{verdicts.KindGarbage: 1, verdicts.KindFork: 1}); err != nil || !maps.Equal(r.Counts, want) {
 		t.Errorf("%+v, %v; want %v", r, err, want)
 	}
 }
 
 func TestAnAnswerFoundByOtherMeans(t *testing.T) {
-	for answer, want := range map[isolation.Answer][3]isolation.Answer{ // strict serializable, serializable, lag
-		isolation.Holds:     {isolation.Holds, isolation.Holds, isolation.Holds},
-		isolation.Violated:  {isolation.Violated, "", ""},
-		isolation.Undecided: {},
+	for answer, want := range map[verdicts.Answer][3]verdicts.Answer{ // strict serializable, serializable, lag
+		verdicts.Holds:     {verdicts.Holds, verdicts.Holds, verdicts.Holds},
+		verdicts.Violated:  {verdicts.Violated, "", ""},
+		verdicts.Undecided: {},
 	} {
-		r := isolation.Result{Levels: map[isolation.Level]isolation.Answer{}}
+		r := isolation.Result{Levels: map[verdicts.Level]verdicts.Answer{}}
 		r.Decide(answer)
-		got := [3]isolation.Answer{r.Levels[isolation.StrictSerializable], r.Levels[isolation.Serializable], r.Lag}
-		if got != want || r.Measured != (answer == isolation.Holds) {
+		got := [3]verdicts.Answer{r.Levels[verdicts.StrictSerializable], r.Levels[verdicts.Serializable], r.Lag}
+		if got != want || r.Measured != (answer == verdicts.Holds) {
 			t.Errorf("after %s: %+v", answer, r)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Histories in which everything is wrong take hardly longer than others: no step compares
@@ -22,24 +23,24 @@ func TestHostileHistoriesTakeLinearTime(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		steps func(i int) string
-		kind  isolation.Kind
+		kind  verdicts.Kind
 	}{
-		{"all lose their updates", func(i int) string { return fmt.Sprintf("[[:r 0 []] [:append 0 %d]]", i) }, isolation.LostUpdate},
+		{"all lose their updates", func(i int) string { return fmt.Sprintf("[[:r 0 []] [:append 0 %d]]", i) }, verdicts.KindLostUpdate},
 		{"no two lists agree", func(i int) string {
 			return fmt.Sprintf("[[:append 0 %d] [:r 0 [%d %s]]]", i, i, strings.Join(numbers[:i%len(numbers)], " "))
-		}, isolation.IncompatibleOrder},
+		}, verdicts.KindIncompatibleOrder},
 		{"one circle of all", func(i int) string {
 			return fmt.Sprintf("[[:r %d []] [:append %d 1]]", i, (i+1)%many)
-		}, isolation.Skew},
+		}, verdicts.KindSkew},
 		{"one writer, read half by all", func(i int) string {
 			if i == 0 {
 				return "[[:append 0 1] [:append 1 1]]"
 			}
 			return "[[:r 0 [1]] [:r 1 []]]"
-		}, isolation.FracturedRead},
+		}, verdicts.KindFracturedRead},
 		{"blind appends that nobody reads", func(i int) string {
 			return fmt.Sprintf("[[:append 0 %d] [:r %d []] [:append %d 1]]", i, i+1, 1+(i+1)%many)
-		}, isolation.Skew},
+		}, verdicts.KindSkew},
 	} {
 		var b histories.Builder
 		for _, kind := range []histories.Type{histories.Invoke, histories.OK} {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // history is a history of transactions in which the state of every read and append is
@@ -356,9 +357,9 @@ func (j *joiner) order(key int32, l *seen) {
 		state, writer := uint32(i)+1, nobody
 		switch {
 		case n == unwritten:
-			j.found.add(finding{Garbage, nobody, key, state, nobody})
+			j.found.add(finding{verdicts.KindGarbage, nobody, key, state, nobody})
 		case j.at[j.appends[n].step] != nowhere:
-			j.found.add(finding{DuplicateElements, nobody, key, state, nobody})
+			j.found.add(finding{verdicts.KindDuplicateElements, nobody, key, state, nobody})
 		default:
 			p := j.appends[n]
 			writer = p.op
@@ -369,7 +370,7 @@ func (j *joiner) order(key int32, l *seen) {
 	j.middle = append(j.middle, make([]bool, len(l.elements))...)
 	for _, n := range l.dirty {
 		p := j.appends[n]
-		j.found.add(finding{DirtyUpdate, p.op, key, j.at[p.step], nobody})
+		j.found.add(finding{verdicts.KindDirtyUpdate, p.op, key, j.at[p.step], nobody})
 	}
 }
 
@@ -381,7 +382,7 @@ func (j *joiner) state(key int32, p place, step histories.Step) uint32 {
 	l := j.list(step.List)
 	n, _ := slices.BinarySearch(l.ends, step.Length)
 	if uint32(n) >= l.failed && l.failed != nowhere {
-		j.found.add(finding{AbortedRead, p.op, key, l.states[n], nobody})
+		j.found.add(finding{verdicts.KindAbortedRead, p.op, key, l.states[n], nobody})
 	}
 	if l.states[n] > l.shared {
 		return nowhere

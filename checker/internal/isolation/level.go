@@ -1,36 +1,6 @@
 package isolation
 
-import (
-	"slices"
-	"sync"
-)
-
-// Level is an isolation level.
-type Level string
-
-// The isolation levels. Strong session forms also keep the order of each client, and
-// strong forms real time.
-const (
-	ReadUncommitted   Level = "read-uncommitted"
-	ReadCommitted     Level = "read-committed"
-	ReadAtomic        Level = "read-atomic"
-	PrefixConsistent  Level = "prefix-consistent"
-	SnapshotIsolation Level = "snapshot-isolation"
-	RepeatableRead    Level = "repeatable-read"
-	Serializable      Level = "serializable"
-
-	StrongSessionReadUncommitted   Level = "strong-session-read-uncommitted"
-	StrongSessionReadCommitted     Level = "strong-session-read-committed"
-	StrongSessionPrefixConsistent  Level = "strong-session-prefix-consistent"
-	StrongSessionSnapshotIsolation Level = "strong-session-snapshot-isolation"
-	StrongSessionSerializable      Level = "strong-session-serializable"
-
-	StrongReadUncommitted   Level = "strong-read-uncommitted"
-	StrongReadCommitted     Level = "strong-read-committed"
-	StrongPrefixConsistent  Level = "strong-prefix-consistent"
-	StrongSnapshotIsolation Level = "strong-snapshot-isolation"
-	StrictSerializable      Level = "strict-serializable"
-)
+import "github.com/stalemate-io/stalemate/internal/verdicts"
 
 // A transaction is two points: it reads its snapshot, and later it commits.
 const (
@@ -103,73 +73,24 @@ func every() *rule {
 // levels lists all levels, each after those that it implies. Those without a rule are
 // decided by other levels.
 var levels = []struct {
-	level   Level
-	implies []Level // the next weaker ones
-	rule    *rule
+	level verdicts.Level
+	rule  *rule
 }{
-	{ReadUncommitted, nil, &uncommitted},
-	{StrongSessionReadUncommitted, []Level{ReadUncommitted}, uncommitted.session()},
-	{StrongReadUncommitted, []Level{StrongSessionReadUncommitted}, uncommitted.strong()},
-	{ReadCommitted, []Level{ReadUncommitted}, &committed},
-	{StrongSessionReadCommitted, []Level{ReadCommitted, StrongSessionReadUncommitted}, committed.session()},
-	{StrongReadCommitted, []Level{StrongSessionReadCommitted, StrongReadUncommitted}, committed.strong()},
-	{ReadAtomic, []Level{ReadCommitted}, nil},
-	{PrefixConsistent, []Level{ReadAtomic}, &prefix},
-	{StrongSessionPrefixConsistent, []Level{PrefixConsistent, StrongSessionReadCommitted}, prefix.session()},
-	{StrongPrefixConsistent, []Level{StrongSessionPrefixConsistent, StrongReadCommitted}, prefix.strong()},
-	{SnapshotIsolation, []Level{PrefixConsistent}, &isolated},
-	{StrongSessionSnapshotIsolation, []Level{SnapshotIsolation, StrongSessionPrefixConsistent}, isolated.session()},
-	{StrongSnapshotIsolation, []Level{StrongSessionSnapshotIsolation, StrongPrefixConsistent}, isolated.strong()},
-	{RepeatableRead, []Level{ReadCommitted}, nil},
-	{Serializable, []Level{SnapshotIsolation, RepeatableRead}, &serial},
-	{StrongSessionSerializable, []Level{Serializable, StrongSessionSnapshotIsolation}, serial.session()},
-	{StrictSerializable, []Level{StrongSessionSerializable, StrongSnapshotIsolation}, serial.strong()},
+	{verdicts.ReadUncommitted, &uncommitted},
+	{verdicts.StrongSessionReadUncommitted, uncommitted.session()},
+	{verdicts.StrongReadUncommitted, uncommitted.strong()},
+	{verdicts.ReadCommitted, &committed},
+	{verdicts.StrongSessionReadCommitted, committed.session()},
+	{verdicts.StrongReadCommitted, committed.strong()},
+	{verdicts.ReadAtomic, nil},
+	{verdicts.PrefixConsistent, &prefix},
+	{verdicts.StrongSessionPrefixConsistent, prefix.session()},
+	{verdicts.StrongPrefixConsistent, prefix.strong()},
+	{verdicts.SnapshotIsolation, &isolated},
+	{verdicts.StrongSessionSnapshotIsolation, isolated.session()},
+	{verdicts.StrongSnapshotIsolation, isolated.strong()},
+	{verdicts.RepeatableRead, nil},
+	{verdicts.Serializable, &serial},
+	{verdicts.StrongSessionSerializable, serial.session()},
+	{verdicts.StrictSerializable, serial.strong()},
 }
-
-// Levels lists every level, the strongest first.
-func Levels() []Level {
-	var all []Level
-	for _, l := range slices.Backward(levels) {
-		all = append(all, l.level)
-	}
-	return all
-}
-
-// Next returns the levels that directly follow from a level.
-func (l Level) Next() []Level {
-	for i := range levels {
-		if levels[i].level == l {
-			return levels[i].implies
-		}
-	}
-	return nil
-}
-
-// Implies reports whether a history that satisfies l also satisfies weaker.
-func (l Level) Implies(weaker Level) bool {
-	return l == weaker || slices.Contains(weakerLevels()[l], weaker)
-}
-
-// weakerLevels returns all that follows from each level, directly or through others.
-var weakerLevels = sync.OnceValue(func() map[Level][]Level {
-	all := map[Level][]Level{}
-	for _, l := range levels {
-		weaker := slices.Clone(l.implies)
-		for _, next := range l.implies {
-			weaker = append(weaker, all[next]...)
-		}
-		slices.Sort(weaker)
-		all[l.level] = slices.Compact(weaker)
-	}
-	return all
-})
-
-// Answer is what is known about a level.
-type Answer string
-
-// The answers.
-const (
-	Holds     Answer = "holds"
-	Violated  Answer = "violated"
-	Undecided Answer = "undecided"
-)

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // txn is a transaction as the oracle sees it. The oracle shares nothing with the package:
@@ -459,14 +460,14 @@ func TestLevelsOfRegistersAgreeWithEveryOrder(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, show(txns))
 		}
-		compare := func(name string, got isolation.Answer, ask level) {
+		compare := func(name string, got verdicts.Answer, ask level) {
 			ask.registers = true
-			want := isolation.Violated
+			want := verdicts.Violated
 			if possible(txns, ask) {
-				want = isolation.Holds
+				want = verdicts.Holds
 			}
 			counts[fmt.Sprint(name, " ", got)]++
-			if got == isolation.Undecided {
+			if got == verdicts.Undecided {
 				counts[fmt.Sprint(name, " undecided, in truth ", want)]++
 			} else if got != want {
 				t.Fatalf("%s: %s, but %s by every order\n%s%v", name, got, want, show(txns), got)
@@ -500,16 +501,16 @@ func tries(t *testing.T) int {
 }
 
 // oracles says how the oracle asks for each level that it knows.
-var oracles = map[isolation.Level]level{
-	isolation.PrefixConsistent:               {},
-	isolation.StrongSessionPrefixConsistent:  {session: true},
-	isolation.StrongPrefixConsistent:         {session: true, strong: true},
-	isolation.SnapshotIsolation:              {conflicts: true},
-	isolation.StrongSessionSnapshotIsolation: {conflicts: true, session: true},
-	isolation.StrongSnapshotIsolation:        {conflicts: true, session: true, strong: true},
-	isolation.Serializable:                   {alone: true},
-	isolation.StrongSessionSerializable:      {alone: true, session: true},
-	isolation.StrictSerializable:             {alone: true, session: true, strong: true},
+var oracles = map[verdicts.Level]level{
+	verdicts.PrefixConsistent:               {},
+	verdicts.StrongSessionPrefixConsistent:  {session: true},
+	verdicts.StrongPrefixConsistent:         {session: true, strong: true},
+	verdicts.SnapshotIsolation:              {conflicts: true},
+	verdicts.StrongSessionSnapshotIsolation: {conflicts: true, session: true},
+	verdicts.StrongSnapshotIsolation:        {conflicts: true, session: true, strong: true},
+	verdicts.Serializable:                   {alone: true},
+	verdicts.StrongSessionSerializable:      {alone: true, session: true},
+	verdicts.StrictSerializable:             {alone: true, session: true, strong: true},
 }
 
 func TestLevelsAgreeWithEveryOrder(t *testing.T) {
@@ -521,13 +522,13 @@ func TestLevelsAgreeWithEveryOrder(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, show(txns))
 		}
-		compare := func(name string, got isolation.Answer, possible bool) {
-			want := isolation.Violated
+		compare := func(name string, got verdicts.Answer, possible bool) {
+			want := verdicts.Violated
 			if possible {
-				want = isolation.Holds
+				want = verdicts.Holds
 			}
 			counts[fmt.Sprint(name, " ", got)]++
-			if got == isolation.Undecided && strings.Contains(name, "snapshot") {
+			if got == verdicts.Undecided && strings.Contains(name, "snapshot") {
 				counts[fmt.Sprint(name, " undecided, in truth ", want)]++
 			} else if got != want {
 				t.Fatalf("%s: %s, but %s by every order\n%s", name, got, want, show(txns))
@@ -537,20 +538,20 @@ func TestLevelsAgreeWithEveryOrder(t *testing.T) {
 			compare(string(l), got.Levels[l], possible(txns, ask))
 		}
 		compare("lag", got.Lag, possible(txns, level{lag: true}))
-		for _, l := range isolation.Levels() {
-			for _, m := range isolation.Levels() {
-				if l.Implies(m) && got.Levels[l] == isolation.Holds && got.Levels[m] != isolation.Holds {
+		for _, l := range verdicts.IsolationLevels() {
+			for _, m := range verdicts.IsolationLevels() {
+				if l.Implies(m) && got.Levels[l] == verdicts.Holds && got.Levels[m] != verdicts.Holds {
 					t.Fatalf("%s holds, and %s is %s\n%s", l, m, got.Levels[m], show(txns))
 				}
 			}
 		}
-		if got.Levels[isolation.StrongPrefixConsistent] == isolation.Holds && got.Lag != isolation.Holds ||
-			got.Lag == isolation.Holds && got.Levels[isolation.PrefixConsistent] != isolation.Holds {
+		if got.Levels[verdicts.StrongPrefixConsistent] == verdicts.Holds && got.Lag != verdicts.Holds ||
+			got.Lag == verdicts.Holds && got.Levels[verdicts.PrefixConsistent] != verdicts.Holds {
 			t.Fatalf("lag is %s, and the levels are %v\n%s", got.Lag, got.Levels, show(txns))
 		}
-		compare("read-uncommitted", got.Levels[isolation.ReadUncommitted], weakly(txns, anyRead))
-		compare("read-committed", got.Levels[isolation.ReadCommitted], weakly(txns, committedRead))
-		compare("read-atomic", got.Levels[isolation.ReadAtomic], atomic(txns))
+		compare("read-uncommitted", got.Levels[verdicts.ReadUncommitted], weakly(txns, anyRead))
+		compare("read-committed", got.Levels[verdicts.ReadCommitted], weakly(txns, committedRead))
+		compare("read-atomic", got.Levels[verdicts.ReadAtomic], atomic(txns))
 	}
 	for _, name := range slices.Sorted(mapKeys(counts)) {
 		t.Log(name, counts[name])
@@ -571,7 +572,7 @@ func mapKeys(m map[string]int) func(func(string) bool) {
 // committed first.
 func TestAppendsThatNobodyReadAgreeWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 6))
-	counts := map[isolation.Answer]int{}
+	counts := map[verdicts.Answer]int{}
 	for range scale.Count(t, 1500) {
 		var txns []*txn
 		element, position := 0, 0
@@ -594,10 +595,10 @@ func TestAppendsThatNobodyReadAgreeWithEveryOrder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, l := range []isolation.Level{isolation.SnapshotIsolation, isolation.StrongSessionSnapshotIsolation} {
-			want := isolation.Violated
+		for _, l := range []verdicts.Level{verdicts.SnapshotIsolation, verdicts.StrongSessionSnapshotIsolation} {
+			want := verdicts.Violated
 			if possible(txns, oracles[l]) {
-				want = isolation.Holds
+				want = verdicts.Holds
 			}
 			if counts[want]++; got.Levels[l] != want {
 				t.Fatalf("%s is %s, but %s by every order\n%s", l, got.Levels[l], want, show(txns))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A history without some of the transactions that only read is judged as if these had never
@@ -51,7 +52,7 @@ func TestAPartOfAHistoryIsJudgedByItself(t *testing.T) {
 		}
 		// Of two incompatible lists of equal length, either may be taken as the order. The
 		// further findings depend on that choice, but the levels do not.
-		incompatible := got.Counts[isolation.IncompatibleOrder] > 0 && want.Counts[isolation.IncompatibleOrder] > 0
+		incompatible := got.Counts[verdicts.KindIncompatibleOrder] > 0 && want.Counts[verdicts.KindIncompatibleOrder] > 0
 		sameFindings := maps.Equal(got.Counts, want.Counts) && len(got.Stale) == len(want.Stale)
 		if !maps.Equal(got.Levels, want.Levels) || got.Lag != want.Lag || !sameFindings && !incompatible {
 			t.Fatalf("the part is %v, %v, alone it is %v, %v:\n%s", got.Levels, got.Counts, want.Levels, want.Counts, show(rest))

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Registers hold one value, which a write replaces. A value that was read shows who wrote
@@ -91,7 +92,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 		return first.result(r)
 	}
 	tried, err := first.tried()
-	if err != nil || tried.Levels[StrictSerializable] == Holds {
+	if err != nil || tried.Levels[verdicts.StrictSerializable] == verdicts.Holds {
 		*r = *tried
 		return err
 	}
@@ -105,7 +106,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	}
 	r.Reason = "the order in which some keys were written is not known; record the version of each write, or append to lists instead"
 	r.improve(tried)
-	if clean && r.Levels[StrictSerializable] == Undecided {
+	if clean && r.Levels[verdicts.StrictSerializable] == verdicts.Undecided {
 		order, witness := certain.findSerialOrder()
 		if order != nil {
 			return r.verify(of, b, order)
@@ -115,7 +116,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 		}
 	}
 	orders := certain.orders()
-	if err := r.try(of, b, orders); err != nil || r.Lag != Undecided || b.leave.Final <= 0 {
+	if err := r.try(of, b, orders); err != nil || r.Lag != verdicts.Undecided || b.leave.Final <= 0 {
 		return err
 	}
 	b.finalLast = true
@@ -145,10 +146,10 @@ func (r *Result) verify(of *histories.History, b *bounds, order []int32) error {
 		return err
 	}
 	tried, err := h.tried()
-	if err == nil && b.reason == "" && tried.Levels[StrictSerializable] != Holds {
+	if err == nil && b.reason == "" && tried.Levels[verdicts.StrictSerializable] != verdicts.Holds {
 		err = errReplay
 	}
-	if tried.Levels[StrictSerializable] == Holds {
+	if tried.Levels[verdicts.StrictSerializable] == verdicts.Holds {
 		*r = *tried
 	}
 	return err
@@ -164,7 +165,7 @@ func (h *history) tried() (*Result, error) {
 	}
 	err := h.result(r)
 	if slices.ContainsFunc(r.Stale, func(s Stale) bool { return h.isFinal(s.Op) }) {
-		r.Lag = Undecided
+		r.Lag = verdicts.Undecided
 	}
 	return r, err
 }
@@ -177,12 +178,12 @@ func (h *history) isFinal(op int32) bool {
 // improve adopts the levels that hold with some order of writes.
 func (r *Result) improve(tried *Result) {
 	for l, a := range tried.Levels {
-		if a == Holds && r.Levels[l] == Undecided {
-			r.Levels[l] = Holds
+		if a == verdicts.Holds && r.Levels[l] == verdicts.Undecided {
+			r.Levels[l] = verdicts.Holds
 		}
 	}
-	if tried.Lag == Holds && r.Lag == Undecided {
-		r.Lag = Holds
+	if tried.Lag == verdicts.Holds && r.Lag == verdicts.Undecided {
+		r.Lag = verdicts.Holds
 	}
 }
 
@@ -326,22 +327,22 @@ func (j *registerJoiner) read(key int32, steps []place) error {
 		j.at[p.step] = silent
 		n := j.values.look(step.Value)
 		if n < 0 {
-			j.found.add(finding{Garbage, p.op, key, 0, nobody})
+			j.found.add(finding{verdicts.KindGarbage, p.op, key, 0, nobody})
 			continue
 		}
 		switch by := j.writes[n]; {
 		case by.op == p.op:
 			if by.step > p.step {
-				j.found.add(finding{FutureRead, p.op, key, 0, nobody})
+				j.found.add(finding{verdicts.KindFutureRead, p.op, key, 0, nobody})
 			}
 		case j.Operations[by.op].Outcome == histories.Failed:
-			j.found.add(finding{AbortedRead, p.op, key, 0, by.op})
+			j.found.add(finding{verdicts.KindAbortedRead, p.op, key, 0, by.op})
 		default:
 			j.taken[by.op] = true
 			j.reads = append(j.reads, readOf{p.step, by.step})
 			// A transaction that only reads may have the version 0 for none.
 			if own := j.Operations[p.op].Version; own > 0 && own < j.Operations[by.op].Version && !j.Data.HasStepVersions() {
-				j.found.add(finding{VersionConflict, p.op, key, 0, by.op})
+				j.found.add(finding{verdicts.KindVersionConflict, p.op, key, 0, by.op})
 			}
 		}
 	}
@@ -409,7 +410,7 @@ func (j *registerJoiner) tell(key int32, n int, p place) {
 	case number(j.versions[n]) < 0:
 		j.versions[n] = v
 	case v != j.versions[n]:
-		j.found.add(finding{VersionConflict, p.op, key, 0, j.writes[n].op})
+		j.found.add(finding{verdicts.KindVersionConflict, p.op, key, 0, j.writes[n].op})
 	}
 }
 
@@ -477,13 +478,13 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 		return
 	}
 	if n := byVersion[0]; initial.op != nobody && number(j.Data.StepVersion(initial.step)) >= number(j.versions[n]) {
-		j.found.add(finding{VersionConflict, initial.op, key, 0, j.writes[n].op})
+		j.found.add(finding{verdicts.KindVersionConflict, initial.op, key, 0, j.writes[n].op})
 	}
 	newest := make(map[int32]int) // by transaction: its write of the highest version so far
 	for i, n := range byVersion {
 		by := j.writes[n]
 		if before, ok := newest[by.op]; ok && before > n {
-			j.found.add(finding{VersionConflict, by.op, key, j.at[by.step], by.op})
+			j.found.add(finding{verdicts.KindVersionConflict, by.op, key, j.at[by.step], by.op})
 		}
 		newest[by.op] = n
 		if i == 0 {
@@ -495,7 +496,7 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 		}
 		if j.versions[byVersion[i-1]] == j.versions[n] {
 			j.registers.hasTie = true
-			j.found.add(finding{VersionConflict, before.op, key, j.at[by.step], by.op})
+			j.found.add(finding{verdicts.KindVersionConflict, before.op, key, j.at[by.step], by.op})
 		}
 		if j.registers.partial {
 			j.held += entryBytes
@@ -535,11 +536,11 @@ func (h *history) judgeRegisters() {
 			case !told:
 			default:
 				if known && last.value != step.Value {
-					h.found.add(finding{Internal, i, step.Key, 0, nobody})
+					h.found.add(finding{verdicts.KindInternal, i, step.Key, 0, nobody})
 				}
 				_, state, ok := h.external(i, s)
 				if ok && state > 0 && h.middle[h.keys[step.Key].first+state-1] {
-					h.found.add(finding{IntermediateRead, i, step.Key, state, h.writer(step.Key, state)})
+					h.found.add(finding{verdicts.KindIntermediateRead, i, step.Key, state, h.writer(step.Key, state)})
 				}
 				if !ok {
 					state = nowhere
@@ -559,7 +560,7 @@ func (h *history) update(i, key int32, state uint32) {
 	all := h.registers.updaters
 	n := h.number(key, state)
 	if len(all[n]) > 0 {
-		h.found.add(finding{LostUpdate, i, key, state, all[n][0]})
+		h.found.add(finding{verdicts.KindLostUpdate, i, key, state, all[n][0]})
 	}
 	if len(all[n]) < 2 { // further ones add no relevant cycle
 		h.held += entryBytes

@@ -3,6 +3,8 @@ package isolation
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // serialOrderSearch looks for a strict serial order of transactions on registers. It places one
@@ -56,10 +58,10 @@ func newSearch(b *bounds, p *searchInput) *serialOrderSearch {
 
 // findOrder reports whether there is an order. It pauses with Undecided after maxStalledSteps steps
 // without getting further, or after stepLimit steps in all, and can be called again then.
-func (s *serialOrderSearch) findOrder(maxStalledSteps, stepLimit int) Answer {
+func (s *serialOrderSearch) findOrder(maxStalledSteps, stepLimit int) verdicts.Answer {
 	for since := s.steps; len(s.order) < len(s.txns); {
 		if s.steps-since > maxStalledSteps || s.steps > stepLimit {
-			return Undecided
+			return verdicts.Undecided
 		}
 		s.look()
 		first := s.admitBegun()
@@ -68,10 +70,10 @@ func (s *serialOrderSearch) findOrder(maxStalledSteps, stepLimit int) Answer {
 			since = s.steps
 		}
 		if !s.tryNextOption(s.readyTransactions(first)) && !s.backtrack() {
-			return Violated
+			return verdicts.Violated
 		}
 	}
-	return Holds
+	return verdicts.Holds
 }
 
 // admitBegun adds to pending what real time allows, and returns the pending transaction that is

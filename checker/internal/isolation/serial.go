@@ -6,10 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
-
-// noOrder is the anomaly of transactions for which a search found that no order exists.
-const noOrder Kind = "not-linearizable"
 
 // The limits of the search, in steps. A hundred million take about a second.
 const (
@@ -50,7 +48,7 @@ func (h *history) findSerialOrder() (positions, witness []int32) {
 		s := z.newSearch(ops)
 		for patience := initialMaxStalledSteps; z.left > 0 && witness == nil; patience *= 2 {
 			answer := z.runWithinBudget(s, patience)
-			if answer == Holds {
+			if answer == verdicts.Holds {
 				positions = make([]int32, len(h.Operations))
 				for n, t := range s.order {
 					positions[ops[t]] = int32(n)
@@ -61,7 +59,7 @@ func (h *history) findSerialOrder() (positions, witness []int32) {
 			h.held += s.kept
 			witness = z.violationNear(ops, int(s.furthest), patience)
 			h.held -= s.kept
-			if witness == nil && answer == Violated {
+			if witness == nil && answer == verdicts.Violated {
 				witness = ops
 			}
 		}
@@ -69,7 +67,7 @@ func (h *history) findSerialOrder() (positions, witness []int32) {
 	if witness != nil {
 		z.left = witnessSteps
 		h.within(func() {
-			witness = ddmin.Reduce(witness, func(part []int32) bool { return z.searchPart(part, witnessSteps/16) == Violated })
+			witness = ddmin.Reduce(witness, func(part []int32) bool { return z.searchPart(part, witnessSteps/16) == verdicts.Violated })
 		})
 	}
 	return positions, witness
@@ -83,7 +81,7 @@ func (z *serializer) newSearch(ops []int32) *serialOrderSearch {
 }
 
 // runWithinBudget is serialOrderSearch.run within the steps that are left.
-func (z *serializer) runWithinBudget(s *serialOrderSearch, patience int) Answer {
+func (z *serializer) runWithinBudget(s *serialOrderSearch, patience int) verdicts.Answer {
 	before := s.steps
 	answer := s.findOrder(patience, before+z.left)
 	z.left -= s.steps - before
@@ -91,9 +89,9 @@ func (z *serializer) runWithinBudget(s *serialOrderSearch, patience int) Answer 
 }
 
 // searchPart searches a part of the history.
-func (z *serializer) searchPart(ops []int32, patience int) Answer {
+func (z *serializer) searchPart(ops []int32, patience int) verdicts.Answer {
 	if z.left <= 0 {
-		return Undecided
+		return verdicts.Undecided
 	}
 	defer func(before int64) { z.held = before }(z.held)
 	return z.runWithinBudget(z.newSearch(ops), patience)
@@ -106,10 +104,10 @@ func (z *serializer) violationNear(ops []int32, at, patience int) []int32 {
 	for width := 8; width < len(ops); width *= 2 {
 		part := z.withSpanningReads(ops, ops[max(0, at-width):min(len(ops), at+width)])
 		switch z.searchPart(part, patience) {
-		case Holds: // a wider part may have no order
-		case Violated:
+		case verdicts.Holds: // a wider part may have no order
+		case verdicts.Violated:
 			return part
-		case Undecided:
+		case verdicts.Undecided:
 			return nil
 		}
 	}
@@ -153,7 +151,7 @@ func (r *Result) addNoOrder(h *history, ops []int32) {
 	if len(h.registers.next) > 0 {
 		text += ", if versions give the order of writes"
 	}
-	r.record(StrictSerializable, Violated)
-	r.Anomalies = append(r.Anomalies, Anomaly{Kind: noOrder, Ops: ops, Text: text})
-	r.Counts[noOrder]++
+	r.record(verdicts.StrictSerializable, verdicts.Violated)
+	r.Anomalies = append(r.Anomalies, Anomaly{Kind: verdicts.KindNotLinearizable, Ops: ops, Text: text})
+	r.Counts[verdicts.KindNotLinearizable]++
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // registerStore executes each transaction at some moment while it is open. Outcomes are
@@ -150,15 +151,15 @@ func checkWitness(t *testing.T, txns []*txn, witness []int32) {
 
 func TestTheSearchAgreesWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 10))
-	counts := map[isolation.Answer]int{}
+	counts := map[verdicts.Answer]int{}
 	for range max(300, tries(t)/3) {
 		store := registerStore{clients: 2 + r.IntN(7), keys: 1 + r.IntN(3), unknown: 0.15 * float64(r.IntN(2)), old: 0.15 * float64(r.IntN(3))}
 		txns := store.run(r, 4+r.IntN(22))
-		h, want := record(t, txns, registerValue), isolation.Violated
+		h, want := record(t, txns, registerValue), verdicts.Violated
 		if hasOrder(txns, nil) {
-			want = isolation.Holds
+			want = verdicts.Holds
 		}
-		if got, err := isolation.CheckRegisters(h, nil); err != nil || got.Levels[isolation.StrictSerializable] != want {
+		if got, err := isolation.CheckRegisters(h, nil); err != nil || got.Levels[verdicts.StrictSerializable] != want {
 			t.Fatalf("%v, %v; but %s by every order\n%s", got, err, want, show(txns))
 		}
 		positions, witness, ok := isolation.Serialize(h)
@@ -166,14 +167,14 @@ func TestTheSearchAgreesWithEveryOrder(t *testing.T) {
 			continue
 		}
 		counts[want]++
-		if (positions != nil) != (want == isolation.Holds) || (witness != nil) != (want == isolation.Violated) {
+		if (positions != nil) != (want == verdicts.Holds) || (witness != nil) != (want == verdicts.Violated) {
 			t.Fatalf("the order %v and the witness %v, but %s by every order\n%s", positions, witness, want, show(txns))
 		}
 		if witness != nil {
 			checkWitness(t, txns, witness)
 		}
 	}
-	if counts[isolation.Holds] < 100 || counts[isolation.Violated] < 15 {
+	if counts[verdicts.Holds] < 100 || counts[verdicts.Violated] < 15 {
 		t.Errorf("the search saw only %v", counts)
 	}
 }
@@ -183,7 +184,7 @@ func TestLongHistoriesOfRegistersAreDecided(t *testing.T) {
 	for _, store := range []registerStore{{clients: 2, keys: 1}, {clients: 3, keys: 3}, {clients: 30, keys: 3, unknown: 0.02}} {
 		txns := store.run(r, 3000)
 		got, err := isolation.CheckRegisters(record(t, txns, registerValue), nil)
-		if err != nil || got.Levels[isolation.StrictSerializable] != isolation.Holds || !got.Measured {
+		if err != nil || got.Levels[verdicts.StrictSerializable] != verdicts.Holds || !got.Measured {
 			t.Errorf("%+v: %v, %v", store, got, err)
 		}
 	}
@@ -207,13 +208,13 @@ func TestAViolationLateInALongHistoryHasAShortWitness(t *testing.T) {
 	}
 	h := record(t, txns, registerValue)
 	got, err := isolation.CheckRegisters(h, nil)
-	if err != nil || got.Levels[isolation.StrictSerializable] != isolation.Violated || len(got.Anomalies) != 1 || !slices.Equal(got.Anomalies[0].Ops, want) {
+	if err != nil || got.Levels[verdicts.StrictSerializable] != verdicts.Violated || len(got.Anomalies) != 1 || !slices.Equal(got.Anomalies[0].Ops, want) {
 		t.Fatalf("%v, %v; want the witness %v", got, err, want)
 	}
 	checkWitness(t, txns, want)
 	// The search does not say which kind of anomaly it found, so it may be an allowed one.
-	got, err = isolation.Apart{Level: isolation.StrictSerializable, Allowed: []isolation.Kind{isolation.WriteSkew}}.CheckRegisters(h, nil)
-	if err != nil || got.Levels[isolation.StrictSerializable] != isolation.Undecided {
+	got, err = isolation.Apart{Level: verdicts.StrictSerializable, Allowed: []verdicts.Kind{verdicts.KindWriteSkew}}.CheckRegisters(h, nil)
+	if err != nil || got.Levels[verdicts.StrictSerializable] != verdicts.Undecided {
 		t.Errorf("apart from write skew: %v, %v", got, err)
 	}
 }
@@ -228,7 +229,7 @@ func crowd(size int) string {
 }
 
 func TestASearchThatPausesProvesNothing(t *testing.T) {
-	for steps, want := range map[int]isolation.Answer{10: isolation.Undecided, 1000: isolation.Holds} {
+	for steps, want := range map[int]verdicts.Answer{10: verdicts.Undecided, 1000: verdicts.Holds} {
 		if got, err := isolation.Search(atOnce(t, crowd(10)), steps); err != nil || got != want {
 			t.Errorf("with %d steps: %s, %v; want %s", steps, got, err, want)
 		}
@@ -241,10 +242,10 @@ func TestASearchThatPausesProvesNothing(t *testing.T) {
 
 func TestOnlyAnOrderThatCanBeReplayedHolds(t *testing.T) {
 	h := atOnce(t, "txn [[:w x 1] [:w y 1]]; txn [[:w x 2]]; txn [[:r x 2] [:r y 1]]")
-	if r, err := isolation.Verify(h, 0, 1, 2); err != nil || r.Levels[isolation.StrictSerializable] != isolation.Holds {
+	if r, err := isolation.Verify(h, 0, 1, 2); err != nil || r.Levels[verdicts.StrictSerializable] != verdicts.Holds {
 		t.Errorf("the right order: %+v, %v", r, err)
 	}
-	if r, err := isolation.Verify(h, 1, 0, 2); err == nil || r.Levels[isolation.StrictSerializable] == isolation.Holds {
+	if r, err := isolation.Verify(h, 1, 0, 2); err == nil || r.Levels[verdicts.StrictSerializable] == verdicts.Holds {
 		t.Errorf("a wrong order: %+v, %v", r, err)
 	}
 }

@@ -3,16 +3,18 @@ package isolation
 import (
 	"cmp"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // apart reports whether snapshot isolation can hold if several transactions appended
 // elements to a key that were never read. Two that write one key must not overlap, so one
 // of them has to commit before the other begins, and no read shows which. c is the graph
 // under the rule r, which has no cycle.
-func (j *judgement) apart(r *rule, c *components) Answer {
+func (j *judgement) apart(r *rule, c *components) verdicts.Answer {
 	pairs, chain := j.overlapping(c)
 	if len(chain) == 0 || len(j.with(chain).components(r, j.cycles).Cycles) == 0 {
-		return Holds
+		return verdicts.Holds
 	}
 	size := 0
 	for _, part := range j.cycles.Cycles {
@@ -21,14 +23,14 @@ func (j *judgement) apart(r *rule, c *components) Answer {
 	o := ordering{judgement: j, rule: r, tries: mostTries / (size + int(j.nodes))}
 	switch holds := o.from(pairs, nil); {
 	case holds:
-		return Holds
+		return verdicts.Holds
 	case o.tries < 0:
-		return Undecided
+		return verdicts.Undecided
 	}
 	for _, p := range pairs {
-		j.found.add(finding{Overlap, j.rest[p.from], p.key, j.keys[p.key].read, j.rest[p.to.node()]})
+		j.found.add(finding{verdicts.KindOverlap, j.rest[p.from], p.key, j.keys[p.key].read, j.rest[p.to.node()]})
 	}
-	return Violated
+	return verdicts.Violated
 }
 
 // pair is two transactions that appended elements to one key that were never read.
@@ -116,9 +118,9 @@ const mostLooks = 100_000_000
 // readAtomic reports whether each transaction was seen as a whole or not at all: a
 // transaction that read a part of it has to have read all of it, as far as it read those
 // keys.
-func (j *judgement) readAtomic() Answer {
-	if j.leave.allows(FracturedRead) {
-		return Holds
+func (j *judgement) readAtomic() verdicts.Answer {
+	if j.leave.allows(verdicts.KindFracturedRead) {
+		return verdicts.Holds
 	}
 	seen := make([]stamp, len(j.keys))
 	looks := 0
@@ -141,13 +143,13 @@ func (j *judgement) readAtomic() Answer {
 			}
 			for state := seen[key].state; state > 0; state-- {
 				if looks++; looks > mostLooks {
-					return Undecided
+					return verdicts.Undecided
 				}
 				writer := j.writer(key, state)
 				if missed, ok := j.missed(writer, i, seen); ok {
 					missed.op, missed.other = i, writer
 					j.found.add(missed)
-					return Violated
+					return verdicts.Violated
 				}
 				if j.registers != nil {
 					break // the states before were overwritten
@@ -155,7 +157,7 @@ func (j *judgement) readAtomic() Answer {
 			}
 		}
 	}
-	return Holds
+	return verdicts.Holds
 }
 
 // missed finds a key of which a transaction read a state older than the one that writer
@@ -168,7 +170,7 @@ func (j *judgement) missed(writer, i int32, seen []stamp) (finding, bool) {
 	for s := from; s < to; s++ {
 		key, changes := j.Data.StepKey(s)
 		if at := seen[key]; changes && at.op == i+1 && j.graph.at[s] > at.state && (at.state == 0 || !j.isPartial()) {
-			return finding{kind: FracturedRead, key: key, state: j.graph.at[s]}, true
+			return finding{kind: verdicts.KindFracturedRead, key: key, state: j.graph.at[s]}, true
 		}
 	}
 	return finding{}, false

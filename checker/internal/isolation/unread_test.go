@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // What read atomic forbids is to see a part of a transaction.
@@ -15,21 +16,21 @@ func TestReadAtomicIsAboutWhatWasSeen(t *testing.T) {
 	for _, c := range []struct {
 		history string
 		check   func(*histories.History, isolation.Stop) (*isolation.Result, error)
-		want    isolation.Answer
+		want    verdicts.Answer
 	}{
 		// The third has not read k, of which others read what the first wrote.
-		{"txn [[:append x 1] [:append k 1]]; txn [[:r k [1]] [:r y []] [:append z 1]]; txn [[:append y 1] [:r z []]]; txn [[:r x []] [:append k 2]]; txn [[:r k [1 2]]]" + fork, isolation.Check, isolation.Holds},
-		{"txn [[:append k 1] [:append x 1]]; txn [[:append k 2]]; txn [[:r k [1 2]] [:r x []]]", isolation.Check, isolation.Violated},
+		{"txn [[:append x 1] [:append k 1]]; txn [[:r k [1]] [:r y []] [:append z 1]]; txn [[:append y 1] [:r z []]]; txn [[:r x []] [:append k 2]]; txn [[:r k [1 2]]]" + fork, isolation.Check, verdicts.Holds},
+		{"txn [[:append k 1] [:append x 1]]; txn [[:append k 2]]; txn [[:r k [1 2]] [:r x []]]", isolation.Check, verdicts.Violated},
 		// Of a register only the last who wrote it is seen.
-		{"txn [[:w k 1 0] [:w x 1 0]]; txn [[:w k 2 2]]; txn [[:r k 2] [:r x nil]]", isolation.CheckRegisters, isolation.Holds},
-		{"txn [[:w k 1 0]]; txn [[:w k 2 2] [:w x 1 0]]; txn [[:r k 2] [:r x nil]]", isolation.CheckRegisters, isolation.Violated},
+		{"txn [[:w k 1 0] [:w x 1 0]]; txn [[:w k 2 2]]; txn [[:r k 2] [:r x nil]]", isolation.CheckRegisters, verdicts.Holds},
+		{"txn [[:w k 1 0]]; txn [[:w k 2 2] [:w x 1 0]]; txn [[:r k 2] [:r x nil]]", isolation.CheckRegisters, verdicts.Violated},
 	} {
 		r, err := c.check(atOnce(t, c.history), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Levels[isolation.PrefixConsistent] != isolation.Violated || r.Levels[isolation.ReadAtomic] != c.want {
-			t.Errorf("%s: read-atomic is %s, want %s (%v)", c.history, r.Levels[isolation.ReadAtomic], c.want, r.Levels)
+		if r.Levels[verdicts.PrefixConsistent] != verdicts.Violated || r.Levels[verdicts.ReadAtomic] != c.want {
+			t.Errorf("%s: read-atomic is %s, want %s (%v)", c.history, r.Levels[verdicts.ReadAtomic], c.want, r.Levels)
 		}
 	}
 }
@@ -50,19 +51,19 @@ func TestManyUnreadAppendsToOneKey(t *testing.T) {
 	history := strings.Join(all, "; ")
 	for _, c := range []struct {
 		history string
-		want    isolation.Answer
+		want    verdicts.Answer
 	}{
-		{history, isolation.Holds},
-		{history + "; txn [[:r u []] [:append v 1] [:append m 1]]; txn [[:r v []] [:append u 1] [:append m 2]]", isolation.Undecided},
+		{history, verdicts.Holds},
+		{history + "; txn [[:r u []] [:append v 1] [:append m 1]]; txn [[:r v []] [:append u 1] [:append m 2]]", verdicts.Undecided},
 	} {
 		r, err := isolation.Check(atOnce(t, c.history), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Levels[isolation.Serializable] != isolation.Violated || r.Levels[isolation.SnapshotIsolation] != c.want {
-			t.Errorf("%s: snapshot-isolation is %s, want %s", c.history, r.Levels[isolation.SnapshotIsolation], c.want)
+		if r.Levels[verdicts.Serializable] != verdicts.Violated || r.Levels[verdicts.SnapshotIsolation] != c.want {
+			t.Errorf("%s: snapshot-isolation is %s, want %s", c.history, r.Levels[verdicts.SnapshotIsolation], c.want)
 		}
-		if strings.Contains(r.Reason, "never read") != (c.want == isolation.Undecided) {
+		if strings.Contains(r.Reason, "never read") != (c.want == verdicts.Undecided) {
 			t.Errorf("%s for the reason %q", c.want, r.Reason)
 		}
 	}

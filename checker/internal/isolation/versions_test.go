@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // versions are what a store of registers tells of the versions of its values: with each write,
@@ -217,13 +218,13 @@ func TestVersionedRegistersAgreeWithEveryOrder(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, showVersions(txns, v))
 		}
-		compare := func(name string, got isolation.Answer, possible bool) {
-			want := isolation.Violated
+		compare := func(name string, got verdicts.Answer, possible bool) {
+			want := verdicts.Violated
 			if possible {
-				want = isolation.Holds
+				want = verdicts.Holds
 			}
 			counts[fmt.Sprintf("%s %s, all versions %v", name, got, v.all)]++
-			if got != want && (v.all || name == string(isolation.StrictSerializable) || got != isolation.Undecided) {
+			if got != want && (v.all || name == string(verdicts.StrictSerializable) || got != verdicts.Undecided) {
 				t.Fatalf("%s: %s, but %s by every order; all versions are told: %v\n%s", name, got, want, v.all, showVersions(txns, v))
 			}
 		}
@@ -232,9 +233,9 @@ func TestVersionedRegistersAgreeWithEveryOrder(t *testing.T) {
 			compare(string(l), got.Levels[l], possible(txns, ask))
 		}
 		compare("lag", got.Lag, possible(txns, level{lag: true, registers: true, versions: v}))
-		compare("read-uncommitted", got.Levels[isolation.ReadUncommitted], v.ordered(txns, v.readsWritten))
-		compare("read-committed", got.Levels[isolation.ReadCommitted], v.ordered(txns, readsCommitted))
-		compare("read-atomic", got.Levels[isolation.ReadAtomic], v.ordered(txns, readsWhole))
+		compare("read-uncommitted", got.Levels[verdicts.ReadUncommitted], v.ordered(txns, v.readsWritten))
+		compare("read-committed", got.Levels[verdicts.ReadCommitted], v.ordered(txns, readsCommitted))
+		compare("read-atomic", got.Levels[verdicts.ReadAtomic], v.ordered(txns, readsWhole))
 	}
 	for _, name := range slices.Sorted(mapKeys(counts)) {
 		t.Log(name, counts[name])

@@ -1,6 +1,9 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/internal/histories"
+import (
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // This file decides whether a deposed leader served an operation. Take this history:
 //
@@ -30,16 +33,16 @@ import "github.com/stalemate-io/stalemate/internal/histories"
 type Blame struct {
 	// Deposed is the term that the node still acted on, and Evidence is what shows that it did.
 	Deposed  *Term
-	Evidence Evidence
+	Evidence verdicts.Evidence
 	// Assumes has the assumptions that a yes or a no rests on. If the answer is open, it has the
 	// assumptions that were used before the doubt arose.
-	Assumes Assumptions
+	Assumes verdicts.Assumptions
 	Doubt   Doubt
 }
 
 // Doubt says why an operation is open.
 type Doubt struct {
-	Missing Missing
+	Missing verdicts.Missing
 	// term is the term that the node may have acted on, or nil if no such term is recorded.
 	term *Term
 }
@@ -52,15 +55,15 @@ func (b Blame) IsCleared() bool { return b.Deposed == nil && b.Doubt.Missing == 
 //
 // MissingTakeover suspects a takeover that the history does not record. With another explanation at
 // hand, it is enough to assume that all takeovers are recorded.
-func (b Blame) AssumesIfExplained() Assumptions {
-	if b.Doubt.Missing == MissingTakeover {
-		return allTakeovers
+func (b Blame) AssumesIfExplained() verdicts.Assumptions {
+	if b.Doubt.Missing == verdicts.MissingTakeover {
+		return verdicts.AssumeAllTakeovers
 	}
 	return b.Assumes
 }
 
 // openFor returns an open Blame. t is the term that the node may have acted on, or nil.
-func openFor(missing Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing, t}} }
+func openFor(missing verdicts.Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing, t}} }
 
 // Blamer decides whether a deposed leader served an operation. A yes takes two proofs: the node had
 // been replaced when its response arrived, and it still had the leader's role when it served the
@@ -148,24 +151,24 @@ func blameAtEveryNode(l *leadership, blameAt func(*node) Blame) Blame {
 		}
 	}
 	if !isCleared {
-		return openFor(MissingNode, nil)
+		return openFor(verdicts.MissingNode, nil)
 	}
 	return all
 }
 
 // proveGaveUp proves that a node had given up the role of a tenure at an instant.
-func (b *Blamer) proveGaveUp(t *tenure, at instant) Assumptions {
+func (b *Blamer) proveGaveUp(t *tenure, at instant) verdicts.Assumptions {
 	return b.prover.proveDone(&b.ends.of(t).gaveUp, at)
 }
 
 // proveStillHadRole proves that a node had not yet given up the role of a tenure at an instant.
-func (b *Blamer) proveStillHadRole(t *tenure, at instant) (Assumptions, Evidence) {
+func (b *Blamer) proveStillHadRole(t *tenure, at instant) (verdicts.Assumptions, verdicts.Evidence) {
 	return b.prover.proveNotYet(&b.ends.of(t).gaveUp, at)
 }
 
 // proveReplacedByAnswer proves that the term of a tenure was over when the response to an operation
 // arrived. t may be nil.
-func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assumptions {
+func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) verdicts.Assumptions {
 	if !t.isReplaced() || b.oldClaims[t.term.ReplacedBy.index] {
 		return unproven
 	}
@@ -204,7 +207,7 @@ func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 		return false
 	}
 	// An election is possible unless it is a fact that no term is missing where the tenure began.
-	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != noAssumptions
+	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != verdicts.NoAssumptions
 }
 
 // proveServedInRole proves that a replaced leader still had the role of the tenure t when it served an
@@ -212,10 +215,10 @@ func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 //
 //   - The node still had the role when its response arrived.
 //   - Only leaders serve such an operation, and the node had not become leader again.
-func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
+func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (verdicts.Assumptions, verdicts.Evidence) {
 	proof, evidence := b.proveStillHadRole(t, b.returned(op))
 	// The second way cannot improve on a fact, and cannot apply if the node resigned before the request.
-	if proof == noAssumptions || t.resigned.before(b.sent(op)) {
+	if proof == verdicts.NoAssumptions || t.resigned.before(b.sent(op)) {
 		return proof, evidence
 	}
 	// Try the second way. If the history declares that only leaders serve the operation, needsRole is
@@ -224,7 +227,7 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 	// follower.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
 	answeredBeforeResigning := b.returned(op).before(t.resigned)
-	if needsRole == noAssumptions || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
+	if needsRole == verdicts.NoAssumptions || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
 		inThisTenure := needsRole | b.ends.proveSameTenure(t, op)
 		if b.prover.isBetter(inThisTenure, proof) {
 			return inThisTenure, needsRoleEvidence
@@ -241,11 +244,11 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 // it served the operation, or that it had not been replaced yet.
 func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	// First, the tenure t: either the node was still rightful, or it had given up the role.
-	proof := noAssumptions
+	proof := verdicts.NoAssumptions
 	if t != nil {
 		proof = b.proveRightful(t, op)
 	}
-	if proof != noAssumptions {
+	if proof != verdicts.NoAssumptions {
 		proof = b.prover.choose(proof, b.proveServedAfterTenure(t, op))
 	}
 	if !b.prover.accepts(proof) {
@@ -255,14 +258,14 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	// Second, a term that the recorder missed.
 	proof |= b.gaps.proveNoRoleFromMissingTerm(b.prover, n, t, &b.ends.followed[n.index], op)
 	if !b.prover.accepts(proof) {
-		return openFor(MissingLeader, nil)
+		return openFor(verdicts.MissingLeader, nil)
 	}
 
 	// Third, each later tenure that may have begun before the response arrived. Either the node was
 	// rightful in that tenure, or the tenure had not begun after all.
 	for next := b.tenures.after(n, t); ; next = next.next {
 		notBegun := b.takeovers.proveNotBegun(next, b.returned(op))
-		if notBegun == noAssumptions { // also if next is nil
+		if notBegun == verdicts.NoAssumptions { // also if next is nil
 			return Blame{Assumes: b.prover.withoutGuaranteed(proof)}
 		}
 		isHarmless := b.prover.choose(b.proveRightful(next, op), notBegun)
@@ -279,23 +282,23 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 //   - Earlier events show that the node gave up the role before the request was sent.
 //   - The response itself contains a write of a later leader. We then assume that a node which receives
 //     such writes is a follower (upToDateFollows).
-func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assumptions {
+func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) verdicts.Assumptions {
 	proof := b.proveGaveUp(t, b.sent(op))
 	switch {
-	case proof == noAssumptions:
-		return noAssumptions
+	case proof == verdicts.NoAssumptions:
+		return verdicts.NoAssumptions
 	case b.seemsToLead(t, op):
 		return unproven // an assumption must not outweigh a sign that the node still led
 	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):
 		// The node had the role, but its election is not recorded. The election may have come at any time
 		// before the resignation, also after an earlier sign that the node was a follower. So only the
 		// response counts, and it must contain a write of the current leader.
-		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), upToDateFollows)
+		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), verdicts.AssumeUpToDateFollows)
 	case b.prover.accepts(proof):
 		return proof
 	}
 	// No earlier event helps, so try the response.
-	return provenIf(b.laterWrites.laterTermShownBy(t.node, op) != nil, upToDateFollows)
+	return provenIf(b.laterWrites.laterTermShownBy(t.node, op) != nil, verdicts.AssumeUpToDateFollows)
 }
 
 // seemsToLead reports whether there is any sign that a node still had the role of the tenure t when it
@@ -316,7 +319,7 @@ func (b *Blamer) seemsToLead(t *tenure, op *histories.Operation) bool {
 }
 
 // proveRightful proves that the term of a tenure was not over when an operation returned.
-func (b *Blamer) proveRightful(t *tenure, op *histories.Operation) Assumptions {
+func (b *Blamer) proveRightful(t *tenure, op *histories.Operation) verdicts.Assumptions {
 	if t.term == nil || b.oldClaims[t.term.index] || b.WasReplaced(t.term, op) {
 		return unproven
 	}
@@ -328,15 +331,15 @@ func (b *Blamer) proveRightful(t *tenure, op *histories.Operation) Assumptions {
 func (b *Blamer) doubtAbout(t *tenure, op *histories.Operation) Doubt {
 	switch term := t.term; {
 	case term == nil: // the node had the role, but no term of it is recorded
-		return Doubt{MissingLeader, nil}
+		return Doubt{verdicts.MissingLeader, nil}
 	case !b.WasReplaced(term, op) && b.oldClaims[term.index]: // the node may never have won this term
-		return Doubt{MissingEpoch, nil}
+		return Doubt{verdicts.MissingEpoch, nil}
 	case !b.WasReplaced(term, op): // a successor may have taken over before that was recorded
-		return Doubt{MissingTakeover, term}
+		return Doubt{verdicts.MissingTakeover, term}
 	case b.oldClaims[term.ReplacedBy.index]: // the successor may never have taken over
-		return Doubt{MissingEpoch, term}
+		return Doubt{verdicts.MissingEpoch, term}
 	case b.gaps.hasGap(t.node, term.ReplacedBy.Began.Position, op.Completed), t.isResumed && b.mayBeNewTerm(t):
-		return Doubt{MissingLeader, term} // the node may have been elected again unnoticed
+		return Doubt{verdicts.MissingLeader, term} // the node may have been elected again unnoticed
 	}
-	return Doubt{MissingRole, t.term} // the node was replaced, but may have been a follower by then
+	return Doubt{verdicts.MissingRole, t.term} // the node was replaced, but may have been a follower by then
 }

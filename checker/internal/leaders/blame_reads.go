@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides whether a deposed leader served a read that is known to be wrong. A node "has the
@@ -70,7 +71,7 @@ func (b *Blamer) narrowToLeadership(blame Blame, key histories.Value, txn, misse
 		return Blame{}
 	}
 	if blame.Deposed != nil {
-		return openFor(MissingShard, blame.Deposed)
+		return openFor(verdicts.MissingShard, blame.Deposed)
 	}
 	return blame
 }
@@ -80,11 +81,11 @@ func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histori
 	l := b.terms.leaderships[key]
 	switch {
 	case key.IsNil() && b.scopes.ledAreShards: // shards have leaders, but the read names no shard
-		return openFor(MissingShard, nil)
+		return openFor(verdicts.MissingShard, nil)
 	case l == nil && b.scopes.valuesAreLeaders: // the model Leadership requires a record of every leader
 		return Blame{}
 	case l == nil:
-		return openFor(MissingLeader, nil)
+		return openFor(verdicts.MissingLeader, nil)
 	case read.Node == 0: // the read names no node
 		return blameAtEveryNode(l, func(n *node) Blame { return b.blameOutdatedRead(n, read, missed) })
 	}
@@ -109,12 +110,12 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 		// If that rival was elected last after all, n is the deposed leader. That is unlikely only if
 		// the rival was the first to step down.
 		if rival := b.tenures.at(b.nodeIn(n.leadership, missed), missed.Invoked); !rival.resigned.before(t.resigned) {
-			return openFor(MissingEpoch, nil)
+			return openFor(verdicts.MissingEpoch, nil)
 		}
-		blame.Assumes |= answerOrder
+		blame.Assumes |= verdicts.AssumeAnswerOrder
 	case blame.IsCleared() && b.isTraceOfTakeover(t, read, missed):
-		return openFor(MissingTakeover, nil)
-	case blame.Doubt == Doubt{MissingRole, t.term}:
+		return openFor(verdicts.MissingTakeover, nil)
+	case blame.Doubt == Doubt{verdicts.MissingRole, t.term}:
 		// The result is undecided because nothing shows whether the node still had the role of this
 		// term. For a yes, the node must have had the role, and must have been replaced before it
 		// responded.
@@ -134,7 +135,7 @@ func (b *Blamer) isByAssumedOldLeader(n *node, op *histories.Operation) bool {
 		return false
 	}
 	blame := b.blameOperation(rival, op)
-	return blame.Deposed != nil && blame.Assumes&answerOrder != 0
+	return blame.Deposed != nil && blame.Assumes&verdicts.AssumeAnswerOrder != 0
 }
 
 // isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed:
@@ -151,7 +152,7 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 	// Ask why the node counts as the rightful leader. If that is a fact, a stale read cannot change it.
 	// If it rests just on the assumption that every takeover was recorded (allTakeovers), the read may
 	// be a sign that this assumption is wrong. Only that case is of interest.
-	if b.proveRightful(t, read)&allTakeovers == 0 {
+	if b.proveRightful(t, read)&verdicts.AssumeAllTakeovers == 0 {
 		return false
 	}
 	// If n1 missed a write that n1 itself acknowledged, no other leader is needed to explain that. So
@@ -187,7 +188,7 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 // paused leader to wake up.
 //
 // The result has the assumptions that the conclusion needs, or is unproven.
-func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
+func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (verdicts.Assumptions, verdicts.Evidence) {
 	// The node answered as a follower if it had resigned, or if the answer has a later leader's write.
 	if t.resigned.before(b.returned(read)) || b.laterWrites.laterTermShownBy(t.node, read) != nil {
 		return unproven, ""
@@ -198,7 +199,7 @@ func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumpti
 	// waited at the paused leader.
 	arrived := b.instant(read.Call+b.clockError, read.Invoked)
 	if hadRole, evidence := b.proveStillHadRole(t, arrived); b.prover.accepts(hadRole) {
-		return hadRole | sameTenure | heldRequest, evidence
+		return hadRole | sameTenure | verdicts.AssumeHeldRequest, evidence
 	}
-	return provenIf(b.faults.waitedOutPause(t.term, read), sameTenure|heldRequest), Paused
+	return provenIf(b.faults.waitedOutPause(t.term, read), sameTenure|verdicts.AssumeHeldRequest), verdicts.EvidencePaused
 }

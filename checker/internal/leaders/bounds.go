@@ -1,5 +1,7 @@
 package leaders
 
+import "github.com/stalemate-io/stalemate/internal/verdicts"
+
 // A change is something that happens at most once, at an instant that is not known exactly. There
 // are two kinds: a node gives up the leader's role, or a leader is replaced. Each piece of evidence
 // says either that the change had not happened yet at some instant, or that it was done by then.
@@ -17,24 +19,14 @@ type change struct{ notYet, done []bound }
 type bound struct {
 	at instant
 	// proof is the set of assumptions under which the bound holds. The constant noAssumptions is the empty set.
-	proof Assumptions
+	proof verdicts.Assumptions
 	// evidence is set only for a lower bound on giving up the role.
-	evidence Evidence
+	evidence verdicts.Evidence
 }
-
-// Evidence is what shows that a deposed leader still had the role when it served a read.
-type Evidence string
-
-const (
-	Claimed    Evidence = "claimed"     // it claimed to lead after the read, or resigned only after it
-	LeaderOnly Evidence = "leader-only" // it served what only leaders serve, then or afterwards
-	CutOff     Evidence = "cut-off"     // it was partitioned, and had never stopped serving
-	Paused     Evidence = "paused"      // the read waited at the node for the end of a pause
-)
 
 func (c *change) addNotYet(b bound) { c.notYet = tightenBounds(c.notYet, b, later) }
 
-func (c *change) addDone(at instant, proof Assumptions) {
+func (c *change) addDone(at instant, proof verdicts.Assumptions) {
 	c.done = tightenBounds(c.done, bound{at: at, proof: proof}, earlier)
 }
 
@@ -51,7 +43,7 @@ func tightenBounds(bounds []bound, b bound, tighter func(a, b instant) instant) 
 }
 
 // doneUnder returns the upper bound that has exactly the given proof, or endOfTime if there is none.
-func (c *change) doneUnder(proof Assumptions) instant {
+func (c *change) doneUnder(proof verdicts.Assumptions) instant {
 	for _, b := range c.done {
 		if b.proof == proof {
 			return b.at
@@ -73,7 +65,7 @@ func (c *change) lastNotYet() instant {
 // proveNotYet returns a set of assumptions under which a change had not happened at an instant, and the
 // evidence for that. If several bounds show it, p.choose picks the best set. If none does, the result is
 // the constant unproven.
-func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence Evidence) {
+func (p prover) proveNotYet(c *change, at instant) (proof verdicts.Assumptions, evidence verdicts.Evidence) {
 	proof = unproven
 	for _, b := range c.notYet {
 		coversInstant := !b.at.before(at)
@@ -87,7 +79,7 @@ func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence 
 
 // proveDone returns the best set of assumptions under which a change had happened at an instant, or
 // unproven.
-func (p prover) proveDone(c *change, at instant) Assumptions {
+func (p prover) proveDone(c *change, at instant) verdicts.Assumptions {
 	proof := unproven
 	for _, b := range c.done {
 		if !at.before(b.at) {

@@ -37,16 +37,3 @@ func (b *Blamer) firstUpToDateAnswer(t *tenure) (first *histories.Operation) {
 	}
 	return first
 }
-
-// ClaimedOverlapMS returns the shortest limit on overlaps that the measured answers allow to hold.
-func (f *Findings) ClaimedOverlapMS() (longest float64) {
-	if f.Worst != nil {
-		longest = max(0, *f.Worst.OverlapMS)
-	}
-	for _, open := range f.AllOpen() {
-		if open.OverlapMS != nil {
-			longest = max(longest, *open.OverlapMS)
-		}
-	}
-	return longest
-}

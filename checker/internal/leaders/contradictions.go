@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds out which assumptions the history contradicts. It is the last stage of NewTimeline.
@@ -54,7 +55,7 @@ func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answ
 	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
 	// A write that a deposed leader acknowledged contradicts rightfulWrites. Finding such a write needs
 	// the Blamer, so this step comes last. The Blamer itself never uses rightfulWrites.
-	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), rightfulWrites)
+	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), verdicts.AssumeRightfulWrites)
 	return b
 }
 
@@ -66,7 +67,7 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 		// doneUnder is the instant by which the node had given up the role, if the assumption is true.
 		// lastNotYet is the last instant at which the node was seen with the role.
 		gaveUp := &f.ends.of(t).gaveUp
-		for _, assumption := range []Assumptions{returnsFollowing, upToDateFollows} {
+		for _, assumption := range []verdicts.Assumptions{verdicts.AssumeReturnsFollowing, verdicts.AssumeUpToDateFollows} {
 			f.prover.contradictIf(gaveUp.doneUnder(assumption).before(gaveUp.lastNotYet()), assumption)
 		}
 	}
@@ -77,13 +78,13 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 		// An old leader served such an operation after it had returned a later leader's write. That is a
 		// counterexample if followers do not serve such operations, either because the history declares
 		// so, or because followers were seen to refuse them.
-		f.prover.contradictIf(s.servedWhenUpToDate && (s.isDeclared || s.seemsLeaderOnly()), upToDateFollows)
+		f.prover.contradictIf(s.servedWhenUpToDate && (s.isDeclared || s.seemsLeaderOnly()), verdicts.AssumeUpToDateFollows)
 	}
 	// A restarted leader acknowledged a write. As a follower, it would have had to forward the write.
 	// So this is a counterexample, unless other followers seem to forward writes too.
 	writes := &profiles[writeService]
 	mayForwardWrites := writes.followers.served || writes.servedWhenUpToDate
-	f.prover.contradictIf(writes.servedAfterRestart && !mayForwardWrites, returnsFollowing)
+	f.prover.contradictIf(writes.servedAfterRestart && !mayForwardWrites, verdicts.AssumeReturnsFollowing)
 }
 
 // weighUndatedResignations decides how far to trust the time of an event "resigns". In the history's
@@ -105,10 +106,10 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	// upToDateAt returns when the node first returned a later leader's write. It returns endOfTime if
 	// the node never did, or if upToDateFollows is already contradicted.
 	upToDateAt := func(t *tenure) instant {
-		if !f.prover.accepts(upToDateFollows) {
+		if !f.prover.accepts(verdicts.AssumeUpToDateFollows) {
 			return endOfTime
 		}
-		return f.ends.of(t).gaveUp.doneUnder(upToDateFollows)
+		return f.ends.of(t).gaveUp.doneUnder(verdicts.AssumeUpToDateFollows)
 	}
 	// isAnyLateBy reports whether any node acted like a follower more than delay before its resignation
 	// was recorded.
@@ -121,23 +122,23 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	}
 	// Step 1: judge the recorder, as in the table above.
 	isRecorderLate := isAnyLateBy(0)
-	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), timelyResignation)
+	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), verdicts.AssumeTimelyResignation)
 	for _, t := range tenures {
 		// Step 2: the resignation suggests that the node led until then, which can contradict two
 		// assumptions. returnsFollowing is contradicted if the node had been killed, and served requests
 		// after its restart. upToDateFollows is contradicted if the node had returned a later leader's
 		// write well before the resignation.
 		end := f.ends.of(t)
-		servedAfterRestart := end.gaveUp.doneUnder(returnsFollowing).before(f.answers.byTenure[t.index].lastServed)
-		f.prover.contradictIf(servedAfterRestart && end.kill != nil, returnsFollowing)
-		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), upToDateFollows)
+		servedAfterRestart := end.gaveUp.doneUnder(verdicts.AssumeReturnsFollowing).before(f.answers.byTenure[t.index].lastServed)
+		f.prover.contradictIf(servedAfterRestart && end.kill != nil, verdicts.AssumeReturnsFollowing)
+		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), verdicts.AssumeUpToDateFollows)
 		// Step 3: record until when the node had the role, assuming timelyResignation. Normally that is
 		// until the event. Subtract maxNoticeDelay if the recorder is late, or if the node served
 		// requests after it seems to have restarted.
 		if !isRecorderLate && !servedAfterRestart {
-			end.gaveUp.addNotYet(bound{f.beforeResignation(t, 0), timelyResignation, Claimed})
+			end.gaveUp.addNotYet(bound{f.beforeResignation(t, 0), verdicts.AssumeTimelyResignation, verdicts.EvidenceClaimed})
 		} else if f.hasTimes {
-			end.gaveUp.addNotYet(bound{f.beforeResignation(t, maxNoticeDelay), timelyResignation, Claimed})
+			end.gaveUp.addNotYet(bound{f.beforeResignation(t, maxNoticeDelay), verdicts.AssumeTimelyResignation, verdicts.EvidenceClaimed})
 		}
 	}
 }
@@ -186,7 +187,7 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 	// can be returnsFollowing although no kill is recorded: watchLeaderAnswers guesses that a node
 	// which refused all requests was restarting. That guess is too weak to show that a new term is
 	// real.
-	onlyRefused := gaveUp == returnsFollowing && end.kill == nil
+	onlyRefused := gaveUp == verdicts.AssumeReturnsFollowing && end.kill == nil
 	switch {
 	case f.prover.accepts(gaveUp) && !onlyRefused:
 		return false

@@ -1,12 +1,10 @@
 package leaders
 
 import (
-	"fmt"
-	"math"
-
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // An overlap is a time in which two nodes act as leader. A short overlap shows that a system stays
@@ -21,18 +19,6 @@ import (
 //
 // The checks of stores and of elections share this rule. Each describes the end of an overlap in an
 // overlapEnd, and calls findTruncation. A time that never comes is histories.OpenTime.
-
-// Cut is what the test did that cut an overlap short.
-type Cut string
-
-const (
-	// CutByHeal is the end of a fault that may have kept one leader from noticing the other.
-	CutByHeal Cut = "heal"
-	// CutByFault is a kill or a pause of one of the leaders.
-	CutByFault Cut = "fault"
-	// CutByEnd is the end of the history.
-	CutByEnd Cut = "end"
-)
 
 // overlapEnd is what a history shows about the end of an overlap.
 type overlapEnd struct {
@@ -50,7 +36,7 @@ type overlapEnd struct {
 // truncation says how and when the test cut an overlap short. It is the zero value if the system ended
 // the overlap.
 type truncation struct {
-	by Cut
+	by verdicts.Cut
 	at int64
 	// fault is the fault that would have had to last longer, or nil.
 	fault *recorded.Fault
@@ -60,13 +46,13 @@ type truncation struct {
 // the zero value if a leader was seen to stop before that.
 func (e overlapEnd) findTruncation() truncation {
 	// The 1 is added so that a leader which stops at the very last event has stopped in time.
-	first := truncation{by: CutByEnd, at: e.recordEnd + 1}
+	first := truncation{by: verdicts.CutByEnd, at: e.recordEnd + 1}
 	for _, f := range e.sustaining {
 		isEarlierHeal := mayEndOverlapByHeal(f) && healingFrom(f) < first.at
 		lastsToEnd := !stopsProcess(f) && f.To == histories.OpenTime
 		switch {
 		case isEarlierHeal:
-			first = truncation{by: CutByHeal, at: healingFrom(f), fault: f}
+			first = truncation{by: verdicts.CutByHeal, at: healingFrom(f), fault: f}
 		case lastsToEnd && first.fault == nil:
 			// The fault was never healed, so the end of the history remains the cause. The fault is
 			// noted only so that the advice can say how long it has to last.
@@ -74,7 +60,7 @@ func (e overlapEnd) findTruncation() truncation {
 		}
 	}
 	if e.interruptedAt < first.at {
-		first = truncation{by: CutByFault, at: e.interruptedAt}
+		first = truncation{by: verdicts.CutByFault, at: e.interruptedAt}
 	}
 	if e.stoppedBy < first.at {
 		return truncation{}
@@ -95,45 +81,4 @@ func (c truncation) faultAgeMS(at int64) *float64 {
 		return nil
 	}
 	return new(words.MS(max(0, at-c.fault.From)))
-}
-
-// faultLengthToExceed returns how long a fault has to last for an overlap to exceed a limit.
-// faultAgeMS is for how long the fault had lasted when the overlap began. The result is 0 if that is
-// not known.
-func faultLengthToExceed(limitMS float64, faultAgeMS *float64) float64 {
-	if faultAgeMS == nil {
-		return 0
-	}
-	return *faultAgeMS + limitMS
-}
-
-const spreadFaults = "leave more time between the faults"
-
-// undecidedByCut returns the answer about an overlap that is within its limit, but was cut short.
-// overlap is a clause that describes it. neededFaultMS is how long the fault would have had to last
-// to decide the matter, or 0 if that is not known.
-func undecidedByCut(overlap string, by Cut, neededFaultMS float64) Answer {
-	remedy := longerFaultRemedy(neededFaultMS)
-	switch by {
-	case CutByHeal:
-		return undecided(overlap+". The overlap was not seen to end before the fault ended, so a longer fault may give a longer overlap", remedy)
-	case CutByFault:
-		return undecided(overlap+". A kill or a pause ended that, so it could have lasted longer", spreadFaults)
-	case CutByEnd:
-		if neededFaultMS == 0 {
-			remedy = "record for longer"
-		}
-		return undecided(overlap+". The overlap was not seen to end before the history ended, so it may have lasted longer", remedy+", and watch the old leader until it stops")
-	}
-	return undecided(overlap+". That went on until the fault or the run ended", remedy) // old verdicts do not record the Cut
-}
-
-// longerFaultRemedy advises a fault that lasts longer than neededMS, which is 0 if it is not known. The
-// advice adds LongestElection (1 s), because the election in the next run may take longer than this one did.
-func longerFaultRemedy(neededMS float64) string {
-	if neededMS == 0 {
-		return "let the fault last longer, with --fault-for"
-	}
-	seconds := math.Ceil((neededMS + words.MS(LongestElection)) / 1000)
-	return fmt.Sprintf("let the fault last for %.0f s (--fault-for %.0fs)", seconds, seconds)
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds two things that a deposed leader may do without serving any stale read: it never steps down, or it
@@ -58,7 +59,7 @@ func (t *Timeline) UnfencedWrites() (all []UnfencedWrites) {
 			if op.Outcome != histories.Happened || !t.history.roles.Writes(op) || !t.Scopes.writesUnder(op, term.Key) {
 				continue
 			}
-			if blame := t.Blamer.blameOperation(term.node, op); blame.Deposed == term && blame.Assumes == noAssumptions {
+			if blame := t.Blamer.blameOperation(term.node, op); blame.Deposed == term && blame.Assumes == verdicts.NoAssumptions {
 				writes = append(writes, op)
 			}
 		}

@@ -1,6 +1,9 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+import (
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // In an application's election, work is a recorded job that only the leader should do. An overlap
 // of two leaders may be harmless if the old leader did no work in it. This file measures the double
@@ -34,10 +37,10 @@ func (p tenurePair) isSurelyBesideNext(work instanceEvent) bool {
 
 // measureDoubleWork measures the part of an overlap up to the old leader's last job. Both tenures
 // must have work. t is the pair's entry, whose overlap has already been measured.
-func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
+func (pair *leaderPair) measureDoubleWork(t *verdicts.Takeover) *verdicts.DoubleWork {
 	if pair.next.isUnelected {
 		// The later instance worked without being elected, so the whole overlap is double work.
-		return &DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
+		return &verdicts.DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
 	}
 	// The old leader did its last job at some moment between lastJob.from and lastJob.to. The first
 	// gives the lower bound of the length (LengthMS), and the second the upper bound (MostMS).
@@ -45,7 +48,7 @@ func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
 	// Double work is proven by a job during the next leader's tenure (t.Work counts those), or by a
 	// job after the next leader's first job.
 	workedAfterNextsFirstJob := lastJob.from > pair.next.work[0].at.Latest
-	d := &DoubleWork{Seen: t.Overlapped && (t.Work > 0 || workedAfterNextsFirstJob)}
+	d := &verdicts.DoubleWork{Seen: t.Overlapped && (t.Work > 0 || workedAfterNextsFirstJob)}
 	if d.Seen {
 		d.LengthMS = lengthUntil(pair.sure, lastJob.from)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file relates faults to the changes of leader in an application's election: which faults caused a
@@ -54,7 +55,7 @@ func (all electionFaults) findCauses(pair *leaderPair) {
 	// LongestElection earlier may still be the cause.
 	lostBy := min(pair.old.endedBy, pair.next.began.Latest)
 	lostFrom := min(lostBy, pair.next.began.Earliest)
-	causeWindow := span{max(pair.old.began.Latest, lostFrom-LongestElection), lostBy}
+	causeWindow := span{max(pair.old.began.Latest, lostFrom-verdicts.LongestElection), lostBy}
 	// noticedAt is when the start of a tenure was recorded. A kill before that time hit an earlier
 	// process of the instance, and cannot have ended this tenure.
 	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < pair.old.noticedAt }

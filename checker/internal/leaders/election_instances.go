@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file is the first step of MeasureElection. It sorts the events and faults of an election by
@@ -157,14 +158,14 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instan
 	for _, event := range in.events[first:] {
 		// A pause may take effect a little late and end a little early, so events within
 		// recorded.Reaction of either end do not count.
-		if event.at.Latest >= healingFrom(pause)-recorded.Reaction {
+		if event.at.Latest >= healingFrom(pause)-verdicts.Reaction {
 			break
 		}
 		// Work always comes from the instance itself. An event about its role may come from a recorder
 		// that watches from outside, even while the instance is paused. So such an event is taken as a
 		// sign of life only if the history has no end for the pause.
 		cameFromInstance := event.kind == workEvent || pause.To == histories.OpenTime
-		if cameFromInstance && event.at.Earliest > inForce+recorded.Reaction {
+		if cameFromInstance && event.at.Earliest > inForce+verdicts.Reaction {
 			return event, true
 		}
 	}

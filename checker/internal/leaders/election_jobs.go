@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/jobinterval"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file is part of the check of an application's leader election. It decides when an old leader has
@@ -88,7 +89,7 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 // For example, n1 works every 100 ms, is cut off at 5 s, then works only every 3 s, and is replaced at
 // 12 s. The result is 5 s, so n1 must be without a job for 6 s, and not 200 ms, to count as stopped.
 func beganToLoseLeadAt(rightfulUntil int64, underFault spans) int64 {
-	if lastFaults := underFault.endingAfter(rightfulUntil - LongestElection); len(lastFaults) > 0 {
+	if lastFaults := underFault.endingAfter(rightfulUntil - verdicts.LongestElection); len(lastFaults) > 0 {
 		return min(rightfulUntil, lastFaults[0].from)
 	}
 	return rightfulUntil

@@ -5,8 +5,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has the entry point of the check of an application's leader election. MeasureElection
@@ -19,7 +20,7 @@ import (
 // Overlap is a time in which instances surely acted as leader at once. If it spans several takeovers,
 // Takeover is the worst of them.
 type Overlap struct {
-	Takeover
+	verdicts.Takeover
 	From, To int64
 	// OldElectedAt is when the election of Old was recorded.
 	OldElectedAt int64
@@ -40,10 +41,10 @@ type Vacancy struct {
 // MeasuredElection has the Election that a verdict stores, and the overlaps and vacancies from which the
 // checker makes the verdict's episodes and outages.
 type MeasuredElection struct {
-	Election
+	verdicts.Election
 	// Overlaps has the worst overlap first. OverlapsAssume has the assumptions that their proofs need.
 	Overlaps       []Overlap
-	OverlapsAssume Assumptions
+	OverlapsAssume verdicts.Assumptions
 	Vacancies      []Vacancy
 	// LongestVacancy is the longest time in which surely no instance led, and LongestPossibleVacancy
 	// the longest in which none is known to have led.
@@ -55,7 +56,7 @@ type MeasuredElection struct {
 
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
-	m := &MeasuredElection{Election: Election{Instances: h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
+	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances(), Tenures: []verdicts.Tenure{}, Takeovers: []verdicts.Takeover{}, Tests: new(0)}}
 	historySpan := span{histories.OpenTime, 0}
 	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
@@ -73,8 +74,8 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 		m.addTenure(t)
 	}
 	// What the history itself guarantees need not be assumed.
-	m.Assumes &^= assumptionsNamed(h.Guarantees())
-	m.OverlapsAssume = assumptionsOfOverlap(m.Assumes)
+	m.Assumes &^= verdicts.AssumptionsNamed(h.Guarantees())
+	m.OverlapsAssume = verdicts.AssumptionsOfOverlap(m.Assumes)
 	m.addTakeovers(tenures, faults, historySpan.to+int64(h.ClockError))
 	m.addVacancies(tenures, faults, historySpan.to)
 	return m
@@ -87,8 +88,8 @@ func findInstanceTenures(h *histories.History, historySpan span, faults faultLis
 	recordsResignations := hasResignations(h.Terms())
 	instances := collectInstances(h, faults, recordsResignations, trustsDown)
 	// An election within the first second (LongestElection) counts as the start of the history.
-	isLedFromStart := hasElectionBy(instances, historySpan.from+LongestElection)
-	var assumes Assumptions
+	isLedFromStart := hasElectionBy(instances, historySpan.from+verdicts.LongestElection)
+	var assumes verdicts.Assumptions
 	for _, in := range instances {
 		finder := instanceTenureFinder{instance: in, historySpan: historySpan, hasResignations: recordsResignations, isLedFromStart: isLedFromStart}
 		all = append(all, finder.findAll()...)
@@ -109,8 +110,8 @@ func findInstanceTenures(h *histories.History, historySpan span, faults faultLis
 func contradictsDownIsStopped(tenures []*instanceTenure) bool {
 	ledUntil := int64(-1)
 	for _, t := range tenures {
-		wasDown := t.earlier != nil && t.earlier.assumes&downIsStopped != 0
-		workedOn := t.assumes&downIsStopped != 0 && len(t.acts) > 0 && t.acts[len(t.acts)-1].from > t.endedBy
+		wasDown := t.earlier != nil && t.earlier.assumes&verdicts.AssumeDownIsStopped != 0
+		workedOn := t.assumes&verdicts.AssumeDownIsStopped != 0 && len(t.acts) > 0 && t.acts[len(t.acts)-1].from > t.endedBy
 		if workedOn || (wasDown && t.noticedAt <= ledUntil) {
 			return true
 		}
@@ -139,7 +140,7 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	// List the tenure as lasting at least 1 ns. An empty span would be dropped, and with it a tenure
 	// whose only event is its election.
 	for _, s := range between(t.began.Latest, max(t.began.Latest+1, t.heldUntil)).without(t.surelyPaused) {
-		m.Tenures = append(m.Tenures, Tenure{t.name, words.MS(s.from), words.MS(s.to)})
+		m.Tenures = append(m.Tenures, verdicts.Tenure{t.name, words.MS(s.from), words.MS(s.to)})
 	}
 }
 
@@ -180,7 +181,7 @@ type worstOverlaps struct {
 	indexByEnd map[int64]int
 }
 
-func (w *worstOverlaps) add(pair *leaderPair, t Takeover) {
+func (w *worstOverlaps) add(pair *leaderPair, t verdicts.Takeover) {
 	during := pair.sureSpan()
 	index, isListed := w.indexByEnd[during.to]
 	if isListed && worseFirst(t, w.overlaps[index].Takeover) >= 0 {

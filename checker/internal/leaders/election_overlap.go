@@ -6,8 +6,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file measures for how long two instances (processes) of an application both acted as leader.
@@ -109,9 +110,9 @@ func (pair *leaderPair) sureSpan() span {
 //
 // end is when the history ends. hasTokens is true if any work in the history has a fencing token, a
 // number by which a resource can refuse an old leader.
-func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
+func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) verdicts.Takeover {
 	old, next := pair.old, pair.next
-	t := Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)}
+	t := verdicts.Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)}
 	if len(pair.faults) == 1 {
 		t.Fault = pair.faults[0].Name
 		t.FailoverMS = new(words.MS(next.began.Latest - pair.faults[0].From))
@@ -159,8 +160,8 @@ func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 	if hasTokens {
 		pair.compareTokens(&t)
 	}
-	if t.Fencing == Fenced && lacksPairs {
-		t.Fencing = MaybeFenced
+	if t.Fencing == verdicts.Fenced && lacksPairs {
+		t.Fencing = verdicts.MaybeFenced
 	}
 	return t
 }
@@ -193,8 +194,8 @@ func (p tenurePair) pauseAtTakeover() (_ span, found bool) {
 
 // findCrowd describes the instances that took part in the sure periods. It returns nil if there are
 // only two.
-func (pair *leaderPair) findCrowd() *Crowd {
-	crowd := &Crowd{Nodes: []string{pair.old.name, pair.next.name}}
+func (pair *leaderPair) findCrowd() *verdicts.Crowd {
+	crowd := &verdicts.Crowd{Nodes: []string{pair.old.name, pair.next.name}}
 	for _, c := range pair.sure {
 		crowd.AtOnce = max(crowd.AtOnce, c.atOnce)
 		crowd.Nodes = appendNewNames(crowd.Nodes, c.names...)
@@ -206,19 +207,8 @@ func (pair *leaderPair) findCrowd() *Crowd {
 	return crowd
 }
 
-// IsUnsafe reports whether two leaders surely acted at once, and either there were no fencing tokens,
-// or the tokens did not fence the old leader off.
-func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
-
 // worseFirst orders unsafe takeovers first, then the ones that may be unfenced, and then by the
 // length of the overlap.
-func worseFirst(a, b Takeover) int {
-	return cmp.Or(xslices.TrueFirst(a.IsUnsafe(), b.IsUnsafe()), xslices.TrueFirst(a.Fencing != Fenced, b.Fencing != Fenced), longerFirst(a, b))
-}
-
-func longerFirst(a, b Takeover) int {
-	return cmp.Or(
-		cmp.Compare(b.OverlapMS, a.OverlapMS), xslices.TrueFirst(a.Overlapped, b.Overlapped),
-		xslices.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
-	)
+func worseFirst(a, b verdicts.Takeover) int {
+	return cmp.Or(xslices.TrueFirst(a.IsUnsafe(), b.IsUnsafe()), xslices.TrueFirst(a.Fencing != verdicts.Fenced, b.Fencing != verdicts.Fenced), verdicts.LongerOverlapFirst(a, b))
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // In a leader election, the nodes of an application, called instances, compete for the leader's
@@ -73,7 +73,7 @@ type instanceTenure struct {
 	// lastPosition is the position of the event of the last act.
 	lastPosition int32
 	// assumes has the assumptions that the bounds rest on.
-	assumes Assumptions
+	assumes verdicts.Assumptions
 }
 
 // isOngoing reports whether nothing has ended the role. It is false if t is nil.
@@ -89,7 +89,7 @@ type instanceTenureFinder struct {
 	// isLedFromStart is set if some instance is elected as the history begins.
 	isLedFromStart bool
 	// assumes has the assumptions under which the instance had no other tenures.
-	assumes Assumptions
+	assumes verdicts.Assumptions
 
 	all []*instanceTenure
 	// current is the last tenure of the running process, or nil. endedProcesses counts the kills
@@ -119,7 +119,7 @@ func (f *instanceTenureFinder) findAll() []*instanceTenure {
 			if t := f.current; t.isOngoing() {
 				t.endedBy = event.at.Latest
 				t.hasExited = true
-				t.assumes |= downIsStopped
+				t.assumes |= verdicts.AssumeDownIsStopped
 			}
 		}
 		f.hasShownRole = f.hasShownRole || event.kind != workEvent
@@ -162,7 +162,7 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 			next = &announcement{event, nextToken}
 		case workEvent:
 			nextToken = cmp.Or(event.token, nextToken)
-			if next != nil && next.at.Earliest <= event.noticed+recorded.Reaction {
+			if next != nil && next.at.Earliest <= event.noticed+verdicts.Reaction {
 				all[i] = next
 			}
 		}
@@ -229,7 +229,7 @@ func (f *instanceTenureFinder) endWithoutResignation(at span) {
 	t.endedBy = at.to
 	if f.hasResignations && !t.isPolled {
 		t.heldUntil = max(t.heldUntil, at.from)
-		t.assumes |= timelyResignation
+		t.assumes |= verdicts.AssumeTimelyResignation
 	}
 }
 
@@ -253,7 +253,7 @@ func (f *instanceTenureFinder) handleRole(s instanceEvent) {
 	if !f.current.isOngoing() {
 		f.beginTenure(s)
 		if s.kind == claimEvent { // its election may have been long before
-			f.current.assumes |= allTakeovers
+			f.current.assumes |= verdicts.AssumeAllTakeovers
 		}
 	}
 	f.current.isPolled = f.current.isPolled || s.isDated || s.kind == claimEvent
@@ -283,7 +283,7 @@ func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announceme
 		// A recorder that dates its events keeps looking, and would have seen an election. Any other
 		// recorder may have missed one.
 		if isUndated := s.at.Earliest == s.noticed; isUndated {
-			t.assumes |= allTakeovers
+			t.assumes |= verdicts.AssumeAllTakeovers
 		}
 	}
 	t.addAct(s)
@@ -308,7 +308,7 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 		t.addAct(s)
 	}
 	if !s.isDated {
-		t.assumes |= timelyResignation
+		t.assumes |= verdicts.AssumeTimelyResignation
 	}
 	t.hasResigned = true
 	t.hasExited = s.isExit
@@ -345,14 +345,14 @@ func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 	if f.hasShownRole || f.endedProcesses > 0 {
 		// The first row: the instance has reported its role or been killed before, so this
 		// resignation cannot end a tenure from before the history.
-		if t != nil && t.assumes&downIsStopped == 0 {
-			t.assumes |= allTakeovers
+		if t != nil && t.assumes&verdicts.AssumeDownIsStopped == 0 {
+			t.assumes |= verdicts.AssumeAllTakeovers
 		}
 		return
 	}
 	if t == nil && f.isLedFromStart {
 		// The second row: the history begins with a leader, and this instance has not worked.
-		f.assumes |= allTakeovers
+		f.assumes |= verdicts.AssumeAllTakeovers
 		return
 	}
 	// The third row. If the instance has worked, that work has already begun an unelected tenure.

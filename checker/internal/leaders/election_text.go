@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file puts the overlaps of an application's election into words: the story that a report tells
@@ -29,7 +29,7 @@ func (pair *leaderPair) describeOverlap(o *Overlap) []words.Step {
 	end := words.Instant{Time: pair.endOfPair(o), Position: o.LastEvent}
 	wrongLeader := o.Old
 	behaviour := pair.oldLeaderClause(end.Time)
-	worker, work := o.describeWork()
+	worker, work := describeWork(&o.Takeover)
 	if pair.nextWasCutOff { // it took the lead although it could not reach its store, so it is to blame
 		wrongLeader = o.New
 		behaviour = "went on as leader" + pair.healClause(end.Time)
@@ -39,7 +39,7 @@ func (pair *leaderPair) describeOverlap(o *Overlap) []words.Step {
 		worker = o.New
 		work = workedClause(pair.reversed().countOldWorkBesideNext())
 	}
-	outcome := ": two leaders " + o.lengthText()
+	outcome := ": two leaders " + o.LengthText()
 	if o.Crowd != nil && !pair.nextWasCutOff {
 		outcome = fmt.Sprintf(", and two or more of %s acted as leader until %s", words.Nodes(o.Crowd.Nodes), timeText(o.To))
 	}
@@ -108,7 +108,7 @@ func (pair *leaderPair) endOfPair(o *Overlap) int64 {
 // healClause returns a clause that says when the fault was healed, if the heal may have ended an
 // overlap that lasted until end. Otherwise it returns "".
 func (pair *leaderPair) healClause(end int64) string {
-	if pair.truncation.by != CutByHeal || pair.truncation.at > end+recorded.Reaction {
+	if pair.truncation.by != verdicts.CutByHeal || pair.truncation.at > end+verdicts.Reaction {
 		return ""
 	}
 	return ", and stopped only after the fault had ended at " + timeText(min(pair.truncation.at, end))
@@ -149,7 +149,7 @@ func (pair *leaderPair) oldLeaderClause(end int64) string {
 		// Neither leader ever stopped. If the next leader only came back with an old token, the old
 		// leader had no reason to give up, so this wording is avoided.
 		return woke + "never gave up the lead"
-	case old.heldUntil > end+recorded.Reaction: // the old leader outlasted the overlap
+	case old.heldUntil > end+verdicts.Reaction: // the old leader outlasted the overlap
 		return woke + "went on as leader beside it"
 	}
 	return woke + "went on as leader" + pair.healClause(end)
@@ -160,85 +160,32 @@ func (pair *leaderPair) oldLeaderClause(end int64) string {
 // Work may carry a fencing token, a number that rises with each election. A resource can refuse
 // work whose token is lower than one it has seen, and the overlap is then Fenced. If the tokens do
 // not allow that, the overlap is Unfenced.
-func (t *Takeover) describeWork() (instance, clause string) {
+func describeWork(t *verdicts.Takeover) (instance, clause string) {
 	old, next := words.Node(t.Old), words.Node(t.New)
 	did := cmp.Or(workedClause(t.Work), "had last worked")
 	hasBoth := t.OldToken != nil && t.NewToken != nil
 	newTokenIsLower := hasBoth && *t.NewToken < *t.OldToken
 	switch {
-	case t.Fencing == Fenced && newTokenIsLower:
+	case t.Fencing == verdicts.Fenced && newTokenIsLower:
 		// The tokens show that the two leaders were elected in the opposite order to the recorded
 		// one.
 		return t.New, fmt.Sprintf("had token %d, and %s had %d, so %s was the old leader, and a resource could refuse it", *t.NewToken, old, *t.OldToken, next)
-	case t.Fencing == Unfenced && newTokenIsLower && t.Work == 0 && t.IsDoubleWork():
+	case t.Fencing == verdicts.Unfenced && newTokenIsLower && t.Work == 0 && t.IsDoubleWork():
 		// The old leader has no work in the overlap to describe, so describe the new leader's.
 		return t.New, fmt.Sprintf("had worked with token %d, although %s had shown %d", *t.NewToken, old, *t.OldToken)
-	case t.Fencing == Fenced && hasBoth:
+	case t.Fencing == verdicts.Fenced && hasBoth:
 		return t.Old, fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader", did, *t.OldToken, next, *t.NewToken)
-	case t.Fencing == Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
+	case t.Fencing == verdicts.Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
 		return t.Old, fmt.Sprintf("%s with token %d, and %s had %d, so no resource could refuse the old leader", did, *t.OldToken, next, *t.NewToken)
-	case t.Fencing == Unfenced && t.NewToken == nil && t.DoubleWork != nil:
+	case t.Fencing == verdicts.Unfenced && t.NewToken == nil && t.DoubleWork != nil:
 		// In this case and the next, the overlap is Unfenced because tokens are missing.
 		return t.New, "had worked without a token"
-	case t.Fencing == Unfenced:
+	case t.Fencing == verdicts.Unfenced:
 		return t.Old, "or " + next + " had worked without a token"
 	case t.IsKeptRole() && t.Work == 0:
 		return t.Old, "had done no work during the overlap"
 	}
 	return t.Old, workedClause(t.Work)
 }
-
-// Summary says in a clause what happened in an overlap. t.Crowd is set if more than two instances
-// took part.
-func (t *Takeover) Summary() string {
-	switch {
-	case t.Crowd != nil && t.Crowd.AtOnce > 2:
-		return fmt.Sprintf("two or more of %s acted as leader %s, up to %d of them at once%s", words.Nodes(t.Crowd.Nodes), t.lengthText(), t.Crowd.AtOnce, t.crowdWorkClause())
-	case t.Crowd != nil:
-		return fmt.Sprintf("two of %s acted as leader %s%s", words.Nodes(t.Crowd.Nodes), t.lengthText(), t.crowdWorkClause())
-	case t.NewWasCutOff:
-		return fmt.Sprintf("%s took the lead while it was cut off, and acted beside %s %s", words.Node(t.New), words.Node(t.Old), t.lengthText())
-	case t.IsKeptRole():
-		return fmt.Sprintf("%s kept the role beside %s %s, without doing any work", words.Node(t.Old), words.Node(t.New), t.lengthText())
-	case t.IsDoubleWork():
-		return fmt.Sprintf("%s both acted as leader %s, and both worked", t.bothNames(), t.lengthText())
-	case t.Work > 0:
-		return fmt.Sprintf("%s both acted as leader %s, and %s went on working", t.bothNames(), t.lengthText(), words.Node(t.Old))
-	}
-	return fmt.Sprintf("%s both acted as leader %s", t.bothNames(), t.lengthText())
-}
-
-func (t *Takeover) crowdWorkClause() string {
-	if t.IsDoubleWork() {
-		return ", and " + t.bothNames() + " both worked"
-	}
-	return ""
-}
-
-// possibleOverlapText describes in a clause an overlap that the history allows, but does not prove.
-func (t *Takeover) possibleOverlapText() string {
-	if t.isOpenEnded() {
-		return fmt.Sprintf("%s may both have acted as leader from %s on, and beyond the end of the history", t.bothNames(), timetext.Time(timetext.FromMS(t.AtMS)))
-	}
-	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %s", t.bothNames(), lengthText(t.MostOverlapMS), timetext.Time(timetext.FromMS(t.AtMS)))
-}
-
-func (t *Takeover) bothNames() string { return words.Node(t.Old) + " and " + words.Node(t.New) }
-
-// lengthText says how long the overlap lasted. It says "at least" if the overlap may have been
-// clearly longer.
-func (t *Takeover) lengthText() string {
-	const tolerance = 1.1 // an upper bound within 10 %, plus the nodes' reaction time, is close enough
-	mayBeClearlyLonger := t.MostOverlapMS > tolerance*t.OverlapMS+words.MS(recorded.Reaction)
-	switch {
-	case t.OverlapMS < 1:
-		return "for a moment"
-	case t.CutShort || mayBeClearlyLonger:
-		return "for at least " + lengthText(t.OverlapMS)
-	}
-	return "for " + lengthText(t.OverlapMS)
-}
-
-func lengthText(ms float64) string { return timetext.Length(timetext.FromMS(max(ms, 1))) }
 
 func timeText(at int64) string { return words.Moment(at, 0) }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A fencing token is a number that a leader gets with its election, and sends with its work. A resource
@@ -17,18 +18,6 @@ import (
 // application both took themselves for the leader. A tenure is a period in which one instance takes
 // itself for the leader. A tenurePair has two tenures that may overlap. Its field old is the tenure
 // that was seen to begin first, the tenure of n1 above, and its field next is the tenure of n2.
-
-// Fencing says whether a resource could have refused the old leader's work by its tokens.
-type Fencing string
-
-const (
-	// Fenced means that all the old leader's work had a lower token than the new leader's.
-	Fenced Fencing = "fenced"
-	// Unfenced means that some work had no token, or that the old leader's token was not lower.
-	Unfenced Fencing = "unfenced"
-	// MaybeFenced means that the history does not decide it.
-	MaybeFenced Fencing = "unknown"
-)
 
 // tenureTokens sums up the tokens of a tenure. Each pointer is nil if there is no such token.
 type tenureTokens struct {
@@ -94,7 +83,7 @@ func lacksToken(s instanceEvent) bool { return s.token == histories.Version{} }
 //     to be lower than NewToken.
 //   - sureOldToken includes only the work that surely came before the end. If even this token is not
 //     lower, the result is Unfenced.
-func (p tenurePair) compareTokens(t *Takeover) {
+func (p tenurePair) compareTokens(t *verdicts.Takeover) {
 	old, next := p.old, p.next
 	concurrentWork := p.oldWorkBesideNext() // the old leader's work that may lie within the next tenure
 	// Count the pieces of work from before the next tenure, and those that may lie within it.
@@ -110,21 +99,21 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	case slices.ContainsFunc(concurrentWork, isSurelyWithoutToken):
 		// The old leader worked without a token during the overlap, so the resource could not judge that
 		// work.
-		t.Fencing = Unfenced
+		t.Fencing = verdicts.Unfenced
 	case t.NewToken == nil && len(next.work) > 0:
 		// The new leader worked, but never with a token, so the resource had no reason to refuse the old
 		// one.
-		t.Fencing = Unfenced
+		t.Fencing = verdicts.Unfenced
 	case t.OldToken == nil || t.NewToken == nil:
 		// One of the two showed no token, so there is nothing to compare.
-		t.Fencing = MaybeFenced
+		t.Fencing = verdicts.MaybeFenced
 	case *sureOldToken >= *t.NewToken:
 		// The resource refuses only lower tokens, so it would have accepted the old leader.
-		t.Fencing = Unfenced
+		t.Fencing = verdicts.Unfenced
 	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(concurrentWork, lacksToken):
-		t.Fencing = MaybeFenced // some work was unfenced, but it may lie outside the overlap
+		t.Fencing = verdicts.MaybeFenced // some work was unfenced, but it may lie outside the overlap
 	default:
-		t.Fencing = Fenced
+		t.Fencing = verdicts.Fenced
 	}
 }
 
@@ -145,7 +134,7 @@ func (p tenurePair) hasLowerSuccessor() bool {
 //
 // So the result depends on which of the two gave up first. A leader that was killed did not give up, so
 // its end is no evidence. If neither explanation is certain, the result is MaybeFenced.
-func (p tenurePair) fencingOfLowerSuccessor() Fencing {
+func (p tenurePair) fencingOfLowerSuccessor() verdicts.Fencing {
 	old, next := p.old, p.next
 	// Test the first explanation. A tenure without a recorded election (isUnelected) may consist only of
 	// work, so it needs no resignation to end.
@@ -154,13 +143,13 @@ func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	nextStoppedFirst := next.idleFrom() < old.heldUntil
 	laterTokensStayLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
 	if nextStoppedByItself && nextStoppedFirst && !laterTokensStayLow {
-		return Fenced
+		return verdicts.Fenced
 	}
 	// Test the second explanation. n1 had surely lost the role by the time endedBy.
 	nextSurelyBeganLater := next.began.Earliest >= old.began.Latest
 	nextOutlastedOld := next.isOngoing() || old.endedBy <= next.lastedUntil()
 	if nextSurelyBeganLater && nextOutlastedOld && !old.wasKilled {
-		return Unfenced
+		return verdicts.Unfenced
 	}
-	return MaybeFenced
+	return verdicts.MaybeFenced
 }

@@ -1,8 +1,8 @@
 package leaders
 
 import (
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // In an application's election, an overlap of two leaders may end only because of the test:
@@ -35,11 +35,11 @@ func (pair *leaderPair) findTruncation(faults electionFaults, recordEnd int64) t
 	isOpenEnded := hasEndlessPeriod && (pair.sure != nil || seenToStop > recordEnd)
 	if pair.sure == nil {
 		if isOpenEnded {
-			return truncation{by: CutByEnd, at: recordEnd}
+			return truncation{by: verdicts.CutByEnd, at: recordEnd}
 		}
 		// Even a clean handover has a brief possible overlap, because its events are noticed late.
 		// A heal at that moment has cut nothing short.
-		if lengthUntil(pair.possible, recordEnd) <= maxUnseenOverlapMS {
+		if lengthUntil(pair.possible, recordEnd) <= verdicts.MaxUnseenOverlapMS {
 			return truncation{}
 		}
 	}
@@ -52,7 +52,7 @@ func (pair *leaderPair) findTruncation(faults electionFaults, recordEnd int64) t
 		// stopped just before the recorded heal may have stopped because of it. Add that margin to
 		// the last time at which both surely led.
 		lastedUntil := max(overlap.from, min(pair.old.lastedUntil(), pair.next.lastedUntil()))
-		end.stoppedBy = min(recordEnd, max(seenToStop, lastedUntil+recorded.Reaction))
+		end.stoppedBy = min(recordEnd, max(seenToStop, lastedUntil+verdicts.Reaction))
 		// A kill or a pause ended the overlap if it came after the sure part, and before a leader was
 		// seen to stop.
 		unseen := span{overlap.to, seenToStop}

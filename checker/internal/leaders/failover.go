@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file builds the table of failovers, which says for how long each old leader went on after it
@@ -38,32 +38,12 @@ import (
 // overlap.go goes through each node's operations, and adds them to a failoverTally. failoverRows then
 // turns the tally into rows.
 
-// Failover is one row, about the change of leader from Old to New. It converts to the public type
-// checker.Failover, so the two must have the same fields.
-type Failover struct {
-	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
-	Old, New, Key, Path, FirstWriteUnder string
-	// OverlapMS is the time from the first write to the last answer. It is negative for a margin.
-	FirstWriteMS, LastAnswerMS, OverlapMS *float64
-	// UntilHealed is set if Old still answered when its fault was healed. OfWrites marks the row of writes.
-	UntilHealed, OfWrites bool
-	// Reads counts the reads that tested Old after the first write, and Answered the successful ones.
-	// StaleReads and Writes count what Old served as deposed leader.
-	Reads, Answered, StaleReads, Writes int
-	// Open is set if the overlap may have been longer than OverlapMS.
-	Open *OpenRead
-	// CutBy says what the test did that ended the overlap before Old was seen to stop. FaultAgeMS is
-	// then for how long the fault had lasted at the first write.
-	CutBy      Cut
-	FaultAgeMS *float64
-}
-
 const (
 	// marginWindow is how long before the fault or the takeover the reads at a leader begin to count
 	// for a margin. Clients that left the leader earlier say nothing about when it stopped.
 	marginWindow = int64(2 * time.Second)
 	// busyRequestInterval is how soon a busy client sends another request.
-	busyRequestInterval = 2 * recorded.Reaction
+	busyRequestInterval = 2 * verdicts.Reaction
 )
 
 // failoverTally collects the answers that the node of one term gave after it may have been replaced.
@@ -216,17 +196,17 @@ func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *
 	case isBeforeWrite || followsLastAnswer:
 		// Clients were still sending reads. The node had stopped if it failed this one, made it wait,
 		// or answered only after it had resigned.
-		hadToWait := read.Return-read.Call > recorded.Reaction
+		hadToWait := read.Return-read.Call > verdicts.Reaction
 		row.stopped = row.stopped || !isAnswered || hadToWait || t.resigned.before(m.returned(read))
 	}
 }
 
 // failoverRows returns the rows of one failover. If there is nothing to measure, it returns a single
 // row that only names the leaders.
-func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
+func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []verdicts.Failover) {
 	t := tally.term
 	first := firstOf(tally.provenWrites)
-	common := Failover{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName()}
+	common := verdicts.Failover{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName()}
 	if first != nil {
 		common.FirstWriteMS = words.KnownMS(first.Return)
 		// The successor may have been replaced in turn before any write succeeded.
@@ -252,7 +232,7 @@ func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
 		rows = append(rows, row)
 	}
 	if len(rows) == 0 {
-		return []Failover{common}
+		return []verdicts.Failover{common}
 	}
 	return rows
 }
@@ -262,7 +242,7 @@ func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
 //
 // It also says whether the test cut the overlap short, by a heal, a kill, a pause or the end of the
 // history. The old leader might otherwise have gone on for longer.
-func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers *rowTally) Failover {
+func (m *FailoverMeter) completeRow(row verdicts.Failover, tally *failoverTally, answers *rowTally) verdicts.Failover {
 	row.StaleReads = answers.staleReads
 	row.Open = m.describeOpenOverlap(tally, answers)
 	if answers.last != nil {
@@ -286,7 +266,7 @@ func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers 
 	// UntilHealed says that the old leader was still answering when its fault was healed.
 	answeredUntilCut := answers.lastAt >= cut.at-busyRequestInterval
 	isCutAfterTakeover := cut.at > tally.term.ReplacedBy.Began.Earliest
-	row.UntilHealed = overlapped && cut.by == CutByHeal && answeredUntilCut && isCutAfterTakeover
+	row.UntilHealed = overlapped && cut.by == verdicts.CutByHeal && answeredUntilCut && isCutAfterTakeover
 	return row
 }
 
@@ -294,11 +274,11 @@ func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers 
 // been longer than is proven. The result names the node's last answer, and says how long the overlap
 // may have been. Its Doubt says what the history lacks to decide that: a write under the later leader
 // (MissingWrite), or the time of the takeover (MissingTakeover).
-func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTally) *OpenRead {
+func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTally) *verdicts.OpenRead {
 	op := lastToReturn(answers.last, answers.open)
 	likely := tally.likelyWrite.Operation
 	proven := firstOf(tally.provenWrites)
-	describe := func(op *histories.Operation, d Doubt, overlap int64) *OpenRead {
+	describe := func(op *histories.Operation, d Doubt, overlap int64) *verdicts.OpenRead {
 		return m.openReads.describeWithOverlap(op, d, new(words.MS(overlap)))
 	}
 	switch {
@@ -308,11 +288,11 @@ func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTa
 		// The node served stale reads as deposed leader, but no write is proven to be under a later
 		// leader. The overlap may then have begun as early as the takeover.
 		takeover := min(tally.term.ReplacedBy.Began.Earliest, tally.noOverlapBefore)
-		return describe(op, Doubt{MissingWrite, tally.term}, op.Return-takeover)
+		return describe(op, Doubt{verdicts.MissingWrite, tally.term}, op.Return-takeover)
 	case answers.staleFor > 0 && answers.staleFor > op.Return-likely.Return:
 		// The node's reads were outdated for longer than the time since the likely write. So they missed
 		// an earlier write, such as one of the node's own. Report the staleness as the possible overlap.
-		return describe(answers.last, Doubt{MissingWrite, tally.term}, answers.staleFor)
+		return describe(answers.last, Doubt{verdicts.MissingWrite, tally.term}, answers.staleFor)
 	case likely == nil || op.Completed < likely.Completed:
 		// The node's last answer came before any write that could begin an overlap.
 		return nil
@@ -323,13 +303,13 @@ func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTa
 		// The overlap may begin earlier than is proven. The likely write was not acknowledged, and only a
 		// read suggests that it took effect. That read may have returned an older write of the same
 		// value.
-		open := describe(op, Doubt{MissingWrite, tally.term}, answers.lastAt-likely.Return)
+		open := describe(op, Doubt{verdicts.MissingWrite, tally.term}, answers.lastAt-likely.Return)
 		open.Why = "the first write under a later leader was not acknowledged, and the read that may show it could also have returned an older write of the same value"
 		open.Remedy = "after each takeover, write a new value, or repeat a write until it is acknowledged"
 		return open
 	case likely != proven:
 		// The overlap may begin earlier than is proven, because the time of the takeover is uncertain.
-		return describe(op, Doubt{MissingTakeover, tally.term}, answers.lastAt-likely.Return)
+		return describe(op, Doubt{verdicts.MissingTakeover, tally.term}, answers.lastAt-likely.Return)
 	}
 	return nil
 }

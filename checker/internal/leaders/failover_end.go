@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An overlap is the time in which a replaced leader goes on answering as leader. It begins with the first
@@ -71,7 +72,7 @@ func (m *FailoverMeter) seenToStopAt(n *node, firstWrite, lastAnswer *histories.
 	// assumptions that this rests on. Use an entry only if the history does not contradict them. Unless
 	// the entry is a fact, also ignore it if the node still answered as leader at or after that instant.
 	for _, gaveUp := range m.blamer.ends.of(t).gaveUp.done {
-		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == noAssumptions || m.returned(lastAnswer).before(gaveUp.at)) {
+		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == verdicts.NoAssumptions || m.returned(lastAnswer).before(gaveUp.at)) {
 			stopped = min(stopped, gaveUp.at.time)
 		}
 	}

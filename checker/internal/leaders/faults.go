@@ -2,10 +2,10 @@ package leaders
 
 import (
 	"sort"
-	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file answers questions about the faults of a history: which fault cost a leader the lead, and
@@ -18,10 +18,6 @@ import (
 //	               positions              times
 //	a fault        Start to Stop          From to To
 //	an operation   Invoked to Completed   Call to Return
-
-// LongestElection is how long an election may take. A fault that was healed this long before a takeover
-// may still have caused it.
-const LongestElection = int64(time.Second)
 
 // faultList has the faults of a history, in the order in which they began.
 type faultList []recorded.Fault
@@ -52,7 +48,7 @@ func (all faultList) findCauseOfTakeover(t *Term) *recorded.Fault {
 	takeover := t.ReplacedBy.Began
 	// The fault must have been in force between the start of the term and the takeover. It must also
 	// have lasted until election.since, the earliest time at which the election may have begun.
-	election := window{from: t.Began.Position, to: takeover.Position, since: takeover.Earliest - LongestElection, until: takeover.Latest}
+	election := window{from: t.Began.Position, to: takeover.Position, since: takeover.Earliest - verdicts.LongestElection, until: takeover.Latest}
 	return mostDisruptiveFault(all.around(election.from, election.to), t.Node, election, func(f *recorded.Fault) bool {
 		return f.MayHit(t.Node) && f.Overlaps(election.from, election.to) && f.To >= election.since
 	})
@@ -112,7 +108,7 @@ func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 	// recorded up to recorded.Reaction too late. So a response just before the recorded end counts
 	// too, if it was slow. A quick response did not wait for the node, and so came from the client's
 	// cache.
-	isSlowAndNearEnd := op.Return > woke-recorded.Reaction && op.Return > op.Call+recorded.Reaction
+	isSlowAndNearEnd := op.Return > woke-verdicts.Reaction && op.Return > op.Call+verdicts.Reaction
 	cameAtEnd := op.Completed > f.Stop || op.Return > woke || isSlowAndNearEnd
 	hitsNode := func(other *recorded.Fault) bool { return other.Hits(t.Node) }
 	wasSentBeforeWaking := op.Call <= woke
@@ -138,7 +134,7 @@ func stopsProcess(f *recorded.Fault) bool { return f.Kills() || f.Traits.Any(his
 
 // feltAt returns the time from which a fault surely affected its targets. It allows for the duration
 // of the injection (Beginning), and for a short delay after that.
-func feltAt(f *recorded.Fault) int64 { return f.From + f.Beginning + recorded.Reaction }
+func feltAt(f *recorded.Fault) int64 { return f.From + f.Beginning + verdicts.Reaction }
 
 // healingFrom returns when the healing of a fault began. Up to then, the fault was surely in force.
 func healingFrom(f *recorded.Fault) int64 { return f.To - f.Healing }

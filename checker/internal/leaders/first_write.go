@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds when the overlap of a replaced leader begins. The overlap is the time for which that
@@ -55,7 +56,7 @@ type firstWriteFinder struct {
 // constant noAssumptions if there are none.
 type provenWrite struct {
 	*histories.Operation
-	proof Assumptions
+	proof verdicts.Assumptions
 }
 
 // possibleWrite returns the first write that the facts allow to be under a later leader than t, or nil.
@@ -76,8 +77,8 @@ func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	// missing after t, and the event that records the successor also gives the earliest time of the
 	// takeover (isDated). And the assumption must not be used if the history contradicts it.
 	isBoundedByFacts := f.blamer.gaps.coverageOf(t).isComplete && t.ReplacedBy != nil && t.ReplacedBy.isDated
-	if isBoundedByFacts || !f.prover.accepts(allTakeovers) {
-		return provenWrite{possible, noAssumptions}
+	if isBoundedByFacts || !f.prover.accepts(verdicts.AssumeAllTakeovers) {
+		return provenWrite{possible, verdicts.NoAssumptions}
 	}
 	bounds := f.takeovers.boundsOf(t)
 	from := bounds.replaced.lastNotYet() // up to here, the assumption shows that t was not replaced
@@ -86,9 +87,9 @@ func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	likely := cmp.Or(bounds.likelyFirstWrite, f.firstWriteElsewhere(t.node, t, from))
 	likely = cmp.Or(f.firstReadElsewhere(t.node, t, from, likely), likely)
 	if likely != possible {
-		return provenWrite{likely, allTakeovers}
+		return provenWrite{likely, verdicts.AssumeAllTakeovers}
 	}
-	return provenWrite{possible, noAssumptions}
+	return provenWrite{possible, verdicts.NoAssumptions}
 }
 
 // firstWriteElsewhere returns the first acknowledgement or first read after an instant that may show a
@@ -134,5 +135,5 @@ func (f *firstWriteFinder) mayBeUnderLaterLeader(n *node, t *Term, write *histor
 		return false
 	}
 	blame := f.blamer.blameOperation(f.nodeIn(n.leadership, write), write)
-	return blame.Deposed == nil || blame.Deposed.isAfter(t) || blame.Assumes != noAssumptions
+	return blame.Deposed == nil || blame.Deposed.isAfter(t) || blame.Assumes != verdicts.NoAssumptions
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An overlap of two leaders is measured from the first write under the new leader (see
@@ -56,7 +57,7 @@ func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 		// Stop at a proof that has no assumption to name, since it cannot be improved. With a weaker
 		// proof in hand, look for a better one only until the successor's term ends.
 		isAfterSuccessorsTerm := write.Completed > t.ReplacedBy.next.recordedAt()
-		if f.prover.withoutGuaranteed(best) == noAssumptions || (f.prover.accepts(best) && isAfterSuccessorsTerm) {
+		if f.prover.withoutGuaranteed(best) == verdicts.NoAssumptions || (f.prover.accepts(best) && isAfterSuccessorsTerm) {
 			break
 		}
 	}
@@ -82,7 +83,7 @@ func firstOf(writes []provenWrite) *histories.Operation {
 // caller supplies one half, replaced: the proof that t was over by then. This function adds the
 // other half, that no old leader accepted the write. That depends on the node n to which the write
 // was sent.
-func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Operation, replaced Assumptions) Assumptions {
+func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Operation, replaced verdicts.Assumptions) verdicts.Assumptions {
 	n := f.nodeIn(t.node.leadership, write)
 	switch {
 	case n == t.node || !f.prover.accepts(replaced):
@@ -98,7 +99,7 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 		//	read 2 at n1; read 2 at n2    assumed: n2 has the write too
 		//	read 1 at n1                  assumed: n1 lacks the write
 		seemsAtOldLeader := f.returnsAtNextRead(t, write) && !f.returnsAtNextRead(t.ReplacedBy, write)
-		return provenIf(!seemsAtOldLeader, replaced|rightfulWrites)
+		return provenIf(!seemsAtOldLeader, replaced|verdicts.AssumeRightfulWrites)
 	case lastOf(recordedBy(n.terms, write.Invoked)).isAfter(t):
 		return replaced // the node is a later leader, even if it has been deposed in turn
 	}
@@ -114,7 +115,7 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 	// sign that the node acted as a deposed leader.
 	own := f.blamer.tenures.at(n, write.Invoked)
 	seemsDeposed := blame.Deposed != nil || (own.isReplaced() && f.blamer.seemsToLead(own, write))
-	return provenIf(!seemsDeposed, replaced|rightfulWrites)
+	return provenIf(!seemsDeposed, replaced|verdicts.AssumeRightfulWrites)
 }
 
 // returnsAtNextRead reports whether the node of a term returned a write at its next read of the write's
@@ -154,7 +155,7 @@ func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 		// The client may have sent the write several times, and any attempt may be the one that was
 		// read. So the proof must cover every attempt. Each is treated as if the read were its
 		// acknowledgement.
-		proof := noAssumptions
+		proof := verdicts.NoAssumptions
 		for _, attempt := range first.Writes {
 			write := asAcknowledgedAt(first.Read, attempt.Operation)
 			proof |= f.proveUnderLaterLeader(t, write, f.proveTookEffectAfter(t, write))
@@ -169,7 +170,7 @@ func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 // proveTookEffectAfter proves that the term t was over when a write at another node took effect.
 // That may have been at any time after the write was sent. There are three ways to prove it, and
 // prover.choose keeps the best.
-func (f *firstWriteFinder) proveTookEffectAfter(t *Term, write *histories.Operation) Assumptions {
+func (f *firstWriteFinder) proveTookEffectAfter(t *Term, write *histories.Operation) verdicts.Assumptions {
 	if f.isSystemWrite(write) && f.h.HasRoleAnswers() { // in polls of leaders, the write is the takeover itself
 		return f.takeovers.proveReplaced(t, f.returned(write))
 	}
@@ -179,13 +180,13 @@ func (f *firstWriteFinder) proveTookEffectAfter(t *Term, write *histories.Operat
 		// Second: the old leader was dead, paused or cut off during the whole write, so the write
 		// must have waited for the election. This assumes that such a node commits nothing for
 		// others (isolation).
-		proof = f.prover.choose(proof, isolation)
+		proof = f.prover.choose(proof, verdicts.AssumeIsolation)
 	}
 	electionBegan := f.takeovers.boundsOf(t.ReplacedBy).likelyStart
 	if f.nodeName(write) == t.ReplacedBy.Node && !f.sent(write).before(electionBegan) {
 		// Third: the successor got the write after its election had begun, and the term was over
 		// when the write returned. Assume that the successor committed the write as leader.
-		proof = f.prover.choose(proof, f.takeovers.proveReplaced(t, f.returned(write))|rightfulWrites)
+		proof = f.prover.choose(proof, f.takeovers.proveReplaced(t, f.returned(write))|verdicts.AssumeRightfulWrites)
 	}
 	return proof
 }

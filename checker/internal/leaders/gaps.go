@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A recorder can miss a takeover, and the history then lacks that leader's term. Missing terms
@@ -60,7 +61,7 @@ type gapTable struct {
 	// missingLeader becomes Timeline.MissingLeader.
 	missingLeader string
 	// contradicted has the assumptions that the gaps disprove.
-	contradicted Assumptions
+	contradicted verdicts.Assumptions
 }
 
 // termCoverage says how well the recorder covered the time between a term and the next recorded term.
@@ -93,7 +94,7 @@ func (table *gapTable) hasAnyGap(n *node) bool {
 
 // proveNoMissingTerm returns the assumptions under which a node had no unrecorded takeover between a
 // position and an instant. The result is one of the three at the top of this file.
-func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) Assumptions {
+func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) verdicts.Assumptions {
 	if table.hasGap(n, since, until.position) {
 		return unproven
 	}
@@ -110,9 +111,9 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 		incomplete -= table.coverageOf(first).incompleteBefore
 	}
 	if incomplete > 0 || !last.isComplete {
-		return allTakeovers
+		return verdicts.AssumeAllTakeovers
 	}
-	return noAssumptions
+	return verdicts.NoAssumptions
 }
 
 // followerPositions has the positions at which a node was known to be a follower. A missing term
@@ -128,11 +129,11 @@ type followerPositions struct {
 
 // under returns the positions at which the node was a follower according to one kind of evidence. The
 // kind is named by the assumption that it needs.
-func (f *followerPositions) under(proof Assumptions) []int32 {
+func (f *followerPositions) under(proof verdicts.Assumptions) []int32 {
 	switch proof {
-	case returnsFollowing:
+	case verdicts.AssumeReturnsFollowing:
 		return f.kills
-	case upToDateFollows:
+	case verdicts.AssumeUpToDateFollows:
 		return f.upToDateAnswers
 	}
 	return f.resignations
@@ -153,7 +154,7 @@ func (f *followerPositions) under(proof Assumptions) []int32 {
 // So there is a further attempt for each of the three kinds of evidence in followerPositions. Each
 // attempt starts from the last position at which that evidence shows the node to be a follower. The
 // best proof wins.
-func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, followed *followerPositions, op *histories.Operation) Assumptions {
+func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, followed *followerPositions, op *histories.Operation) verdicts.Assumptions {
 	since := int32(-1)
 	if t != nil {
 		since = t.begun
@@ -163,7 +164,7 @@ func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, 
 	// An attempt needs the assumption of its kind of evidence, wasFollower, in addition to whatever
 	// proveNoMissingTerm needs. So the attempt is pointless if wasFollower alone is no better than
 	// the best proof so far.
-	for _, wasFollower := range [...]Assumptions{noAssumptions, returnsFollowing, upToDateFollows} {
+	for _, wasFollower := range [...]verdicts.Assumptions{verdicts.NoAssumptions, verdicts.AssumeReturnsFollowing, verdicts.AssumeUpToDateFollows} {
 		if !p.isBetter(wasFollower, proof) {
 			continue
 		}

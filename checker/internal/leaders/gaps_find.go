@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // The program that records a history may miss a takeover. For example:
@@ -205,7 +206,7 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 		if isElsewhere && f.needsUnrecordedLeader(t, write) {
 			f.addTrace(t, gaps, write)
 			gaps.add(gap{lastExplained, t.next.recordedAt()}) // the missing leader may have served reads first
-			f.table.contradicted |= allTakeovers
+			f.table.contradicted |= verdicts.AssumeAllTakeovers
 			f.missingLeaders[l.index] = cmp.Or(f.missingLeaders[l.index], fmt.Sprintf("%s at %s, when %s acknowledged a write",
 				unknownLeaderText(t), words.Moment(write.Return, write.Completed), words.Node(f.nodeName(write))))
 			return
@@ -320,7 +321,7 @@ func (f *gapFinder) isExplainedByOldTerm(old *Term, write *histories.Operation, 
 		return false
 	}
 	hasEndedFault := old.LostToFault() && old.Fault.Stop != histories.Open
-	leftNoTimeForElection := hasEndedFault && write.Call-LongestElection < old.Fault.To
+	leftNoTimeForElection := hasEndedFault && write.Call-verdicts.LongestElection < old.Fault.To
 	return successorWritesLater || leftNoTimeForElection
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A leader that has been replaced may go on taking itself for the leader. We say that it still has "the
@@ -93,7 +94,7 @@ func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 	// Treat a shutdown like a kill, and assume that the node comes back as a follower
 	// (returnsFollowing). The node had then given up the role by the time of that refusal.
 	if w.shutdown != nil {
-		w.ends.of(t).gaveUp.addDone(w.returned(w.shutdown), returnsFollowing)
+		w.ends.of(t).gaveUp.addDone(w.returned(w.shutdown), verdicts.AssumeReturnsFollowing)
 	}
 }
 
@@ -161,7 +162,7 @@ func (w *tenureWatcher) addGapIfElectedAgain(op *histories.Operation) {
 	mayMissTerm := !coverage.seemsComplete || (w.isPolled && !coverage.isComplete)
 	// Even if no term is missing, the node's next recorded term may have begun earlier than we assume.
 	// So add the gap also unless it is a fact that this term had not begun.
-	if mayMissTerm || nextNotBegun != noAssumptions {
+	if mayMissTerm || nextNotBegun != verdicts.NoAssumptions {
 		w.ends.gaps.byNode[n.index].add(gap{op.Invoked, current.next.recordedAt()})
 	}
 }

@@ -1,6 +1,9 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/internal/histories"
+import (
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // Suppose that n2 has taken over from n1, and n1 then serves an operation. Does n1 still take
 // itself for the leader, or in short, does it still have the role? It does if only leaders serve
@@ -49,7 +52,7 @@ func (table *leaderOnlyTable) forwardsWrites() bool {
 //     with the evidence CutOff.
 //
 // Otherwise the result is unproven.
-func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
+func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation) (verdicts.Assumptions, verdicts.Evidence) {
 	s := table.history.serviceOf(op)
 	if s == noService || op.Declined { // a follower that takes no writes may still compare values
 		return unproven, ""
@@ -58,7 +61,7 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 	profile := &table.profiles[s]
 	switch {
 	case profile.isDeclared:
-		return noAssumptions, LeaderOnly // the first way
+		return verdicts.NoAssumptions, verdicts.EvidenceLeaderOnly // the first way
 	case profile.followers.served:
 		return unproven, "" // a follower served it, so it needs no role
 	}
@@ -75,7 +78,7 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 		// The second way. servedWhenUpToDate means that some old leader served the service after it had
 		// received a later leader's writes. That node was probably a follower by then, so its response
 		// would be a counterexample.
-		return leaderOnly, LeaderOnly
+		return verdicts.AssumeLeaderOnly, verdicts.EvidenceLeaderOnly
 	}
 	// Only the third way remains. It is wrong for a service that any node serves in any role, such as
 	// etcd's local reads: a node that is cut off goes on serving them after it has stepped down. We
@@ -94,5 +97,5 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 	// servedWhenUpToDate does not count against a node that stopped serving while it was cut off.
 	stoppedWhileCutOff := isCutOff && hasFailed && failedAt < t.term.Fault.Stop
 	mayNeedNoRole := profile.servedAfterRestart || (profile.servedWhenUpToDate && !stoppedWhileCutOff)
-	return provenIf(isCutOff && !mayNeedNoRole, leaderOnly), CutOff
+	return provenIf(isCutOff && !mayNeedNoRole, verdicts.AssumeLeaderOnly), verdicts.EvidenceCutOff
 }

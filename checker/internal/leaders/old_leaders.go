@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file looks at what an old leader answered after it was replaced, while no event says whether
@@ -77,7 +78,7 @@ func (s *oldLeaderSurvey) surveyNode(n *node) {
 	// A gap is a part of the history in which the recorder may have missed a term of the node. A
 	// term may also be missing if the history contradicts allTakeovers, the assumption that every
 	// takeover is recorded.
-	mayMissTerms := s.ends.gaps.hasAnyGap(n) || !takeovers.prover.accepts(allTakeovers)
+	mayMissTerms := s.ends.gaps.hasAnyGap(n) || !takeovers.prover.accepts(verdicts.AssumeAllTakeovers)
 	var newest *Term // the newest term that the node has heard of
 	// t is the node's latest tenure at the time of op, or nil. A tenure is a period in which the node
 	// takes itself for the leader.
@@ -127,7 +128,7 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 		followed.upToDateAnswers = append(followed.upToDateAnswers, at.position)
 	}
 	if t != nil && (shown == current || t.isReplaced()) {
-		s.ends.of(t).gaveUp.addDone(at, upToDateFollows)
+		s.ends.of(t).gaveUp.addDone(at, verdicts.AssumeUpToDateFollows)
 	}
 	return shown
 }
@@ -145,8 +146,8 @@ func (s *oldLeaderSurvey) addToProfile(t *tenure, op *histories.Operation) {
 	// gaveUp.doneUnder returns the instant by which the node had given up the role under one
 	// assumption. That is the end of time if the assumption does not apply to the node.
 	gaveUp := &s.ends.of(t).gaveUp
-	hadRestarted := gaveUp.doneUnder(returnsFollowing).before(s.sent(op))
-	wasUpToDate := !s.returned(op).before(gaveUp.doneUnder(upToDateFollows))
+	hadRestarted := gaveUp.doneUnder(verdicts.AssumeReturnsFollowing).before(s.sent(op))
+	wasUpToDate := !s.returned(op).before(gaveUp.doneUnder(verdicts.AssumeUpToDateFollows))
 	switch {
 	case op.Outcome != histories.Happened:
 		profile.refusedAfterRestart = profile.refusedAfterRestart || (hadRestarted && s.isRefusal(t.node, op))

@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Often a history does not decide whether a deposed leader served an operation:
@@ -18,23 +19,6 @@ import (
 // Such an operation is called open. Blamer gives it a Doubt, which says what the history lacks:
 // here, the role of n1. This file turns the Doubt into an explanation for the user, such as "n2 had
 // taken over, and nothing shows when n1 gave up the lead", and adds what to record next time.
-
-// OpenRead describes an operation that is open: a deposed leader may have served it, but the history
-// does not decide that. In Go, it converts to the public type checker.OpenRead.
-type OpenRead struct {
-	Node string `json:"node,omitempty"` // The node that served the operation.
-	Path string `json:"path,omitempty"` // The read path over which it was served.
-	// Event is the index of the event at which the operation returned, and AtMS is its time.
-	Event int      `json:"event"`
-	AtMS  *float64 `json:"at_ms,omitempty"`
-	// OverlapMS is the longest overlap that the operation would imply.
-	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	// Missing names what the history lacks, Why says that in a clause, and Remedy says what to do.
-	Missing string `json:"missing"`
-	Why     string `json:"why"`
-	Remedy  string `json:"remedy"`
-	IsWrite bool   `json:"is_write,omitempty"` // It is set if the operation is a write.
-}
 
 // OpenReads explains to the user why an operation is open, and what to record in order to decide it.
 type OpenReads struct {
@@ -51,7 +35,7 @@ type OpenReads struct {
 // d.term is the term whose leader the node may still have believed itself to be: the term of n1 in
 // the example above. If no such term is recorded, d.term is nil, and the overlap is measured from
 // the first operation of the history.
-func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *OpenRead {
+func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *verdicts.OpenRead {
 	overlapFrom := o.h.Operations[0].Call
 	if d.term != nil {
 		// t is the node's tenure when the read was sent: the period in which it took itself for the
@@ -77,8 +61,8 @@ func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *OpenRead {
 
 // describeWithOverlap explains any open operation. overlapMS is the overlap that the operation would
 // prove if a deposed leader had served it, or nil.
-func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overlapMS *float64) *OpenRead {
-	open := &OpenRead{
+func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overlapMS *float64) *verdicts.OpenRead {
+	open := &verdicts.OpenRead{
 		Node:      o.nodeName(op),
 		Path:      o.h.Paths[op.Path],
 		Event:     int(op.Completed),
@@ -86,7 +70,7 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 		OverlapMS: overlapMS,
 		Missing:   d.Missing,
 		Why:       whyOpen[d.Missing],
-		Remedy:    Remedy(d.Missing, UsersRecorder),
+		Remedy:    verdicts.Remedy(d.Missing, verdicts.RecorderOfUser),
 		IsWrite:   o.roles.Writes(op),
 	}
 	// Now refine the default texts. The successor's takeover is "dated" if the history gives a lower
@@ -94,45 +78,45 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 	// event "leads" in the history file.
 	hasDatedSuccessor := d.term != nil && d.term.ReplacedBy != nil && d.term.ReplacedBy.isDated
 	switch {
-	case d.Missing == MissingRole:
+	case d.Missing == verdicts.MissingRole:
 		o.explainMissingRole(open, d.term, op)
-	case d.Missing == MissingTakeover && hasDatedSuccessor && o.blamer.gaps.coverageOf(d.term).firstTrace == nil:
+	case d.Missing == verdicts.MissingTakeover && hasDatedSuccessor && o.blamer.gaps.coverageOf(d.term).firstTrace == nil:
 		// No write hints at an unrecorded leader. So the doubt is only about when, between two polls,
 		// the recorded successor took over.
 		open.Why = "its successor was noticed too late to tell"
 		open.Remedy = "ask each node for its own role, and more often, so that the field earliest of the event leads is closer to its time"
 	}
 	// Also name what would be missing next, so that the user need not record again and again.
-	if !o.hasResignations && (d.Missing == MissingNode || d.Missing == MissingLeader) {
-		open.Remedy += "; also " + recordResignations
-	} else if !o.knowsMembers && d.Missing == MissingNode {
-		open.Remedy += "; also " + recordLeaders
+	if !o.hasResignations && (d.Missing == verdicts.MissingNode || d.Missing == verdicts.MissingLeader) {
+		open.Remedy += "; also " + verdicts.RemedyRecordResignations
+	} else if !o.knowsMembers && d.Missing == verdicts.MissingNode {
+		open.Remedy += "; also " + verdicts.RemedyRecordLeaders
 	}
-	if !o.hasTimes && (d.Missing == MissingRole || hasDatedSuccessor) {
-		open.Remedy = Remedy(missingTimes, UsersRecorder) + ", and " + open.Remedy
+	if !o.hasTimes && (d.Missing == verdicts.MissingRole || hasDatedSuccessor) {
+		open.Remedy = verdicts.Remedy(verdicts.MissingTimes, verdicts.RecorderOfUser) + ", and " + open.Remedy
 	}
 	return open
 }
 
 // whyOpen has the default text of OpenRead.Why. explainMissingRole writes the text for MissingRole.
-var whyOpen = map[Missing]string{
-	MissingTakeover:  "another node may have taken over before that was recorded",
-	MissingEpoch:     "two nodes said that they led, and nothing shows which was elected last",
-	MissingLeader:    "not every leader is recorded",
-	MissingShard:     "nothing shows which leader's data was stale",
-	MissingNode:      "it names no node",
-	MissingWrite:     "no write is known to have succeeded under a later leader when its answers became stale",
-	missingCompared:  "it declined a compare-and-set that expected the newest value",
-	MissingStaleness: "its value does not show whether it was stale",
+var whyOpen = map[verdicts.Missing]string{
+	verdicts.MissingTakeover:  "another node may have taken over before that was recorded",
+	verdicts.MissingEpoch:     "two nodes said that they led, and nothing shows which was elected last",
+	verdicts.MissingLeader:    "not every leader is recorded",
+	verdicts.MissingShard:     "nothing shows which leader's data was stale",
+	verdicts.MissingNode:      "it names no node",
+	verdicts.MissingWrite:     "no write is known to have succeeded under a later leader when its answers became stale",
+	verdicts.MissingCompared:  "it declined a compare-and-set that expected the newest value",
+	verdicts.MissingStaleness: "its value does not show whether it was stale",
 }
 
 // explainMissingRole sets Why and Remedy for an operation whose node had been replaced, but may or
 // may not have given up the role. The best remedy depends on how the node's resignation was
 // recorded.
 //
-// Several remedies suggest declaring that only leaders serve the operation (declareLeaderOnly). The
+// Several remedies suggest declaring that only leaders serve the operation (verdicts.RemedyDeclareLeaderOnly). The
 // response itself would then show that the node had the role.
-func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories.Operation) {
+func (o *OpenReads) explainMissingRole(open *verdicts.OpenRead, term *Term, op *histories.Operation) {
 	name := words.Node(open.Node)
 	open.Why = words.Node(term.ReplacedBy.Node) + " had taken over" + words.Prefixed(" ", term.KeyName())
 	t := o.blamer.tenures.at(term.node, op.Invoked)
@@ -143,7 +127,7 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 		open.Why += ", and nothing shows when " + name + " gave up the lead"
 		// The node was killed, so the history must also show its role after the restart.
 		if t != nil && o.blamer.ends.of(t).kill != nil {
-			open.Remedy += afterRestart
+			open.Remedy += verdicts.RemedyAfterRestart
 		}
 		return
 	}
@@ -155,7 +139,7 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 	case o.clockError > 0 && op.Call > resignation.At.Earliest-2*o.clockError:
 		// The operation came so close to the node's last claim that the error of the clocks may be
 		// all that leaves it open. The error counts twice, since each of the two times may be off.
-		open.Remedy = "record roles and operations with one clock, or " + declareLeaderOnly
+		open.Remedy = "record roles and operations with one clock, or " + verdicts.RemedyDeclareLeaderOnly
 	case !resignation.Dated:
 		// The event does not say when the node was last seen with the role.
 		open.Remedy = "give each event resigns the field earliest, for when the node last said that it leads"
@@ -163,10 +147,10 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 		// The node resigned while the operation was under way. More polls would not show whether it
 		// served the operation before or after that.
 		open.Why += ", before it answered"
-		open.Remedy = declareLeaderOnly
+		open.Remedy = verdicts.RemedyDeclareLeaderOnly
 	default:
 		// The operation ended between two polls: the last that saw the role, and the first that did
 		// not.
-		open.Remedy = "ask each node for its role more often, or " + declareLeaderOnly
+		open.Remedy = "ask each node for its role more often, or " + verdicts.RemedyDeclareLeaderOnly
 	}
 }

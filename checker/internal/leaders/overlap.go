@@ -4,8 +4,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file goes through all operations of a store to measure the overlaps of its leaders:
@@ -65,10 +66,10 @@ type WrongReads struct {
 
 // Overlaps is the result of MeasureOverlaps.
 type Overlaps struct {
-	Failovers []Failover
+	Failovers []verdicts.Failover
 	// LateAnswer is the open operation with the longest possible overlap among the operations that
 	// belong to no recorded failover, or nil.
-	LateAnswer *OpenRead
+	LateAnswer *verdicts.OpenRead
 	// Reached and Excluded say which assumptions a result must name. That depends on the user's limit
 	// for overlaps, which is not known yet. Each list has one entry for each set of assumptions.
 	//
@@ -77,25 +78,19 @@ type Overlaps struct {
 	//
 	// Excluded has the longest overlap that the assumptions rule out. If the overlap could be 3 s
 	// without them, a pass against a limit of 2 s depends on them, but a pass against 5 s does not.
-	Reached, Excluded []OverlapBound
+	Reached, Excluded []verdicts.OverlapBound
 	// UnaskedMS is as in Basis.
 	UnaskedMS float64
 }
 
-// OverlapBound is the longest overlap that some assumptions prove, or rule out.
-type OverlapBound struct {
-	Assumes   Assumptions `json:"assumes"`    // The assumptions.
-	OverlapMS float64     `json:"overlap_ms"` // The longest overlap that they prove, or rule out.
-}
-
 // keepLongest adds an overlap to a list that has the longest one for each set of assumptions.
-func keepLongest(bounds []OverlapBound, assumes Assumptions, overlap int64) []OverlapBound {
+func keepLongest(bounds []verdicts.OverlapBound, assumes verdicts.Assumptions, overlap int64) []verdicts.OverlapBound {
 	if overlap <= 0 {
 		return bounds
 	}
-	i := slices.IndexFunc(bounds, func(b OverlapBound) bool { return b.Assumes == assumes })
+	i := slices.IndexFunc(bounds, func(b verdicts.OverlapBound) bool { return b.Assumes == assumes })
 	if i < 0 {
-		return append(bounds, OverlapBound{assumes, words.MS(overlap)})
+		return append(bounds, verdicts.OverlapBound{assumes, words.MS(overlap)})
 	}
 	bounds[i].OverlapMS = max(bounds[i].OverlapMS, words.MS(overlap))
 	return bounds
@@ -126,7 +121,7 @@ func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps 
 	result := measurement.result
 	for _, t := range m.terms.replaced() {
 		// If the successor was not elected again, it may be a deposed leader up to the end.
-		if assumes := m.blamer.prover.withoutGuaranteed(t.ReplacedBy.wasElected); assumes != noAssumptions {
+		if assumes := m.blamer.prover.withoutGuaranteed(t.ReplacedBy.wasElected); assumes != verdicts.NoAssumptions {
 			result.Excluded = keepLongest(result.Excluded, assumes, m.lastEventTime())
 		}
 		if t.ReplacedBy.Began.Latest != histories.UnknownTime {
@@ -194,7 +189,7 @@ func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame B
 	}
 	// An assumption that the history declares as guaranteed need not be named.
 	assumes = m.blamer.prover.withoutGuaranteed(assumes)
-	needsAssumptions := assumes != noAssumptions
+	needsAssumptions := assumes != verdicts.NoAssumptions
 	if needsAssumptions && possibleWrite != nil {
 		m.result.Excluded = keepLongest(m.result.Excluded, assumes, op.Return-possibleWrite.Return)
 	}
@@ -202,7 +197,7 @@ func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame B
 
 // addDeposedAnswer adds an operation that a deposed leader answered. at is the time that counts: when
 // the answer arrived, or when the node resigned if that was earlier.
-func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *histories.Operation, at int64, assumes Assumptions) {
+func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *histories.Operation, at int64, assumes verdicts.Assumptions) {
 	// A tally has one row for the reads of each path, and one for writes.
 	row := m.rowFor(tally, op)
 	row.updateLast(op, at)
@@ -243,7 +238,7 @@ func (m *overlapMeasurement) addLateAnswer(n *node, op, firstWrite *histories.Op
 	// Nothing before 5 s suggests a takeover. So if every takeover leaves a trace (allTakeovers), the
 	// overlap runs from 5 s to 6 s. The overlap from 1 s to 6 s is excluded only by that assumption.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
-		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-firstWrite.Return)
+		m.result.Excluded = keepLongest(m.result.Excluded, verdicts.AssumeAllTakeovers, op.Return-firstWrite.Return)
 		firstWrite = missed
 	}
 	overlap := words.MS(op.Return - firstWrite.Return)

@@ -1,8 +1,8 @@
 package leaders
 
 import (
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides which responses count when we measure for how long two leaders overlapped:
@@ -40,14 +40,14 @@ import (
 func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
 	blame := m.blamer.blameOperation(n, op)
 	isClearedByFacts := blame == Blame{}
-	assumesNoUnnoticedTakeover := blame.Assumes&allTakeovers != 0
-	isSlow := op.Return-op.Call > recorded.Reaction
+	assumesNoUnnoticedTakeover := blame.Assumes&verdicts.AssumeAllTakeovers != 0
+	isSlow := op.Return-op.Call > verdicts.Reaction
 	switch {
 	case blame.Deposed == nil && !isClearedByFacts && m.tookEffectInEarlierTenure(n, op):
 		// The write is open, or cleared only by an assumption. Blamer may have counted it as a write
 		// of the tenure in which it was acknowledged. But it was applied before that tenure, and we
 		// do not know which role the node had then. So it is open.
-		return openFor(MissingLeader, nil)
+		return openFor(verdicts.MissingLeader, nil)
 	case blame.Doubt.Missing != "":
 		// The operation is open.
 		return m.reconsiderOpen(n, t, op, blame)
@@ -55,7 +55,7 @@ func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Opera
 		// A deposed leader served the operation, but was paused or killed while it was under way. If
 		// the node served it at 5 s, and the answer arrived after a pause at 15 s, counting the
 		// answer would overstate the overlap by 10 s. So treat the operation as open.
-		return m.reconsiderOpen(n, t, op, openFor(MissingRole, blame.Deposed))
+		return m.reconsiderOpen(n, t, op, openFor(verdicts.MissingRole, blame.Deposed))
 	case blame.IsCleared() && assumesNoUnnoticedTakeover && isSlow:
 		// The operation was cleared on the assumption that every takeover is recorded. But a slow
 		// read that lacks another node's write suggests an unrecorded takeover. So ask Blamer again,
@@ -78,12 +78,12 @@ func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Opera
 // leaders accept writes. The read must end more than recorded.Reaction before the acknowledgement, which
 // leaves a tolerance for imprecise times.
 func (m *overlapMeasurement) tookEffectInEarlierTenure(n *node, write *histories.Operation) bool {
-	if write.Return-write.Call <= recorded.Reaction || !m.isDeclaredLeaderOnly(write) {
+	if write.Return-write.Call <= verdicts.Reaction || !m.isDeclaredLeaderOnly(write) {
 		return false
 	}
 	read := m.firstReads.ofWrite[write]
 	tenures := m.blamer.tenures
-	return read != nil && write.Return-read.Return > recorded.Reaction && tenures.at(n, read.Completed) != tenures.at(n, write.Completed)
+	return read != nil && write.Return-read.Return > verdicts.Reaction && tenures.at(n, read.Completed) != tenures.at(n, write.Completed)
 }
 
 // reconsiderOpen tries to decide an open operation by what it returned, and when. Each example follows
@@ -131,14 +131,14 @@ func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Op
 	case !isPlausible:
 		return blame
 	case m.roles.Writes(op):
-		return m.clearByAssumption(blame, rightfulWrites)
+		return m.clearByAssumption(blame, verdicts.AssumeRightfulWrites)
 	}
-	return m.clearByAssumption(blame, upToDateFollows)
+	return m.clearByAssumption(blame, verdicts.AssumeUpToDateFollows)
 }
 
 // clearByAssumption clears an open operation, unless the history contradicts the assumption. The
 // result names the assumption, unless the system is declared to guarantee it.
-func (m *overlapMeasurement) clearByAssumption(blame Blame, assumption Assumptions) Blame {
+func (m *overlapMeasurement) clearByAssumption(blame Blame, assumption verdicts.Assumptions) Blame {
 	if p := m.blamer.prover; p.accepts(assumption) {
 		return Blame{Assumes: blame.Assumes | p.withoutGuaranteed(assumption)}
 	}
@@ -203,7 +203,7 @@ func (m *overlapMeasurement) outdatedBy(n *node, read *histories.Operation) *his
 	switch {
 	case missed == nil, m.blamer.laterWrites.hasHeardOfLeader(n, read):
 		return nil
-	case missed.Precedes(read) || missed.Return < read.Return-recorded.Reaction:
+	case missed.Precedes(read) || missed.Return < read.Return-verdicts.Reaction:
 		return missed
 	}
 	return nil

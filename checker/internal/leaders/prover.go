@@ -1,6 +1,14 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/internal/histories"
+import (
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// In this package, a set of assumptions also serves as the proof of a statement: it has the assumptions under which the
+// statement is true. unproven is the proof of a statement that nothing shows. It acts as an assumption that every history
+// contradicts, so p|unproven is unproven too.
+const unproven verdicts.Assumptions = 1 << 15
 
 // A history rarely shows exactly when each node was the leader. So a statement such as "n1 had given up
 // the lead when it served this read" may be true only under an assumption, such as "a leader that was
@@ -13,47 +21,49 @@ import "github.com/stalemate-io/stalemate/internal/histories"
 type prover struct {
 	// contradicted has the assumptions to which the history has a counterexample. No answer may use
 	// them.
-	contradicted Assumptions
+	contradicted verdicts.Assumptions
 	// guaranteed has the assumptions that the history declares to be true of its system. An answer may
 	// use them without naming them.
-	guaranteed Assumptions
+	guaranteed verdicts.Assumptions
 }
 
-func newProver(h *histories.History, contradicted Assumptions) prover {
-	return prover{contradicted: contradicted | unproven, guaranteed: assumptionsNamed(h.Guarantees())}
+func newProver(h *histories.History, contradicted verdicts.Assumptions) prover {
+	return prover{contradicted: contradicted | unproven, guaranteed: verdicts.AssumptionsNamed(h.Guarantees())}
 }
 
 // accepts reports whether an answer may rest on a proof, because the history contradicts none of the
 // proof's assumptions.
-func (p prover) accepts(proof Assumptions) bool { return proof&p.contradicted == 0 }
+func (p prover) accepts(proof verdicts.Assumptions) bool { return proof&p.contradicted == 0 }
 
 // withoutGuaranteed returns the assumptions of a proof that an answer has to name to the user.
-func (p prover) withoutGuaranteed(proof Assumptions) Assumptions { return proof &^ p.guaranteed }
+func (p prover) withoutGuaranteed(proof verdicts.Assumptions) verdicts.Assumptions {
+	return proof &^ p.guaranteed
+}
 
 // isBetter reports whether the proof a is accepted, and b either is not or has to name more
 // assumptions.
-func (p prover) isBetter(a, b Assumptions) bool {
-	return p.accepts(a) && (!p.accepts(b) || Fewer(p.withoutGuaranteed(a), p.withoutGuaranteed(b)))
+func (p prover) isBetter(a, b verdicts.Assumptions) bool {
+	return p.accepts(a) && (!p.accepts(b) || verdicts.Fewer(p.withoutGuaranteed(a), p.withoutGuaranteed(b)))
 }
 
 // choose returns the better of two proofs of the same statement. If they are equally good it returns
 // a, except that a fact always wins, even over a proof whose assumptions are all guaranteed.
-func (p prover) choose(a, b Assumptions) Assumptions {
-	if b == noAssumptions || p.isBetter(b, a) {
+func (p prover) choose(a, b verdicts.Assumptions) verdicts.Assumptions {
+	if b == verdicts.NoAssumptions || p.isBetter(b, a) {
 		return b
 	}
 	return a
 }
 
 // contradictIf stops accepting an assumption if there is a counterexample to it.
-func (p *prover) contradictIf(hasCounterexample bool, assumption Assumptions) {
+func (p *prover) contradictIf(hasCounterexample bool, assumption verdicts.Assumptions) {
 	if hasCounterexample {
 		p.contradicted |= assumption
 	}
 }
 
 // provenIf returns a proof if a condition is true, and otherwise unproven.
-func provenIf(condition bool, proof Assumptions) Assumptions {
+func provenIf(condition bool, proof verdicts.Assumptions) verdicts.Assumptions {
 	if condition {
 		return proof
 	}
@@ -62,4 +72,4 @@ func provenIf(condition bool, proof Assumptions) Assumptions {
 
 // isProven reports whether anything supports a statement. Unlike prover.accepts, it does not ask
 // whether the history contradicts the assumptions of the proof.
-func isProven(proof Assumptions) bool { return proof&unproven == 0 }
+func isProven(proof verdicts.Assumptions) bool { return proof&unproven == 0 }

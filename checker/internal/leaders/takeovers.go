@@ -3,9 +3,9 @@ package leaders
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file works out when each leader was replaced, which ends its term. The event "leads" only says
@@ -53,12 +53,12 @@ type termBounds struct {
 func (table *takeoverTable) boundsOf(t *Term) *termBounds { return &table.byTerm[t.index] }
 
 // proveReplaced proves that another node had taken over from a term at an instant.
-func (table *takeoverTable) proveReplaced(t *Term, at instant) Assumptions {
+func (table *takeoverTable) proveReplaced(t *Term, at instant) verdicts.Assumptions {
 	return table.prover.proveDone(&table.boundsOf(t).replaced, at)
 }
 
 // proveNotReplaced proves that no other node had taken over from a term at an instant.
-func (table *takeoverTable) proveNotReplaced(t *Term, at instant) Assumptions {
+func (table *takeoverTable) proveNotReplaced(t *Term, at instant) verdicts.Assumptions {
 	proof, _ := table.prover.proveNotYet(&table.boundsOf(t).replaced, at)
 	return proof
 }
@@ -80,16 +80,16 @@ func (table *takeoverTable) termAt(l *leadership, at instant) *Term {
 
 // proveNotBegun proves that a tenure had not begun at an instant. A tenure is an unbroken time in which
 // a node takes itself for the leader. If t is nil, the statement is a fact.
-func (table *takeoverTable) proveNotBegun(t *tenure, at instant) Assumptions {
+func (table *takeoverTable) proveNotBegun(t *tenure, at instant) verdicts.Assumptions {
 	switch {
 	case t == nil:
-		return noAssumptions
+		return verdicts.NoAssumptions
 	case t.isResumed: // the node got the role back without a takeover
-		return provenIf(at.before(t.resumedAfter), noAssumptions)
+		return provenIf(at.before(t.resumedAfter), verdicts.NoAssumptions)
 	case at.before(table.tenures.startOf(t.term).earliest):
-		return noAssumptions
+		return verdicts.NoAssumptions
 	}
-	return provenIf(at.before(table.boundsOf(t.term).likelyStart), allTakeovers)
+	return provenIf(at.before(table.boundsOf(t.term).likelyStart), verdicts.AssumeAllTakeovers)
 }
 
 // takeoverBounder fills a takeoverTable.
@@ -155,8 +155,8 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 	if bounds.likelyFirstWrite != nil {
 		likelyUntil = earlier(likelyUntil, b.sent(bounds.likelyFirstWrite))
 	}
-	bounds.replaced.addNotYet(bound{at: bounds.rightfulUntil, proof: noAssumptions})
-	bounds.replaced.addNotYet(bound{at: likelyUntil, proof: allTakeovers})
+	bounds.replaced.addNotYet(bound{at: bounds.rightfulUntil, proof: verdicts.NoAssumptions})
+	bounds.replaced.addNotYet(bound{at: likelyUntil, proof: verdicts.AssumeAllTakeovers})
 }
 
 // firstWriteBeforeSuccessorsEvent returns the first write that the successor of t may have committed
@@ -183,7 +183,7 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 		// first seen to act as leader.
 		precedesRole := b.returned(write).before(seenInRole)
 		// This is rule 2. recorded.Reaction is the 100 ms.
-		wasInFlight := b.hasTimes && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction
+		wasInFlight := b.hasTimes && t.wasTakenOut() && write.Return <= t.Fault.From+verdicts.Reaction
 		switch {
 		case isBeforeStart || (precedesRole && wasInFlight):
 			return first
@@ -202,7 +202,7 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 func (b *takeoverBounder) addUpperBounds(t *Term) {
 	successor := t.ReplacedBy
 	bounds := b.table.boundsOf(t)
-	bounds.replaced.addDone(b.latest(successor.Began), noAssumptions)
+	bounds.replaced.addDone(b.latest(successor.Began), verdicts.NoAssumptions)
 	if bounds.likelyFirstWrite == nil {
 		return
 	}
@@ -223,7 +223,7 @@ func (b *takeoverBounder) addUpperBounds(t *Term) {
 //	n1 is cut off; write 2 at n2                isolation: a node that is cut off commits nothing for others
 //	write 2 at n2                               leaderOnly: no follower was seen to take writes, so n2 led
 //	n3 has forwarded a write; write 2 at n2     unproven: n2 may have forwarded its write too
-func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operation) Assumptions {
+func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operation) verdicts.Assumptions {
 	successor := t.ReplacedBy
 	isAtSuccessor := b.nodeName(write) == successor.Node
 	proof := unproven
@@ -232,14 +232,14 @@ func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operati
 		// Only the old leader's fault says when the takeover can have happened. So the whole write must lie
 		// within a fault whose end is recorded, and must name a node that the fault did not hit.
 		isFaultKnown := t.wasTakenOut() && t.Fault.Stop != histories.Open
-		proof = provenIf(isFaultKnown && write.Node != 0 && b.succeededWithoutTargets(t.Fault, write), isolation)
+		proof = provenIf(isFaultKnown && write.Node != 0 && b.succeededWithoutTargets(t.Fault, write), verdicts.AssumeIsolation)
 	case t.Fault != nil:
 		// The first example. It is enough that the write returned after the fault took effect, since the
 		// write may have waited for the election. A write at a third node counts only if the fault really
 		// killed, paused or cut off the old leader.
-		proof = provenIf(write.Return > feltAt(t.Fault) && (isAtSuccessor || takesOut(t.Fault)), isolation)
+		proof = provenIf(write.Return > feltAt(t.Fault) && (isAtSuccessor || takesOut(t.Fault)), verdicts.AssumeIsolation)
 	case isAtSuccessor && !b.followers.forwardsWrites():
-		proof = leaderOnly // the second example
+		proof = verdicts.AssumeLeaderOnly // the second example
 	}
 	// The history may declare that only leaders take writes, which can give a proof with fewer
 	// assumptions. The successor then acted as leader when it took this write. It may have had that role

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds out when each leader stopped taking itself for the leader, or "gave up the role".
@@ -87,17 +88,17 @@ func boundTenureEnds(history *indexedHistory, tenures *tenureTable, gaps *gapTab
 func (table *tenureEndTable) addReports(t *tenure) {
 	end := table.of(t)
 	if t.resigned != endOfTime {
-		end.gaveUp.addDone(t.resigned, noAssumptions)
+		end.gaveUp.addDone(t.resigned, verdicts.NoAssumptions)
 	}
 	for _, r := range t.reports {
 		proof := table.proveReportRefersTo(t, r)
-		if proof == noAssumptions {
+		if proof == verdicts.NoAssumptions {
 			end.confirmedUntil = r.At.Position
 		}
 		hasEarliestTime := r.Dated && r.At.Latest != histories.UnknownTime
 		if r.Kind == histories.ClaimReport || hasEarliestTime {
-			end.gaveUp.addNotYet(bound{table.history.earliest(r.At), proof, Claimed})
-		} else if proof == noAssumptions && len(t.reports) == 1 { // a claim would show that the recorder polls
+			end.gaveUp.addNotYet(bound{table.history.earliest(r.At), proof, verdicts.EvidenceClaimed})
+		} else if proof == verdicts.NoAssumptions && len(t.reports) == 1 { // a claim would show that the recorder polls
 			end.undatedResignation = &r.At
 		}
 	}
@@ -110,29 +111,29 @@ func (table *tenureEndTable) addReports(t *tenure) {
 //	n2 leads
 //	             n1 is elected again, but the history records that late or not at all
 //	n1 claims    this is about a new tenure, and does not show that t went on
-func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleReport) Assumptions {
+func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleReport) verdicts.Assumptions {
 	hasEpoch := r.Epoch != histories.Version{}
 	runsIntoNextTerm := t.resigned == endOfTime && t.next != nil
 	switch {
 	case t.term == nil:
 		// The node's election is not recorded. A claim still shows that the node had the role at that
 		// time. A resignation does not, since the node may have been elected just before it.
-		return provenIf(r.Kind == histories.ClaimReport, noAssumptions)
+		return provenIf(r.Kind == histories.ClaimReport, verdicts.NoAssumptions)
 	case hasEpoch && r.Epoch == t.term.Epoch:
-		return noAssumptions // a new election would have a new epoch
+		return verdicts.NoAssumptions // a new election would have a new epoch
 	case runsIntoNextTerm && table.tenures.startOf(t.next.term).earliest.before(table.history.earliest(r.At)):
 		return unproven // the node may be claiming its next term, whose election is not yet recorded
 	case r.Kind == histories.ClaimReport && !r.Repeated:
 		// The history has two ways to record a claim. The event "claims" is by definition about the
 		// node's last recorded term. A second event "leads" of the same node (r.Repeated) has no such
 		// guarantee, and is left to the cases below.
-		return noAssumptions
+		return verdicts.NoAssumptions
 	case t.isReplaced() && table.gaps.hasGap(t.node, t.term.ReplacedBy.Began.Position, r.At.Position):
 		return unproven // the history may have missed an election of the node
 	case r.Repeated && !hasEpoch:
-		return allTakeovers // a second event "leads" might also report a new election
+		return verdicts.AssumeAllTakeovers // a second event "leads" might also report a new election
 	}
-	return noAssumptions
+	return verdicts.NoAssumptions
 }
 
 // addKill notes that a kill ended a node's role, assuming that a killed leader comes back as a follower.
@@ -150,7 +151,7 @@ func (table *tenureEndTable) addKill(n *node, kill *recorded.Fault) {
 	followed.kills = append(followed.kills, dead.position)
 	if t := table.tenures.at(n, dead.position); t != nil {
 		end := table.of(t)
-		end.gaveUp.addDone(dead, returnsFollowing)
+		end.gaveUp.addDone(dead, verdicts.AssumeReturnsFollowing)
 		end.kill = cmp.Or(end.kill, kill)
 	}
 }
@@ -161,7 +162,7 @@ func (table *tenureEndTable) addKill(n *node, kill *recorded.Fault) {
 //
 // A new election could be in the history or missing from it, and both must be ruled out. The result is
 // the union of the assumptions that the two steps need.
-func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation) Assumptions {
+func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation) verdicts.Assumptions {
 	at := table.history.returned(op)
 	// Step 1: the node's next known tenure had not begun when the answer arrived.
 	proof := table.takeovers.proveNotBegun(t.next, at)
@@ -178,6 +179,6 @@ func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation)
 	fault := t.term.Fault
 	sentWhileIsolated := t.term.wasTakenOut() && !fault.Kills() && op.Invoked < fault.Stop
 	isBeforeNextTerm := sentWhileIsolated && max(fault.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
-	byIsolation := provenIf(isBeforeNextTerm && noneMissing != unproven, isolation)
+	byIsolation := provenIf(isBeforeNextTerm && noneMissing != unproven, verdicts.AssumeIsolation)
 	return table.takeovers.prover.choose(proof|noneMissing, byIsolation)
 }

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file has the types that say when each node of a store took itself for the leader. A term runs from
@@ -67,7 +68,7 @@ type tenureTable struct {
 	// starts has an entry for each term.
 	starts []termStart
 	// contradicted has the assumptions that the tenures disprove.
-	contradicted Assumptions
+	contradicted verdicts.Assumptions
 }
 
 // termStart is what the facts say about when a term began.

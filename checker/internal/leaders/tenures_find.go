@@ -3,6 +3,7 @@ package leaders
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
@@ -166,7 +167,7 @@ func (b tenureBuilder) noteRoleOutsideTenure(n *node, from, to instant) {
 		//   - The start moves by less than about one election.
 		//   - The term still begins after the previous term.
 		isWatched := b.hasTimes && b.knowsMembers && next.isDated
-		isShortlyBefore := start.earliest.time-to.time < LongestElection
+		isShortlyBefore := start.earliest.time-to.time < verdicts.LongestElection
 		if isWatched && isShortlyBefore && b.table.startOf(next.previous).earliest.before(from) {
 			start.earliest = from
 			return
@@ -192,7 +193,7 @@ func (b tenureBuilder) addResumedTenure(n *node, from, to instant) {
 		isLaterKill := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned.position }
 		if kill := b.faults.findFirst(n, last.resigned.position, t.begun, isLaterKill); kill != nil {
 			t.resumedAfter = b.instant(kill.From, kill.Start)
-			b.table.contradicted |= returnsFollowing
+			b.table.contradicted |= verdicts.AssumeReturnsFollowing
 		}
 	}
 	b.addTenure(n, t)

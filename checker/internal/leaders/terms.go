@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file builds the terms of a history from its events "leads", and looks them up.
@@ -41,7 +42,7 @@ type Term struct {
 	isDated bool
 	// wasElected proves that the takeover happened, and cameLast that it came after the previous one. Either
 	// is answerOrder if the term is inferred from roles on answers, and no epoch shows that.
-	wasElected, cameLast Assumptions
+	wasElected, cameLast verdicts.Assumptions
 	// earliestByEvents is the earliest instant at which the takeover may have happened, judging by the
 	// events alone. termStart has a better bound, which also uses operations.
 	earliestByEvents instant
@@ -84,10 +85,10 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 			x.addTerm(t)
 			isAssumed, isInferred := isAssumedAt[r.At.Position]
 			if isAssumed {
-				t.wasElected = answerOrder
+				t.wasElected = verdicts.AssumeAnswerOrder
 			}
 			if isInferred && t.previous != nil && t.previous.epochsUntilNext() == 0 {
-				t.cameLast = answerOrder
+				t.cameLast = verdicts.AssumeAnswerOrder
 			}
 		} else if t := lastOf(n.terms); t != nil && r.Kind == histories.ClaimReport {
 			t.claims = append(t.claims, r)
@@ -234,11 +235,11 @@ func (terms *Terms) LastTerm(node string, key histories.Value, position int32) *
 // earliest possible moment must not be after that time.
 func (terms *Terms) TookOverAt(node string, key histories.Value, at int64) bool {
 	own := terms.ofNode(node, key)
-	first := sort.Search(len(own), func(i int) bool { return own[i].Began.Latest >= at-recorded.Reaction })
+	first := sort.Search(len(own), func(i int) bool { return own[i].Began.Latest >= at-verdicts.Reaction })
 	if at == histories.UnknownTime || first == len(own) {
 		return false
 	}
-	return own[first].replacesAnother() && own[first].Began.Earliest <= at && own[first].Began.Latest <= at+recorded.Reaction
+	return own[first].replacesAnother() && own[first].Began.Earliest <= at && own[first].Began.Latest <= at+verdicts.Reaction
 }
 
 // ChangedBetween reports whether some leader was replaced between two positions. It returns nil if

@@ -3,10 +3,10 @@ package leaders
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A pass means little if no read could have caught a deposed leader, that is, a replaced leader
@@ -26,28 +26,16 @@ import (
 // A history is tested only if one of these reads is for a key that a later leader had changed. Any other
 // read is right whatever the old leader believes.
 
-// LeaderChange is one change of leader, from Old to New. It converts to checker.LeaderChange.
-type LeaderChange struct {
-	Old, New, Key string
-	// AtMS is when New had taken over at the latest.
-	AtMS *float64
-	// These say when the first write under a later leader was known. They are nil if there was none.
-	FirstWriteEvent *int
-	FirstWriteMS    *float64
-	// Reads counts the reads that tested Old, and Answered how many of them returned a result.
-	Reads, Answered int
-}
-
 // Changes returns the changes of leader in order. The result is nil if the history names no leader, and
 // empty but not nil if the leader never changed.
-func (m *FailoverMeter) Changes() []LeaderChange {
+func (m *FailoverMeter) Changes() []verdicts.LeaderChange {
 	if len(m.terms.all) == 0 {
 		return nil
 	}
-	changes := []LeaderChange{}
+	changes := []verdicts.LeaderChange{}
 	for _, t := range m.terms.replaced() {
 		takeover := t.ReplacedBy.Began
-		c := LeaderChange{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName(), AtMS: words.KnownMS(takeover.Latest)}
+		c := verdicts.LeaderChange{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName(), AtMS: words.KnownMS(takeover.Latest)}
 		write := firstOf(m.firstWrites.provenWrites(t))
 		if write != nil {
 			c.FirstWriteEvent = new(int(write.Completed))
@@ -178,7 +166,7 @@ func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operatio
 	// wasSentBy reports whether the read was sent before an event, or so soon after it that the
 	// node had no time to react. The event is given by its position and its time.
 	wasSentBy := func(position int32, at int64) bool {
-		return read.Invoked < position || (at != histories.UnknownTime && read.Call-recorded.Reaction < at)
+		return read.Invoked < position || (at != histories.UnknownTime && read.Call-verdicts.Reaction < at)
 	}
 	b := m.blamer
 	// t is the node's tenure: its unbroken time of taking itself for the leader, which may outlast

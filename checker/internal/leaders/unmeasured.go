@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // FindUnmeasured prevents a false pass of the condition "no deposed leader served a stale read".
@@ -25,13 +26,13 @@ import (
 // only the reads that are stale in every order, so mayBeStale has the positions of further ones. undecided
 // describes the last unmeasured read that is not harmless, and is nil if there is none. assumed has
 // the assumptions that were needed to call the other reads harmless.
-func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]bool) (undecided *OpenRead, assumed Assumptions) {
+func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]bool) (undecided *verdicts.OpenRead, assumed verdicts.Assumptions) {
 	var suspect *histories.Operation
 	var doubt Doubt
 	for i := range o.h.Operations {
 		op := &o.h.Operations[i]
 		if op.Declined && o.expectedNewestValue(op) && o.blamer.Blame(op, op).Deposed != nil {
-			return o.describeWithOverlap(op, Doubt{Missing: missingCompared}, nil), assumed
+			return o.describeWithOverlap(op, Doubt{Missing: verdicts.MissingCompared}, nil), assumed
 		}
 		// The check of one path also overlooks a read that only a read on another path shows to be stale.
 		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op) && !mayBeStale[op.Invoked]
@@ -42,7 +43,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]b
 		// the read missed. That is not known here, so pass the read itself.
 		blame := o.blamer.Blame(op, op)
 		isNotDeposed := blame.IsCleared()
-		needsNewAssumption := blame.Assumes&^assumed != noAssumptions
+		needsNewAssumption := blame.Assumes&^assumed != verdicts.NoAssumptions
 		if isNotDeposed && !needsNewAssumption {
 			continue // harmless, whatever it returned
 		}
@@ -60,7 +61,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]b
 		return nil, assumed
 	}
 	if doubt.Missing == "" { // a deposed leader did serve the read, and only its staleness is unknown
-		return o.describeWithOverlap(suspect, Doubt{Missing: MissingStaleness}, nil), assumed
+		return o.describeWithOverlap(suspect, Doubt{Missing: verdicts.MissingStaleness}, nil), assumed
 	}
 	return o.Describe(suspect, doubt), assumed
 }

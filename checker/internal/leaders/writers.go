@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Writers says which node takes the writes of one leadership, so that later writes build on its state.
@@ -341,7 +342,7 @@ func (w *Writers) ledAfter(holder Holder, write, read *histories.Operation, next
 
 // IsTooSoonForFailover reports whether a read followed a write sooner than nodes can react to a fault.
 func IsTooSoonForFailover(write, read *histories.Operation) bool {
-	return read.Call != histories.UnknownTime && read.Call-write.Return < recorded.Reaction
+	return read.Call != histories.UnknownTime && read.Call-write.Return < verdicts.Reaction
 }
 
 // maxSilence is for how long the writes may pause at a node before the pause suggests a failover.

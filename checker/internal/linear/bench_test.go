@@ -7,29 +7,30 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // BenchmarkLinearizable times each engine on one register.
 func BenchmarkLinearizable(b *testing.B) {
 	cases := []struct {
-		engine                      Engine
+		engine                      verdicts.Engine
 		clients, operations, values int
 		unknown                     int
 		withCAS, stale              bool
 	}{
-		{EngineFast, 5, 100_000, 0, 0, false, false},
-		{EngineFast, 5, 100_000, 0, 50, true, true},
-		{EngineFast, 100, 1_000_000, 0, 50, false, false},
-		{EngineFast, 20, 1_000_000, 0, 50, false, true},
-		{EngineFast, 20, 1_000_000, 0, 0, true, false},
-		{EngineFast, 5, 10_000_000, 0, 50, false, false},
-		{EngineWindowed, 5, 100_000, 5, 0, true, false},
-		{EngineWindowed, 5, 100_000, 5, 5, true, true},
-		{EngineWindowed, 5, 1_000_000, 5, 0, true, false},
-		{EngineWindowed, 16, 1_000, 5, 0, true, false},
-		{EngineWindowed, 16, 1_000, 0, 0, false, true},
-		{EnginePorcupine, 5, 10_000, 5, 0, true, false},
-		{EnginePorcupine, 5, 10_000, 0, 0, false, false},
+		{verdicts.EngineFast, 5, 100_000, 0, 0, false, false},
+		{verdicts.EngineFast, 5, 100_000, 0, 50, true, true},
+		{verdicts.EngineFast, 100, 1_000_000, 0, 50, false, false},
+		{verdicts.EngineFast, 20, 1_000_000, 0, 50, false, true},
+		{verdicts.EngineFast, 20, 1_000_000, 0, 0, true, false},
+		{verdicts.EngineFast, 5, 10_000_000, 0, 50, false, false},
+		{verdicts.EngineWindowed, 5, 100_000, 5, 0, true, false},
+		{verdicts.EngineWindowed, 5, 100_000, 5, 5, true, true},
+		{verdicts.EngineWindowed, 5, 1_000_000, 5, 0, true, false},
+		{verdicts.EngineWindowed, 16, 1_000, 5, 0, true, false},
+		{verdicts.EngineWindowed, 16, 1_000, 0, 0, false, true},
+		{verdicts.EnginePorcupine, 5, 10_000, 5, 0, true, false},
+		{verdicts.EnginePorcupine, 5, 10_000, 0, 0, false, false},
 	}
 	for _, c := range cases {
 		name := fmt.Sprintf("%s/clients=%d/ops=%d/values=%d/unknown=%d/cas=%v/stale=%v",

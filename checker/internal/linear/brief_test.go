@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // statesAfter tries every sequence of calls that holds all that completed up to a position, and
@@ -153,7 +154,7 @@ func TestAViolationOutlivesTheTimeForItsProof(t *testing.T) {
 	ops, longest, violated := oneKey(h)[0], 0, false
 	for asked := range 40 {
 		ctx := &calledOff{t.Context(), asked}
-		k := keyCheck{ctx: ctx, h: h, ops: ops, spec: &s, engine: EngineWindowed, memory: DefaultMemory, share: 1}
+		k := keyCheck{ctx: ctx, h: h, ops: ops, spec: &s, engine: verdicts.EngineWindowed, memory: DefaultMemory, share: 1}
 		out := k.decideKey()
 		if out.answer == Holds || (violated && out.answer != Violated) || ctx.left < -12 {
 			t.Fatalf("cancelled at question %d: %s, and %d more questions", asked, out.answer, -ctx.left)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // searchBudget limits the searches on one key. Steps and memory are the same on every machine,
@@ -66,7 +67,7 @@ func whyContextEnded(err error) string {
 type keyResult struct {
 	answer Answer
 	reason string // why Undecided
-	engine Engine
+	engine verdicts.Engine
 	// fails holds the operations in which a violation was found. They are a violation
 	// without the rest of the history; see witness.go. kind names it if the engine knows.
 	fails []model.Call

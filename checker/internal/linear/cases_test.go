@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // written returns the history of a story, and the specification to check it against.
@@ -153,13 +154,13 @@ func TestCornersOfTheModels(t *testing.T) {
 			if got := certifiable(h, oneKey(h)[0], &s); got != (want == Holds) {
 				t.Errorf("%s: has a certificate: %v, want %s", name, got, want)
 			}
-			for _, engine := range []Engine{EngineWindowed, EnginePorcupine} {
+			for _, engine := range []verdicts.Engine{verdicts.EngineWindowed, verdicts.EnginePorcupine} {
 				if got := Check(context.Background(), h, oneKey(h), s, Options{Engine: engine}); got.Answer != want {
 					t.Errorf("%s: %s by %s (%s), want %s", name, got.Answer, engine, got.Reason, want)
 				}
 			}
 			got := Check(context.Background(), h, oneKey(h), s, Options{})
-			if got.Answer != want || (c.want != holds && c.want != violated && got.Engine != EngineFast) {
+			if got.Answer != want || (c.want != holds && c.want != violated && got.Engine != verdicts.EngineFast) {
 				t.Errorf("%s: %s by %s (%s), want %s", name, got.Answer, got.Engine, got.Reason, c.want)
 				continue
 			}
@@ -192,8 +193,8 @@ func TestWhatAModelCannotHaveIsUndecided(t *testing.T) {
 		{model.KeyValue, "nil", "add 0; read nil"},
 	} {
 		h, s := written(t, c.model, c.initial, c.history)
-		for _, engine := range []Engine{EngineAuto, EngineWindowed, EnginePorcupine} {
-			if engine == EngineAuto && slices.Contains([]*model.Model{model.UniqueIDs, model.AckQueue, model.Bank}, c.model) {
+		for _, engine := range []verdicts.Engine{verdicts.EngineAuto, verdicts.EngineWindowed, verdicts.EnginePorcupine} {
+			if engine == verdicts.EngineAuto && slices.Contains([]*model.Model{model.UniqueIDs, model.AckQueue, model.Bank}, c.model) {
 				continue // their rules rely on package checker to refuse the initial value
 			}
 			if got := Check(context.Background(), h, oneKey(h), s, Options{Engine: engine}); got.Answer != Undecided || got.Reason == "" {
@@ -242,7 +243,7 @@ func TestAnOrderThatCannotBeReplayedIsNoPass(t *testing.T) {
 		Step: func(int, model.Op) (int, bool) { steps++; return 0, steps == 1 },
 	}}
 	h, s := written(t, fickle, "nil", "read 1")
-	if got := Check(context.Background(), h, oneKey(h), s, Options{Engine: EngineWindowed}); got.Answer != Undecided {
+	if got := Check(context.Background(), h, oneKey(h), s, Options{Engine: verdicts.EngineWindowed}); got.Answer != Undecided {
 		t.Errorf("a model that changes its mind: %s, want undecided", got.Answer)
 	}
 
@@ -273,7 +274,7 @@ func TestOnlyKeysWithOperationsAreAnswered(t *testing.T) {
 // Without its result, the acquire could have returned the token that is released.
 func TestAWitnessKeepsTheResultsThatItNeeds(t *testing.T) {
 	h, s := written(t, model.FencedLock, "nil", "acquire 5; release 6")
-	got := Check(context.Background(), h, oneKey(h), s, Options{Engine: EngineWindowed})
+	got := Check(context.Background(), h, oneKey(h), s, Options{Engine: verdicts.EngineWindowed})
 	if len(got.Failures) != 1 || !slices.Equal(got.Failures[0].Witness, []int32{0, 1}) || len(got.Failures[0].Loose) > 0 {
 		t.Errorf("%s, %+v; want both operations with their results", got.Answer, got.Failures)
 	}

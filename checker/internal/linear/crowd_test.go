@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // queueAtLock is a history in which many ask for a lock at once and get it one
@@ -38,7 +39,7 @@ func queueAtLock(clients, stolen int) (*histories.History, []int32) {
 
 func TestMoreAtOnceThanTheWindowedSearchHoldsIsForPorcupine(t *testing.T) {
 	const nobody = -1
-	decide := func(stolen int, engine Engine) Result {
+	decide := func(stolen int, engine verdicts.Engine) Result {
 		h, ops := queueAtLock(windowSlots+6, stolen)
 		for i := range h.Operations { // as a register, for which there is no rule
 			op := &h.Operations[i]
@@ -50,15 +51,15 @@ func TestMoreAtOnceThanTheWindowedSearchHoldsIsForPorcupine(t *testing.T) {
 		}
 		return Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.CASRegister}, Options{Engine: engine})
 	}
-	if r := decide(nobody, EngineWindowed); r.Answer != Undecided || !strings.Contains(r.Reason, "engine porcupine") {
+	if r := decide(nobody, verdicts.EngineWindowed); r.Answer != Undecided || !strings.Contains(r.Reason, "engine porcupine") {
 		t.Errorf("windowed: %v %q", r.Answer, r.Reason)
 	}
-	if r := decide(nobody, EngineAuto); r.Answer != Holds || r.Engine != EnginePorcupine {
+	if r := decide(nobody, verdicts.EngineAuto); r.Answer != Holds || r.Engine != verdicts.EnginePorcupine {
 		t.Errorf("a lock that is passed on: %v %q by %s", r.Answer, r.Reason, r.Engine)
 	}
-	r := decide(3, EngineAuto)
+	r := decide(3, verdicts.EngineAuto)
 	// Witnesses are cut down by the windowed search, which cannot tell here.
-	if r.Answer != Violated || r.Engine != EnginePorcupine || r.ConfirmedBy != EnginePorcupine || r.Failures[0].Minimal {
+	if r.Answer != Violated || r.Engine != verdicts.EnginePorcupine || r.ConfirmedBy != verdicts.EnginePorcupine || r.Failures[0].Minimal {
 		t.Errorf("a lock that two hold: %+v", r)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // keyCheck decides one key: it selects the engine, and builds a witness for a violation.
@@ -19,7 +20,7 @@ type keyCheck struct {
 	ops    []int32
 	spec   *model.Spec
 	key    int32
-	engine Engine
+	engine verdicts.Engine
 	memory int64 // that searches may use
 	share  int64 // by which the limits are divided
 	zones  *model.Zones
@@ -43,11 +44,11 @@ func (k *keyCheck) decideKey() keyOutcome {
 	if k.ctx.Err() != nil {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: whyContextEnded(k.ctx.Err())}}
 	}
-	if mayUseRules := k.engine == EngineAuto || k.engine == EngineFast; mayUseRules && k.spec.Model.Narrow != nil {
+	if mayUseRules := k.engine == verdicts.EngineAuto || k.engine == verdicts.EngineFast; mayUseRules && k.spec.Model.Narrow != nil {
 		if k.ops = k.spec.Model.Narrow(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
-			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}}
+			return keyOutcome{keyResult: keyResult{answer: Holds, engine: verdicts.EngineFast}}
 		}
-	} else if k.engine == EngineAuto && k.spec.Model.Rewrite != nil {
+	} else if k.engine == verdicts.EngineAuto && k.spec.Model.Rewrite != nil {
 		if out, done := k.asRegister(); done {
 			return out
 		}
@@ -64,28 +65,28 @@ func (k *keyCheck) decideKey() keyOutcome {
 		return out
 	}
 	var out keyOutcome
-	usePorcupine := k.engine == EnginePorcupine
+	usePorcupine := k.engine == verdicts.EnginePorcupine
 	if !usePorcupine {
 		b := k.newBudget(windowedSteps / k.share)
 		b.steps += windowedCallSteps * int64(len(p.Calls))
 		search := newWindow(&p, b, allReductions, beamWidth)
 		out.keyResult = search.walkHistory(k.ctx)
-		out.engine, out.starved = EngineWindowed, b.wasExceeded()
+		out.engine, out.starved = verdicts.EngineWindowed, b.wasExceeded()
 		if out.answer == Holds {
-			if err := k.confirmOrder(EngineWindowed, search.finalOrder()); err != nil {
+			if err := k.confirmOrder(verdicts.EngineWindowed, search.finalOrder()); err != nil {
 				return k.uncheckedOutcome(err)
 			}
 		}
-		usePorcupine = k.engine == EngineAuto && out.hasTooManyPending
+		usePorcupine = k.engine == verdicts.EngineAuto && out.hasTooManyPending
 	}
 	if usePorcupine {
 		b := k.newBudget(porcupineSteps / k.share)
-		if k.engine == EnginePorcupine && k.share == 1 {
+		if k.engine == verdicts.EnginePorcupine && k.share == 1 {
 			b.steps = 0 // limited by time only
 		}
 		out.keyResult = porcupineKey(k.ctx, &p, b)
-		out.engine, out.starved = EnginePorcupine, b.wasExceeded()
-		if out.answer == Violated && k.engine == EnginePorcupine {
+		out.engine, out.starved = verdicts.EnginePorcupine, b.wasExceeded()
+		if out.answer == Violated && k.engine == verdicts.EnginePorcupine {
 			// porcupine does not report where it failed; the windowed search does, unless
 			// too many calls were pending for it.
 			found := windowedKey(k.ctx, &p, k.newBudget(windowedSteps/k.share))
@@ -120,17 +121,17 @@ func (k *keyCheck) buildProof(out *keyOutcome, p *model.Program) {
 // tryFastEngines tries the zones, or the rule of the model; done is false if they do not apply and
 // another engine may be tried.
 func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
-	out.engine = EngineFast
+	out.engine = verdicts.EngineFast
 	if !k.spec.Model.Zones {
 		return k.applyRule()
 	}
 	violation, err := k.zones.Check(k.h, k.ops, k.spec, k.key)
 	var notUnique *model.NotUniqueError
-	if errors.As(err, &notUnique) && k.engine == EngineAuto {
+	if errors.As(err, &notUnique) && k.engine == verdicts.EngineAuto {
 		return out, false
 	}
 	if err == nil && violation == nil {
-		err = k.confirmOrder(EngineFast, k.zones.Order())
+		err = k.confirmOrder(verdicts.EngineFast, k.zones.Order())
 	}
 	if err != nil {
 		return k.uncheckedOutcome(err), true
@@ -182,7 +183,7 @@ func (k *keyCheck) applyRule() (out keyOutcome, done bool) {
 	}
 	r, err := model.Rule(k.ctx, k.h, calls, k.spec, k.key)
 	var beyond model.BeyondError
-	if errors.As(err, &beyond) && k.engine == EngineAuto {
+	if errors.As(err, &beyond) && k.engine == verdicts.EngineAuto {
 		return out, false
 	}
 	if err != nil {
@@ -193,7 +194,7 @@ func (k *keyCheck) applyRule() (out keyOutcome, done bool) {
 
 // outcomeOfRule turns the result of a rule into the answer for a key.
 func (k *keyCheck) outcomeOfRule(r *model.Ruling) keyOutcome {
-	out := keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}}
+	out := keyOutcome{keyResult: keyResult{answer: Holds, engine: verdicts.EngineFast}}
 	if r.Kind != "" {
 		out.answer = Violated
 		out.kind = r.Kind
@@ -204,7 +205,7 @@ func (k *keyCheck) outcomeOfRule(r *model.Ruling) keyOutcome {
 	if k.spec.Model.Uncertified {
 		return out
 	}
-	if err := k.confirmOrder(EngineFast, r.Order); err != nil {
+	if err := k.confirmOrder(verdicts.EngineFast, r.Order); err != nil {
 		return k.uncheckedOutcome(err)
 	}
 	return out
@@ -235,7 +236,7 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 
 // confirmOrder checks the order by which an engine proves that a key is linearizable. An error
 // means a bug in the engine.
-func (k *keyCheck) confirmOrder(engine Engine, order []int32) error {
+func (k *keyCheck) confirmOrder(engine verdicts.Engine, order []int32) error {
 	if k.original != nil {
 		return k.original.confirmOrder(engine, xslices.LookUpAll(order, k.source))
 	}

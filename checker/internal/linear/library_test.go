@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 var played = []*model.Model{model.Bank, model.Counter, model.FencedLock, model.AckQueue, model.KeyValue, model.Registers}
@@ -94,7 +95,7 @@ func TestOracleRulesOfTheLibrary(t *testing.T) {
 					modeltest.LogOperations(t, h)
 					t.Fatalf("seed %d, from %v: %s by %s (%s) %+v, porcupine: %s", seed, h.Data.Unpack(s.Fallback), got.Answer, got.Engine, got.Reason, got.Failures, want)
 				}
-				if got.Engine == EngineFast {
+				if got.Engine == verdicts.EngineFast {
 					ruled[got.Answer]++
 				}
 				for _, f := range got.Failures {
@@ -179,7 +180,7 @@ func TestWitnessesOfKeysWithRepeatedAppends(t *testing.T) {
 			if f.Anchor != noAnchor {
 				anchored++
 			}
-			if len(f.Witness) > unanchored || got.ConfirmedBy != EnginePorcupine {
+			if len(f.Witness) > unanchored || got.ConfirmedBy != verdicts.EnginePorcupine {
 				t.Errorf("seed %d: the witness has %d operations, and is confirmed by %q", seed, len(f.Witness), got.ConfirmedBy)
 			}
 		}
@@ -199,7 +200,7 @@ func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
 		got := Check(context.Background(), h, oneKey(h), s, Options{})
 		for _, f := range got.Failures {
 			sizes = append(sizes, len(f.Witness))
-			if len(f.Witness) > unanchored || got.ConfirmedBy != EnginePorcupine {
+			if len(f.Witness) > unanchored || got.ConfirmedBy != verdicts.EnginePorcupine {
 				t.Errorf("seed %d: the witness has %d operations, and is confirmed by %q", seed, len(f.Witness), got.ConfirmedBy)
 			}
 		}

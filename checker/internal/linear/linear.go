@@ -15,22 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
-
-// Engine is a method of deciding linearizability.
-type Engine string
-
-// The engines. The zero Engine is EngineAuto. A verdict also names EngineVersions.
-const (
-	EngineAuto      Engine = "auto"      // the fastest one that applies to each key
-	EngineFast      Engine = "fast"      // exact rules of package model
-	EngineWindowed  Engine = "windowed"  // just-in-time search; see windowed.go
-	EnginePorcupine Engine = "porcupine" // Wing-Gong-Lowe search by porcupine
-	EngineVersions  Engine = "versions"  // no search: versions give the one possible order
-)
-
-// requestableEngines lists the engines that can be requested.
-var requestableEngines = []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine}
 
 // EnginesDisagree is the reason for an undecided key if two engines contradict each
 // other, which is a bug in one of them.
@@ -39,7 +25,7 @@ const EnginesDisagree = "internal error: two linearizability engines disagree; p
 // Options limits the check and selects its engine. The zero value selects
 // automatically and uses the default limits.
 type Options struct {
-	Engine Engine
+	Engine verdicts.Engine
 	// Timeout limits the whole check, Memory the bytes that the search may use in
 	// addition to the history, for all keys together. Zero means DefaultTimeout and
 	// DefaultMemory.
@@ -64,9 +50,9 @@ type Result struct {
 	Reason string
 	// Engine names the engine that decided; if several did (one per key), their names
 	// joined by "+".
-	Engine Engine
+	Engine verdicts.Engine
 	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable, up to enoughProofs at least.
-	ConfirmedBy Engine
+	ConfirmedBy verdicts.Engine
 	// Keys counts the keys that were checked.
 	Keys int
 	// Failures holds one entry for each key that is not linearizable, ordered by key.
@@ -199,7 +185,7 @@ func CheckKey(ctx context.Context, h *histories.History, key int32, ops []int32,
 }
 
 func (o Options) withDefaults() Options {
-	o.Engine = cmp.Or(o.Engine, EngineAuto)
+	o.Engine = cmp.Or(o.Engine, verdicts.EngineAuto)
 	if o.Timeout <= 0 {
 		o.Timeout = DefaultTimeout
 	}
@@ -220,8 +206,8 @@ func (o Options) Exceeded(ctx context.Context, held int64) string {
 
 // validate returns an error for options that no engine supports.
 func (o Options) validate() error {
-	if !slices.Contains(requestableEngines, o.Engine) {
-		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), requestableEngines))
+	if !slices.Contains(verdicts.Engines(), o.Engine) {
+		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), verdicts.Engines()))
 	}
 	return nil
 }
@@ -240,22 +226,22 @@ type keyOutcome struct {
 func (k *keyOutcome) Answer() Answer { return k.answer }
 
 // HoldsBy records that a check outside this package has shown the key to be linearizable.
-func (k *keyOutcome) HoldsBy(e Engine) { k.keyResult = keyResult{answer: Holds, engine: e} }
+func (k *keyOutcome) HoldsBy(e verdicts.Engine) { k.keyResult = keyResult{answer: Holds, engine: e} }
 
 // Joined returns the names of several engines as one.
-func Joined(engines map[Engine]bool) Engine {
+func Joined(engines map[verdicts.Engine]bool) verdicts.Engine {
 	var names []string
 	for e := range engines {
 		names = append(names, strings.Split(string(e), "+")...)
 	}
 	slices.Sort(names)
-	return Engine(strings.Join(slices.Compact(names), "+"))
+	return verdicts.Engine(strings.Join(slices.Compact(names), "+"))
 }
 
 // Summarize combines the answers for the keys into one.
 func Summarize(keys []keyOutcome) Result {
 	r := Result{Answer: Holds, Outcomes: keys}
-	engines := map[Engine]bool{}
+	engines := map[verdicts.Engine]bool{}
 	confirmed := true
 	for i := range keys {
 		k := &keys[i]
@@ -286,7 +272,7 @@ func Summarize(keys []keyOutcome) Result {
 	if r.Answer == Violated {
 		r.Reason = ""
 		if confirmed {
-			r.ConfirmedBy = EnginePorcupine
+			r.ConfirmedBy = verdicts.EnginePorcupine
 		}
 	}
 	return r

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // move is one operation of a register, with 0 for the initial value.
@@ -73,7 +74,7 @@ func TestViolationsOfARegister(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			h, ops := register(c.moves...)
-			for _, engine := range []Engine{EngineFast, EngineWindowed, EnginePorcupine} {
+			for _, engine := range []verdicts.Engine{verdicts.EngineFast, verdicts.EngineWindowed, verdicts.EnginePorcupine} {
 				r := Check(context.Background(), h, [][]int32{ops},
 					model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, Options{Engine: engine})
 				if r.Err != nil || r.Engine != engine {
@@ -85,11 +86,11 @@ func TestViolationsOfARegister(t *testing.T) {
 					}
 					continue
 				}
-				if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine {
+				if r.Answer != Violated || r.ConfirmedBy != verdicts.EnginePorcupine {
 					t.Errorf("%s: %v confirmed by %q, want a confirmed violation", engine, r.Answer, r.ConfirmedBy)
 					continue
 				}
-				if engine == EngineFast {
+				if engine == verdicts.EngineFast {
 					if f := r.Failures[0]; f.Kind != c.kind || !slices.Equal(f.Witness, c.witness) {
 						t.Errorf("kind %q, witness %v; want %q, %v", f.Kind, f.Witness, c.kind, c.witness)
 					}
@@ -118,15 +119,15 @@ func TestSearchesKeepTheirBudget(t *testing.T) {
 	h, ops := busyHistory(24, 4000, 0, 0, false)
 	keys := [][]int32{ops}
 	s := model.Spec{Model: model.Register, NilReads: model.NilAbsent}
-	r := Check(context.Background(), h, keys, s, Options{Engine: EnginePorcupine, Memory: 8 << 20, Workers: 1})
+	r := Check(context.Background(), h, keys, s, Options{Engine: verdicts.EnginePorcupine, Memory: 8 << 20, Workers: 1})
 	if r.Answer != Undecided || !strings.Contains(r.Reason, "memory") {
 		t.Errorf("memory: got %v %q", r.Answer, r.Reason)
 	}
-	r = Check(context.Background(), h, keys, s, Options{Engine: EnginePorcupine, Timeout: time.Millisecond})
+	r = Check(context.Background(), h, keys, s, Options{Engine: verdicts.EnginePorcupine, Timeout: time.Millisecond})
 	if r.Answer != Undecided || !strings.Contains(r.Reason, "time") {
 		t.Errorf("time: got %v %q", r.Answer, r.Reason)
 	}
-	r = Check(context.Background(), h, keys, s, Options{Engine: EngineWindowed, Memory: 1, Workers: 1})
+	r = Check(context.Background(), h, keys, s, Options{Engine: verdicts.EngineWindowed, Memory: 1, Workers: 1})
 	if r.Answer != Undecided || !strings.Contains(r.Reason, "memory") {
 		t.Errorf("windowed: got %v %q", r.Answer, r.Reason)
 	}
@@ -144,7 +145,7 @@ func TestLongViolationsHaveShortWitnesses(t *testing.T) {
 		}
 		s := model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}
 		r := Check(context.Background(), h, [][]int32{ops}, s, Options{})
-		if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine || !r.Failures[0].Minimal || len(r.Failures[0].Witness) > 8 {
+		if r.Answer != Violated || r.ConfirmedBy != verdicts.EnginePorcupine || !r.Failures[0].Minimal || len(r.Failures[0].Witness) > 8 {
 			t.Errorf("%d values: %+v", values, r)
 		}
 	}
@@ -160,7 +161,7 @@ func TestMalformedOperationsAreRefused(t *testing.T) {
 	} {
 		name = strings.TrimSpace(name) // the second of a kind is the case of equal positions
 		h, ops := register(moves...)
-		for _, engine := range []Engine{EngineFast, EngineWindowed, EnginePorcupine} {
+		for _, engine := range []verdicts.Engine{verdicts.EngineFast, verdicts.EngineWindowed, verdicts.EnginePorcupine} {
 			r := Check(context.Background(), h, [][]int32{ops},
 				model.Spec{Model: model.Register}, Options{Engine: engine})
 			if r.Answer != Undecided || !strings.Contains(r.Reason, name) {
@@ -190,8 +191,8 @@ func TestALongRingHasAShortProof(t *testing.T) {
 			}
 			h, ops := register(moves...)
 			r := Check(context.Background(), h, [][]int32{ops},
-				model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, Options{Engine: EngineFast})
-			if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine {
+				model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, Options{Engine: verdicts.EngineFast})
+			if r.Answer != Violated || r.ConfirmedBy != verdicts.EnginePorcupine {
 				t.Fatalf("%d stages, one slow: %v: %v confirmed by %q", stages, slow, r.Answer, r.ConfirmedBy)
 			}
 			if f := &r.Failures[0]; f.Kind != "compare-and-sets that expect each other's value" || len(f.Witness) != want {

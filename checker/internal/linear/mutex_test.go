@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWitnessesOfAMutex(t *testing.T) {
@@ -40,7 +41,7 @@ func TestWitnessesOfAMutex(t *testing.T) {
 	} {
 		h := script.History(t, script.Untimed, c.history)
 		r := Check(context.Background(), h, oneKey(h), model.Spec{Model: model.Mutex, Fallback: h.Data.Pack(histories.Bool(c.held))}, Options{})
-		if r.Answer != Violated || (r.ConfirmedBy == EnginePorcupine) != (c.omitted == 0) {
+		if r.Answer != Violated || (r.ConfirmedBy == verdicts.EnginePorcupine) != (c.omitted == 0) {
 			t.Fatalf("%s: %v %s, confirmed by %q", c.name, r.Answer, r.Reason, r.ConfirmedBy)
 		}
 		if f := r.Failures[0]; f.Kind != c.kind || (c.witness != nil && !slices.Equal(f.Witness, c.witness)) || f.Omitted != c.omitted {
@@ -68,7 +69,7 @@ func TestAMutexWithThousandsOfWaiters(t *testing.T) {
 	for stolen, want := range map[int]Answer{-1: Holds, 4000: Violated} {
 		h, ops := queueAtLock(5000, stolen)
 		r := Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.Mutex}, Options{})
-		if r.Answer != want || r.Engine != EngineFast || (want == Violated && len(r.Failures[0].Witness) > 24) {
+		if r.Answer != want || r.Engine != verdicts.EngineFast || (want == Violated && len(r.Failures[0].Witness) > 24) {
 			t.Errorf("stolen by %d: %v %s by %s, %+v", stolen, r.Answer, r.Reason, r.Engine, r.Failures)
 		}
 	}
@@ -92,8 +93,8 @@ func TestTheRuleOfAMutexAgreesWithTheSearch(t *testing.T) {
 		slices.SortFunc(moves, func(a, b move) int { return int(a.invoked - b.invoked) })
 		h, ops := register(moves...)
 		s := model.Spec{Model: model.Mutex, Fallback: h.Data.Pack(histories.Bool(r.IntN(8) == 0))}
-		got := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: EngineFast})
-		if want := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: EngineWindowed}); got.Answer != want.Answer {
+		got := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: verdicts.EngineFast})
+		if want := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: verdicts.EngineWindowed}); got.Answer != want.Answer {
 			t.Fatalf("seed %d: the rule says %v %s, the search %v", seed, got.Answer, got.Reason, want.Answer)
 		}
 		answers[got.Answer]++

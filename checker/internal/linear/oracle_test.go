@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // everyOrder is the definition itself: it tries all orders that agree with
@@ -102,14 +103,14 @@ func agree(t *testing.T, h *histories.History, ops []int32, s model.Spec) Answer
 			t.Errorf("all orders: %v, porcupine: %v", everyOrder(&p), want)
 		}
 	}
-	for _, engine := range []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine} {
+	for _, engine := range []verdicts.Engine{verdicts.EngineAuto, verdicts.EngineFast, verdicts.EngineWindowed, verdicts.EnginePorcupine} {
 		keys := [][]int32{ops}
 		got := Check(context.Background(), h, keys, s, Options{Engine: engine, Workers: 1, Timeout: time.Minute})
 		if got.Err != nil {
 			t.Errorf("%s: %v", engine, got.Err)
 			continue
 		}
-		if engine == EngineFast && got.Answer == Undecided {
+		if engine == verdicts.EngineFast && got.Answer == Undecided {
 			continue // values repeat, or not a register
 		}
 		if got.Answer != want {
@@ -127,14 +128,14 @@ func agree(t *testing.T, h *histories.History, ops []int32, s model.Spec) Answer
 
 // checkWitness sees that a witness is illegal with everything else forgotten
 // and that it is confirmed.
-func checkWitness(t *testing.T, h *histories.History, s model.Spec, engine Engine, r *Result) {
+func checkWitness(t *testing.T, h *histories.History, s model.Spec, engine verdicts.Engine, r *Result) {
 	t.Helper()
 	if len(r.Failures) != 1 {
 		t.Errorf("%s: %d failures", engine, len(r.Failures))
 		return
 	}
 	f := r.Failures[0]
-	if r.ConfirmedBy != EnginePorcupine {
+	if r.ConfirmedBy != verdicts.EnginePorcupine {
 		t.Errorf("%s: witness %v is not confirmed", engine, f.Witness)
 		return
 	}
@@ -173,7 +174,7 @@ func checkWitness(t *testing.T, h *histories.History, s model.Spec, engine Engin
 // checkMinimal sees that the operations of a witness are illegal by themselves,
 // and that forgetting any one of them makes them legal, or leaves more loose
 // ones than a witness may have. It makes them anew from the history.
-func checkMinimal(t *testing.T, h *histories.History, s model.Spec, engine Engine, f *Failure) {
+func checkMinimal(t *testing.T, h *histories.History, s model.Spec, engine verdicts.Engine, f *Failure) {
 	t.Helper()
 	proof := *h
 	proof.Operations = nil

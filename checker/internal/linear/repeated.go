@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // beforeSearch tries the rules for a register whose values repeat. One can only prove a violation, and
 // the other only that there is none. done is false if neither does.
 func (k *keyCheck) beforeSearch(p *model.Program) (out keyOutcome, done bool) {
-	if k.engine != EngineAuto || !k.spec.Model.Zones || k.share != firstShare {
+	if k.engine != verdicts.EngineAuto || !k.spec.Model.Zones || k.share != firstShare {
 		return out, false
 	}
 	if out, done := k.witnessOfRefutation(p); done {
@@ -30,7 +31,7 @@ func (k *keyCheck) witnessOfRefutation(p *model.Program) (out keyOutcome, done b
 		return out, false
 	}
 	out = keyOutcome{
-		keyResult: keyResult{answer: Violated, engine: EngineFast},
+		keyResult: keyResult{answer: Violated, engine: verdicts.EngineFast},
 		failure:   Failure{Key: k.key, Kind: r.Kind, Anchor: noAnchor, Minimal: true},
 	}
 	witness := []model.Call{*r.Read}

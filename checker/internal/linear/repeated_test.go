@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAPlainStaleReadAfterManyConcurrentCallsNeedsNoSearch(t *testing.T) {
@@ -19,7 +20,7 @@ func TestAPlainStaleReadAfterManyConcurrentCallsNeedsNoSearch(t *testing.T) {
 		ops[i] = int32(i)
 	}
 	r := Check(t.Context(), h, [][]int32{ops}, model.Spec{Model: model.CASRegister}, Options{})
-	if r.Answer != Violated || r.Engine != EngineFast || r.ConfirmedBy == "" {
+	if r.Answer != Violated || r.Engine != verdicts.EngineFast || r.ConfirmedBy == "" {
 		t.Errorf("got %s by %q, confirmed by %q", r.Answer, r.Engine, r.ConfirmedBy)
 	}
 }

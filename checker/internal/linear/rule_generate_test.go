@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // TestWitnessesOfLongObjects holds the proofs of violations somewhere in thousands of
@@ -25,7 +26,7 @@ func TestWitnessesOfLongObjects(t *testing.T) {
 				h, ops, s := modeltest.BusyObject(m, 2+r.IntN(20), 1000+seed, 50+r.IntN(400), []int{0, 0, 2, 10}[r.IntN(4)])
 				modeltest.ChangeResult(r, h, m)
 				modeltest.ChangeResult(r, h, m)
-				got := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: EngineFast})
+				got := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: verdicts.EngineFast})
 				if got.Answer == Undecided && strings.Contains(got.Reason, "dequeues of unknown outcome") {
 					open++
 					continue
@@ -37,7 +38,7 @@ func TestWitnessesOfLongObjects(t *testing.T) {
 					continue // what was changed happened to fit
 				}
 				violated++
-				checkWitness(t, h, s, EngineFast, &got)
+				checkWitness(t, h, s, verdicts.EngineFast, &got)
 				longest = max(longest, len(got.Failures[0].Witness))
 				kinds[got.Failures[0].Kind]++
 				if t.Failed() {

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // legal is the definition of linearizability itself, for queues, sets and counters:
@@ -104,10 +105,10 @@ func ruleAgrees(t *testing.T, h *histories.History, ops []int32, s model.Spec, n
 			t.Errorf("the rule finds %q in operations %v of a history that has an order", r.Kind, r.Proof)
 		}
 		got := Check(context.Background(), h, [][]int32{ops}, s, Options{})
-		if got.Answer != Violated || got.Engine != EngineFast {
+		if got.Answer != Violated || got.Engine != verdicts.EngineFast {
 			t.Errorf("the check says %v by engine %s: %s %v", got.Answer, got.Engine, got.Reason, got.Err)
 		} else {
-			checkWitness(t, h, s, EngineFast, &got)
+			checkWitness(t, h, s, verdicts.EngineFast, &got)
 		}
 	}
 	if t.Failed() {

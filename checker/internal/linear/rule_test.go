@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // What each rule calls a violation, and by which operations it proves it.
@@ -123,14 +124,14 @@ func TestRulesNameTheirViolations(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := model.Spec{Model: c.model, NilReads: model.NilAbsent, Fallback: h.Data.Pack(initial)}
-			r := Check(context.Background(), h, oneKey(h), s, Options{Engine: EngineFast})
+			r := Check(context.Background(), h, oneKey(h), s, Options{Engine: verdicts.EngineFast})
 			if c.kind == "" {
 				if r.Answer != Holds {
 					t.Errorf("%v %v %s %v, expected an order", r.Answer, r.Failures, r.Reason, r.Err)
 				}
 				return
 			}
-			if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine {
+			if r.Answer != Violated || r.ConfirmedBy != verdicts.EnginePorcupine {
 				t.Fatalf("%v, confirmed by %q: %s %v", r.Answer, r.ConfirmedBy, r.Reason, r.Err)
 			}
 			if f := &r.Failures[0]; f.Kind != c.kind || !slices.Equal(f.Witness, c.witness) || !f.Minimal {
@@ -182,7 +183,7 @@ func TestQueuesMayNeedTheSearch(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := model.Spec{Model: c.model, NilReads: model.NilAbsent, Fallback: h.Data.Pack(initial)}
-		for engine, want := range map[Engine]Answer{EngineFast: Undecided, EngineAuto: Holds} {
+		for engine, want := range map[verdicts.Engine]Answer{verdicts.EngineFast: Undecided, verdicts.EngineAuto: Holds} {
 			r := Check(context.Background(), h, oneKey(h), s, Options{Engine: engine})
 			if r.Answer != want || (want == Undecided) != strings.Contains(r.Reason, c.reason) {
 				t.Errorf("%s, %s: %v, expected %v: %s", c.history, engine, r.Answer, want, r.Reason)
@@ -214,7 +215,7 @@ func TestRulesKnowOperationsThatWereNeverAnswered(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := model.Spec{Model: c.model, NilReads: model.NilAbsent, Fallback: h.Data.Pack(initial)}
-		if r := Check(context.Background(), h, oneKey(h), s, Options{Engine: EngineFast}); r.Answer != c.want {
+		if r := Check(context.Background(), h, oneKey(h), s, Options{Engine: verdicts.EngineFast}); r.Answer != c.want {
 			t.Errorf("%s from %s, %s: %v %s, expected %v", c.model, c.initial, c.history, r.Answer, r.Reason, c.want)
 		}
 	}
@@ -245,7 +246,7 @@ func TestTheFastEngineSaysWhatItCannotDo(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := model.Spec{Model: c.model, NilReads: model.NilAbsent, Fallback: h.Data.Pack(initial)}
-		r := Check(context.Background(), h, oneKey(h), s, Options{Engine: EngineFast})
+		r := Check(context.Background(), h, oneKey(h), s, Options{Engine: verdicts.EngineFast})
 		if r.Answer != Undecided || !strings.Contains(r.Reason, c.want) {
 			t.Errorf("%s from %s, %s: %v: %q, expected a reason with %q", c.model, c.initial, c.history, r.Answer, r.Reason, c.want)
 		}

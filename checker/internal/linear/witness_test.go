@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // breakReads makes a read return what some other operation left.
@@ -92,7 +93,7 @@ func TestWitnessesOfLongHistories(t *testing.T) {
 				}
 				violated++
 				f := &got.Failures[0]
-				if got.ConfirmedBy != EnginePorcupine {
+				if got.ConfirmedBy != verdicts.EnginePorcupine {
 					t.Errorf("the witness %v is not confirmed", f.Witness)
 				}
 				checkMinimal(t, h, s, got.Engine, f)
@@ -156,7 +157,7 @@ func TestAWitnessOfAThousandLinksIsConfirmed(t *testing.T) {
 	moves = append(moves, move{histories.Read, 0, 2 + links, end, end + 1, histories.Happened})
 	h, ops := register(moves...)
 	r := Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, Options{})
-	if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine {
+	if r.Answer != Violated || r.ConfirmedBy != verdicts.EnginePorcupine {
 		t.Fatalf("%v confirmed by %q: %s", r.Answer, r.ConfirmedBy, fmt.Sprint(r.Err, r.Reason))
 	}
 	if n := len(r.Failures[0].Witness); n < links {
@@ -183,7 +184,7 @@ func TestAWitnessHasFewEqualLooseWrites(t *testing.T) {
 	}
 	h, ops := register(moves...)
 	r := Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.Register, NilReads: model.NilAbsent}, Options{})
-	if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine || len(r.Failures[0].Witness) > model.MaxLoose+4 {
+	if r.Answer != Violated || r.ConfirmedBy != verdicts.EnginePorcupine || len(r.Failures[0].Witness) > model.MaxLoose+4 {
 		t.Errorf("%s, confirmed by %q: %+v", r.Answer, r.ConfirmedBy, r.Failures)
 	}
 }

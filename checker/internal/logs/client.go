@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // client is the position of a client in the logs.
@@ -81,7 +82,7 @@ func (h *history) followClients() {
 				p = &position{Message{Op: nobody}, Message{Op: nobody}}
 				of[step.Key] = p
 				if first := (Message{int32(i), s}); step.Kind == histories.StepPoll && c.rewound[step.Key] && !c.subscribed && !lost[step.Key] {
-					h.judgeGap(PollSkip, 0, first, first)
+					h.judgeGap(verdicts.KindPollSkip, 0, first, first)
 				}
 			}
 			at := Message{int32(i), s}
@@ -123,9 +124,9 @@ func (c *client) keep(h *histories.History, op *histories.Operation, numbers map
 // judgePolls compares a message that a client polled with the one that it polled before.
 func (h *history) judgePolls(before, at Message, inside bool) {
 	a, b := h.at(before.Step).place, h.at(at.Step).place
-	again, skip := NonmonotonicPoll, PollSkip
+	again, skip := verdicts.KindNonmonotonicPoll, verdicts.KindPollSkip
 	if inside {
-		again, skip = IntNonmonotonicPoll, IntPollSkip
+		again, skip = verdicts.KindIntNonmonotonicPoll, verdicts.KindIntPollSkip
 	}
 	switch {
 	case a == nowhere || b == nowhere:
@@ -140,7 +141,7 @@ func (h *history) judgePolls(before, at Message, inside bool) {
 }
 
 // judgeGap looks for a message that was due between a place and a message that was polled.
-func (h *history) judgeGap(skip Kind, from uint32, before, at Message) {
+func (h *history) judgeGap(skip verdicts.Kind, from uint32, before, at Message) {
 	to := h.at(at.Step).place
 	if to == nowhere || to == from {
 		return
@@ -168,9 +169,9 @@ func (h *history) judgeSends(before, at Message, inside bool) {
 		return
 	}
 	if inside {
-		h.add(IntNonmonotonicSend, before, at)
+		h.add(verdicts.KindIntNonmonotonicSend, before, at)
 	} else {
-		h.add(NonmonotonicSend, before, at)
+		h.add(verdicts.KindNonmonotonicSend, before, at)
 	}
 }
 

@@ -3,6 +3,7 @@ package logs
 import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // findCycle looks for transactions that polled messages from each other in a cycle, so
@@ -48,5 +49,5 @@ func (h *history) tellCycle(through int32) {
 		}
 		return polls
 	}, func(m Message) int32 { return h.sender(m.Op, m.Step) })
-	h.add(ReadCycle, polls...)
+	h.add(verdicts.KindPollCycle, polls...)
 }

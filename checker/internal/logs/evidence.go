@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // completeProofs adds the messages that the anomalies rest on, besides the messages that they are
@@ -23,17 +24,17 @@ func (h *history) completeProofs() {
 func (h *history) evidenceFor(a *Anomaly) (evidence []*sighting) {
 	first, last := h.at(a.Messages[0].Step), h.at(a.Messages[len(a.Messages)-1].Step)
 	switch a.Kind {
-	case PrecommittedRead, ReadCycle:
+	case verdicts.KindPrecommittedRead, verdicts.KindPollCycle:
 		for _, poll := range a.Messages {
 			evidence = append(evidence, h.send(h.at(poll.Step).number))
 		}
-	case NonmonotonicSend, IntNonmonotonicSend:
+	case verdicts.KindNonmonotonicSend, verdicts.KindIntNonmonotonicSend:
 		return []*sighting{h.withPlace(first), h.withPlace(last)}
-	case LostWrite, PartialWrite:
+	case verdicts.KindLostWrite, verdicts.KindPartialWrite:
 		if first.place > last.place { // not the offsets, but real time puts it first
 			evidence = append(evidence, h.send(last.number))
 		}
-		if a.Kind == PartialWrite {
+		if a.Kind == verdicts.KindPartialWrite {
 			evidence = append(evidence, h.firstPollFrom(first.Op))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // history is a history of messages, each of which has a number. Messages of one log with
@@ -96,7 +97,7 @@ func (h *history) send(number int32) *sighting {
 // join finds out for every message who sent it, who polled it, and its place.
 func join(of *histories.History) (*history, error) {
 	h := &history{
-		History: of, Result: Result{Counts: make(map[Kind]int)},
+		History: of, Result: Result{Counts: make(map[verdicts.Kind]int)},
 		logs: make([]log, len(of.Data.StepKeys())), byStep: make([]int32, of.Data.StepCount()),
 		committed: make([]bool, len(of.Operations)), failed: make(map[int32]*sighting),
 	}

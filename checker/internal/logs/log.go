@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // judgeLog checks what one log shows by itself, regardless of who polled it.
@@ -40,9 +41,9 @@ func (h *history) judgeOffsets(l *log) {
 		if place == nowhere {
 			continue
 		}
-		first, kind := l.places[place].polled, OffsetReused
+		first, kind := l.places[place].polled, verdicts.KindOffsetReused
 		if at.isPoll {
-			kind = InconsistentOffsets
+			kind = verdicts.KindInconsistentOffsets
 		} else if first == nobody {
 			first = l.places[place].sent
 		}
@@ -52,9 +53,9 @@ func (h *history) judgeOffsets(l *log) {
 		}
 		messages := []Message{other.Message, at.Message}
 		if !h.isSure(at) {
-			kind, messages = PartialWrite, []Message{at.Message, other.Message}
+			kind, messages = verdicts.KindPartialWrite, []Message{at.Message, other.Message}
 		}
-		worst := []Kind{"", PartialWrite, OffsetReused, InconsistentOffsets}
+		worst := []verdicts.Kind{"", verdicts.KindPartialWrite, verdicts.KindOffsetReused, verdicts.KindInconsistentOffsets}
 		if slices.Index(worst, kind) > slices.Index(worst, found[place].Kind) {
 			found[place] = Anomaly{Kind: kind, Messages: messages}
 		}
@@ -99,10 +100,10 @@ func (h *history) judgeMessage(l *log, n int32, read uint32, newest *sighting) {
 	if m.polled {
 		h.Polled++
 	}
-	if m.first != m.last && h.Counts[Duplicate] < shown {
-		h.add(Duplicate, h.both(l, n)...)
+	if m.first != m.last && h.Counts[verdicts.KindDuplicate] < shown {
+		h.add(verdicts.KindDuplicate, h.both(l, n)...)
 	} else if m.first != m.last {
-		h.add(Duplicate)
+		h.add(verdicts.KindDuplicate)
 	}
 	if sent == nil || !h.committed[sent.Op] {
 		return
@@ -110,9 +111,9 @@ func (h *history) judgeMessage(l *log, n int32, read uint32, newest *sighting) {
 	if sent.acknowledged {
 		h.Sent++
 	}
-	kind := LostWrite
+	kind := verdicts.KindLostWrite
 	if !sent.acknowledged {
-		kind = PartialWrite
+		kind = verdicts.KindPartialWrite
 	}
 	switch {
 	case m.read != histories.Open:
@@ -125,7 +126,7 @@ func (h *history) judgeMessage(l *log, n int32, read uint32, newest *sighting) {
 	case !m.polled && h.storedAt(sent) < h.sentAt(newest):
 		h.add(kind, sent.Message, newest.Message)
 	case sent.acknowledged:
-		h.add(Unseen, sent.Message)
+		h.add(verdicts.KindUnseen, sent.Message)
 	case !m.polled && h.Operations[sent.Op].F != histories.Batch:
 		h.Half++
 	}
@@ -178,12 +179,12 @@ func (h *history) judgePoll(at *sighting) {
 	}
 	switch {
 	case sent == nil:
-		h.add(Unsent, at.Message)
+		h.add(verdicts.KindUnsent, at.Message)
 	case sent.Op == at.Op:
-		h.add(PrecommittedRead, at.Message)
+		h.add(verdicts.KindPrecommittedRead, at.Message)
 	case at.when < sent.when:
-		h.add(Unsent, at.Message, sent.Message)
+		h.add(verdicts.KindUnsent, at.Message, sent.Message)
 	case sent.outcome == histories.Failed:
-		h.add(AbortedRead, sent.Message, at.Message)
+		h.add(verdicts.KindAbortedMessage, sent.Message, at.Message)
 	}
 }

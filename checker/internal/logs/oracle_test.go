@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // deed is an operation as the oracle knows it.
@@ -34,9 +35,9 @@ func (d *deed) acknowledged(s seen) bool {
 }
 
 // oracle counts anomalies by their definitions, looking at every pair.
-func oracle(deeds []deed) map[Kind]int {
+func oracle(deeds []deed) map[verdicts.Kind]int {
 	type pair struct{ log, n int }
-	counts := map[Kind]int{}
+	counts := map[verdicts.Kind]int{}
 	each := func(visit func(i int, d *deed, s seen)) {
 		for i := range deeds {
 			for _, s := range deeds[i].seen {
@@ -103,17 +104,17 @@ func oracle(deeds []deed) map[Kind]int {
 			}
 			maps.Copy(all, polledAt[at])
 			if len(polledAt[at]) > 1 {
-				counts[InconsistentOffsets]++
+				counts[verdicts.KindInconsistentOffsets]++
 			} else if len(sure[at]) > 1 {
-				counts[OffsetReused]++
+				counts[verdicts.KindOffsetReused]++
 			} else if len(all) > 1 {
-				counts[PartialWrite]++
+				counts[verdicts.KindPartialWrite]++
 			}
 		}
 	}
 	for _, of := range offsets {
 		if len(of) > 1 {
-			counts[Duplicate]++
+			counts[verdicts.KindDuplicate]++
 		}
 	}
 	// Of the messages that were polled at one offset, the first counts.
@@ -129,7 +130,7 @@ func oracle(deeds []deed) map[Kind]int {
 	for a, early := range senderAt {
 		for b, late := range senderAt {
 			if a.log == b.log && b.n < a.n && early.outcome == "ok" && early.completed < late.invoked && early.client != late.client {
-				counts[ReorderedSend]++
+				counts[verdicts.KindReorderedSend]++
 				break
 			}
 		}
@@ -154,9 +155,9 @@ func oracle(deeds []deed) map[Kind]int {
 			last = max(last, offset)
 		}
 		if committed(i) && !polled[m] && (last >= 0 && last < highest[m.log] || stored(i) < newest[m.log]) {
-			counts[map[bool]Kind{true: LostWrite, false: PartialWrite}[acknowledged[m]]]++
+			counts[map[bool]verdicts.Kind{true: verdicts.KindLostWrite, false: verdicts.KindPartialWrite}[acknowledged[m]]]++
 		} else if acknowledged[m] && !read[m] {
-			counts[Unseen]++
+			counts[verdicts.KindUnseen]++
 		}
 	}
 	each(func(i int, d *deed, s seen) {
@@ -165,11 +166,11 @@ func oracle(deeds []deed) map[Kind]int {
 		}
 		switch by, known := sender[pair{s.log, s.value}]; {
 		case !known, d.completed < deeds[by].invoked:
-			counts[Unsent]++
+			counts[verdicts.KindUnsent]++
 		case by == i:
-			counts[PrecommittedRead]++
+			counts[verdicts.KindPrecommittedRead]++
 		case deeds[by].outcome == "fail":
-			counts[AbortedRead]++
+			counts[verdicts.KindAbortedMessage]++
 		}
 	})
 	// due reports whether a committed message stands between two offsets.
@@ -198,15 +199,15 @@ func oracle(deeds []deed) map[Kind]int {
 					return s.offset
 				}
 				if a, b := place(*before), place(s); committed(i) && a >= 0 && b >= 0 && b <= a {
-					counts[map[bool]Kind{true: IntNonmonotonicSend, false: NonmonotonicSend}[inside]]++
+					counts[map[bool]verdicts.Kind{true: verdicts.KindIntNonmonotonicSend, false: verdicts.KindNonmonotonicSend}[inside]]++
 				}
 				continue
 			}
 			known := before.offset >= 0 && s.offset >= 0
 			if known && s.offset <= before.offset || !known && s.value == before.value {
-				counts[map[bool]Kind{true: IntNonmonotonicPoll, false: NonmonotonicPoll}[inside]]++
+				counts[map[bool]verdicts.Kind{true: verdicts.KindIntNonmonotonicPoll, false: verdicts.KindNonmonotonicPoll}[inside]]++
 			} else if known && due(s.log, before.offset, s.offset) {
-				counts[map[bool]Kind{true: IntPollSkip, false: PollSkip}[inside]]++
+				counts[map[bool]verdicts.Kind{true: verdicts.KindIntPollSkip, false: verdicts.KindPollSkip}[inside]]++
 			}
 		}
 	}
@@ -229,7 +230,7 @@ func oracle(deeds []deed) map[Kind]int {
 	}
 	for i := range from {
 		if from[i][i] {
-			counts[ReadCycle] = 1
+			counts[verdicts.KindPollCycle] = 1
 		}
 	}
 	return counts
@@ -432,7 +433,7 @@ func parse(t *testing.T, steps []string) histories.Value {
 
 func TestAnomaliesAreThoseOfTheirDefinitions(t *testing.T) {
 	r := rand.New(rand.NewPCG(20, 6))
-	total := map[Kind]int{}
+	total := map[verdicts.Kind]int{}
 	for range scale.Count(t, 15000) {
 		deeds := randomDeeds(r)
 		h := record(t, deeds, r)
@@ -518,22 +519,22 @@ func proves(h *histories.History, a Anomaly) bool {
 	same := func() bool { return m[0].step.Value == m[1].step.Value }
 	inside := strings.HasPrefix(string(a.Kind), "int-")
 	for n := range m {
-		if m[n].step.Key != m[0].step.Key && a.Kind != ReadCycle {
+		if m[n].step.Key != m[0].step.Key && a.Kind != verdicts.KindPollCycle {
 			return false
 		}
 	}
 	switch a.Kind {
-	case ReorderedSend:
+	case verdicts.KindReorderedSend:
 		return m[0].op.Precedes(m[1].op) && m[2].step.Value == m[0].step.Value && m[3].step.Value == m[1].step.Value && m[3].offset < m[2].offset
-	case InconsistentOffsets:
+	case verdicts.KindInconsistentOffsets:
 		return isPoll(0) && isPoll(1) && !same() && m[0].offset == m[1].offset
-	case OffsetReused:
+	case verdicts.KindOffsetReused:
 		return !(isPoll(0) && isPoll(1)) && !same() && m[0].offset == m[1].offset
-	case LostWrite:
+	case verdicts.KindLostWrite:
 		return !isPoll(0) && acknowledged(0) && isPoll(1) && !same() && isPast()
-	case PartialWrite:
+	case verdicts.KindPartialWrite:
 		return !isPoll(0) && m[0].op.Outcome == histories.Unknown && !same() && isPast()
-	case Duplicate:
+	case verdicts.KindDuplicate:
 		// It is told by polls where it was polled, and with its sender where there is one.
 		for i := range h.Operations {
 			from, to := (&history{History: h}).steps(int32(i))
@@ -553,21 +554,21 @@ func proves(h *histories.History, a Anomaly) bool {
 			}
 		}
 		return same() && m[0].offset != m[1].offset && m[0].offset >= 0 && m[1].offset >= 0
-	case Unseen:
+	case verdicts.KindUnseen:
 		return !isPoll(0) && acknowledged(0)
-	case Unsent:
+	case verdicts.KindUnsent:
 		return isPoll(0) && (len(m) == 1 || same() && m[0].op.Completed < m[1].op.Invoked)
-	case AbortedRead:
+	case verdicts.KindAbortedMessage:
 		return !isPoll(0) && isPoll(1) && same() && m[0].op.Outcome == histories.Failed
-	case PrecommittedRead:
+	case verdicts.KindPrecommittedRead:
 		return isPoll(0)
-	case PollSkip, IntPollSkip:
+	case verdicts.KindPollSkip, verdicts.KindIntPollSkip:
 		return isPoll(0) && isPoll(1) && m[0].offset < m[2].offset && m[2].offset < m[1].offset && (m[0].op == m[1].op) == inside
-	case NonmonotonicPoll, IntNonmonotonicPoll:
+	case verdicts.KindNonmonotonicPoll, verdicts.KindIntNonmonotonicPoll:
 		return isPoll(0) && isPoll(1) && (same() || m[0].offset >= m[1].offset) && (m[0].op == m[1].op) == inside
-	case NonmonotonicSend, IntNonmonotonicSend:
+	case verdicts.KindNonmonotonicSend, verdicts.KindIntNonmonotonicSend:
 		return !isPoll(0) && !isPoll(1) && (m[0].op == m[1].op) == inside
-	case ReadCycle:
+	case verdicts.KindPollCycle:
 		return len(m) > 1 && !slices.ContainsFunc(m, func(k known) bool { return k.step.Kind != histories.StepPoll })
 	}
 	return false

@@ -1,6 +1,9 @@
 package logs
 
-import "github.com/stalemate-io/stalemate/internal/histories"
+import (
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // A log only grows at its end. A message that was acknowledged is in the log by then, and one that
 // is sent later cannot be yet. So the later one has the higher offset in every order.
@@ -38,7 +41,7 @@ func (h *history) judgeRealTime(l *log) {
 			other = second
 		}
 		if op.Outcome == histories.Happened && op.Completed < other.at {
-			h.add(ReorderedSend, sent.Message, h.send(other.poll.number).Message, poll.Message, other.poll.Message)
+			h.add(verdicts.KindReorderedSend, sent.Message, h.send(other.poll.number).Message, poll.Message, other.poll.Message)
 		}
 		switch this := (begun{poll, h.sentAt(poll), op.Process}); {
 		case this.at > latest.at:

@@ -1,30 +1,8 @@
 package logs
 
-import "github.com/stalemate-io/stalemate/internal/histories"
-
-// Kind names an anomaly.
-type Kind string
-
-// The anomalies. Those that compare two messages of one operation begin with "int-", as
-// Jepsen calls them.
-const (
-	InconsistentOffsets Kind = "inconsistent-offsets"
-	Unsent              Kind = "unsent"
-	OffsetReused        Kind = "offset-reused"
-	LostWrite           Kind = "lost-write"
-	PollSkip            Kind = "poll-skip"
-	IntPollSkip         Kind = "int-poll-skip"
-	Duplicate           Kind = "duplicate"
-	NonmonotonicPoll    Kind = "nonmonotonic-poll"
-	IntNonmonotonicPoll Kind = "int-nonmonotonic-poll"
-	PartialWrite        Kind = "partial-write"
-	AbortedRead         Kind = "aborted-read"
-	PrecommittedRead    Kind = "precommitted-read"
-	ReadCycle           Kind = "read-cycle"
-	NonmonotonicSend    Kind = "nonmonotonic-send"
-	IntNonmonotonicSend Kind = "int-nonmonotonic-send"
-	ReorderedSend       Kind = "reordered-send"
-	Unseen              Kind = "unseen"
+import (
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Message is a message as seen by one operation: the step that sent or polled it.
@@ -38,7 +16,7 @@ type Message struct {
 // skipped a message the third is the one that was skipped, and for duplicates the send,
 // if one is known. If the first poll after a seek skipped one, it is listed twice.
 type Anomaly struct {
-	Kind     Kind
+	Kind     verdicts.Kind
 	Messages []Message
 	// Support has further messages that the proof rests on. For a cycle, these are the sends of the polled messages.
 	Support []Message
@@ -48,7 +26,7 @@ type Anomaly struct {
 type Result struct {
 	// Anomalies shows a few of each kind, Counts has their total numbers.
 	Anomalies []Anomaly
-	Counts    map[Kind]int
+	Counts    map[verdicts.Kind]int
 	// Sent is how many messages were acknowledged, Polled how many different ones were polled.
 	Sent, Polled int
 	// Half is how many messages of transactions with unknown outcome were never polled,
@@ -62,7 +40,7 @@ type Result struct {
 const shown = 3
 
 // add counts an anomaly and keeps it if it is one of the first.
-func (r *Result) add(kind Kind, messages ...Message) {
+func (r *Result) add(kind verdicts.Kind, messages ...Message) {
 	if r.Counts[kind]++; r.Counts[kind] <= shown {
 		r.Anomalies = append(r.Anomalies, Anomaly{Kind: kind, Messages: messages})
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // judgeTopics looks for a message in two logs that the event one-topic lists. Other logs may use the same values for
@@ -34,7 +35,7 @@ func (h *history) judgeTopics() {
 					polled[value] = firstPoll{at.Message, log}
 				case first.log != log && !isCounted[value]:
 					isCounted[value] = true
-					h.add(Duplicate, first.Message, at.Message)
+					h.add(verdicts.KindDuplicate, first.Message, at.Message)
 				}
 			}
 		})

@@ -3,11 +3,11 @@ package loss
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An outage is a period in which no write succeeds. A leader that is cut off by a network partition
@@ -60,7 +60,7 @@ func (s Finder) FindCutOffWrites(log *histories.Log, reported Reported, found Fo
 	var knownLost map[int32]bool
 	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
 	// has counted the lost writes, or has proved that every message was delivered.
-	knowsAllLosses := reported.AreCounted || found.Evidence.Order.Logged[level.AtLeastOnce] == level.Holds
+	knowsAllLosses := reported.AreCounted || found.Evidence.Order.Logged[verdicts.AtLeastOnce] == verdicts.Holds
 	showsLoss := reported.AreProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }

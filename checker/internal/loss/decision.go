@@ -3,7 +3,7 @@ package loss
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides whether writes were lost, from the evidence that evidence.go has collected.
@@ -22,7 +22,7 @@ type Decision struct{ Status, Reason, Remedy string }
 // Known is what a verdict already says about lost writes.
 type Known struct {
 	// Count is nil if nothing was counted. Text puts it into words.
-	Count *Count
+	Count *verdicts.Lost
 	Text  string
 	// Proven is how many writes, messages or transactions are at least lost.
 	Proven int
@@ -51,18 +51,18 @@ func Decide(e Evidence, known Known) Decision {
 		return Decision{Status: StatusUnknown, Reason: e.Sign, Remedy: e.Remedy}
 	case e.unread != "":
 		return Decision{Status: StatusUnknown, Reason: e.unread, Remedy: "to tell, read every key after the failover"}
-	case levels[level.AtLeastOnce] == level.Holds:
+	case levels[verdicts.AtLeastOnce] == verdicts.Holds:
 		return known.decideNoLoss("every acknowledged message was delivered")
-	case levels[level.AtLeastOnce] != "": // a history of messages, for which only this level counts
+	case levels[verdicts.AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return Decision{Status: StatusUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
-	case levels[level.OrderedLag] == level.Holds, e.Order.HasLinearizablePath && !e.IsOpen:
+	case levels[verdicts.OrderedLag] == verdicts.Holds, e.Order.HasLinearizablePath && !e.IsOpen:
 		// The writes have one order, so none has silently replaced another.
 		return known.decideNoLoss("no read shows a loss")
 	case e.endsWithAllWrites:
 		return known.decideNoLoss("the final reads include every acknowledged write")
 	}
 	reason := "the history does not show whether any write is lost"
-	if levels[level.OrderedLag] == level.Violated {
+	if levels[verdicts.OrderedLag] == verdicts.Violated {
 		reason = "the history breaks the order of writes, and does not show whether any is lost"
 	}
 	if e.IsOpen {

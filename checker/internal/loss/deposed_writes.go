@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A deposed leader that acknowledges a write was not fenced. That write is probably lost, even if no read lacks it:
@@ -21,7 +21,7 @@ import (
 
 // suspectWritesOfDeposedLeaders adds that suspicion to the evidence, unless that has another one.
 func (s Finder) suspectWritesOfDeposedLeaders(e *Evidence) {
-	isOtherwiseChecked := s.model.Subject == level.OfMessages || s.model.Subject == level.OfCoordination || s.model.ValuesAreLeaders
+	isOtherwiseChecked := s.model.Subject == verdicts.OfMessages || s.model.Subject == verdicts.OfCoordination || s.model.ValuesAreLeaders
 	if isOtherwiseChecked || e.IsSuspected || len(s.terms) < 2 {
 		return
 	}

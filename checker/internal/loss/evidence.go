@@ -7,22 +7,19 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
-
-// Count says how many of the acknowledged writes are lost.
-type Count struct{ Writes, Acknowledged int }
 
 // Proven is what a history proves about lost writes without the system's own log.
 type Proven struct {
 	// Count is nil if nothing was counted. IsLowerBound is set if more writes may be lost.
-	Count        *Count
+	Count        *verdicts.Lost
 	IsLowerBound bool
 	// Writes has the lost writes as sorted indexes into History.Operations, if it is known which they are.
 	// IsByStore is set if the event "store-has" lists them all.
@@ -63,12 +60,12 @@ func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
 		return Proven{}
 	case s.model.HasRegistersAsKeys():
 		return s.countLostWrites(order, byReads)
-	case s.model.OnlyAdds && s.model.ValueKind() == written.Counters && order.Linearizable == level.Violated:
+	case s.model.OnlyAdds && s.model.ValueKind() == written.Counters && order.Linearizable == verdicts.Violated:
 		return s.countLostAmounts()
 	case len(byReads) == 0:
 		return Proven{}
 	}
-	found := Proven{Count: &Count{Writes: len(byReads), Acknowledged: s.countAcknowledged()}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(byReads))}
+	found := Proven{Count: &verdicts.Lost{Writes: len(byReads), Acknowledged: s.countAcknowledged()}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(byReads))}
 	if s.model.ValueKind() == written.Sets {
 		return s.describeLostElements(found, misses)
 	}
@@ -106,17 +103,17 @@ type Evidence struct {
 
 func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
 	e := Evidence{Order: order, apparent: map[*histories.Operation]bool{}}
-	if s.model.Subject == level.OfMessages {
+	if s.model.Subject == verdicts.OfMessages {
 		return e
 	}
 	e.isLogInconclusive = len(s.record.unconfirmed) > 0
 	e.RestsOnLog = s.record.hasLog && !s.record.logShowsLoss && !e.isLogInconclusive && s.model.HasRegistersAsKeys()
 	e.unread = s.describeUnreadFailover()
-	if order.Linearizable == level.Holds && len(misses.Unexplained) == 0 {
+	if order.Linearizable == verdicts.Holds && len(misses.Unexplained) == 0 {
 		return e
 	}
 	e.Remedy = s.lossRemedy()
-	if order.Logged[level.OrderedLag] != level.Holds {
+	if order.Logged[verdicts.OrderedLag] != verdicts.Holds {
 		e.IsOpen = slices.Contains(order.IsPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.IsPathLinearizable)
 		e.endsWithAllWrites = s.finalReadsRuleOutLoss(order)
 	}

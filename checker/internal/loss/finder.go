@@ -8,7 +8,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -17,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Finder looks for lost writes in a history. It knows the model and the initial values, but no promise.
@@ -44,7 +44,7 @@ func (s Finder) index() *written.Index { return s.state.IndexOf(s.h, s.model, s.
 func (s Finder) timeline() *leaders.Timeline { return s.state.TimelineOf(s.h, s.model, s.given) }
 
 func (s Finder) hasLists() bool {
-	return s.model.CollectsElements && s.model.Subject == level.OfTransactions
+	return s.model.CollectsElements && s.model.Subject == verdicts.OfTransactions
 }
 
 func (s Finder) hasLeaders() bool { return s.model.ValuesAreLeaders || len(s.terms) > 0 }
@@ -53,8 +53,8 @@ func (s Finder) hasLeaders() bool { return s.model.ValuesAreLeaders || len(s.ter
 type OrderFacts struct {
 	// Linearizable and OrderedLag are the answers for what the clients saw. logged has the levels after the
 	// system's own log has resolved unknown outcomes.
-	Linearizable, OrderedLag level.Answer
-	Logged                   map[level.Level]level.Answer
+	Linearizable, OrderedLag verdicts.Answer
+	Logged                   map[verdicts.Level]verdicts.Answer
 	// These have an element for each of History.Paths.
 	IsPathLinearizable, PathOnlyLags []bool
 	// HasLinearizablePath is set if the history, or any one of its paths, is linearizable.
@@ -63,7 +63,7 @@ type OrderFacts struct {
 	IsOnlyStuck bool
 	// LostByLog is nil unless a complete log was compared with the history. LostInAnomalies counts the
 	// losses that the checks of messages and transactions have proved.
-	LostByLog       *Count
+	LostByLog       *verdicts.Lost
 	LostInAnomalies int
 	HasLog          bool
 }
@@ -109,7 +109,7 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	s.record = s.newRecord(order, log)
 	s.stale = newFoundStale(s.h, checked.Stale)
 	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
-	if (order.Linearizable != level.Holds || checked.Orders != nil) && s.model.Subject != level.OfMessages {
+	if (order.Linearizable != verdicts.Holds || checked.Orders != nil) && s.model.Subject != verdicts.OfMessages {
 		found.Misses = s.accountForMisses(ctx, checked.Orders, order.IsPathLinearizable)
 	}
 	found.Proven = s.proveLosses(order, found.Misses)
@@ -136,7 +136,7 @@ func (s Finder) accountForMisses(ctx context.Context, orders [][]int32, isPathLi
 		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
 	}
-	if s.model.Subject != level.OfCoordination {
+	if s.model.Subject != verdicts.OfCoordination {
 		in.MayBeStale = func(read, first *histories.Operation, changes []written.Entry) bool {
 			return search.mayBeStale(ctx, read, first, changes)
 		}

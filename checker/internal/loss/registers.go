@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file counts the acknowledged writes to registers that were lost, if the system's own log shows
@@ -66,7 +66,7 @@ func newStoreRecord(h *histories.History, named map[histories.Value]bool) storeR
 // countLostWrites is countLosses for registers. byReads has the losses that package missed has proved.
 func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (found Proven) {
 	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
-	mayShowRollback := len(byReads) > 0 || (order.Linearizable == level.Violated && order.OrderedLag != level.Holds)
+	mayShowRollback := len(byReads) > 0 || (order.Linearizable == verdicts.Violated && order.OrderedLag != verdicts.Holds)
 	if !mayShowRollback && len(s.h.StoreHas().Keys) == 0 {
 		return found
 	}
@@ -93,12 +93,12 @@ func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (foun
 	acknowledged := s.countAcknowledged()
 	switch lost := len(found.Writes); {
 	case lost > 0:
-		found.Count = &Count{Writes: lost, Acknowledged: acknowledged}
+		found.Count = &verdicts.Lost{Writes: lost, Acknowledged: acknowledged}
 		found.IsByStore = lost == len(store.lost)
 		found.IsLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
-	case store.covers != nil && !order.HasLog && order.OrderedLag != level.Holds && uncoveredKeysOnlyLag(h, order, store):
+	case store.covers != nil && !order.HasLog && order.OrderedLag != verdicts.Holds && uncoveredKeysOnlyLag(h, order, store):
 		// The store has confirmed its keys, and the others show nothing worse than lag.
-		found.Count = &Count{Acknowledged: acknowledged}
+		found.Count = &verdicts.Lost{Acknowledged: acknowledged}
 	}
 	return found
 }

@@ -10,9 +10,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file counts and describes the lost additions to sets and counters. These objects only grow, so an
@@ -42,7 +43,7 @@ func (s Finder) countLostAmounts() Proven {
 
 // countMissingAdds returns the smallest number of acknowledged additions that explains the amounts which the final
 // reads lack. The result is zero if the history has no final reads, or if the system did not settle.
-func countMissingAdds(h *histories.History, s *model.Spec, d *catalog.Descriptor) (lost Count) {
+func countMissingAdds(h *histories.History, s *model.Spec, d *catalog.Descriptor) (lost verdicts.Lost) {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || !recorded.Settled(h) {
 		return lost

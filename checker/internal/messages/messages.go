@@ -9,15 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Package logs checks the messages of logs. This file turns its results into findings.
@@ -25,8 +24,8 @@ import (
 // account records what became of the messages of a history.
 type account struct {
 	sent, polled int // how many different ones were acknowledged, and came to anybody
-	anomalies    []explain.Anomaly
-	counts       map[level.Kind]int
+	anomalies    []verdicts.Anomaly
+	counts       map[verdicts.Kind]int
 	// unplaced is how many messages were delivered without an offset, in a system that
 	// has offsets.
 	unplaced int
@@ -36,12 +35,12 @@ type account struct {
 }
 
 // Judge checks the messages that are sent to and taken from logs or queues.
-func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
+func Judge(c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	follow := followQueues
 	if c.Model == catalog.Log {
 		follow = followLogs
 	}
-	v := findings.New(promise, linear.EngineFast)
+	v := findings.New(promise, verdicts.EngineFast)
 	found, err := follow(c, v)
 	if err != nil {
 		return nil, err
@@ -49,14 +48,14 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	if sends := slices.ContainsFunc(c.History.Operations, func(op histories.Operation) bool { return sendsMessages(c, op) }); !sends || v.Reads == 0 || found.sent+found.polled == 0 {
 		return nil, fmt.Errorf("%w: %d messages were acknowledged and %d delivered, so there is nothing to compare", prepare.ErrNothingChecked, found.sent, found.polled)
 	}
-	v.Anomalies, v.AnomalyCounts = append([]explain.Anomaly{}, found.anomalies...), found.counts
-	slices.SortStableFunc(v.Anomalies, func(a, b explain.Anomaly) int { return a.Kind.Graver(b.Kind) })
-	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a explain.Anomaly) bool { return a.Kind.Breaks(level.ExactlyOnce) }) {
+	v.Anomalies, v.AnomalyCounts = append([]verdicts.Anomaly{}, found.anomalies...), found.counts
+	slices.SortStableFunc(v.Anomalies, func(a, b verdicts.Anomaly) int { return a.Kind.Graver(b.Kind) })
+	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a verdicts.Anomaly) bool { return a.Kind.Breaks(verdicts.ExactlyOnce) }) {
 		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; have consumers read up to the end", prepare.ErrNothingChecked)
 	}
-	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a explain.Anomaly) bool { return c.Allows(a.Kind) })
+	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a verdicts.Anomaly) bool { return c.Allows(a.Kind) })
 	open := ""
-	switch unseen := found.counts[level.Kind(logs.Unseen)]; {
+	switch unseen := found.counts[verdicts.KindUnseen]; {
 	case found.polled == 0:
 		open = "no message was delivered"
 	case found.unplaced > 0:
@@ -66,16 +65,16 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	case found.half > 0:
 		open = words.Were(found.half, "message") + " delivered to nobody before the history ended, unlike others of the same transaction; have consumers read up to the end"
 	}
-	for _, l := range level.OfMessages.Levels() {
-		breaks := func(a explain.Anomaly) bool { return a.Kind.Breaks(l) }
+	for _, l := range verdicts.OfMessages.Levels() {
+		breaks := func(a verdicts.Anomaly) bool { return a.Kind.Breaks(l) }
 		switch {
-		case l == level.None:
+		case l == verdicts.None:
 		case slices.ContainsFunc(v.Anomalies, breaks):
-			v.Levels[l] = level.Violated
-		case found.polled == 0, found.unplaced > 0, found.counts[level.Kind(logs.Unseen)] > 0 && l.Implies(level.AtLeastOnce), found.half > 0 && l.Implies(level.ExactlyOnce): // undelivered: may be lost
-			v.Levels[l] = level.Undecided
+			v.Levels[l] = verdicts.Violated
+		case found.polled == 0, found.unplaced > 0, found.counts[verdicts.KindUnseen] > 0 && l.Implies(verdicts.AtLeastOnce), found.half > 0 && l.Implies(verdicts.ExactlyOnce): // undelivered: may be lost
+			v.Levels[l] = verdicts.Undecided
 		default:
-			v.Levels[l] = level.Holds
+			v.Levels[l] = verdicts.Holds
 		}
 	}
 	v.MayHide = open != "" && v.BreaksAnyLevel()
@@ -101,9 +100,9 @@ func followLogs(c *prepare.Input, v *findings.Path) (*account, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &account{sent: found.Sent, polled: found.Polled, unplaced: found.Unplaced, half: found.Half, counts: map[level.Kind]int{}}
+	a := &account{sent: found.Sent, polled: found.Polled, unplaced: found.Unplaced, half: found.Half, counts: map[verdicts.Kind]int{}}
 	for kind, n := range found.Counts {
-		a.counts[level.Kind(kind)] = n
+		a.counts[kind] = n
 	}
 	x := &messenger{explain.Explainer{History: c.History, Faults: c.Faults}}
 	for i := range found.Anomalies {
@@ -140,10 +139,10 @@ func countMessages(c *prepare.Input, v *findings.Path) error {
 // messenger describes in words what happened to messages.
 type messenger struct{ explain.Explainer }
 
-func (x *messenger) anomaly(found *logs.Anomaly) explain.Anomaly {
+func (x *messenger) anomaly(found *logs.Anomaly) verdicts.Anomaly {
 	m := found.Messages
 	all := slices.Concat(m, found.Support)
-	a := explain.Anomaly{Kind: level.Kind(found.Kind), Witness: x.rows(all)}
+	a := verdicts.Anomaly{Kind: found.Kind, Witness: x.rows(all)}
 	log := x.History.Data.StepKeys()[x.History.Data.Step(m[0].Step).Key]
 	a.Key = x.History.KeyLabel(x.History.Data.Unpack(log))
 	a.Node = x.History.Nodes[x.History.Operations[m[len(m)-1].Op].Node]
@@ -153,13 +152,13 @@ func (x *messenger) anomaly(found *logs.Anomaly) explain.Anomaly {
 		second = x.sight(m[1])
 	}
 	switch found.Kind {
-	case logs.LostWrite:
+	case verdicts.KindLostWrite:
 		a.Text = fmt.Sprintf("%s, and it was never polled, though %s read past it: it polled %s%s", first, x.client(m[1].Op), x.what(m[1]), x.meanwhile(m[0], m[1]))
-	case logs.PartialWrite:
+	case verdicts.KindPartialWrite:
 		a.Text = fmt.Sprintf("%s; another message of that transaction was polled, so this one should exist too, but it does not: %s", first, second)
-	case logs.Unseen:
+	case verdicts.KindUnseen:
 		a.Text = first + ", and the history ends before any operation polled it and succeeded"
-	case logs.Duplicate:
+	case verdicts.KindDuplicate:
 		a.Text = fmt.Sprintf("one message is in log %s twice: %s, and %s", a.Key, first, second)
 		if x.History.Data.Step(m[0].Step).Key != x.History.Data.Step(m[1].Step).Key {
 			a.Text = fmt.Sprintf("one message is in two partitions of its topic: %s, and %s", first, second)
@@ -167,33 +166,33 @@ func (x *messenger) anomaly(found *logs.Anomaly) explain.Anomaly {
 		if len(m) > 2 {
 			a.Text += "; it was sent once: " + x.sight(m[2]) + x.meanwhile(m[2], m[1])
 		}
-	case logs.InconsistentOffsets, logs.OffsetReused:
+	case verdicts.KindInconsistentOffsets, verdicts.KindOffsetReused:
 		a.Text = fmt.Sprintf("one offset of log %s has two messages: %s, and %s%s", a.Key, first, second, x.meanwhile(m[0], m[1]))
-	case logs.Unsent:
+	case verdicts.KindUnsent:
 		a.Text = first + ", which no client had sent"
 		if second != "" {
 			a.Text = first + ", and only later " + second
 		}
-	case logs.PollSkip, logs.IntPollSkip:
+	case verdicts.KindPollSkip, verdicts.KindIntPollSkip:
 		a.Text = fmt.Sprintf("%s polled %s and next %s, without what stands between: %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.sight(m[2]))
 		if m[0] == m[1] {
 			a.Text = fmt.Sprintf("%s went to the beginning of the log and polled %s, without what stands before it: %s", x.client(m[0].Op), x.what(m[0]), x.sight(m[2]))
 		}
-	case logs.ReorderedSend:
+	case verdicts.KindReorderedSend:
 		a.Text = fmt.Sprintf("%s, and only after that %s, yet %s stands before %s", first, second, x.what(m[3]), x.what(m[2]))
-	case logs.NonmonotonicPoll, logs.IntNonmonotonicPoll:
+	case verdicts.KindNonmonotonicPoll, verdicts.KindIntNonmonotonicPoll:
 		a.Text = fmt.Sprintf("%s polled %s and after it %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]))
 		if x.wasPolledBefore(m[1]) {
 			a.Text += " again"
 		}
-	case logs.AbortedRead:
+	case verdicts.KindAbortedMessage:
 		a.Text = fmt.Sprintf("%s, and yet %s", first, second)
-	case logs.PrecommittedRead:
+	case verdicts.KindPrecommittedRead:
 		a.Text = first + ", which the same transaction had sent and not yet committed"
-	case logs.ReadCycle:
+	case verdicts.KindPollCycle:
 		a.Text = "these transactions polled messages of each other in a circle, so some of them were not committed yet"
 		a.Cycle = x.pollLinks(m, found.Support)
-	case logs.NonmonotonicSend, logs.IntNonmonotonicSend:
+	case verdicts.KindNonmonotonicSend, verdicts.KindIntNonmonotonicSend:
 		a.Text = fmt.Sprintf("%s sent %s and after it %s, which %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.placeOfSecond(all))
 	}
 	return a
@@ -231,12 +230,12 @@ func (x *messenger) placeOfSecond(messages []logs.Message) string {
 }
 
 // pollLinks returns the steps of a cycle of transactions, given its polls and the sends of their messages.
-func (x *messenger) pollLinks(polls, sends []logs.Message) (links []explain.Link) {
+func (x *messenger) pollLinks(polls, sends []logs.Message) (links []verdicts.Link) {
 	rows := inOrderOfRows(slices.Concat(polls, sends))
 	for n, poll := range slices.Backward(polls) {
 		step := x.History.Data.Step(poll.Step)
 		log := x.History.Data.Unpack(x.History.Data.StepKeys()[step.Key])
-		links = append(links, explain.Link{
+		links = append(links, verdicts.Link{
 			From: slices.Index(rows, sends[n]), To: slices.Index(rows, poll), Key: log, Label: "was polled by",
 			Text: fmt.Sprintf("the transaction of event %d sent %s to log %s, which that of event %d polled",
 				x.History.Operations[sends[n].Op].Invoked, x.History.Label(x.History.Data.Unpack(step.Value)), x.History.KeyLabel(log), x.History.Operations[poll.Op].Invoked),
@@ -337,8 +336,8 @@ func inOrderOfRows(messages []logs.Message) []logs.Message {
 
 // rows returns the messages of a proof, one row for each that an operation sent or
 // polled.
-func (x *messenger) rows(messages []logs.Message) []explain.Witness {
-	var rows []explain.Witness
+func (x *messenger) rows(messages []logs.Message) []verdicts.Witness {
+	var rows []verdicts.Witness
 	for _, m := range inOrderOfRows(messages) {
 		step := x.History.Data.Step(m.Step)
 		w := x.Frame(&x.History.Operations[m.Op])

@@ -8,12 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A message queue delivers each message to one consumer, in any order. This file follows
@@ -97,7 +96,7 @@ func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
 			return nil, err
 		}
 	}
-	a := &account{counts: map[level.Kind]int{}}
+	a := &account{counts: map[verdicts.Kind]int{}}
 	x := &explain.Explainer{History: c.History, Faults: c.Faults}
 	for key := range queues {
 		queues[key].settle(x, a)
@@ -140,13 +139,13 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 // settle decides what became of each message.
 func (q *queue) settle(x *explain.Explainer, a *account) {
 	h := x.History
-	tell := func(kind level.Kind, format string, ops ...int32) {
+	tell := func(kind verdicts.Kind, format string, ops ...int32) {
 		if a.counts[kind]++; a.counts[kind] > explain.MaxAnomalies {
 			return
 		}
 		texts := xslices.ConvertAll(ops, func(i int32) any { return x.Text(i) })
 		last := &h.Operations[ops[len(ops)-1]]
-		a.anomalies = append(a.anomalies, explain.Anomaly{
+		a.anomalies = append(a.anomalies, verdicts.Anomaly{
 			Kind: kind, Key: x.Key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + queueCause(x, kind, ops), Witness: x.Witness(ops...),
 		})
 	}
@@ -167,15 +166,15 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 		failed := slices.IndexFunc(from, func(i int32) bool { return i != model.NoOp && h.Operations[i].Outcome == histories.Failed })
 		switch {
 		case len(m.puts) == 0:
-			tell(level.Kind(logs.Unsent), "%s, which nobody had put in", first)
+			tell(verdicts.KindUnsent, "%s, which nobody had put in", first)
 		case from[0] == model.NoOp:
-			tell(level.Kind(logs.Unsent), "%s, and only later %s", first, m.puts[0])
+			tell(verdicts.KindUnsent, "%s, and only later %s", first, m.puts[0])
 		}
 		if again > 0 {
-			tell(level.Kind(logs.Duplicate), "%s, and again %s", first, m.taken[again])
+			tell(verdicts.KindDuplicate, "%s, and again %s", first, m.taken[again])
 		}
 		if failed >= 0 {
-			tell(level.Kind(logs.AbortedRead), "%s, and yet there was a %s", from[failed], m.taken[failed])
+			tell(verdicts.KindAbortedMessage, "%s, and yet there was a %s", from[failed], m.taken[failed])
 		} else if len(m.taken) == 1 && len(m.puts) == 1 && from[0] != model.NoOp {
 			passed = append(passed, transit{m.puts[0], first})
 		}
@@ -185,18 +184,18 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 		isRepeated := len(q.messages[h.Operations[m.put].Argument].taken) > 0
 		switch {
 		case n < most && isRepeated:
-			tell(level.Kind(logs.LostWrite), "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
+			tell(verdicts.KindLostWrite, "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
 		case n < most:
-			tell(level.Kind(logs.LostWrite), "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
+			tell(verdicts.KindLostWrite, "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
 		case isRepeated:
-			tell(level.Kind(logs.Unseen), "%s, and no delivery of that value was left for it when the history ended", m.put)
+			tell(verdicts.KindUnseen, "%s, and no delivery of that value was left for it when the history ended", m.put)
 		default:
-			tell(level.Kind(logs.Unseen), "%s, and nobody had taken it when the history ended", m.put)
+			tell(verdicts.KindUnseen, "%s, and nobody had taken it when the history ended", m.put)
 		}
 	}
 	overtaken(h, passed, func(late, early transit) {
-		tell(level.KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
-		if a.counts[level.KindOvertaken] <= explain.MaxAnomalies {
+		tell(verdicts.KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
+		if a.counts[verdicts.KindOvertaken] <= explain.MaxAnomalies {
 			a.anomalies[len(a.anomalies)-1].Witness = x.Witness(late.put, early.put, late.took, early.took)
 		}
 	})
@@ -204,9 +203,9 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 
 // queueCause names the faults that may have caused what became of a message. One that nobody took may
 // have vanished at any time until the end.
-func queueCause(x *explain.Explainer, kind level.Kind, ops []int32) string {
+func queueCause(x *explain.Explainer, kind verdicts.Kind, ops []int32) string {
 	last := slices.Max(ops)
-	if kind != level.Kind(logs.Unseen) {
+	if kind != verdicts.KindUnseen {
 		return x.CauseClause(last, ops...)
 	}
 	o := incident.OnsetOfProof(x.History, []int32{last, int32(len(x.History.Operations) - 1)})

@@ -8,12 +8,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/logs"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // queueEvents records a queue that loses, repeats and invents messages now and then, whose
@@ -186,7 +185,7 @@ func queueLevels(h *histories.History) map[checker.Level]checker.Answer {
 			} else if open {
 				answer = checker.Undecided
 			}
-			if level.Answer(answer).Rank() < level.Answer(best[l]).Rank() {
+			if answer.Rank() < best[l].Rank() {
 				best[l] = answer
 			}
 		}
@@ -313,7 +312,7 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 			}
 		}
 	}
-	for _, kind := range []checker.Kind{checker.Kind(logs.LostWrite), checker.Kind(logs.Duplicate), checker.Kind(logs.Unsent), checker.Kind(logs.AbortedRead), checker.Kind(logs.Unseen), checker.KindOvertaken} {
+	for _, kind := range []checker.Kind{verdicts.KindLostWrite, verdicts.KindDuplicate, verdicts.KindUnsent, verdicts.KindAbortedMessage, verdicts.KindUnseen, checker.KindOvertaken} {
 		if seen[kind] < scale.Floor(t, 20) {
 			t.Errorf("%s came only %d times", kind, seen[kind])
 		}

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file implements Options.Allowed, the kinds of anomalies that the user accepts, for models of
@@ -37,7 +37,7 @@ import (
 // meaning, allowing dual-leader still allows such conflicts.
 func allowsFlaw(c *prepare.Input, f *order.Flaw) bool {
 	kind := kindOf(c, f)
-	return c.Allows(kind) || (kind == level.KindConflict && c.Allows(level.KindDualLeader) && namesLeaders(c, f.Ops))
+	return c.Allows(kind) || (kind == verdicts.KindConflict && c.Allows(verdicts.KindDualLeader) && namesLeaders(c, f.Ops))
 }
 
 // mayHideOtherKinds reports whether the anomalies found on a read path may hide anomalies of other
@@ -48,7 +48,7 @@ func allowsFlaw(c *prepare.Input, f *order.Flaw) bool {
 //   - The model has neither reads nor an invariant, like a queue or a lock. It then has only one kind
 //     of anomaly.
 func (j *judgement) mayHideOtherKinds() bool {
-	mayBeWorseThanLag := j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] != level.Holds
+	mayBeWorseThanLag := j.answers[verdicts.Linearizable] == verdicts.Violated && j.answers[verdicts.OrderedLag] != verdicts.Holds
 	return mayBeWorseThanLag && (j.HasReads() || j.invariant() != nil)
 }
 
@@ -58,7 +58,7 @@ const maxRemovalRounds = 200
 
 // checkPathWithoutAllowedAnomalies removes the allowed anomalies from a copy of the history, and
 // returns the findings on one read path of that copy.
-func checkPathWithoutAllowedAnomalies(ctx context.Context, c *prepare.Input, path int16, promise level.Level) (*findings.Path, error) {
+func checkPathWithoutAllowedAnomalies(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*findings.Path, error) {
 	rest := *c
 	rest.History = recorded.CopyOperations(c.History)
 	if c.Spec.Model.Register {
@@ -91,41 +91,41 @@ func checkPathWithoutAllowedAnomalies(ctx context.Context, c *prepare.Input, pat
 // allowed anomaly may have missed a forbidden one, so it cannot give a pass.
 //
 // reason is "" if the verdict's ordinary reason explains the answer.
-func (j *judgement) judgePromiseIgnoringAllowed(evidence *findings.Path) (_ level.Answer, reason string) {
+func (j *judgement) judgePromiseIgnoringAllowed(evidence *findings.Path) (_ verdicts.Answer, reason string) {
 	promise := evidence.Promise
-	isForbiddenViolation := func(k level.Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.Allows(k) }
+	isForbiddenViolation := func(k verdicts.Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.Allows(k) }
 	switch {
-	case slices.ContainsFunc(level.Kinds(), isForbiddenViolation):
-		return level.Violated, ""
+	case slices.ContainsFunc(verdicts.Kinds(), isForbiddenViolation):
+		return verdicts.Violated, ""
 	case evidence.HasInternalError:
 		// After an internal error, some anomalies may not have been counted.
-		return level.Undecided, ""
-	case promise.IsAboutSessions() && j.answers[promise] == level.Violated && !j.Allows(level.Kind(promise)):
+		return verdicts.Undecided, ""
+	case promise.IsAboutSessions() && j.answers[promise] == verdicts.Violated && !j.Allows(verdicts.Kind(promise)):
 		// The promise is a sequential or causal level, and it is violated. The first case did not apply,
 		// so the cause is an allowed anomaly. We cannot tell whether the level would hold without that
 		// anomaly. This does not matter if the user accepts any violation of the level, by allowing the
 		// kind of anomaly that has the level's name.
-		return level.Undecided, "the allowed anomaly may hide others"
-	case !promise.Implies(level.OrderedLag) || !j.mayHideOtherKinds():
+		return verdicts.Undecided, "the allowed anomaly may hide others"
+	case !promise.Implies(verdicts.OrderedLag) || !j.mayHideOtherKinds():
 		// The remaining anomalies can at most hide a violation of ordered lag. Here that is harmless:
 		// either the promise does not require ordered lag, or nothing can be hidden. So the promise
 		// holds, unless its own check gave up.
-		if j.answers[promise] == level.Undecided {
-			return level.Undecided, ""
+		if j.answers[promise] == verdicts.Undecided {
+			return verdicts.Undecided, ""
 		}
 	case j.order == nil:
 		// From here on, the promise requires ordered lag, and ordered lag is violated or undecided. Only
 		// registers have j.order, the result of the search for an order of the writes. For other objects
 		// we know no more, so the answer for ordered lag stands.
-		return j.answers[level.OrderedLag], ""
+		return j.answers[verdicts.OrderedLag], ""
 	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey):
 		// The search for an order of the writes examines each key alone, and then the keys together. It
 		// stopped early if it gave up (Reason is set), or found a flaw within one key. A flaw across
 		// keys, whose Key is NoKey, comes from the last step. Nothing is then left unexamined, so the
 		// promise holds.
-		return level.Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
+		return verdicts.Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
-	return level.Holds, ""
+	return verdicts.Holds, ""
 }
 
 // forgetResultsOfAllowedFlaws removes flaws from the history, by making the outcome of one operation
@@ -168,7 +168,7 @@ func forgetResultsOfAllowedFlaws(c *prepare.Input, flaws []order.Flaw) (isChange
 // forgetLostElements removes the lost elements from all operations on sets, as if they had never
 // been added. It does nothing unless the user accepts lost elements.
 func forgetLostElements(c *prepare.Input, path int16) {
-	if !c.Allows(level.KindLost) {
+	if !c.Allows(verdicts.KindLost) {
 		return
 	}
 	h := c.History

@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Some checks are left out once an anomaly is found. If that one is allowed, they must be made. A
@@ -21,7 +21,7 @@ func TestAnAllowedAnomalyCutsNoCheckShort(t *testing.T) {
 		paths = "write 1 key=1; write 1 key=2 lasts=15ms; 1: write 2 key=2; 2: read 1 key=2 path=a; 2: read 2 key=2 path=a; " +
 			"3: read 2 key=2 path=b; 3: read 1 key=2 path=b; final-reads; 4: read nil key=1 path=a"
 	)
-	late := checker.Kind(isolation.ReadSkew + isolation.OfRealtime)
+	late := checker.Kind(verdicts.KindReadSkew + verdicts.SuffixOfRealTime)
 	allow := func(promise checker.Level, kinds ...checker.Kind) checker.Options {
 		return checker.Options{Promise: promise, Allowed: kinds}
 	}
@@ -55,7 +55,7 @@ func TestAllowedAnomaliesOfCoordinationHideNoOthers(t *testing.T) {
 		coordination.Unfenced:    `create {:name "a" :epoch 2} -> {:zxid 10}; create {:name "b" :epoch 1} -> {:zxid 11}; read {:zxid 11 :children ["a" "b"]}`,
 		coordination.Orphan:      ephemeral + `create {:name "b" :session "u" :ephemeral true} -> {:zxid 11}; read {:zxid 12 :children ["b"]}`,
 	} {
-		allowed := checker.Options{Allowed: []checker.Kind{checker.Kind(kind)}}
+		allowed := checker.Options{Allowed: []checker.Kind{kind}}
 		script = strings.ReplaceAll(script, "; ", " key=:k; ") + " key=:k"
 		cases = append(cases,
 			checktest.Case{script, checker.Options{}, "violated, no may hide, " + string(kind)}, checktest.Case{script, allowed, "holds"},

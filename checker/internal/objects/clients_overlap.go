@@ -7,12 +7,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file handles histories whose clocks are coarse or may differ. Two consecutive operations of one
@@ -144,15 +144,15 @@ func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 // passes that are no longer justified.
 func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	// First, withdraw the passes that rest on a doubtful order of the writes.
-	if j.Spec.Model.Register && (j.answers[level.MonotonicWrites] == level.Undecided || j.answers[level.WritesFollowReads] == level.Undecided) {
+	if j.Spec.Model.Register && (j.answers[verdicts.MonotonicWrites] == verdicts.Undecided || j.answers[verdicts.WritesFollowReads] == verdicts.Undecided) {
 		// The check of registers chooses one order of the writes, and judges all session guarantees by
 		// it. Suppose that a client wrote 1 and then 2, but the chosen order has 2 before 1. The check
 		// then leaves MonotonicWrites undecided. It does the same with WritesFollowReads if the order
 		// contradicts a client's read and later write. The chosen order may be wrong in either case, so
 		// it cannot show that any session guarantee holds.
-		for _, l := range level.SessionGuarantees {
-			if j.answers[l] != level.Violated {
-				j.answers[l] = level.Undecided
+		for _, l := range verdicts.SessionGuarantees {
+			if j.answers[l] != verdicts.Violated {
+				j.answers[l] = verdicts.Undecided
 			}
 		}
 	}
@@ -162,33 +162,33 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 		j.growth.judgeSessions(j)
 	}
 	j.applyImplications()
-	if j.answers[level.Linearizable] == level.Violated {
+	if j.answers[verdicts.Linearizable] == verdicts.Violated {
 		return
 	}
 	// Third, test a pass of the lenient search: search once more, with the turns that can safely be
 	// enforced. If that finds nothing, the exact search decides.
 	const noOrder = "no order of the operations keeps both real time and the order of each client"
-	if turns := j.undisturbedTurns(); len(turns) > 0 && j.answers[level.Linearizable] == level.Holds && !j.valuesFitTurns {
+	if turns := j.undisturbedTurns(); len(turns) > 0 && j.answers[verdicts.Linearizable] == verdicts.Holds && !j.valuesFitTurns {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.History, turns), j.view.Keys, j.SearchedSpec(), j.SearchOptions()).Failures {
 			if len(f.Witness) > 0 {
-				j.addFlaw(level.KindNotLinearizable, noOrder+", up to", f.Witness...)
+				j.addFlaw(verdicts.KindNotLinearizable, noOrder+", up to", f.Witness...)
 			}
 		}
 	}
 	switch {
-	case j.answers[level.Linearizable] == level.Violated:
+	case j.answers[verdicts.Linearizable] == verdicts.Violated:
 	case j.exact.Answer == linear.Violated && j.exact.OmitsUpdates:
-		j.addFlaw(level.KindNotLinearizable, noOrder+tooManyChanges+", up to", j.exact.Proof...)
+		j.addFlaw(verdicts.KindNotLinearizable, noOrder+tooManyChanges+", up to", j.exact.Proof...)
 	case j.exact.Answer == linear.Violated:
-		j.addFlaw(level.KindNotLinearizable, noOrder+", up to", j.exact.Proof...)
+		j.addFlaw(verdicts.KindNotLinearizable, noOrder+", up to", j.exact.Proof...)
 	case j.exact.Bug != "":
-		j.answers[level.Linearizable] = level.Undecided
+		j.answers[verdicts.Linearizable] = verdicts.Undecided
 		j.reason = j.exact.Bug
 	}
 	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
 	// violation, so ordered lag no longer counts as holding.
-	if j.answers[level.Linearizable] == level.Violated && !j.HasReads() {
-		j.answers[level.OrderedLag] = level.Undecided
+	if j.answers[verdicts.Linearizable] == verdicts.Violated && !j.HasReads() {
+		j.answers[verdicts.OrderedLag] = verdicts.Undecided
 	}
 }
 
@@ -203,28 +203,28 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 // it refutes the level that the user requires, it returns the text of the violation. Otherwise it
 // returns "".
 func (j *judgement) addSequentialOrder(ctx context.Context, v *findings.Path) (reason string) {
-	isUndecided := func(l level.Level) bool { return v.Levels[l] == level.Undecided }
+	isUndecided := func(l verdicts.Level) bool { return v.Levels[l] == verdicts.Undecided }
 	// Search only if the result can change an answer. A pass of linearizability may still be wrong if it
 	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
 	// (History.Revisions), since the strict search ignores the order that this gives across keys.
-	mayRefutePass := v.Levels[level.Linearizable] == level.Holds && (!j.valuesFitTurns || j.History.Revisions)
-	mayDecideGuarantee := slices.ContainsFunc(level.SessionGuarantees, isUndecided) && v.Levels[level.OrderedLag] == level.Holds
+	mayRefutePass := v.Levels[verdicts.Linearizable] == verdicts.Holds && (!j.valuesFitTurns || j.History.Revisions)
+	mayDecideGuarantee := slices.ContainsFunc(verdicts.SessionGuarantees, isUndecided) && v.Levels[verdicts.OrderedLag] == verdicts.Holds
 	if !j.Spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
 		return ""
 	}
 	decide := j.decideCausal
-	if !mayRefutePass && !slices.Contains(level.SessionGuarantees, v.Promise) {
+	if !mayRefutePass && !slices.Contains(verdicts.SessionGuarantees, v.Promise) {
 		decide = withSmallBudget(decide, len(j.History.Operations))
 	}
 	result := findings.RunCausalCheck(ctx, j.Input, causal.Sequential, decide)
-	if result.Held == causal.Sequential && v.Levels[level.OrderedLag] == level.Holds {
-		for _, l := range level.SessionGuarantees {
+	if result.Held == causal.Sequential && v.Levels[verdicts.OrderedLag] == verdicts.Holds {
+		for _, l := range verdicts.SessionGuarantees {
 			if isUndecided(l) {
-				v.Levels[l] = level.Holds
+				v.Levels[l] = verdicts.Holds
 			}
 		}
 	}
-	if v.Levels[level.Linearizable] != level.Holds {
+	if v.Levels[verdicts.Linearizable] != verdicts.Holds {
 		return ""
 	}
 	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
@@ -255,10 +255,10 @@ func withSmallBudget(decide findings.CausalCheck, operations int) findings.Causa
 // client's order. If lacksClientOrder is set, the search did not keep that order. So a pass then does
 // not carry over from a level about real time to a level about clients (needsClients).
 func (j *judgement) applyImplications() {
-	implication.Apply(j.answers, func(stronger, weaker level.Level) bool {
+	implication.Apply(j.answers, func(stronger, weaker verdicts.Level) bool {
 		isFromRealTimeToClients := j.lacksClientOrder && weaker.NeedsClients() && !stronger.NeedsClients()
 		// A violation of the weaker level still refutes the stronger one.
-		isUnfounded := isFromRealTimeToClients && j.answers[weaker] != level.Violated
+		isUnfounded := isFromRealTimeToClients && j.answers[weaker] != verdicts.Violated
 		return stronger.Implies(weaker) && !isUnfounded
 	})
 }

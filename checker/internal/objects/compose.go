@@ -10,17 +10,17 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // findings combines the results of the checks.
-func (j *judgement) findings(ctx context.Context, promise level.Level) *findings.Path {
+func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findings.Path {
 	reason := ""
-	if promise == level.Eventual {
+	if promise == verdicts.Eventual {
 		reason = j.judgeEventual()
 	}
 	v := findings.New(promise, j.linear.Engine)
@@ -45,7 +45,7 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 	x := &explain.Explainer{History: j.History, Faults: j.Faults, Order: j.order, Index: j.pathIndex, LostInvocations: j.State.LostInvocations}
 	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return j.Cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
 	if j.order != nil {
-		x.Contradiction = func(read int32) *explain.Anomaly { return j.contradictionOf(x, read) }
+		x.Contradiction = func(read int32) *verdicts.Anomaly { return j.contradictionOf(x, read) }
 	}
 	if failed := findings.Safely(func() { j.explain(v, x) }); failed != "" {
 		v.ReportInternalError("some anomalies are not shown: " + failed)
@@ -72,9 +72,9 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
 	// This is hasAllStaleReads, before there is a verdict.
-	splitsVersions := func(f order.Flaw) bool { return findings.MayShowTwoBranches(level.Kind(f.Kind)) }
-	hasOneBranch := j.answers[level.OrderedLag] != level.Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
-	isMeasured := j.answers[level.Linearizable] == level.Holds || (j.stale.Measured && hasOneBranch)
+	splitsVersions := func(f order.Flaw) bool { return findings.MayShowTwoBranches(verdicts.Kind(f.Kind)) }
+	hasOneBranch := j.answers[verdicts.OrderedLag] != verdicts.Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
+	isMeasured := j.answers[verdicts.Linearizable] == verdicts.Holds || (j.stale.Measured && hasOneBranch)
 	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}
@@ -85,7 +85,7 @@ func (j *judgement) staleReads() []order.StaleRead {
 func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 	// show adds a kind with its total count, and describes some of the anomalies that are
 	// available.
-	show := func(kind level.Kind, count, atHand int, describe func(int) explain.Anomaly) {
+	show := func(kind verdicts.Kind, count, atHand int, describe func(int) verdicts.Anomaly) {
 		if count == 0 {
 			return
 		}
@@ -95,38 +95,38 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 		}
 	}
 	if j.order != nil {
-		for _, kind := range []level.Kind{level.KindConflict, level.KindDualLeader, level.KindPhantom, level.KindFork, level.KindRegress} {
+		for _, kind := range []verdicts.Kind{verdicts.KindConflict, verdicts.KindDualLeader, verdicts.KindPhantom, verdicts.KindFork, verdicts.KindRegress} {
 			flaws := slices.DeleteFunc(slices.Clone(j.order.Flaws), func(f order.Flaw) bool { return kindOf(j.Input, &f) != kind })
-			show(kind, len(flaws), len(flaws), func(i int) explain.Anomaly { return x.Flaw(&flaws[i], kind) })
+			show(kind, len(flaws), len(flaws), func(i int) verdicts.Anomaly { return x.Flaw(&flaws[i], kind) })
 		}
-		show(level.KindStuck, len(j.stuck), len(j.stuck), func(i int) explain.Anomaly {
-			return x.StaleRead(&j.stuck[i].StaleRead, level.KindStuck, j.stuck[i].Proof...)
+		show(verdicts.KindStuck, len(j.stuck), len(j.stuck), func(i int) verdicts.Anomaly {
+			return x.StaleRead(&j.stuck[i].StaleRead, verdicts.KindStuck, j.stuck[i].Proof...)
 		})
 	}
 	j.explainObjects(v)
 	v.AddTooStale(j.Input, x, j.certainlyStale)
-	for _, l := range level.SessionGuarantees {
-		flaws := slices.DeleteFunc(slices.Clone(j.sessions.Flaws), func(f order.SessionFlaw) bool { return level.Level(f.Level) != l })
-		show(level.Kind(l), len(flaws), len(flaws), func(i int) explain.Anomaly { return x.SessionFlaw(&flaws[i]) })
+	for _, l := range verdicts.SessionGuarantees {
+		flaws := slices.DeleteFunc(slices.Clone(j.sessions.Flaws), func(f order.SessionFlaw) bool { return verdicts.Level(f.Level) != l })
+		show(verdicts.Kind(l), len(flaws), len(flaws), func(i int) verdicts.Anomaly { return x.SessionFlaw(&flaws[i]) })
 	}
-	v.AddStale(x, level.KindStale, j.stale.Stale)
+	v.AddStale(x, verdicts.KindStale, j.stale.Stale)
 	failures := j.linear.Failures
 	atHand := len(failures)
 	if len(v.Anomalies) > 0 {
 		atHand = min(atHand, 1) // the order check's finding is more informative
 	}
-	show(level.KindNotLinearizable, len(failures), atHand, func(i int) explain.Anomaly { return x.LinearizabilityFailure(&failures[i]) })
+	show(verdicts.KindNotLinearizable, len(failures), atHand, func(i int) verdicts.Anomaly { return x.LinearizabilityFailure(&failures[i]) })
 	if j.set != nil {
-		show(level.KindLost, len(j.set.lost), len(j.set.lost), func(i int) explain.Anomaly { return describeLostElement(x, j.set.lost[i]) })
+		show(verdicts.KindLost, len(j.set.lost), len(j.set.lost), func(i int) verdicts.Anomaly { return describeLostElement(x, j.set.lost[i]) })
 	}
 }
 
 // kindOf returns the kind of a flaw in the order of writes.
-func kindOf(c *prepare.Input, f *order.Flaw) level.Kind {
-	if kind := level.Kind(f.Kind); kind != level.KindConflict || !namesLeaders(c, f.Ops) || !hasVersionWithTwoValues(c, f.Ops) {
+func kindOf(c *prepare.Input, f *order.Flaw) verdicts.Kind {
+	if kind := verdicts.Kind(f.Kind); kind != verdicts.KindConflict || !namesLeaders(c, f.Ops) || !hasVersionWithTwoValues(c, f.Ops) {
 		return kind
 	}
-	return level.KindDualLeader
+	return verdicts.KindDualLeader
 }
 
 // hasVersionWithTwoValues reports whether two of some operations on a key disagree about one version. Other conflicts,
@@ -156,22 +156,22 @@ func namesLeaders(c *prepare.Input, ops []int32) bool {
 // warn adds what a reader of the numbers has to know.
 func (j *judgement) warn(v *findings.Path) {
 	if !j.stale.Measured && j.stale.Reason != "" {
-		v.Warn(findings.CodeNotMeasured, "staleness not measured on every key: "+j.stale.Reason)
+		v.Warn(verdicts.CodeNotMeasured, "staleness not measured on every key: "+j.stale.Reason)
 	}
 	if j.stale.Unplaced != "" {
-		v.Warn(findings.CodeNotMeasured, "staleness not measured of every read: "+j.stale.Unplaced)
+		v.Warn(verdicts.CodeNotMeasured, "staleness not measured of every read: "+j.stale.Unplaced)
 	}
 	if j.stale.Measured && !j.stale.Exact && !j.unclassified() { // which has its own warning on the order
-		v.Warn(findings.CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
+		v.Warn(verdicts.CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
 	}
-	if j.lacksClientOrder && v.Levels[level.OrderedLag] != level.Violated && !v.Promise.IsAboutSessions() {
-		v.Warn(findings.CodeClientsOverlap, ClientsOverlapText)
+	if j.lacksClientOrder && v.Levels[verdicts.OrderedLag] != verdicts.Violated && !v.Promise.IsAboutSessions() {
+		v.Warn(verdicts.CodeClientsOverlap, ClientsOverlapText)
 	}
 	if late := j.lateWrite(); late != "" {
-		v.Warn(findings.CodeLateWrite, late)
+		v.Warn(verdicts.CodeLateWrite, late)
 	}
-	if j.order != nil && j.order.Skew != nil && v.Levels[level.OrderedLag] != level.Violated {
-		v.Warn(findings.CodeSkew, j.describeSkew(j.order.Skew))
+	if j.order != nil && j.order.Skew != nil && v.Levels[verdicts.OrderedLag] != verdicts.Violated {
+		v.Warn(verdicts.CodeSkew, j.describeSkew(j.order.Skew))
 	}
 }
 
@@ -185,7 +185,7 @@ func (j *judgement) openOrder() string {
 
 // unclassified reports whether registers are not linearizable, and may either lag or diverge.
 func (j *judgement) unclassified() bool {
-	return j.Spec.Model.Register && j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] == level.Undecided
+	return j.Spec.Model.Register && j.answers[verdicts.Linearizable] == verdicts.Violated && j.answers[verdicts.OrderedLag] == verdicts.Undecided
 }
 
 // contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
@@ -207,7 +207,7 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 // contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
 // looks for a flaw in the order of the writes that ends with this read, and then for a proof that
 // the read was still stale after the system had settled.
-func (j *judgement) contradictionOf(x *explain.Explainer, read int32) *explain.Anomaly {
+func (j *judgement) contradictionOf(x *explain.Explainer, read int32) *verdicts.Anomaly {
 	for i := range j.order.Flaws {
 		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.History, f.Ops), read) {
 			return new(x.Flaw(f, kindOf(j.Input, f)))
@@ -215,7 +215,7 @@ func (j *judgement) contradictionOf(x *explain.Explainer, read int32) *explain.A
 	}
 	for i := range j.stuck {
 		if s := &j.stuck[i]; s.Op == read {
-			return new(x.StaleRead(&s.StaleRead, level.KindStuck, s.Proof...))
+			return new(x.StaleRead(&s.StaleRead, verdicts.KindStuck, s.Proof...))
 		}
 	}
 	return nil

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file checks eventual consistency. The event "final-reads" in a history says that the system has
@@ -48,47 +48,47 @@ func (j *judgement) judgeEventual() string {
 		}
 		// Step 2: compare the final reads. They must include every change that was acknowledged before
 		// the first of them began. For a violation, proof has the operations of the witness.
-		answer := level.Holds
+		answer := verdicts.Holds
 		why := ""
 		var proof []int32
 		if len(reads) > 0 {
 			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.History.Operations[reads[0]].Invoked)
 		}
-		if answer == level.Holds && len(reads) > 0 {
+		if answer == verdicts.Holds && len(reads) > 0 {
 			// Step 3: look for changes that were acknowledged too late for step 2:
 			//
 			//	write 1; the system settles; read 1 at n1; write 2; read 1 at n2
 			//
 			// That is no violation, since n2 may get the 2 soon. But these reads do not show the final
 			// state either. So compare again, and this time require all acknowledged changes.
-			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != level.Holds {
-				answer = level.Undecided
+			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != verdicts.Holds {
+				answer = verdicts.Undecided
 				why = "the final reads lack a change that was acknowledged after the first of them began"
 			}
 		}
 		switch {
-		case answer == level.Violated && hasFinalReads:
-			j.addFlaw(level.KindUnconverged, why, proof...)
+		case answer == verdicts.Violated && hasFinalReads:
+			j.addFlaw(verdicts.KindUnconverged, why, proof...)
 			whyViolated = cmp.Or(whyViolated, why+order.OnKey(j.History, int32(key)))
-		case whyUndecided == "" && (answer != level.Holds || whyIncomplete != ""):
+		case whyUndecided == "" && (answer != verdicts.Holds || whyIncomplete != ""):
 			whyUndecided = cmp.Or(why, whyIncomplete) + order.OnKey(j.History, int32(key))
 		}
 	}
 	switch {
 	case whyViolated != "": // the stronger levels require convergence too
-		j.answers[level.Eventual] = level.Violated
-		j.answers[level.OrderedLag] = level.Violated
-		j.answers[level.Linearizable] = level.Violated
+		j.answers[verdicts.Eventual] = verdicts.Violated
+		j.answers[verdicts.OrderedLag] = verdicts.Violated
+		j.answers[verdicts.Linearizable] = verdicts.Violated
 		return whyViolated
 	case whyUndecided == "" && j.hasNoVisibleChange():
 		whyUndecided = "no change was acknowledged and none was read, so there was nothing to agree on"
 	case whyUndecided == "":
-		j.answers[level.Eventual] = level.Holds
+		j.answers[verdicts.Eventual] = verdicts.Holds
 		return "the final reads agree, whatever earlier ones returned"
 	case !hasFinalReads:
 		whyUndecided += "; wait until the system has settled, record the event final-reads, and read from every node"
 	}
-	j.answers[level.Eventual] = level.Undecided
+	j.answers[verdicts.Eventual] = verdicts.Undecided
 	return whyUndecided
 }
 
@@ -127,7 +127,7 @@ func (j *judgement) hasNoVisibleChange() bool {
 //
 // Either write may win, but the nodes must agree, so this is a violation. If the write of 2 had an
 // unknown outcome, it might still be on its way to n1, and the answer would be Undecided.
-func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer level.Answer, why string, proof []int32) {
+func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer verdicts.Answer, why string, proof []int32) {
 	h := j.History
 	// The reads must include the acknowledged changes. A change is optional if its outcome is unknown,
 	// or if it was acknowledged too late.
@@ -145,7 +145,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	// complaint if these changes cannot produce that state.
 	checkRead := j.Model.NewFinalReadCheck(h, h.Data.Unpack(j.Spec.Start(key)), acknowledged, optional)
 	if checkRead == nil {
-		return level.Undecided, "additions of unknown outcome allow too many sums", nil
+		return verdicts.Undecided, "additions of unknown outcome allow too many sums", nil
 	}
 	states := map[histories.Value]bool{}
 	// stableRead is the first read of a register whose value does not come from an optional change.
@@ -153,22 +153,22 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	for _, i := range reads {
 		state, wrong := checkRead(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
-			return level.Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
+			return verdicts.Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
 		}
 		// Two nodes may differ while an optional write has reached only one of them. So two values of a
 		// register are a violation only if neither comes from an optional write.
 		if j.Spec.Model.Register && !states[state] && !slices.Contains(optional, state) {
 			if stableRead != model.NoOp {
-				return level.Violated, "the final reads differ", []int32{stableRead, i}
+				return verdicts.Violated, "the final reads differ", []int32{stableRead, i}
 			}
 			stableRead = i
 		}
 		states[state] = true
 	}
 	if len(states) > 1 {
-		return level.Undecided, "the final reads differ, but only by changes that may still have been under way", nil
+		return verdicts.Undecided, "the final reads differ, but only by changes that may still have been under way", nil
 	}
-	return level.Holds, "", nil
+	return verdicts.Holds, "", nil
 }
 
 // missedChange finds a change to show in the witness beside a wrong final read. It returns the first

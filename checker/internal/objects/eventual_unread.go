@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // needsFinalReadOfEveryNode reports whether eventual consistency must stay undecided if some node
@@ -33,7 +33,7 @@ import (
 func (j *judgement) needsFinalReadOfEveryNode() bool {
 	// History.Nodes always begins with the unnamed node, so fewer than two means that no node is
 	// named.
-	if j.answers[level.OrderedLag] != level.Holds || len(j.History.Nodes) < 2 {
+	if j.answers[verdicts.OrderedLag] != verdicts.Holds || len(j.History.Nodes) < 2 {
 		return true
 	}
 	final := recorded.FinalReads(j.History)
@@ -51,7 +51,7 @@ func (j *judgement) needsFinalReadOfEveryNode() bool {
 		}
 	}
 	for _, read := range lastReads {
-		if read.Invoked < final && j.answers[level.Linearizable] != level.Holds && j.pathIndex.AnyMayBeStale(read) {
+		if read.Invoked < final && j.answers[verdicts.Linearizable] != verdicts.Holds && j.pathIndex.AnyMayBeStale(read) {
 			return true // the node may be stuck
 		}
 	}

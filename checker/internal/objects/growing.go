@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -14,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides ordered lag for sets and counters that are not linearizable. Ordered lag means
@@ -93,17 +93,17 @@ func growthOf(d *catalog.Descriptor) growth {
 //
 // final is the position at which the final reads begin. If it is histories.Open, every read may be
 // old.
-func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []level.Answer {
-	answers := make([]level.Answer, len(j.view.Keys))
+func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []verdicts.Answer {
+	answers := make([]verdicts.Answer, len(j.view.Keys))
 	// Check condition 1, and collect the keys for condition 2.
 	var early earlyHistory
 	for key, ops := range j.view.Keys {
 		if j.linear.Outcomes[key].Answer() == linear.Holds {
-			answers[key] = level.Holds // the key is even linearizable
+			answers[key] = verdicts.Holds // the key is even linearizable
 		} else if j.grows(int32(key), ops) {
 			if pairs := j.shrinkingReads(ops); len(pairs) > 0 {
 				j.growth.recordShrinkingReads(j, int32(key), pairs)
-				answers[key] = level.Violated
+				answers[key] = verdicts.Violated
 				return answers
 			}
 			early.addKey(j, int32(key), ops, final)
@@ -111,12 +111,12 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []level.Answe
 	}
 	// Check condition 2.
 	o := j.SearchOptions()
-	o.Engine = linear.EngineFast
+	o.Engine = verdicts.EngineFast
 	h, keys := early.buildHistory(j.History)
 	found := linear.Check(ctx, h, keys, j.Spec, o)
 	for key := range found.Outcomes {
 		if a := found.Outcomes[key].Answer(); a == linear.Holds || a == linear.Violated {
-			answers[key] = level.Answer(a)
+			answers[key] = verdicts.Answer(a)
 		}
 	}
 	// Record a proof of divergence only if every read was allowed to be old. Otherwise the failure

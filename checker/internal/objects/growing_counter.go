@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // counterGrowth implements the interface growth for counters. If no addition is negative, a counter
@@ -110,7 +110,7 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 // recordShrinkingReads adds an anomaly for each pair of reads in which the sum went down.
 func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32) {
 	for _, pair := range pairs {
-		j.addFlaw(level.KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
+		j.addFlaw(verdicts.KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
 	}
 }
 
@@ -150,7 +150,7 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 				continue
 			}
 			if previousRead != model.NoOp && integerOrZero(j.Input, op.Result) < integerOrZero(j.Input, j.History.Operations[previousRead].Result) {
-				j.addFlaw(level.Kind(level.MonotonicReads), "a client read less than before, though nothing was subtracted", previousRead, i)
+				j.addFlaw(verdicts.Kind(verdicts.MonotonicReads), "a client read less than before, though nothing was subtracted", previousRead, i)
 			}
 			if len(adds) > 0 && integerOrZero(j.Input, op.Result) < ownSum {
 				why := fmt.Sprintf("a client read less than the %d that its own additions make", ownSum)
@@ -159,7 +159,7 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 					shown = adds[len(adds)-1:]
 					why += fmt.Sprintf(" (the last of %d is shown)", len(adds))
 				}
-				j.addFlaw(level.Kind(level.ReadYourWrites), why, append(slices.Clip(shown), i)...)
+				j.addFlaw(verdicts.Kind(verdicts.ReadYourWrites), why, append(slices.Clip(shown), i)...)
 			}
 			previousRead = i
 		}

@@ -3,10 +3,10 @@ package objects
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // setGrowth has the rules with which growing.go decides ordered lag for a set: were its reads merely
@@ -60,8 +60,8 @@ func (setGrowth) recordDivergence(j *judgement, f linear.Failure) {
 // judgeSessions decides monotonic reads and read your writes. A read of a set shows exactly which
 // additions it includes, so both hold unless a violation is found.
 func (setGrowth) judgeSessions(j *judgement) {
-	j.answers[level.MonotonicReads] = level.Holds
-	j.answers[level.ReadYourWrites] = level.Holds
+	j.answers[verdicts.MonotonicReads] = verdicts.Holds
+	j.answers[verdicts.ReadYourWrites] = verdicts.Holds
 	for _, ops := range j.view.Keys {
 		j.checkSetSessions(ops)
 	}
@@ -125,14 +125,14 @@ func (j *judgement) checkSetSessions(ops []int32) {
 			}
 			size, shared := elements.recordRead(i, previousRead)
 			if shared < previousSize { // an element of the previous read is gone
-				j.addFlaw(level.Kind(level.MonotonicReads), "a client missed an element that it had read before", previousRead, i)
+				j.addFlaw(verdicts.Kind(verdicts.MonotonicReads), "a client missed an element that it had read before", previousRead, i)
 			}
 			isMissingFromRead := func(add int32) bool {
 				number := elements.index.Added.Find(j.History.Operations[add].Argument)
 				return elements.lastRead[number] != i
 			}
 			if n := slices.IndexFunc(adds, isMissingFromRead); n >= 0 {
-				j.addFlaw(level.Kind(level.ReadYourWrites), "a client missed an element that it had added", adds[n], i)
+				j.addFlaw(verdicts.Kind(verdicts.ReadYourWrites), "a client missed an element that it had added", adds[n], i)
 			}
 			previousRead = i
 			previousSize = size

@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -20,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // hasLaggingOrder tries every order of the changes and some of the reads of a history.
@@ -62,7 +62,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 					}
 					o := checker.Options{Model: m, Default: h.Data.Unpack(s.Fallback)}
 					v, err := checker.Check(h, o)
-					if errors.Is(err, checker.ErrNothingChecked) || (err == nil && v.AnomalyCounts[checker.Kind(isolation.DuplicateElements)] > 0) {
+					if errors.Is(err, checker.ErrNothingChecked) || (err == nil && v.AnomalyCounts[verdicts.KindDuplicateElements] > 0) {
 						continue
 					} else if err != nil {
 						t.Fatalf("seed %d: %v", seed, err)

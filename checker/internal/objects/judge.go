@@ -9,7 +9,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -17,10 +16,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Judge judges the reads of one read path.
-func Judge(ctx context.Context, c *prepare.Input, path int16, promise level.Level) (*findings.Path, error) {
+func Judge(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*findings.Path, error) {
 	if len(c.Options.Allowed) > 0 {
 		return checkPathWithoutAllowedAnomalies(ctx, c, path, promise)
 	}
@@ -34,7 +34,7 @@ func Judge(ctx context.Context, c *prepare.Input, path int16, promise level.Leve
 // runChecks runs all checks on one read path.
 func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, error) {
 	v := order.NewView(c.History, path)
-	j := &judgement{Input: c, growth: growthOf(c.Model), view: &v, readPath: path, pathIndex: prepare.OnPath(c.Index(), path), answers: map[level.Level]level.Answer{level.None: level.Holds}}
+	j := &judgement{Input: c, growth: growthOf(c.Model), view: &v, readPath: path, pathIndex: prepare.OnPath(c.Index(), path), answers: map[verdicts.Level]verdicts.Answer{verdicts.None: verdicts.Holds}}
 	var found sync.WaitGroup
 	if c.Spec.Model.Register && c.HasVersions {
 		// The order of versions is needed whatever the search finds, so both run at once.
@@ -56,7 +56,7 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 	if j.lacksClientOrder && j.linear.Answer != linear.Violated {
 		j.searchAllKeysInClientOrder(ctx)
 	}
-	j.answers[level.Linearizable] = level.Answer(j.linear.Answer)
+	j.answers[verdicts.Linearizable] = verdicts.Answer(j.linear.Answer)
 	if c.Spec.Model.Register {
 		j.judgeRegister(ctx)
 	} else {
@@ -79,7 +79,7 @@ type judgement struct {
 	readPath  int16
 	pathIndex *written.Index
 	linear    linear.Result
-	answers   map[level.Level]level.Answer
+	answers   map[verdicts.Level]verdicts.Answer
 	reason    string // why something is undecided
 	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
 	lacksClientOrder bool
@@ -105,8 +105,8 @@ type judgement struct {
 // versions, which must agree too.
 func (j *judgement) judgeRegister(ctx context.Context) {
 	if j.linear.Answer == linear.Holds && !j.HasVersions && !j.lacksClientOrder {
-		for _, l := range level.ObjectLevels {
-			j.answers[l] = level.Holds
+		for _, l := range verdicts.ObjectLevels {
+			j.answers[l] = verdicts.Holds
 		}
 		j.stale = order.Staleness{Measured: true, Exact: true}
 		return
@@ -123,14 +123,14 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	if found {
 		j.stale = order.MeasureStaleness(j.order)
 	}
-	j.answers[level.OrderedLag] = level.Answer(j.order.Answer)
+	j.answers[verdicts.OrderedLag] = verdicts.Answer(j.order.Answer)
 	for l, a := range j.sessions.Answers {
-		j.answers[level.Level(l)] = level.Answer(a)
+		j.answers[verdicts.Level(l)] = verdicts.Answer(a)
 	}
 	j.findStuck(ctx)
 	j.byVersions(ctx)
 	if len(j.stale.Stale) > 0 { // the search may have missed these, since it lacks the order of clients
-		j.answers[level.Linearizable] = level.Violated
+		j.answers[verdicts.Linearizable] = verdicts.Violated
 	}
 	j.byRevisions()
 	if j.linear.Answer == linear.Undecided {
@@ -163,15 +163,15 @@ func (j *judgement) byVersions(ctx context.Context) {
 		case answer == linear.Undecided:
 			open[key], some = j.view.Keys[key], true
 		case answer == linear.Violated:
-			j.answers[level.Linearizable] = level.Violated
+			j.answers[verdicts.Linearizable] = verdicts.Violated
 		case keys[key].Answer() == linear.Undecided:
-			keys[key].HoldsBy(linear.EngineVersions)
+			keys[key].HoldsBy(verdicts.EngineVersions)
 		}
 	}
 	if some {
 		o := j.SearchOptions()
-		if o.Engine == linear.EngineFast {
-			o.Engine = linear.EngineAuto // zones do not use versions
+		if o.Engine == verdicts.EngineFast {
+			o.Engine = verdicts.EngineAuto // zones do not use versions
 		}
 		found := linear.Check(ctx, j.History, open, j.SpecWithVersions(), o).Outcomes
 		for key := range keys {
@@ -181,8 +181,8 @@ func (j *judgement) byVersions(ctx context.Context) {
 		}
 	}
 	j.linear = linear.Summarize(keys)
-	if j.answers[level.Linearizable] != level.Violated {
-		j.answers[level.Linearizable] = level.Answer(j.linear.Answer)
+	if j.answers[verdicts.Linearizable] != verdicts.Violated {
+		j.answers[verdicts.Linearizable] = verdicts.Answer(j.linear.Answer)
 	}
 }
 
@@ -202,7 +202,7 @@ func (j *judgement) byRevisions() {
 	lastInvoked := model.NoOp
 	for _, i := range writes {
 		if lastInvoked != model.NoOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
-			j.addFlaw(level.KindConflict, "the revisions order two writes against real time", i, lastInvoked)
+			j.addFlaw(verdicts.KindConflict, "the revisions order two writes against real time", i, lastInvoked)
 			return
 		}
 		lastInvoked = max(lastInvoked, i)

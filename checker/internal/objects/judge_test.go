@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
@@ -16,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checkOf returns the check of a script, before it has judged anything.
@@ -32,8 +31,8 @@ func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
 	for script, want := range map[string]int{
 		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 info": 1,
 	} {
-		c := checkOf(t, script, prepare.Options{Allowed: []level.Kind{level.KindConflict}})
-		if !forgetResultsOfAllowedFlaws(c, []order.Flaw{{Kind: order.Kind(level.KindConflict), Ops: []int32{0, model.NoOp, 1, 2}}}) || c.History.Operations[want].Outcome != histories.Unknown {
+		c := checkOf(t, script, prepare.Options{Allowed: []verdicts.Kind{verdicts.KindConflict}})
+		if !forgetResultsOfAllowedFlaws(c, []order.Flaw{{Kind: order.Kind(verdicts.KindConflict), Ops: []int32{0, model.NoOp, 1, 2}}}) || c.History.Operations[want].Outcome != histories.Unknown {
 			t.Errorf("%s: operation %d is not forgotten: %+v", script, want, c.History.Operations)
 		}
 	}
@@ -62,7 +61,7 @@ func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
 
 func TestHowMuchOfAProofIsShown(t *testing.T) {
 	for _, c := range []struct{ adds, reads, shown int }{{1, 20, 21}, {1, 21, 6}, {20, 2, 22}, {21, 2, 2}} {
-		j := &judgement{Input: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final-reads", prepare.Options{}), answers: map[level.Level]level.Answer{}}
+		j := &judgement{Input: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final-reads", prepare.Options{}), answers: map[verdicts.Level]verdicts.Answer{}}
 		v := order.NewView(j.History, order.EveryPath)
 		j.view = &v
 		j.reportNoOrder(0, v.Keys[0][c.adds:])
@@ -92,7 +91,7 @@ func TestAdditionsBeforeTheNearReadsBecomeOne(t *testing.T) {
 
 func TestOnlyTheDefaultEngineSearchesByValuesAlone(t *testing.T) {
 	const partly = "write 1 version=1; write 2; write 3 version=3; read 3 version=3"
-	for engine, byValue := range map[linear.Engine]bool{"": true, linear.EngineAuto: true, linear.EnginePorcupine: false} {
+	for engine, byValue := range map[verdicts.Engine]bool{"": true, verdicts.EngineAuto: true, verdicts.EnginePorcupine: false} {
 		c := checkOf(t, partly, prepare.Options{Model: catalog.VersionedRegister, Engine: engine})
 		if got := c.SearchedSpec().Model != c.Spec.Model; got != byValue {
 			t.Errorf("engine %q searches by values alone: %v", engine, got)
@@ -105,9 +104,9 @@ func TestFindingsOutliveTheirExplanation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j.flaws = append(j.flaws, objectFlaw{kind: level.KindStale}) // without operations, so it cannot be shown
-	f := j.findings(t.Context(), level.Linearizable)
-	if f.Levels[level.Linearizable] != level.Violated || !f.HasInternalError || f.Notes[0].Code != findings.CodeInternalError {
+	j.flaws = append(j.flaws, objectFlaw{kind: verdicts.KindStale}) // without operations, so it cannot be shown
+	f := j.findings(t.Context(), verdicts.Linearizable)
+	if f.Levels[verdicts.Linearizable] != verdicts.Violated || !f.HasInternalError || f.Notes[0].Code != verdicts.CodeInternalError {
 		t.Errorf("got %v with the warnings %q", f.Levels, f.Notes)
 	}
 }

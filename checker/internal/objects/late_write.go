@@ -5,18 +5,18 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lateWrite reports reads that are explained only by a write of unknown outcome that took
 // effect late: after other writes that began later had been acknowledged.
 func (j *judgement) lateWrite() string {
-	if !j.Spec.Model.Register || j.answers[level.Linearizable] != level.Holds {
+	if !j.Spec.Model.Register || j.answers[verdicts.Linearizable] != verdicts.Holds {
 		return ""
 	}
 	unknown := make(map[recorded.KeyedDatum]int32)

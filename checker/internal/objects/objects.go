@@ -8,13 +8,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file judges objects other than registers, such as sets, counters and banks. If their history
@@ -30,8 +29,8 @@ import (
 // old read must obey: for example, the balances of a bank always add up to the same total.
 func (j *judgement) judgeObject(ctx context.Context) {
 	j.reason = j.linear.Reason
-	for _, l := range level.ObjectLevels {
-		j.answers[l] = cmp.Or(j.answers[l], level.Undecided)
+	for _, l := range verdicts.ObjectLevels {
+		j.answers[l] = cmp.Or(j.answers[l], verdicts.Undecided)
 	}
 	if j.linear.Answer == linear.Violated {
 		j.reason = fmt.Sprintf(NoOrderInRealTime+"; whether reads of the %s were only old is not decided", j.Spec.Model)
@@ -69,15 +68,15 @@ func (j *judgement) judgeOrderedLag(ctx context.Context) {
 		// changes, but may only read, and so may be old. For such a model, ordered lag is violated if an
 		// operation saw a state that never existed, and is otherwise not decided here.
 		if !j.Spec.Model.HiddenReads || j.recordInventedReads() {
-			j.answers[level.OrderedLag] = level.Violated
+			j.answers[verdicts.OrderedLag] = verdicts.Violated
 		}
 		return
 	}
-	j.answers[level.OrderedLag] = level.Violated // this stands if a read returned a state that never existed
+	j.answers[verdicts.OrderedLag] = verdicts.Violated // this stands if a read returned a state that never existed
 	if !j.recordInventedReads() {
 		// Search for one order of the changes that explains all reads. Reads after the given position
 		// would have to be fresh. histories.Open is later than every position, so any read may be old.
-		j.answers[level.OrderedLag] = j.lagOfObjects(ctx, histories.Open)
+		j.answers[verdicts.OrderedLag] = j.lagOfObjects(ctx, histories.Open)
 	}
 	// The final reads, which clients make after the system has settled, must also be fresh.
 	j.checkFinalReads(ctx)
@@ -96,7 +95,7 @@ func (j *judgement) recordInventedReads() (found bool) {
 		// rule of the model chose these operations, and has nothing to do with final reads.
 		isProvenByReadAlone := f.Final && len(f.Witness) == 1
 		if f.Invented && isProvenByReadAlone {
-			j.addFlaw(level.KindPhantom, noSuchState, f.Witness[0])
+			j.addFlaw(verdicts.KindPhantom, noSuchState, f.Witness[0])
 		}
 	}
 	return found
@@ -107,18 +106,18 @@ const noSuchState = "no order of the changes so far passes through this state"
 // objectFlaw is an anomaly that has been found but not yet put into words. ops are indexes into
 // History.Operations, and the last of them shows the anomaly.
 type objectFlaw struct {
-	kind level.Kind
+	kind verdicts.Kind
 	why  string
 	ops  []int32
 }
 
 // addFlaw records an anomaly, and marks the levels that it breaks as violated, unless the user
 // accepts its kind.
-func (j *judgement) addFlaw(kind level.Kind, why string, ops ...int32) {
+func (j *judgement) addFlaw(kind verdicts.Kind, why string, ops ...int32) {
 	j.flaws = append(j.flaws, objectFlaw{kind, why, ops})
-	for _, l := range level.ObjectLevels {
-		if j.answers[l] != level.Violated && !j.Allows(kind) && kind.Breaks(l) {
-			j.answers[l] = level.Violated
+	for _, l := range verdicts.ObjectLevels {
+		if j.answers[l] != verdicts.Violated && !j.Allows(kind) && kind.Breaks(l) {
+			j.answers[l] = verdicts.Violated
 		}
 	}
 }
@@ -132,7 +131,7 @@ func (j *judgement) explainObjects(v *findings.Path) {
 			i := f.ops[len(f.ops)-1]
 			op := &j.History.Operations[i]
 			shown, omittedNote := explain.ShortenProof(f.ops, i)
-			v.Anomalies = append(v.Anomalies, explain.Anomaly{
+			v.Anomalies = append(v.Anomalies, verdicts.Anomaly{
 				Kind: f.kind, Key: x.Key(op.Key), Node: j.History.Nodes[op.Node], Text: f.why + ": " + x.Text(i) + x.CauseClause(i, shown...) + omittedNote, Witness: x.Witness(shown...),
 			})
 		}
@@ -150,19 +149,19 @@ func (j *judgement) followSetElements(context.Context) {
 	s := accountSet(j.view, &j.Spec)
 	j.set = &s
 	for _, read := range s.repeating {
-		j.addFlaw(level.Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
+		j.addFlaw(verdicts.KindDuplicateElements, "a read of a set returned an element twice", read)
 	}
 	// A missing element is either lost or held back by a stuck node. The user may accept both.
-	if len(s.lost) == 0 || (j.Allows(level.KindStuck) && j.Allows(level.KindLost)) {
+	if len(s.lost) == 0 || (j.Allows(verdicts.KindStuck) && j.Allows(verdicts.KindLost)) {
 		return
 	}
 	final := recorded.FinalReads(j.History)
 	if slices.ContainsFunc(s.lost, func(e element) bool { return j.History.Operations[e.lastAbsent].Invoked > final }) {
-		j.answers[level.OrderedLag] = level.Violated
+		j.answers[verdicts.OrderedLag] = verdicts.Violated
 	}
 	for l, a := range j.answers {
-		if a == level.Holds && l != level.None {
-			j.answers[l] = level.Undecided
+		if a == verdicts.Holds && l != verdicts.None {
+			j.answers[l] = verdicts.Undecided
 			j.reason = words.Were(len(s.lost), "element") + " missing in the last read, lost or only late; record the event final-reads, and read again after it"
 		}
 	}
@@ -186,13 +185,13 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 			}
 			switch all, _ := model.Balances(j.History.Data.Unpack(op.Result)); {
 			case model.Overdrawn(all):
-				j.addFlaw(level.KindPhantom, "a balance is negative", i)
+				j.addFlaw(verdicts.KindPhantom, "a balance is negative", i)
 			case !hasFirst:
 				first = all
 				hasFirst = true
 				proof = []int32{i}
 			case model.Total(all) != model.Total(first):
-				j.addFlaw(level.KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
+				j.addFlaw(verdicts.KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
 			}
 		}
 	}

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides ordered lag for objects other than registers. Ordered lag means that reads may
@@ -33,25 +33,25 @@ import (
 // Reads that begin after the position final must be fresh. A check first calls the function with
 // histories.Open, a position after every event, so that every read may be old. stuck.go may then call
 // it again with the position at which the system had settled, to find nodes that never caught up.
-func (j *judgement) lagOfObjects(ctx context.Context, final int32) level.Answer {
+func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answer {
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
-	if slices.Contains(answers, level.Violated) {
-		return level.Violated
+	if slices.Contains(answers, verdicts.Violated) {
+		return verdicts.Violated
 	}
 	for key := range answers {
 		if answers[key] == "" {
 			answers[key] = j.searchLag(ctx, int32(key), final)
 		}
-		if answers[key] == level.Violated {
-			return level.Violated
+		if answers[key] == verdicts.Violated {
+			return verdicts.Violated
 		}
 	}
 	// Keys that each have an order may still have no common one. The same search also gives an
 	// undecided key a second chance, and only it knows the order of clients.
-	if j.linear.Keys > 1 || j.lacksClientOrder || slices.Contains(answers, level.Undecided) {
+	if j.linear.Keys > 1 || j.lacksClientOrder || slices.Contains(answers, verdicts.Undecided) {
 		return j.searchCommonOrder(ctx, final)
 	}
-	return level.Holds
+	return verdicts.Holds
 }
 
 func (j *judgement) findCommonOrder(ctx context.Context, final int32) order.CommonOrder {
@@ -72,7 +72,7 @@ func (j *judgement) findSequence(ctx context.Context) []int32 {
 		return nil
 	case j.order != nil:
 		return j.order.Sequence(final)
-	case j.answers[level.OrderedLag] != level.Holds, j.Spec.Model != model.Set && j.Spec.Model != model.KeyValue:
+	case j.answers[verdicts.OrderedLag] != verdicts.Holds, j.Spec.Model != model.Set && j.Spec.Model != model.KeyValue:
 		return nil
 	case j.commonOrder != nil:
 		return j.commonOrder
@@ -84,17 +84,17 @@ func (j *judgement) findSequence(ctx context.Context) []int32 {
 const tooManyChanges = " (the changes are too many to show)"
 
 // searchCommonOrder searches for one order of the changes to all keys.
-func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.Answer {
+func (j *judgement) searchCommonOrder(ctx context.Context, final int32) verdicts.Answer {
 	found := j.findCommonOrder(ctx, final)
 	j.commonOrder = found.Sequence
 	j.reason = cmp.Or(found.Bug, j.reason) // Bug describes an internal error of the search
 	if found.Answer != linear.Violated {
-		return level.Answer(found.Answer)
+		return verdicts.Answer(found.Answer)
 	}
-	kind := level.KindFork
+	kind := verdicts.KindFork
 	why := "no single order of the changes explains these operations, however old the reads are"
 	if final != histories.Open {
-		kind = level.KindStuck
+		kind = verdicts.KindStuck
 		why = "in every order of the changes, a read after the system had settled did not return the newest state"
 	}
 	if found.OmitsUpdates {
@@ -103,7 +103,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.An
 	// The read is repeated at the end, since an anomaly is about its last operation.
 	// The verdict will append a description of that operation to the text.
 	j.addFlaw(kind, why+", up to", append(found.Proof, found.LastRead(j.History))...)
-	return level.Violated
+	return verdicts.Violated
 }
 
 // searchLag searches for an order of the changes to one key. If there is none, it looks for a few
@@ -111,14 +111,14 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.An
 //
 // The anomaly says that no order explains the reads "however old they are". So it is recorded only if
 // every read was allowed to be old, that is, if final is histories.Open.
-func (j *judgement) searchLag(ctx context.Context, key, final int32) level.Answer {
+func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.Answer {
 	if ctx.Err() != nil {
-		return level.Undecided
+		return verdicts.Undecided
 	}
 	// Compile turns the operations into calls, which are the form that a search needs.
 	program, err := model.Compile(j.History, j.view.Keys[key], &j.Spec, key)
 	if err != nil {
-		return level.Undecided
+		return verdicts.Undecided
 	}
 	newSearch := func(calls []model.Call) *order.Search {
 		s := order.NewSearch(program.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.History, &j.History.Operations[c.Op]) })
@@ -127,10 +127,10 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) level.Answe
 	}
 	s := newSearch(program.Calls)
 	s.Final = final
-	answer := level.Answer(s.Run(order.Steps))
+	answer := verdicts.Answer(s.Run(order.Steps))
 	blocker, hasBlocker := s.StuckAt() // the first call that no order got past
 	allReadsMayBeOld := final == histories.Open
-	if answer == level.Holds || !allReadsMayBeOld || !hasBlocker {
+	if answer == verdicts.Holds || !allReadsMayBeOld || !hasBlocker {
 		return answer
 	}
 	// The search found a violation or gave up. For an object that only grows, try again with only the
@@ -141,10 +141,10 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) level.Answe
 		near := j.growth.callsNear(calls, program.Machine.Start(), blocker)
 		if near != nil && newSearch(near).Run(order.Steps) == linear.Violated {
 			calls = near
-			answer = level.Violated
+			answer = verdicts.Violated
 		}
 	}
-	if answer != level.Violated {
+	if answer != verdicts.Violated {
 		return answer
 	}
 	reads := minimizeReads(ctx, calls, newSearch)
@@ -208,7 +208,7 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 		return
 	}
 	if len(reads) > maxShown {
-		j.addFlaw(level.KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
+		j.addFlaw(verdicts.KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
 		return
 	}
 	// The witness also lists the changes that some of these reads may have seen.
@@ -222,10 +222,10 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 			changes = append(changes, c)
 		}
 	}
-	kind := level.KindFork
+	kind := verdicts.KindFork
 	why := "no order of the " + english.Count(len(changes), "change") + " so far explains these reads, however old they are, up to"
 	if len(reads) == 1 {
-		kind = level.KindPhantom // a single read conflicts with no other, so its state never existed
+		kind = verdicts.KindPhantom // a single read conflicts with no other, so its state never existed
 		why = noSuchState
 	}
 	if len(changes) > maxShown {

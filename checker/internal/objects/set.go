@@ -7,12 +7,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // element records what is known about one element of a set.
@@ -26,7 +26,7 @@ type element struct {
 
 // setResult combines the results of all keys.
 type setResult struct {
-	findings.Elements
+	verdicts.Elements
 	lost      []element
 	repeating []int32 // reads that returned an element twice
 }
@@ -143,7 +143,7 @@ func (s *setResult) classify(h *histories.History, e element, latencies *[]float
 }
 
 // describeLostElement describes a lost element.
-func describeLostElement(x *explain.Explainer, e element) explain.Anomaly {
+func describeLostElement(x *explain.Explainer, e element) verdicts.Anomaly {
 	ops := []int32{e.known, e.lastAbsent}
 	var value histories.Value
 	if e.add == model.NoOp {
@@ -158,8 +158,8 @@ func describeLostElement(x *explain.Explainer, e element) explain.Anomaly {
 	if len(recorded.ReadPaths(x.History)) > 1 {
 		where = " on that path"
 	}
-	return explain.Anomaly{
-		Kind: level.KindLost, Key: x.Key(missed.Key), Node: x.History.Nodes[missed.Node],
+	return verdicts.Anomaly{
+		Kind: verdicts.KindLost, Key: x.Key(missed.Key), Node: x.History.Nodes[missed.Node],
 		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by %s%s did not return it, nor did any later one%s%s",
 			x.History.Label(value), x.Text(e.known), x.History.DescribeClient(missed.Process), x.At(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.Faults), missed)),
 		Witness: x.Witness(ops...),

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // accountPlainly accounts for a set element by element, as Elements defines it.
-func accountPlainly(h *histories.History) findings.Elements {
-	var out findings.Elements
+func accountPlainly(h *histories.History) verdicts.Elements {
+	var out verdicts.Elements
 	done := map[histories.Value]bool{}
 	account := func(v histories.Value) {
 		if done[v] {
@@ -63,12 +63,12 @@ func accountPlainly(h *histories.History) findings.Elements {
 }
 
 func TestElementsAreCountedByTheirDefinition(t *testing.T) {
-	var sum findings.Elements
+	var sum verdicts.Elements
 	for seed := range 5 * modeltest.Histories(t) {
 		r := rand.New(rand.NewPCG(uint64(seed), 61))
 		h, ops, _ := modeltest.ObjectHistory(r, model.Set, 1+r.IntN(5), 2+r.IntN(14), r.IntN(6))
 		got := accountSet(&order.View{History: h, Keys: [][]int32{ops}}, &model.Spec{NilReads: model.NilAbsent}).Elements
-		got.StableMS = findings.Spread{}
+		got.StableMS = verdicts.Spread{}
 		if want := accountPlainly(h); got != want {
 			modeltest.LogOperations(t, h)
 			t.Fatalf("seed %d: %+v, expected %+v", seed, got, want)

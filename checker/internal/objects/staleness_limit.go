@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds the bounds from which package checker decides a limit on staleness. If x is set to 2 at 1 s, and a read
@@ -61,7 +61,7 @@ func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
 	} else {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.stale.StaleInFoundOrder, j.stale.HasOrder)
 	}
-	if j.order != nil && v.StalenessBounds.HasAtMost {
+	if j.order != nil && v.Bounds.HasAtMost {
 		v.OrdersOfKeys = j.order.OrdersOfKeys()
 	}
 	v.FindsOrderWithinLimit = func() bool { return j.findsOrderWithinLimit(ctx) }
@@ -69,7 +69,7 @@ func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
 
 // isLinearizableInClientOrder reports whether a linearization was found that keeps the order of each client.
 func (j *judgement) isLinearizableInClientOrder() bool {
-	return j.answers[level.Linearizable] == level.Holds && (!j.lacksClientOrder || j.valuesFitTurns)
+	return j.answers[verdicts.Linearizable] == verdicts.Holds && (!j.lacksClientOrder || j.valuesFitTurns)
 }
 
 // findsOrderWithinLimit searches for an order in which no read is staler than the limit. A failed search proves nothing.

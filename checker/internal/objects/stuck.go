@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds nodes that never catch up. The level ordered lag allows stale reads, but only
@@ -37,12 +37,12 @@ func (j *judgement) findStuck(ctx context.Context) {
 	// Add the stale final reads that were found while the writes were being ordered.
 	j.stuck = append(j.stuck, j.order.Stuck...)
 	// If the order of the writes is not known, a search may still show that a final read is stale.
-	mayHideStuckRead := j.answers[level.OrderedLag] == level.Undecided && j.answers[level.Linearizable] == level.Violated
+	mayHideStuckRead := j.answers[verdicts.OrderedLag] == verdicts.Undecided && j.answers[verdicts.Linearizable] == verdicts.Violated
 	hasFinalReads := final != histories.Open
 	switch {
 	case len(j.stuck) > 0:
-		j.answers[level.OrderedLag] = level.Violated
-	case mayHideStuckRead && hasFinalReads && !j.Allows(level.KindStuck):
+		j.answers[verdicts.OrderedLag] = verdicts.Violated
+	case mayHideStuckRead && hasFinalReads && !j.Allows(verdicts.KindStuck):
 		j.refuteFinalReads(ctx)
 	}
 }
@@ -51,7 +51,7 @@ func (j *judgement) findStuck(ctx context.Context) {
 // are not, it marks ordered lag as violated.
 func (j *judgement) checkFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.History)
-	if final == histories.Open || j.answers[level.OrderedLag] == level.Violated || j.Allows(level.KindStuck) {
+	if final == histories.Open || j.answers[verdicts.OrderedLag] == verdicts.Violated || j.Allows(verdicts.KindStuck) {
 		return
 	}
 	j.refuteFinalReads(ctx)
@@ -61,8 +61,8 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 	//
 	// Only the first read proves that the addition happened. So check ordered lag again with all
 	// reads, and require the final reads to be fresh.
-	if j.answers[level.OrderedLag] == level.Holds {
-		j.answers[level.OrderedLag] = j.lagOfObjects(ctx, final)
+	if j.answers[verdicts.OrderedLag] == verdicts.Holds {
+		j.answers[verdicts.OrderedLag] = j.lagOfObjects(ctx, final)
 	}
 }
 
@@ -98,11 +98,11 @@ func (j *judgement) refuteFinalReads(ctx context.Context) {
 	}
 	spec := j.SearchedSpec() // the model to check against
 	for _, f := range linear.Check(ctx, j.History, fresh, spec, j.SearchOptions()).Failures {
-		j.answers[level.OrderedLag] = level.Violated
+		j.answers[verdicts.OrderedLag] = verdicts.Violated
 		// Witness has the operations that prove the failure. It shows a stuck node only if one is a final read.
 		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return isRead(i) && j.History.Operations[i].Invoked > final }); n >= 0 {
 			// The read is repeated at the end, since an anomaly is about its last operation.
-			j.addFlaw(level.KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
+			j.addFlaw(verdicts.KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
 		}
 	}
 }

@@ -4,24 +4,15 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
-
-// Outcomes counts operations by their outcome.
-type Outcomes struct{ OK, Failed, Unknown int }
-
-// Stall is the time from the last successful write to the last attempt, as checker.Stall defines it.
-type Stall struct {
-	FromMS, ToMS float64
-	Attempts     int
-	HealthyMS    float64
-}
 
 // Availability counts the outcomes of either the reads or the writes of a history. It also keeps their
 // times, to measure for how long none succeeded.
 type Availability struct {
-	Outcomes
+	verdicts.Outcomes
 	// successTimes has the times at which successful operations returned, from the first to the last invocation.
 	successTimes
 	// failures has the times at which all other operations were invoked.
@@ -50,7 +41,7 @@ func AvailabilityOf(h *histories.History, roles *recorded.Roles) (writes, reads 
 
 // add counts an operation. Operations must be added in order of invocation.
 func (s *Availability) add(op *histories.Operation) {
-	if s.Outcomes == (Outcomes{}) {
+	if s.Outcomes == (verdicts.Outcomes{}) {
 		s.first = op.Call
 	}
 	switch op.Outcome {
@@ -79,7 +70,7 @@ func (s *Availability) LongestWithoutSuccess(f *recorded.Fault) int64 {
 
 // TimeAfterLastSuccess returns the period after the last success in which clients went on trying,
 // or nil if they did not.
-func (s *Availability) TimeAfterLastSuccess(faults []recorded.Fault) *Stall {
+func (s *Availability) TimeAfterLastSuccess(faults []recorded.Fault) *verdicts.Stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]
@@ -97,5 +88,5 @@ func (s *Availability) TimeAfterLastSuccess(faults []recorded.Fault) *Stall {
 		healthy += max(0, min(faults[i].From, s.last)-at)
 		at = max(at, min(faults[i].To, s.last))
 	}
-	return &Stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
+	return &verdicts.Stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
 }

@@ -7,27 +7,18 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// Majority says whether more than half of the nodes were running, and reached each other.
-type Majority string
-
-// The answers. If nodes have roles, yes and no are true of each role.
-const (
-	MajorityYes     Majority = "yes"
-	MajorityNo      Majority = "no"
-	MajorityUnknown Majority = "unknown"
-)
-
-// combinedWith returns the answer for two periods together.
-func (m Majority) combinedWith(other Majority) Majority {
+// majorityOfBoth returns the answer for two periods together.
+func majorityOfBoth(m verdicts.Majority, other verdicts.Majority) verdicts.Majority {
 	switch {
-	case m == MajorityNo || other == MajorityNo:
-		return MajorityNo
-	case m == MajorityYes && other == MajorityYes:
-		return MajorityYes
+	case m == verdicts.MajorityNo || other == verdicts.MajorityNo:
+		return verdicts.MajorityNo
+	case m == verdicts.MajorityYes && other == verdicts.MajorityYes:
+		return verdicts.MajorityYes
 	}
-	return MajorityUnknown
+	return verdicts.MajorityUnknown
 }
 
 // membership is what a history shows about its nodes, and about what the faults did to them.
@@ -142,28 +133,28 @@ func eventsFrom(events []histories.Event, position int32) []histories.Event {
 }
 
 // majorityDuring returns the answer for a period. faults includes all that overlap it.
-func (c *membership) majorityDuring(faults []*faultInForce, from, to int64) Majority {
+func (c *membership) majorityDuring(faults []*faultInForce, from, to int64) verdicts.Majority {
 	if len(c.groups) == 0 || len(faults) > maxOutageFaults {
-		return MajorityUnknown
+		return verdicts.MajorityUnknown
 	}
 	answer := c.majorityAt(faults, from)
 	for _, f := range faults {
 		for _, at := range []int64{f.From, f.inForce} { // only then can the answer get worse
 			if from < at && at < to {
-				answer = answer.combinedWith(c.majorityAt(faults, at))
+				answer = majorityOfBoth(answer, c.majorityAt(faults, at))
 			}
 		}
 	}
 	if to > c.settled || (len(faults) == 0 && !c.listed) {
-		return answer.combinedWith(MajorityUnknown) // in the second case, the history may just not record faults
+		return majorityOfBoth(answer, verdicts.MajorityUnknown) // in the second case, the history may just not record faults
 	}
 	return answer
 }
 
 // majorityAt returns the answer for a moment.
-func (c *membership) majorityAt(faults []*faultInForce, at int64) Majority {
+func (c *membership) majorityAt(faults []*faultInForce, at int64) verdicts.Majority {
 	if at >= c.settled {
-		return MajorityUnknown
+		return verdicts.MajorityUnknown
 	}
 	hit := map[string]bool{}
 	out := map[string]bool{}
@@ -187,11 +178,11 @@ func (c *membership) majorityAt(faults []*faultInForce, at int64) Majority {
 	}
 	switch {
 	case yes:
-		return MajorityYes
+		return verdicts.MajorityYes
 	case no:
-		return MajorityNo
+		return verdicts.MajorityNo
 	}
-	return MajorityUnknown
+	return verdicts.MajorityUnknown
 }
 
 // leavesMajority reports whether more than half of a group is not among some nodes.

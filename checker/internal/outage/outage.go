@@ -9,15 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
-)
-
-// Service is what an outage denies to clients.
-type Service string
-
-// The services.
-const (
-	Writes Service = "writes"
-	Reads  Service = "reads"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -48,10 +40,10 @@ type Result struct {
 
 // Period is one outage. Its fields are as in checker.Outage.
 type Period struct {
-	Service    Service
+	Service    verdicts.Service
 	From, To   int64
 	Faults     []Fault
-	Majority   Majority
+	Majority   verdicts.Majority
 	LostWrites int
 }
 
@@ -59,7 +51,7 @@ type Period struct {
 type Fault struct {
 	histories.FaultSpan
 	Whole, OnlyTargetsAsked bool
-	Majority                Majority
+	Majority                verdicts.Majority
 }
 
 // Measure finds the outages, and reports whether all operations have times. lost has the positions at which writes
@@ -105,7 +97,7 @@ func (a *attemptLog) explainSilences(m *serviceMeter, members *membership, lost 
 		}
 		live = slices.DeleteFunc(live, func(f *faultInForce) bool { return f.To <= s.from })
 		p := Period{Service: m.service, From: s.from, To: s.to, Majority: members.majorityDuring(live, s.from, s.to)}
-		if m.service == Writes {
+		if m.service == verdicts.Writes {
 			p.LostWrites = a.countLost(lost, s)
 		}
 		for _, f := range live[:min(len(live), maxOutageFaults)] {

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds the periods in which clients tried a service without success.
@@ -150,7 +151,7 @@ func (a *attemptLog) isSystemWrite(op *histories.Operation) bool {
 // stoppedWhileServed looks for a node that served when clients stopped: its last attempt succeeded, within
 // minListedOutage of the last call before the final reads. It returns the later of that call and that
 // success, or OpenTime if there is no such node.
-func (a *attemptLog) stoppedWhileServed(service Service) int64 {
+func (a *attemptLog) stoppedWhileServed(service verdicts.Service) int64 {
 	final := recorded.FinalReads(a.h)
 	lastCall := histories.OpenTime
 	askedLater := map[int16]bool{}
@@ -173,8 +174,8 @@ func (a *attemptLog) stoppedWhileServed(service Service) int64 {
 	return histories.OpenTime
 }
 
-func (a *attemptLog) usesService(service Service, op *histories.Operation) bool {
-	if service == Writes {
+func (a *attemptLog) usesService(service verdicts.Service, op *histories.Operation) bool {
+	if service == verdicts.Writes {
 		return a.roles.Writes(op)
 	}
 	return a.roles.Reads(op)
@@ -217,7 +218,7 @@ func (a *attemptLog) waitedUntil(op *histories.Operation) int64 {
 
 // serviceMeter measures a service twice: for what the history shows, and for what it allows.
 type serviceMeter struct {
-	service         Service
+	service         verdicts.Service
 	shown, possible silenceChain
 	// due has the times at which the attempts so far will succeed.
 	due timeHeap
@@ -229,7 +230,7 @@ type serviceMeter struct {
 	lastSuccess, lastFailure int64
 }
 
-func (a *attemptLog) newMeter(service Service) *serviceMeter {
+func (a *attemptLog) newMeter(service verdicts.Service) *serviceMeter {
 	return &serviceMeter{
 		service:  service,
 		stopped:  a.stoppedWhileServed(service),
@@ -302,8 +303,8 @@ func (a *attemptLog) widenToFaults(period *successTimes, faults []recorded.Fault
 
 // measureServices returns the finished meters of the writes and of the reads.
 func (a *attemptLog) measureServices() []*serviceMeter {
-	writes := a.newMeter(Writes)
-	reads := a.newMeter(Reads)
+	writes := a.newMeter(verdicts.Writes)
+	reads := a.newMeter(verdicts.Reads)
 	final := recorded.FinalReads(a.h)
 	for i := range a.ops {
 		op := &a.ops[i]
@@ -349,7 +350,7 @@ func (a *attemptLog) measureServices() []*serviceMeter {
 // acknowledge writes until it notices, and clients do not try at every moment. So the silence may
 // begin a little late: by a second or a tenth of the fault, but never by more than a quarter. It may
 // end as much too early, if nothing succeeds before the fault heals.
-func (a *attemptLog) failedThroughout(service Service, s unavailablePeriod, f *faultInForce) bool {
+func (a *attemptLog) failedThroughout(service verdicts.Service, s unavailablePeriod, f *faultInForce) bool {
 	from := f.inForce
 	to := min(f.healing, max(a.end, s.to))
 	slack := min(max(int64(time.Second), (to-from)/10), (to-from)/4)
@@ -362,7 +363,7 @@ func (a *attemptLog) failedThroughout(service Service, s unavailablePeriod, f *f
 }
 
 // triedOnly reports whether clients began attempts between two times, and all of them at some nodes.
-func (a *attemptLog) triedOnly(nodes []string, service Service, from, to int64) (tried bool) {
+func (a *attemptLog) triedOnly(nodes []string, service verdicts.Service, from, to int64) (tried bool) {
 	for _, op := range a.calledBetween(from, to) {
 		if a.usesService(service, &op) {
 			if !slices.Contains(nodes, a.h.Nodes[op.Node]) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A cluster is starved if it hardly answers even without faults, for example because it lacks CPU time.
@@ -66,7 +67,7 @@ func (a *attemptLog) starvationOf(m *serviceMeter) (text string, works bool) {
 		return "", true
 	}
 	failed := all.tried - all.answered
-	if failed < starvedAttempts || (2*all.waited <= failed && (m.service == Writes || 2*silent <= length)) {
+	if failed < starvedAttempts || (2*all.waited <= failed && (m.service == verdicts.Writes || 2*silent <= length)) {
 		return "", false
 	}
 	return fmt.Sprintf("the cluster hardly answered even without faults: %d of %d %s succeeded then", all.answered, all.tried, m.service), false
@@ -91,7 +92,7 @@ func (a *attemptLog) calmPeriods() (all []unavailablePeriod) {
 
 // tallyOf counts the attempts of a period, and reports whether the cluster worked then: it answered half of
 // them, or at some moment one node had answered half of its own on some path.
-func (a *attemptLog) tallyOf(service Service, calm unavailablePeriod) (all attemptCounts, works bool) {
+func (a *attemptLog) tallyOf(service verdicts.Service, calm unavailablePeriod) (all attemptCounts, works bool) {
 	byNodeAndPath := map[recorded.NodeAndPath]attemptCounts{}
 	ops := a.calledBetween(calm.from, calm.to)
 	for i := range ops {

@@ -1,10 +1,10 @@
 package ownlog
 
 import (
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // holding records which writes and transactions have something in a log.
@@ -83,7 +83,7 @@ func (r *Resolution) Lose(writes []int32) {
 	r.History = recorded.Without(r.History, writes)
 	for _, i := range writes {
 		if op := &r.History.Operations[i]; op.F == histories.Txn {
-			r.flaw(level.KindLogLost, "the system acknowledged the transaction, but its own log does not contain all of it", op.Key, i)
+			r.flaw(verdicts.KindLogLost, "the system acknowledged the transaction, but its own log does not contain all of it", op.Key, i)
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -78,11 +77,11 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The whole is the worse of both, in everything that it answers.
-		if level.Class(v.Verdict).Rank() != max(level.Class(seen.Verdict).Rank(), level.Class(want.Verdict).Rank()) || level.Answer(v.Kept).Rank() != max(level.Answer(seen.Kept).Rank(), level.Answer(want.Kept).Rank()) {
+		if v.Verdict.Rank() != max(seen.Verdict.Rank(), want.Verdict.Rank()) || v.Kept.Rank() != max(seen.Kept.Rank(), want.Kept.Rank()) {
 			t.Fatalf("%s, %s; %s, %s by what the clients saw, and %s, %s if the lost writes had failed", v.Verdict, v.Kept, seen.Verdict, seen.Kept, want.Verdict, want.Kept)
 		}
 		for l, a := range v.Levels {
-			if level.Answer(a).Rank() != max(level.Answer(seen.Levels[l]).Rank(), level.Answer(want.Levels[l]).Rank()) {
+			if a.Rank() != max(seen.Levels[l].Rank(), want.Levels[l].Rank()) {
 				t.Fatalf("%s is %s; %s by what the clients saw, and %s if the lost writes had failed", l, a, seen.Levels[l], want.Levels[l])
 			}
 		}

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Resolution is what a system's own log reveals about a history's writes.
@@ -185,14 +185,14 @@ func (x *logIndex) compare(r *Resolution, i int32) {
 	case len(entries) == 0:
 		// A store need not log a compare-and-set that changes nothing.
 		if happened && x.log.Complete && !model.IsCASToSameValue(op) {
-			r.flaw(level.KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
+			r.flaw(verdicts.KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
 		}
 		return
 	case len(x.writers[at]) != 1:
 		x.compareRepeated(r, i, at)
 		return
 	case len(entries) > 1:
-		r.flaw(level.KindLogTwice, fmt.Sprintf("the write was asked for once, and the system's own log holds it %d times", len(entries)), op.Key, i)
+		r.flaw(verdicts.KindLogTwice, fmt.Sprintf("the write was asked for once, and the system's own log holds it %d times", len(entries)), op.Key, i)
 		return
 	}
 	entry := &x.log.Writes[entries[0]]
@@ -200,9 +200,9 @@ func (x *logIndex) compare(r *Resolution, i int32) {
 	switch {
 	case entry.Uncertain:
 	case !happened:
-		r.flaw(level.KindLogFailed, "the client was told that the write did not happen, and the system's own log holds it", op.Key, i)
+		r.flaw(verdicts.KindLogFailed, "the client was told that the write did not happen, and the system's own log holds it", op.Key, i)
 	case known && op.Version != histories.UnknownVersion && op.Version != version:
-		r.flaw(level.KindLogVersion, fmt.Sprintf("the write was acknowledged with another version than the %d in the system's own log", version), op.Key, i)
+		r.flaw(verdicts.KindLogVersion, fmt.Sprintf("the write was acknowledged with another version than the %d in the system's own log", version), op.Key, i)
 	}
 }
 
@@ -211,7 +211,7 @@ func (x *logIndex) compare(r *Resolution, i int32) {
 func (x *logIndex) compareRepeated(r *Resolution, i int32, at recorded.KeyedDatum) {
 	op, writers := &x.h.Operations[i], x.writers[at]
 	if value, ok := x.byVersion[keyedVersion{op.Key, op.Version}]; ok && value != at.Value {
-		r.flaw(level.KindLogVersion, "the write was acknowledged with a version under which the system's own log has another value", op.Key, i)
+		r.flaw(verdicts.KindLogVersion, "the write was acknowledged with a version under which the system's own log has another value", op.Key, i)
 	}
 	if i != writers[0] {
 		return
@@ -230,9 +230,9 @@ func (x *logIndex) compareRepeated(r *Resolution, i int32, at recorded.KeyedDatu
 	certain := xslices.Count(x.byValue[at], func(n int32) bool { return !x.log.Writes[n].Uncertain })
 	switch {
 	case certain > len(writers):
-		r.flaw(level.KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)
+		r.flaw(verdicts.KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)
 	case certain > acknowledged:
-		r.flaw(level.KindLogFailed, fmt.Sprintf("the system's own log holds the value in %s, but clients were told that all except %d did not happen", english.Count(certain, "write"), acknowledged), op.Key, failed)
+		r.flaw(verdicts.KindLogFailed, fmt.Sprintf("the system's own log holds the value in %s, but clients were told that all except %d did not happen", english.Count(certain, "write"), acknowledged), op.Key, failed)
 	}
 }
 
@@ -248,9 +248,9 @@ func (x *logIndex) read(r *Resolution, i int32) {
 	newest, some := x.newest[op.Key]
 	switch {
 	case ok && value != op.Result:
-		r.flaw(level.KindLogVersion, "the read returned another value than the system's own log has under that version", op.Key, i)
+		r.flaw(verdicts.KindLogVersion, "the read returned another value than the system's own log has under that version", op.Key, i)
 	case !ok && some && x.log.Complete && op.Version > newest && len(x.byValue[recorded.KeyedDatum{Key: op.Key, Value: op.Result}]) == 0:
-		r.flaw(level.KindLogLost, fmt.Sprintf("the read returned what the system's own log, which ends with version %d, does not hold", newest), op.Key, i)
+		r.flaw(verdicts.KindLogLost, fmt.Sprintf("the read returned what the system's own log, which ends with version %d, does not hold", newest), op.Key, i)
 	}
 }
 
@@ -262,19 +262,19 @@ func (x *logIndex) unwritten(r *Resolution) {
 		if !ok || len(x.writers[recorded.KeyedDatum{Key: key, Value: x.h.Data.Pack(w.Value)}]) > 0 {
 			continue
 		}
-		r.flaw(level.KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", x.h.Label(w.Value), w.Version), key)
+		r.flaw(verdicts.KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", x.h.Label(w.Value), w.Version), key)
 	}
 }
 
 // logFlaw is a contradiction between the log and the history, on one key.
 type logFlaw struct {
-	kind level.Kind
+	kind verdicts.Kind
 	why  string
 	ops  []int32
 	key  int32
 }
 
-func (r *Resolution) flaw(kind level.Kind, why string, key int32, ops ...int32) {
+func (r *Resolution) flaw(kind verdicts.Kind, why string, key int32, ops ...int32) {
 	r.flaws = append(r.flaws, logFlaw{kind, why, ops, key})
 }
 
@@ -307,19 +307,19 @@ func WithKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
 
 // Contradictions describes a few contradictions of each kind between the log and the history h, and counts them all.
 // counts is nil if there are none.
-func (r *Resolution) Contradictions(h *histories.History) (anomalies []explain.Anomaly, counts map[level.Kind]int) {
+func (r *Resolution) Contradictions(h *histories.History) (anomalies []verdicts.Anomaly, counts map[verdicts.Kind]int) {
 	if len(r.flaws) == 0 {
 		return nil, nil
 	}
-	counts = map[level.Kind]int{}
+	counts = map[verdicts.Kind]int{}
 	x := &explain.Explainer{History: h}
-	for _, kind := range level.Kinds() {
+	for _, kind := range verdicts.Kinds() {
 		for _, f := range r.flaws {
 			if f.kind != kind {
 				continue
 			}
 			if counts[kind]++; counts[kind] <= explain.MaxAnomalies {
-				anomalies = append(anomalies, explain.Anomaly{Kind: kind, Key: x.Key(f.key), Text: f.why, Witness: x.Witness(f.ops...)})
+				anomalies = append(anomalies, verdicts.Anomaly{Kind: kind, Key: x.Key(f.key), Text: f.why, Witness: x.Witness(f.ops...)})
 			}
 		}
 	}

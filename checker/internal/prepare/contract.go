@@ -8,12 +8,11 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file validates the input of a check. Every model keeps the same contract: whatever the
@@ -33,7 +32,7 @@ func (c *Input) validateOptions() error {
 	}
 	named := map[string]bool{}
 	for _, name := range c.History.Paths {
-		named[recorded.PathName(name)] = true
+		named[verdicts.PathName(name)] = true
 	}
 	for _, path := range c.Options.Paths {
 		if !named[path] {
@@ -44,13 +43,13 @@ func (c *Input) validateOptions() error {
 }
 
 // validateLevel returns an error if the history cannot be checked against a level.
-func (c *Input) validateLevel(l level.Level) error {
+func (c *Input) validateLevel(l verdicts.Level) error {
 	err := c.Model.ValidateLevel(l) // fails if the model does not have the level
 	// In the model key-value, levels such as Causal can be checked only if no client appends. For a
 	// history without appends, c.model has already been replaced by the variant WithoutAppends. So a
 	// model that still has such a variant means that the history has appends.
 	if hasAppends := c.Model.WithoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
-		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.Model.Name, catalog.LevelNames(level.ObjectLevels))
+		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.Model.Name, catalog.LevelNames(verdicts.ObjectLevels))
 	}
 	return err
 }
@@ -112,11 +111,11 @@ func (c *Input) ValidateWholeHistory() error {
 	if hasInitialValues && !c.Model.HasRegistersInSteps() {
 		return fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.Model.Name, c.Options.Default)
 	}
-	if e := c.Options.Engine; e != "" && e != linear.EngineAuto && e != linear.EngineFast {
-		if e != linear.EngineWindowed && e != linear.EnginePorcupine {
-			return fmt.Errorf("unknown engine %q; %s", e, suggest.Among(string(e), []linear.Engine{linear.EngineAuto, linear.EngineFast}))
+	if e := c.Options.Engine; e != "" && e != verdicts.EngineAuto && e != verdicts.EngineFast {
+		if e != verdicts.EngineWindowed && e != verdicts.EnginePorcupine {
+			return fmt.Errorf("unknown engine %q; %s", e, suggest.Among(string(e), []verdicts.Engine{verdicts.EngineAuto, verdicts.EngineFast}))
 		}
-		return fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.Model.Subject, linear.EngineAuto, linear.EngineFast)
+		return fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.Model.Subject, verdicts.EngineAuto, verdicts.EngineFast)
 	}
 	for i := range c.History.Operations {
 		if name := model.FunctionName(c.History, c.History.Operations[i].F); !slices.Contains(c.Model.Functions, name) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file asks whether a history could have failed. Having a read is not enough for that. A store that has
@@ -42,7 +42,7 @@ type access struct {
 // WhyNothingTested explains why no operation of h could have shown a violation, and says what to record. It
 // returns "" if some operation could have.
 func WhyNothingTested(h *histories.History, d *catalog.Descriptor, o *Options, state State) string {
-	if d.Subject == level.OfMessages {
+	if d.Subject == verdicts.OfMessages {
 		return "" // their check needs a delivery already, and is undecided while a message is undelivered
 	}
 	h = h.Fork()

@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file turns operations into the accesses that WhyNothingTested examines. Each of the three iterators yields
@@ -24,7 +24,7 @@ func (c *Input) isSelected(op *histories.Operation) bool {
 func (c *Input) accessesOfObjects(yield func(access) bool) {
 	h := c.History
 	actions := c.Spec.Actions(h)
-	if c.Model.Subject != level.OfObjects {
+	if c.Model.Subject != verdicts.OfObjects {
 		actions = model.Register.Actions(h) // the model has no table of its own, and this one knows reads
 	}
 	named := xslices.ConvertAll(h.Functions, functions.Named)
@@ -83,7 +83,7 @@ func (c *Input) accessOf(op *histories.Operation, f functions.Function, action m
 		a.seesChange = hasHappened && !c.isInitialState(op.Key, op.Argument)
 	}
 	// One read of a bank has all accounts, and a read of a coordination service may set a watch.
-	spansChanges := c.Model == catalog.Bank || c.Model.Subject == level.OfCoordination
+	spansChanges := c.Model == catalog.Bank || c.Model.Subject == verdicts.OfCoordination
 	a.competes = a.observes && (f.Changes() || spansChanges)
 	if c.Model.ValuesAreLeaders && a.observes && op.Result != model.NilDatum {
 		// A poll that names a leader is proof of an election, recorded or not. Any other poll could disagree.

@@ -10,13 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Input is one history being judged.
@@ -57,18 +57,18 @@ func NewInput(h *histories.History, o *Options, state State) (*Input, error) {
 }
 
 // PromiseOf returns the level that reads over a path must satisfy.
-func (c *Input) PromiseOf(path string) level.Level {
+func (c *Input) PromiseOf(path string) verdicts.Level {
 	if l, ok := c.Options.Promises[path]; ok && l != "" {
 		return l
 	}
-	if c.Options.Promise == "" && c.Model.Subject == level.OfMessages {
-		return level.ExactlyOnce
+	if c.Options.Promise == "" && c.Model.Subject == verdicts.OfMessages {
+		return verdicts.ExactlyOnce
 	}
-	return cmp.Or(c.Options.Promise, level.Linearizable)
+	return cmp.Or(c.Options.Promise, verdicts.Linearizable)
 }
 
 // Allows reports whether the user accepts a kind of anomaly.
-func (c *Input) Allows(kind level.Kind) bool { return slices.Contains(c.Options.Allowed, kind) }
+func (c *Input) Allows(kind verdicts.Kind) bool { return slices.Contains(c.Options.Allowed, kind) }
 
 // HasReads reports whether the model has operations that change nothing.
 func (c *Input) HasReads() bool { return slices.Contains(c.Spec.Actions(c.History)[:], model.ActRead) }
@@ -99,7 +99,7 @@ func (c *Input) Cluster() *incident.Cluster {
 // time. An engine that was requested by name gets the whole model.
 func (c *Input) SearchedSpec() model.Spec {
 	s := c.Spec
-	if c.Options.Engine == "" || c.Options.Engine == linear.EngineAuto {
+	if c.Options.Engine == "" || c.Options.Engine == verdicts.EngineAuto {
 		s.Model = cmp.Or(s.Model.ByValue, s.Model)
 	}
 	return s
@@ -134,8 +134,8 @@ func NewSpec(h *histories.History, o *Options) (*catalog.Descriptor, model.Spec,
 
 // mayHaveStaleReads reports whether a model has operations that only look at its state.
 func mayHaveStaleReads(h *histories.History, d *catalog.Descriptor, spec *model.Spec) bool {
-	if d.Subject != level.OfObjects {
-		return d.Subject != level.OfMessages
+	if d.Subject != verdicts.OfObjects {
+		return d.Subject != verdicts.OfMessages
 	}
 	return spec.Model.HiddenReads || slices.Contains(spec.Actions(h)[:], model.ActRead)
 }

@@ -4,10 +4,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options is checker.Options in the types of the internal packages. That type explains the fields.
@@ -17,14 +16,14 @@ type Options struct {
 	Initial map[histories.Value]histories.Value
 	Default histories.Value
 
-	Promise      level.Level
-	Promises     map[string]level.Level
+	Promise      verdicts.Level
+	Promises     map[string]verdicts.Level
 	MaxStaleness time.Duration
 	Paths        []string
-	Allowed      []level.Kind
+	Allowed      []verdicts.Kind
 
 	Names    divergence.Names
-	Engine   linear.Engine
+	Engine   verdicts.Engine
 	Timeout  time.Duration
 	MemoryMB int
 }

@@ -8,10 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
-
-// Together names the result for the reads of several paths as one history.
-const Together = "together"
 
 // OnlyObjectReadsOver returns a check of a history without the reads of other paths, if there are any.
 func OnlyObjectReadsOver(c *prepare.Input, paths []int16, all bool) *prepare.Input {
@@ -30,7 +28,7 @@ func OnlyObjectReadsOver(c *prepare.Input, paths []int16, all bool) *prepare.Inp
 func Selected(c *prepare.Input) (paths []int16) {
 	names := slices.Sorted(slices.Values(c.Options.Paths))
 	for p, name := range c.History.Paths {
-		if _, named := slices.BinarySearch(names, recorded.PathName(name)); named {
+		if _, named := slices.BinarySearch(names, verdicts.PathName(name)); named {
 			paths = append(paths, int16(p))
 		}
 	}
@@ -66,7 +64,7 @@ func Answered(c *prepare.Input) []string {
 
 // Names returns the sorted names of paths.
 func Names(c *prepare.Input, paths []int16) []string {
-	names := xslices.ConvertAll(paths, func(p int16) string { return recorded.PathName(c.History.Paths[p]) })
+	names := xslices.ConvertAll(paths, func(p int16) string { return verdicts.PathName(c.History.Paths[p]) })
 	slices.Sort(names)
 	return names
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A read path is a way to read, such as from the leader or from a cache. Normally each path is
@@ -37,7 +38,7 @@ func AreCheckedOnlyTogether(c *prepare.Input, paths []int16) bool {
 	}
 	promise := c.PromiseOf(c.History.Paths[paths[0]])
 	// The user may have required a different level of all paths together.
-	if jointPromise, ok := c.Options.Promises[Together]; ok && jointPromise != promise {
+	if jointPromise, ok := c.Options.Promises[verdicts.Together]; ok && jointPromise != promise {
 		return false
 	}
 	return !slices.ContainsFunc(paths, func(p int16) bool { return c.PromiseOf(c.History.Paths[p]) != promise })

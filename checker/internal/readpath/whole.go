@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // In histories of transactions, messages and coordination services, keys cannot be checked
@@ -70,7 +70,7 @@ func OnlyTransactionReadsOver(c *prepare.Input, paths []int16) *prepare.Input {
 
 // PromiseOfAll returns the level to check if the reads are not divided by path. That is
 // Options.Promise, or else the level that all of Options.Promises imply, or else the default.
-func PromiseOfAll(c *prepare.Input) level.Level {
+func PromiseOfAll(c *prepare.Input) verdicts.Level {
 	if c.Options.Promise == "" && len(c.Options.Promises) > 0 {
 		return CommonPromise(c, slices.Collect(maps.Values(c.Options.Promises)))
 	}
@@ -79,16 +79,16 @@ func PromiseOfAll(c *prepare.Input) level.Level {
 
 // CommonPromise returns the strongest level of the model that follows from each of the given
 // promises. If they are all equal, it returns that promise.
-func CommonPromise(c *prepare.Input, promises []level.Level) level.Level {
-	if !slices.ContainsFunc(promises, func(p level.Level) bool { return p != promises[0] }) {
+func CommonPromise(c *prepare.Input, promises []verdicts.Level) verdicts.Level {
+	if !slices.ContainsFunc(promises, func(p verdicts.Level) bool { return p != promises[0] }) {
 		return promises[0]
 	}
 	// The candidates are the model's own levels, and any promised levels about a client's session,
 	// such as read-your-writes.
-	sessionLevels := slices.DeleteFunc(slices.Clone(promises), func(l level.Level) bool { return !l.IsAboutSessions() })
-	strongest := level.None
+	sessionLevels := slices.DeleteFunc(slices.Clone(promises), func(l verdicts.Level) bool { return !l.IsAboutSessions() })
+	strongest := verdicts.None
 	for _, l := range slices.Concat(c.Model.Subject.Levels(), sessionLevels) {
-		followsFromAll := !slices.ContainsFunc(promises, func(p level.Level) bool { return !p.Implies(l) })
+		followsFromAll := !slices.ContainsFunc(promises, func(p verdicts.Level) bool { return !p.Implies(l) })
 		if followsFromAll && l.Implies(strongest) {
 			strongest = l
 		}

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file describes the faults that a test injected, as the history records them. A position is the
@@ -222,7 +222,3 @@ func FinalReads(h *histories.History) int32 {
 func HasFlag(e *histories.Event, name string) bool {
 	return slices.Contains(e.Extra, histories.Field{Name: name, Value: histories.Bool(true)})
 }
-
-// Reaction is about how many nanoseconds nodes take to notice that a fault has begun or ended. The
-// checks use it as their tolerance when they relate an operation to a fault or to a takeover.
-const Reaction = int64(100 * time.Millisecond)

@@ -1,7 +1,6 @@
 package recorded
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -68,9 +67,4 @@ func ReadPaths(h *histories.History) []int16 {
 
 func LacksRealTime(h *histories.History) bool {
 	return slices.ContainsFunc(h.Notes, func(n histories.Note) bool { return n.Code == histories.CodeNoRealTime })
-}
-
-// PathName returns the name of a path in a verdict; reads without a path get a name too.
-func PathName(path string) string {
-	return cmp.Or(path, "unnamed")
 }

@@ -5,10 +5,9 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestACausalCheckOfTransactionsSaysThatItReachedItsLimit(t *testing.T) {
@@ -19,10 +18,10 @@ func TestACausalCheckOfTransactionsSaysThatItReachedItsLimit(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, promise := range []level.Level{level.StrongSessionReadAtomic, level.Causal} {
-		v := findings.New(promise, linear.EngineFast)
+	for _, promise := range []verdicts.Level{verdicts.StrongSessionReadAtomic, verdicts.Causal} {
+		v := findings.New(promise, verdicts.EngineFast)
 		c := &prepare.Input{History: h, Options: &prepare.Options{}}
-		if reason, limited := addCausalLevelsOfTransactions(ctx, c, v); !limited || reason == "" || v.Levels[promise] != level.Undecided {
+		if reason, limited := addCausalLevelsOfTransactions(ctx, c, v); !limited || reason == "" || v.Levels[promise] != verdicts.Undecided {
 			t.Errorf("%s is %s (%s), limited: %v", promise, v.Levels[promise], reason, limited)
 		}
 	}

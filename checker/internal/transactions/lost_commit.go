@@ -8,10 +8,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds committed transactions whose writes are gone. The evidence is the final reads,
@@ -156,14 +156,14 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 // level. write is that transaction, and read is the final read that lacks the write.
 func addLostCommit(c *prepare.Input, x *explain.Explainer, v *findings.Path, key, write, read int32) {
 	for l := range v.Levels {
-		if l != level.None {
-			v.Levels[l] = level.Violated
+		if l != verdicts.None {
+			v.Levels[l] = verdicts.Violated
 		}
 	}
-	if v.AnomalyCounts[level.KindLostCommit]++; v.AnomalyCounts[level.KindLostCommit] <= explain.MaxAnomalies {
+	if v.AnomalyCounts[verdicts.KindLostCommit]++; v.AnomalyCounts[verdicts.KindLostCommit] <= explain.MaxAnomalies {
 		name := c.History.KeyLabel(c.History.Data.Unpack(c.History.Data.StepKeys()[key]))
-		v.Anomalies = append(v.Anomalies, explain.Anomaly{
-			Kind: level.KindLostCommit, Key: name, Witness: x.Witness(append(proofOfCommit(c.History, write), read)...),
+		v.Anomalies = append(v.Anomalies, verdicts.Anomaly{
+			Kind: verdicts.KindLostCommit, Key: name, Witness: x.Witness(append(proofOfCommit(c.History, write), read)...),
 			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node lacked a write that it made to %s: %s", x.Text(write), name, x.Text(read)),
 		})
 	}

@@ -7,11 +7,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds nodes that never catch up, in histories of transactions. Reads after all faults
@@ -27,16 +27,16 @@ import (
 // The transaction s.Op read an old state of the key s.Key, although the transaction s.Missed had
 // already shown a newer state. x formats these transactions for the anomaly.
 func addStuck(c *prepare.Input, x *explain.Explainer, v *findings.Path, s isolation.Stale) {
-	if c.Allows(level.KindStuck) {
+	if c.Allows(verdicts.KindStuck) {
 		return
 	}
 	for l := range v.Levels {
-		if l.Implies(level.OrderedLag) {
-			v.Levels[l] = level.Violated
+		if l.Implies(verdicts.OrderedLag) {
+			v.Levels[l] = verdicts.Violated
 		}
 	}
-	v.AnomalyCounts[level.KindStuck]++
-	if v.AnomalyCounts[level.KindStuck] > explain.MaxAnomalies {
+	v.AnomalyCounts[verdicts.KindStuck]++
+	if v.AnomalyCounts[verdicts.KindStuck] > explain.MaxAnomalies {
 		return
 	}
 	read := &c.History.Operations[s.Op]
@@ -48,7 +48,7 @@ func addStuck(c *prepare.Input, x *explain.Explainer, v *findings.Path, s isolat
 	if s.Behind == 0 {
 		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.Text(s.Missed), x.Text(s.Op), key)
 	}
-	v.Anomalies = append(v.Anomalies, explain.Anomaly{Kind: level.KindStuck, Key: key, Node: c.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed), Text: text})
+	v.Anomalies = append(v.Anomalies, verdicts.Anomaly{Kind: verdicts.KindStuck, Key: key, Node: c.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed), Text: text})
 }
 
 // registerValuesSeen yields the values of registers that transactions read or wrote, in order of

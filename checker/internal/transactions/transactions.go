@@ -14,14 +14,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // transactional is what differs between the objects that transactions change.
@@ -33,24 +32,24 @@ type transactional struct {
 }
 
 // Judge checks all transactions of a history against a level.
-func Judge(ctx context.Context, c *prepare.Input, promise level.Level) (*findings.Path, error) {
+func Judge(ctx context.Context, c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	if c.Model.CollectsElements {
 		return judgeLists(ctx, c, promise)
 	}
 	return judgeTransactions(ctx, c, promise, transactional{allowedForTransactions(c, promise).CheckRegisters, findOldFinalReads, addLostCommits})
 }
 
-func judgeLists(ctx context.Context, c *prepare.Input, promise level.Level) (*findings.Path, error) {
+func judgeLists(ctx context.Context, c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	v, err := judgeTransactions(ctx, c, promise, transactional{check: allowedForTransactions(c, promise).Check, addLost: addLostAppends})
 	if err == nil && c.History.Data.HasStepVersions() {
-		v.Warn(findings.CodeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
+		v.Warn(verdicts.CodeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
 	}
 	return v, err
 }
 
 // judgeTransactions has the steps that lists and registers share.
-func judgeTransactions(ctx context.Context, c *prepare.Input, promise level.Level, of transactional) (*findings.Path, error) {
-	v := findings.New(promise, linear.EngineFast)
+func judgeTransactions(ctx context.Context, c *prepare.Input, promise verdicts.Level, of transactional) (*findings.Path, error) {
+	v := findings.New(promise, verdicts.EngineFast)
 	if err := countTransactions(c, v); err != nil {
 		return nil, err
 	}
@@ -66,49 +65,49 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise level.Leve
 		return nil, err
 	}
 	for l, a := range found.Levels {
-		v.Levels[level.Level(l)] = level.Answer(a)
+		v.Levels[l] = a
 	}
-	v.Levels[level.Linearizable], v.Levels[level.OrderedLag] = v.Levels[level.StrictSerializable], level.Answer(found.Lag)
+	v.Levels[verdicts.Linearizable], v.Levels[verdicts.OrderedLag] = v.Levels[verdicts.StrictSerializable], found.Lag
 	x := &explain.Explainer{History: c.History, Faults: c.Faults, LostInvocations: c.State.LostInvocations}
 	var contradictory []int32
 	for _, a := range found.Anomalies {
-		if level.Kind(a.Kind).Divergent() {
+		if a.Kind.Divergent() {
 			contradictory = append(contradictory, incident.LastRead(c.History, a.Ops)...)
 		}
-		told := explain.Anomaly{Kind: level.Kind(a.Kind), Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...), Cycle: a.Cycle}
+		told := verdicts.Anomaly{Kind: a.Kind, Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...), Cycle: a.Cycle}
 		v.Anomalies = append(v.Anomalies, told)
 	}
 	for kind, n := range found.Counts {
-		v.AnomalyCounts[level.Kind(kind)] = n
+		v.AnomalyCounts[kind] = n
 	}
 	var stale []order.StaleRead
 	if found.Measured {
 		stale = measureTransactions(c, x, v, found.Stale)
-	} else if of.unsettled != nil && v.Levels[level.OrderedLag] != level.Violated {
+	} else if of.unsettled != nil && v.Levels[verdicts.OrderedLag] != verdicts.Violated {
 		for _, s := range of.unsettled(c) {
 			addStuck(c, x, v, s.Stale)
 			contradictory = append(contradictory, s.Op)
 		}
 	}
 	// Read uncommitted says that the writes of the keys have an order.
-	v.BoundStaleness(c, stale, stale, found.Measured && v.Levels[level.Level(isolation.ReadUncommitted)] == level.Holds)
+	v.BoundStaleness(c, stale, stale, found.Measured && v.Levels[verdicts.ReadUncommitted] == verdicts.Holds)
 	measured := stale
 	kinds := slices.Collect(maps.Keys(v.AnomalyCounts))
-	if !found.Measured || !findings.HasAllStaleReads(c.Model, v.Levels[level.Linearizable], v.Levels[level.OrderedLag], v.Measured, kinds) {
+	if !found.Measured || !findings.HasAllStaleReads(c.Model, v.Levels[verdicts.Linearizable], v.Levels[verdicts.OrderedLag], v.Measured, kinds) {
 		stale = findings.WithStaleAtOldLeaders(c, stale, order.EveryPath, false)
 	}
 	// A lost write breaks linearizability too, but perhaps by a cycle that is allowed.
-	if !c.IsPartial && !c.Allows(level.KindLostCommit) && (v.Levels[level.Linearizable] != level.Holds || len(c.Options.Allowed) > 0) {
+	if !c.IsPartial && !c.Allows(verdicts.KindLostCommit) && (v.Levels[verdicts.Linearizable] != verdicts.Holds || len(c.Options.Allowed) > 0) {
 		of.addLost(c, x, v)
 	}
-	if v.AnomalyCounts[level.KindStuck] > 0 && v.Levels[promise] == level.Holds {
-		v.Warn(findings.CodeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
+	if v.AnomalyCounts[verdicts.KindStuck] > 0 && v.Levels[promise] == verdicts.Holds {
+		v.Warn(verdicts.CodeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
 	}
 	v.MayHide = len(v.Anomalies) > 0
 	v.AddTooStale(c, x, measured)
 	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return c.Cluster().WrongReads(stale, contradictory) })
 	findings.SetEpisodes(c, v, x)
-	slices.SortStableFunc(v.Anomalies, func(a, b explain.Anomaly) int { return a.Kind.Graver(b.Kind) })
+	slices.SortStableFunc(v.Anomalies, func(a, b verdicts.Anomaly) int { return a.Kind.Graver(b.Kind) })
 	reason, isCausalLimited := addCausalLevelsOfTransactions(ctx, c, v)
 	if v.Reads == 0 && !v.BreaksAnyLevel() {
 		return nil, errNothingRead
@@ -174,30 +173,30 @@ var errNothingRead = fmt.Errorf("%w: no transaction returned anything that it re
 // allowedForTransactions returns the options with which package isolation checks transactions apart
 // from the allowed anomalies. A promise that is a level of single objects becomes the matching
 // isolation level.
-func allowedForTransactions(c *prepare.Input, promise level.Level) isolation.Apart {
-	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.Spec.InitialOfSteps}
+func allowedForTransactions(c *prepare.Input, promise verdicts.Level) isolation.Apart {
+	a := isolation.Apart{Level: promise, Initial: c.Spec.InitialOfSteps}
 	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
-	if final := recorded.FinalReads(c.History); final != histories.Open && !c.Allows(level.KindStuck) {
+	if final := recorded.FinalReads(c.History); final != histories.Open && !c.Allows(verdicts.KindStuck) {
 		a.Final = final
 	}
 	switch promise {
-	case level.Linearizable:
-		a.Level = isolation.StrictSerializable
-	case level.Sequential:
-		a.Level = isolation.StrongSessionSerializable
-	case level.Causal, level.CausalConvergent, level.StrongSessionReadAtomic:
-		a.Level = isolation.ReadAtomic
-	case level.OrderedLag:
+	case verdicts.Linearizable:
+		a.Level = verdicts.StrictSerializable
+	case verdicts.Sequential:
+		a.Level = verdicts.StrongSessionSerializable
+	case verdicts.Causal, verdicts.CausalConvergent, verdicts.StrongSessionReadAtomic:
+		a.Level = verdicts.ReadAtomic
+	case verdicts.OrderedLag:
 		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
-	a.Allowed = xslices.ConvertAll(c.Options.Allowed, func(k level.Kind) isolation.Kind { return isolation.Kind(k) })
+	a.Allowed = xslices.ConvertAll(c.Options.Allowed, func(k verdicts.Kind) verdicts.Kind { return k })
 	return a
 }
 
 // addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
 // limited mean the same as for AddCausalLevels.
 func addCausalLevelsOfTransactions(ctx context.Context, c *prepare.Input, v *findings.Path) (reason string, limited bool) {
-	propagate := func() { level.ApplyImplications(v.Levels) }
+	propagate := func() { verdicts.ApplyImplications(v.Levels) }
 	decide := func(asked causal.Level, stop causal.Stop) causal.Result {
 		result := causal.CheckTransactions(c.History, &c.Spec, asked, stop)
 		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
@@ -207,16 +206,16 @@ func addCausalLevelsOfTransactions(ctx context.Context, c *prepare.Input, v *fin
 		//   - The order of each client's transactions is kept. CheckTransactions checks that.
 		//
 		// So a pass of CheckTransactions counts only if the first demand is met too.
-		if asked == causal.ReadAtomic && v.Levels[level.ReadAtomic] != level.Holds {
+		if asked == causal.ReadAtomic && v.Levels[verdicts.ReadAtomic] != verdicts.Holds {
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
 		}
 		return result
 	}
-	if v.Promise == level.Sequential {
+	if v.Promise == verdicts.Sequential {
 		// For transactions, sequential means strong session serializable, which package isolation has
 		// already checked. So only add an entry for the level. The call of propagate below fills it in.
-		v.Levels[level.Sequential] = level.Undecided
+		v.Levels[verdicts.Sequential] = verdicts.Undecided
 	} else if v.Promise.IsAboutSessions() {
 		return findings.AddCausalLevels(ctx, c, v, decide, propagate)
 	}
@@ -230,12 +229,12 @@ func addCausalLevelsOfTransactions(ctx context.Context, c *prepare.Input, v *fin
 	//     every level that a flaw could refute is already violated.
 	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again under
 	//     another name.
-	if v.Levels[level.Level(isolation.StrongSessionPrefixConsistent)] != level.Undecided || len(c.Options.Allowed) > 0 {
+	if v.Levels[verdicts.StrongSessionPrefixConsistent] != verdicts.Undecided || len(c.Options.Allowed) > 0 {
 		return "", false
 	}
 	result := findings.RunCausalCheck(ctx, c, causal.Causal, decide)
 	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
 	reason = findings.AddFlawOfOtherLevel(c, v, result.Flaw, propagate)
 	// The limit matters only if a flaw could have refuted the promise.
-	return reason, hitLimit && v.Promise.Implies(level.Causal)
+	return reason, hitLimit && v.Promise.Implies(verdicts.Causal)
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/transactions"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Transactions of one step are what single objects have too: an append is a write, and the
@@ -207,7 +207,7 @@ func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := checker.Answer(found.Levels[isolation.StrictSerializable])
+		got := found.Levels[verdicts.StrictSerializable]
 		answers[got]++
 		v, err := checker.Check(h, checker.Options{Model: checker.Registers})
 		if errors.Is(err, checker.ErrNothingChecked) {
@@ -311,15 +311,15 @@ func TestTransactionsThatStayBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := transactions.Judge(t.Context(), c, level.Linearizable)
+		f, err := transactions.Judge(t.Context(), c, verdicts.Linearizable)
 		if err != nil {
 			t.Fatal(err)
 		}
-		want, count := level.Holds, 0
+		want, count := verdicts.Holds, 0
 		if settled {
-			want, count = level.Violated, 1
+			want, count = verdicts.Violated, 1
 		}
-		if f.Levels[level.OrderedLag] != want || f.AnomalyCounts[level.KindStuck] != count || f.StaleReads != 1 {
+		if f.Levels[verdicts.OrderedLag] != want || f.AnomalyCounts[verdicts.KindStuck] != count || f.StaleReads != 1 {
 			t.Errorf("settled %v: %v, %v, %d stale", settled, f.Levels, f.AnomalyCounts, f.StaleReads)
 		}
 	}

@@ -1,4 +1,4 @@
-package leaders
+package verdicts
 
 import (
 	"encoding/json"
@@ -11,28 +11,24 @@ import (
 // Assumptions is a set of assumptions about leaders. In JSON it is a list of their names.
 //
 // A history rarely shows exactly when each node had the leader's role, so an answer may take
-// something for granted, and then names it. In Go, within this package, a set also serves as the proof of a
-// statement: it has the assumptions under which the statement is true. See prover.
+// something for granted, and then names it.
 type Assumptions uint16
 
-// assumptionTexts states each of these in words, and the package comment gives an example of each.
+// assumptionTexts states each of these in words, and the comment of package leaders gives an example of each.
 const (
-	allTakeovers Assumptions = 1 << iota
-	timelyResignation
-	returnsFollowing
-	upToDateFollows
-	leaderOnly
-	heldRequest
-	isolation
-	rightfulWrites
-	answerOrder
-	downIsStopped
+	AssumeAllTakeovers Assumptions = 1 << iota
+	AssumeTimelyResignation
+	AssumeReturnsFollowing
+	AssumeUpToDateFollows
+	AssumeLeaderOnly
+	AssumeHeldRequest
+	AssumeIsolation
+	AssumeRightfulWrites
+	AssumeAnswerOrder
+	AssumeDownIsStopped
 
-	// unproven is the proof of a statement that nothing shows. It acts as an assumption that every
-	// history contradicts, so p|unproven is unproven too.
-	unproven
-	// noAssumptions is the proof that needs no assumption.
-	noAssumptions Assumptions = 0
+	// NoAssumptions is the empty set.
+	NoAssumptions Assumptions = 0
 )
 
 // Assumption is something that an answer about leaders takes for granted, since the history does not
@@ -58,18 +54,18 @@ const (
 var assumptionTexts = []struct{ name, text, event, remedy string }{
 	{lexicon.AllTakeovers, "no node took over without a trace", "leads", byLeads},
 	{lexicon.TimelyResignation, "resignations were recorded without delay", "resigns", byResigns},
-	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", byResigns + afterRestart},
+	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", byResigns + RemedyAfterRestart},
 	{lexicon.UpToDateFollows, "an old leader whose answers are up to date has given up the lead", "resigns", byResigns},
 	{lexicon.LeaderOnly, "only leaders serve what no follower is seen to serve", "resigns", byResigns},
-	{lexicon.HeldRequest, "a leader answers waiting requests before it gives up the lead", "leader-only", declareLeaderOnly},
+	{lexicon.HeldRequest, "a leader answers waiting requests before it gives up the lead", "leader-only", RemedyDeclareLeaderOnly},
 	{lexicon.Isolation, "a node that is cut off, paused or dead commits nothing for others and wins no election", "leads", byLeads},
 	{lexicon.RightfulWrites, "a write at a node of unknown role went to the rightful leader", "resigns", "give each write the field node, and " + byResigns},
 	{lexicon.AnswerOrder, "the order of the answers shows which leader was elected last", "leads", "give each answer the field term"},
 	{lexicon.DownIsStopped, "an instance that a poll found down did not act as leader", "resigns", "record each kill, or log crashed for an instance that died"},
 }
 
-// assumptionsNamed returns the set of the named assumptions. It ignores unknown names.
-func assumptionsNamed(names []string) (set Assumptions) {
+// AssumptionsNamed returns the set of the named assumptions. It ignores unknown names.
+func AssumptionsNamed(names []string) (set Assumptions) {
 	for bit, d := range assumptionTexts {
 		if slices.Contains(names, d.name) {
 			set |= 1 << bit
@@ -86,11 +82,11 @@ func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
 		}
 		one := Assumption{Name: d.name, Text: d.text, Event: d.event}
 		switch recorder {
-		case UsersRecorder:
+		case RecorderOfUser:
 			one.Remedy = d.remedy
-		case ExperimentFile, GoTest:
+		case RecorderOfExperimentFile, RecorderOfGoTest:
 			one.Remedy = Remedy(MissingRole, recorder)
-			if 1<<bit == allTakeovers { // our runs poll, so only consecutive epochs show that no term is missing
+			if 1<<bit == AssumeAllTakeovers { // our runs poll, so only consecutive epochs show that no term is missing
 				one.Remedy = "let each node tell its term together with its role"
 			}
 		}
@@ -102,7 +98,7 @@ func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
 // MarshalJSON implements json.Marshaler.
 func (set Assumptions) MarshalJSON() ([]byte, error) {
 	names := []string{}
-	for _, one := range set.Explain(UsersRecorder) {
+	for _, one := range set.Explain(RecorderOfUser) {
 		names = append(names, one.Name)
 	}
 	return json.Marshal(names)
@@ -112,13 +108,14 @@ func (set Assumptions) MarshalJSON() ([]byte, error) {
 func (set *Assumptions) UnmarshalJSON(text []byte) error {
 	var names []string
 	err := json.Unmarshal(text, &names)
-	*set = assumptionsNamed(names)
+	*set = AssumptionsNamed(names)
 	return err
 }
 
 // Fewer reports whether p has fewer assumptions than q.
-func Fewer(p, q Assumptions) bool { return fewestFirst(p, q) < 0 }
+func Fewer(p, q Assumptions) bool { return FewestFirst(p, q) < 0 }
 
-func fewestFirst(p, q Assumptions) int {
+// FewestFirst compares sets for sorting by their size.
+func FewestFirst(p, q Assumptions) int {
 	return bits.OnesCount16(uint16(p)) - bits.OnesCount16(uint16(q))
 }

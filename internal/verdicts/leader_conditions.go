@@ -1,4 +1,4 @@
-package leaders
+package verdicts
 
 import (
 	"cmp"
@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file decides three conditions that a user can require of a store. Suppose that n2 replaces n1
@@ -29,40 +29,13 @@ import (
 //
 // The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
 
-// Basis is what a verdict keeps for the conditions, besides its failovers and its episodes (groups of
-// related wrong reads).
-type Basis struct {
-	Recorder Recorder `json:"recorder,omitempty"`
-	// Cleared has the assumptions that were needed to conclude that stale reads came from a node
-	// other than a deposed leader. A pass of --fail-on stale-leader names them.
-	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached and Excluded say which assumptions an answer about overlaps must name. That depends on the user's
-	// limit, which is not known when the verdict is made. Take the entry {A, 300 ms}, where A is a set
-	// of assumptions, and a limit of 200 ms:
-	//
-	//   - In Reached, the entry says that an overlap of 300 ms is proven if A is true. The limit is
-	//     violated, assuming A.
-	//   - In Excluded, the entry says that an overlap of 300 ms is possible if A is false. The limit can
-	//     hold only by assuming A.
-	Reached  []OverlapBound `json:"reached,omitempty"`
-	Excluded []OverlapBound `json:"excluded,omitempty"`
-	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
-	// no episode with it.
-	Unmeasured *OpenRead `json:"unmeasured,omitempty"`
-	// UnaskedMS is the longest time after a first write for which an old leader that had answered as deposed leader
-	// kept its role, although it got no more requests. A shorter limit on overlaps is undecided.
-	UnaskedMS float64 `json:"unasked_ms,omitempty"`
-	// UnknownNodes is set if no operation names a node that the events name.
-	UnknownNodes bool `json:"unknown_nodes,omitempty"`
-}
-
 // Findings is the part of a verdict that the conditions read.
-type Findings struct {
-	Basis
+type LeaderFindings struct {
+	LeaderBasis
 	// Deposed has a violated Answer for each episode in which a deposed leader served wrong reads. Open
 	// is for the episodes whose node may or may not have been a deposed leader, and has one read of
 	// each.
-	Deposed []Answer
+	Deposed []ConditionResult
 	Open    []*OpenRead
 
 	// Worst is the failover with the longest overlap, or nil if none was measured.
@@ -83,25 +56,28 @@ type Findings struct {
 }
 
 // Answer says whether a condition holds, why, and under which assumptions.
-type Answer struct {
-	// Result is the value of a checker.Answer: "holds", "violated" or "undecided".
-	Result  string
+type ConditionResult struct {
+	Answer  Answer
 	Why     string
 	Assumes Assumptions
 }
 
 // Violated returns the answer to a condition that is broken.
-func Violated(why string, assumes Assumptions) Answer { return Answer{"violated", why, assumes} }
+func ConditionViolated(why string, assumes Assumptions) ConditionResult {
+	return ConditionResult{Violated, why, assumes}
+}
 
-func holds(why string, assumes Assumptions) Answer { return Answer{"holds", why, assumes} }
+func conditionHolds(why string, assumes Assumptions) ConditionResult {
+	return ConditionResult{Holds, why, assumes}
+}
 
-func undecided(why, remedy string) Answer {
-	return Answer{Result: "undecided", Why: why + "; to decide it, " + remedy}
+func conditionUndecided(why, remedy string) ConditionResult {
+	return ConditionResult{Answer: Undecided, Why: why + "; to decide it, " + remedy}
 }
 
 // undecidedForLackOf returns an undecided answer, with advice on how to record what is missing.
-func (f *Findings) undecidedForLackOf(missing Missing, why string) Answer {
-	return undecided(why, Remedy(missing, f.Recorder))
+func (f *LeaderFindings) undecidedForLackOf(missing Missing, why string) ConditionResult {
+	return conditionUndecided(why, Remedy(missing, f.Recorder))
 }
 
 const (
@@ -112,30 +88,30 @@ const (
 )
 
 // undecidedForLackOfLeaders is undecidedForLackOf for a history that names no leader at all.
-func (f *Findings) undecidedForLackOfLeaders(why string) Answer {
+func (f *LeaderFindings) undecidedForLackOfLeaders(why string) ConditionResult {
 	switch f.Recorder {
-	case UsersRecorder:
-		return undecided(why, recordLeaders+"; also "+recordResignations)
-	case BuiltInSystem:
-		return undecided(why, "run it where the nodes can be asked for their roles")
+	case RecorderOfUser:
+		return conditionUndecided(why, RemedyRecordLeaders+"; also "+RemedyRecordResignations)
+	case RecorderOfBuiltInSystem:
+		return conditionUndecided(why, "run it where the nodes can be asked for their roles")
 	}
 	return f.undecidedForLackOf(MissingLeader, why)
 }
 
 // NoStaleLeader checks that no deposed leader served a stale read. It looks for a proven or possible
 // violation first, and then for reasons why the verdict may have overlooked one.
-func (f *Findings) NoStaleLeader() Answer {
+func (f *LeaderFindings) NoStaleLeader() ConditionResult {
 	switch {
 	case len(f.Deposed) > 0:
-		return slices.MinFunc(f.Deposed, func(a, b Answer) int { return fewestFirst(a.Assumes, b.Assumes) })
+		return slices.MinFunc(f.Deposed, func(a, b ConditionResult) int { return FewestFirst(a.Assumes, b.Assumes) })
 	case len(f.Open) > 0:
 		return openAnswer(f.Open[0], "")
-	case f.NothingStale && (f.Unmeasured == nil || f.Unmeasured.Missing != missingCompared):
-		return holds("no read was stale", noAssumptions)
+	case f.NothingStale && (f.Unmeasured == nil || f.Unmeasured.Missing != MissingCompared):
+		return conditionHolds("no read was stale", NoAssumptions)
 	case !f.NamesLeaders:
 		return f.undecidedForLackOfLeaders(noLeaders + ", so stale reads may be a deposed leader's")
 	case f.IsDamaged:
-		return undecided("not every stale read could be related to the leaders", reportBug)
+		return conditionUndecided("not every stale read could be related to the leaders", reportBug)
 	// No episode blames a deposed leader, but a read outside the episodes may be a deposed leader's
 	// stale read.
 	case f.Unmeasured != nil:
@@ -144,18 +120,18 @@ func (f *Findings) NoStaleLeader() Answer {
 		// The leader never changed, so nobody was deposed, and the next two cases do not matter. An
 		// empty list of failovers shows that only if the history has times and lacks no leader, since
 		// failovers are not measured without times.
-		return holds(neverChanged, f.Cleared)
+		return conditionHolds(neverChanged, f.Cleared)
 	case f.UnknownNodes:
-		return f.undecidedForLackOf(missingNames, unknownNodes)
+		return f.undecidedForLackOf(MissingNames, unknownNodes)
 	case f.Incomplete != "":
-		return undecided(f.Incomplete, "check the history again, or a shorter one")
+		return conditionUndecided(f.Incomplete, "check the history again, or a shorter one")
 	}
-	return holds("no deposed leader served a stale read", f.Cleared)
+	return conditionHolds("no deposed leader served a stale read", f.Cleared)
 }
 
 // openAnswer returns an undecided answer that names an open operation. effect is appended to say what
 // would follow if a deposed leader had served the operation, and may be "".
-func openAnswer(open *OpenRead, effect string) Answer {
+func openAnswer(open *OpenRead, effect string) ConditionResult {
 	what := "read"
 	if open.IsWrite {
 		what = "write"
@@ -166,29 +142,29 @@ func openAnswer(open *OpenRead, effect string) Answer {
 	}
 	where := words.Prefixed(" at ", open.Node) + words.Prefixed(" on path ", open.Path)
 	why := fmt.Sprintf("the %s%s that returned at %s may have been a deposed leader's%s", what, where, when, effect)
-	return undecided(why, open.Remedy)
+	return conditionUndecided(why, open.Remedy)
 }
 
 // Tested checks that the history could have shown a stale read at a deposed leader. For that, reads
 // must have reached an old leader after its successor's first write.
-func (f *Findings) Tested() Answer {
+func (f *LeaderFindings) Tested() ConditionResult {
 	switch {
 	case !f.NamesLeaders:
 		return f.undecidedForLackOfLeaders(noLeaders)
 	case f.Untested == "":
 		// Otherwise f.Untested says why no read seems to have reached an old leader. The cases below
 		// make the answer undecided if the history is too incomplete to be sure of that.
-		return holds("reads reached an old leader after its successor's first write", noAssumptions)
+		return conditionHolds("reads reached an old leader after its successor's first write", NoAssumptions)
 	case !f.HasTimes:
-		return f.undecidedForLackOf(missingTimes, "failovers were not measured, which needs a time for every operation")
+		return f.undecidedForLackOf(MissingTimes, "failovers were not measured, which needs a time for every operation")
 	case f.UnknownNodes && len(f.Failovers) > 0:
-		return f.undecidedForLackOf(missingNames, unknownNodes)
+		return f.undecidedForLackOf(MissingNames, unknownNodes)
 	case len(f.Open) > 0:
-		return undecided(f.Untested, f.Open[0].Remedy)
+		return conditionUndecided(f.Untested, f.Open[0].Remedy)
 	case f.MissingLeader != "":
 		return f.undecidedForLackOf(MissingLeader, f.Untested)
 	}
-	return Violated(f.Untested, noAssumptions)
+	return ConditionViolated(f.Untested, NoAssumptions)
 }
 
 // OverlapWithin checks that every old leader stopped acting as leader within a limit after the first
@@ -197,26 +173,26 @@ func (f *Findings) Tested() Answer {
 // A short overlap does not always pass. Suppose that the limit is 5 s, and the partition is healed
 // after 2 s of overlap. The old leader might have gone on for a minute, so the answer is undecided.
 // The same applies if a kill, a pause or the end of the history cut the overlap short.
-func (f *Findings) OverlapWithin(limit time.Duration) Answer {
+func (f *LeaderFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	limitMS := words.MS(int64(limit))
 	worst := f.Worst
 	open := f.openBeyond(limitMS)
 	hasLastAnswer := func(failover Failover) bool { return failover.LastAnswerMS != nil }
 	switch {
 	case !f.HasTimes:
-		return f.undecidedForLackOf(missingTimes, "overlaps were not measured, which needs a time for every operation")
+		return f.undecidedForLackOf(MissingTimes, "overlaps were not measured, which needs a time for every operation")
 	case !f.NamesLeaders:
 		return f.undecidedForLackOfLeaders(noLeaders)
 	case worst != nil && *worst.OverlapMS > limitMS:
-		return Violated(overlapText(worst), f.neededToExceed(limitMS))
+		return ConditionViolated(overlapText(worst), f.neededToExceed(limitMS))
 	case f.UnknownNodes && len(f.Failovers) > 0:
-		return f.undecidedForLackOf(missingNames, unknownNodes)
+		return f.undecidedForLackOf(MissingNames, unknownNodes)
 	case open != nil:
 		return openAnswer(open, fmt.Sprintf(", with an overlap of up to %.0f ms", math.Ceil(*open.OverlapMS)))
 	case f.MissingLeader != "" && worst == nil:
 		return f.undecidedForLackOf(MissingLeader, f.MissingLeader)
 	case f.IsDamaged:
-		return undecided("not every read could be related to the leaders", reportBug)
+		return conditionUndecided("not every read could be related to the leaders", reportBug)
 	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, hasLastAnswer):
 		// A deposed leader served a read, so there was an overlap. But no failover has its length.
 		return f.undecidedForLackOf(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
@@ -229,7 +205,7 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 			neededFaultMS := faultLengthToExceed(limitMS, failover.FaultAgeMS)
 			answer := undecidedByCut(failover.overlapOrOpenText(), cmp.Or(failover.CutBy, CutByHeal), neededFaultMS)
 			// The old leader may have stopped long before the cut, and given its last answers as a follower.
-			if failover.Open != nil && f.Recorder != BuiltInSystem {
+			if failover.Open != nil && f.Recorder != RecorderOfBuiltInSystem {
 				answer.Why += "; or " + failover.Open.Remedy
 			}
 			return answer
@@ -237,9 +213,9 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	}
 	if f.UnaskedMS > limitMS {
 		why := fmt.Sprintf("an old leader still claimed to lead %.0f ms after its successor's first write, but got no requests then", math.Ceil(f.UnaskedMS))
-		return undecided(why, "keep sending requests to the old leader until it stops")
+		return conditionUndecided(why, "keep sending requests to the old leader until it stops")
 	}
-	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
+	return conditionHolds(f.whyWithin(worst), f.neededToKeep(limitMS))
 }
 
 // overlapOrOpenText describes the overlap of a failover. If none was measured, it says that there may
@@ -252,7 +228,7 @@ func (f *Failover) overlapOrOpenText() string {
 }
 
 // whyWithin explains why the limit on overlaps holds. worst is Findings.Worst.
-func (f *Findings) whyWithin(worst *Failover) string {
+func (f *LeaderFindings) whyWithin(worst *Failover) string {
 	switch {
 	case len(f.Failovers) == 0:
 		return neverChanged
@@ -284,19 +260,19 @@ func (f *Failover) firstWriter() string {
 
 // AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
 // Unmeasured.
-func (f *Findings) AllOpen() []*OpenRead {
+func (f *LeaderFindings) AllOpen() []*OpenRead {
 	ofFailovers := xslices.ConvertAll(f.Failovers, func(failover Failover) *OpenRead { return failover.Open })
 	all := slices.Concat(ofFailovers, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
 	return slices.DeleteFunc(all, func(open *OpenRead) bool { return open == nil })
 }
 
 // openBeyond returns an open operation that may break a limit on overlaps, or nil.
-func (f *Findings) openBeyond(limitMS float64) *OpenRead {
+func (f *LeaderFindings) openBeyond(limitMS float64) *OpenRead {
 	return xslices.Find(f.AllOpen(), func(open *OpenRead) bool { return open.OverlapMS != nil && *open.OverlapMS > limitMS })
 }
 
 // neededToExceed returns the fewest assumptions under which some overlap exceeds a limit.
-func (f *Findings) neededToExceed(limitMS float64) Assumptions {
+func (f *LeaderFindings) neededToExceed(limitMS float64) Assumptions {
 	var proofs []Assumptions
 	for _, b := range f.Reached {
 		if b.OverlapMS > limitMS {
@@ -304,17 +280,30 @@ func (f *Findings) neededToExceed(limitMS float64) Assumptions {
 		}
 	}
 	if len(proofs) == 0 { // the verdict is from an earlier release, which did not record Reached
-		return noAssumptions
+		return NoAssumptions
 	}
-	return slices.MinFunc(proofs, fewestFirst)
+	return slices.MinFunc(proofs, FewestFirst)
 }
 
 // neededToKeep returns all assumptions without which some overlap might exceed a limit.
-func (f *Findings) neededToKeep(limitMS float64) (needed Assumptions) {
+func (f *LeaderFindings) neededToKeep(limitMS float64) (needed Assumptions) {
 	for _, b := range f.Excluded {
 		if b.OverlapMS > limitMS {
 			needed |= b.Assumes
 		}
 	}
 	return needed
+}
+
+// ClaimedOverlapMS returns the shortest limit on overlaps that the measured answers allow to hold.
+func (f *LeaderFindings) ClaimedOverlapMS() (longest float64) {
+	if f.Worst != nil {
+		longest = max(0, *f.Worst.OverlapMS)
+	}
+	for _, open := range f.AllOpen() {
+		if open.OverlapMS != nil {
+			longest = max(longest, *open.OverlapMS)
+		}
+	}
+	return longest
 }

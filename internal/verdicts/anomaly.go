@@ -1,64 +1,11 @@
-package checker
+package verdicts
 
 import (
 	"cmp"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/checker/internal/isolation"
-	"github.com/stalemate-io/stalemate/checker/internal/logs"
-
-	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
-
-// Kind is the kind of an anomaly.
-type Kind string
-
-// The kinds of anomalies. The session guarantees are also levels, and an anomaly that
-// breaks one has the same name.
-const (
-	KindConflict        Kind = Kind(level.KindConflict)
-	KindDualLeader      Kind = Kind(level.KindDualLeader)
-	KindPhantom         Kind = Kind(level.KindPhantom)
-	KindFork            Kind = Kind(level.KindFork)
-	KindRegress         Kind = Kind(level.KindRegress)
-	KindStuck           Kind = Kind(level.KindStuck)
-	KindUnconverged     Kind = Kind(level.KindUnconverged)
-	KindRolledBack      Kind = Kind(level.KindRolledBack)
-	KindLost            Kind = Kind(level.KindLost)
-	KindLostCommit      Kind = Kind(level.KindLostCommit)
-	KindLogLost         Kind = Kind(level.KindLogLost)
-	KindLogFailed       Kind = Kind(level.KindLogFailed)
-	KindLogVersion      Kind = Kind(level.KindLogVersion)
-	KindLogTwice        Kind = Kind(level.KindLogTwice)
-	KindLogUnwritten    Kind = Kind(level.KindLogUnwritten)
-	KindTooStale        Kind = Kind(level.KindTooStale)
-	KindStale           Kind = Kind(level.KindStale)
-	KindNotLinearizable Kind = Kind(level.KindNotLinearizable)
-	KindOvertaken       Kind = Kind(level.KindOvertaken)
-)
-
-// Kinds lists every kind of anomaly that a verdict may contain, the most serious first.
-func Kinds() []Kind { return convertNames[Kind](level.Kinds()) }
-
-// Title describes the anomaly in a few words. For an unknown kind, it is its name.
-func (k Kind) Title() string { return level.Kind(k).Title() }
-
-// Text describes the anomaly in a sentence.
-func (k Kind) Text() string { return level.Kind(k).Text() }
-
-// Divergent reports whether no single order explains an anomaly of this kind.
-func (k Kind) Divergent() bool { return level.Kind(k).Divergent() }
-
-// OfLog reports whether the anomaly is a contradiction between the clients and the
-// system's own log.
-func (k Kind) OfLog() bool { return level.Kind(k).OfLog() }
-
-// Breaks reports whether an anomaly of this kind breaks a level.
-func (k Kind) Breaks(l Level) bool { return level.Kind(k).Breaks(level.Level(l)) }
-
-// Graver compares kinds for sorting, the most serious first.
-func (k Kind) Graver(other Kind) int { return level.Kind(k).Graver(level.Kind(other)) }
 
 // Anomaly is one violation, with the few operations that prove it.
 type Anomaly struct {
@@ -119,18 +66,3 @@ type Witness struct {
 
 // ClientName returns the source's name for the client, or else its number.
 func (w *Witness) ClientName() string { return cmp.Or(w.Client, strconv.Itoa(w.Process)) }
-
-// Kinds of anomalies in messages and transactions.
-const (
-	KindLostWrite           = Kind(logs.LostWrite)
-	KindPartialWrite        = Kind(logs.PartialWrite)
-	KindInconsistentOffsets = Kind(logs.InconsistentOffsets)
-	KindUnseen              = Kind(logs.Unseen)
-	KindUnsent              = Kind(logs.Unsent)
-	KindPollSkip            = Kind(logs.PollSkip)
-	KindOffsetReused        = Kind(logs.OffsetReused)
-	KindReadSkew            = Kind(isolation.ReadSkew)
-	KindLostUpdate          = Kind(isolation.LostUpdate)
-	KindFracturedRead       = Kind(isolation.FracturedRead)
-	KindWriteSkew           = Kind(isolation.WriteSkew)
-)

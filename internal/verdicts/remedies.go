@@ -1,4 +1,4 @@
-package leaders
+package verdicts
 
 // An operation is open if the history does not decide whether a deposed leader served it. This file
 // says what the user can do about that. The advice depends on what is missing, and on who recorded
@@ -7,7 +7,7 @@ package leaders
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
 
-// The exported values appear in verdicts. The unexported values only select a remedy.
+// The exported values appear in  The unexported values only select a remedy.
 const (
 	MissingRole      Missing = "role"      // whether the node still took itself for the leader
 	MissingTakeover  Missing = "takeover"  // when the successor took over
@@ -18,61 +18,61 @@ const (
 	MissingWrite     Missing = "write"     // a write under a later leader, to measure from
 	MissingStaleness Missing = "staleness" // whether the read was stale
 
-	missingCompared Missing = "compared" // the value that a declined compare-and-set found
-	missingTimes    Missing = "times"    // the times of events
-	missingNames    Missing = "names"    // names of nodes that match between operations and events
+	MissingCompared Missing = "compared" // the value that a declined compare-and-set found
+	MissingTimes    Missing = "times"    // the times of events
+	MissingNames    Missing = "names"    // names of nodes that match between operations and events
 )
 
 // Recorder says who recorded a history, and so what the user can do to get a better one.
 type Recorder string
 
 const (
-	UsersRecorder  Recorder = ""                // a program of the user's own
-	ExperimentFile Recorder = "experiment-file" // a run of an experiment file
-	GoTest         Recorder = "go-test"         // a run from a Go test
-	BuiltInSystem  Recorder = "built-in"        // a run of a built-in system, such as ZooKeeper
+	RecorderOfUser           Recorder = ""                // a program of the user's own
+	RecorderOfExperimentFile Recorder = "experiment-file" // a run of an experiment file
+	RecorderOfGoTest         Recorder = "go-test"         // a run from a Go test
+	RecorderOfBuiltInSystem  Recorder = "built-in"        // a run of a built-in system, such as ZooKeeper
 )
 
 // Each remedy that asks for an event also asks for its field earliest. Without that field, the late
 // events of a recorder that polls would be taken for exact.
 const (
-	recordResignations = "record when nodes resign (the event resigns, with the field earliest for when the node last said that it leads)"
-	recordLeaders      = "record every leader, also the first (the event leads, with the field earliest for when it may have taken over), " +
+	RemedyRecordResignations = "record when nodes resign (the event resigns, with the field earliest for when the node last said that it leads)"
+	RemedyRecordLeaders      = "record every leader, also the first (the event leads, with the field earliest for when it may have taken over), " +
 		"and list the nodes in the event members"
-	// afterRestart is added for a killed node, since a resignation does not count while the node is
+	// RemedyAfterRestart is added for a killed node, since a resignation does not count while the node is
 	// dead.
-	afterRestart      = ", once the restarted node says that it follows"
-	declareLeaderOnly = "read on a path that only leaders serve, and list it in the event leader-only"
+	RemedyAfterRestart      = ", once the restarted node says that it follows"
+	RemedyDeclareLeaderOnly = "read on a path that only leaders serve, and list it in the event leader-only"
 )
 
 // remediesForRecorders has the advice for users who write their own recorder.
 var remediesForRecorders = map[Missing]string{
-	MissingRole:      recordResignations,
-	MissingTakeover:  recordLeaders,
-	MissingLeader:    recordLeaders,
+	MissingRole:      RemedyRecordResignations,
+	MissingTakeover:  RemedyRecordLeaders,
+	MissingLeader:    RemedyRecordLeaders,
 	MissingEpoch:     "record the epoch of each leader",
 	MissingShard:     "give each operation the field shard",
 	MissingNode:      "give each operation the field node",
 	MissingWrite:     "let clients write after each takeover",
 	MissingStaleness: "test registers, and write each value only once",
-	missingCompared:  "record the value that a declined compare-and-set found, as a read",
-	missingTimes:     "give each event the field time",
-	missingNames:     "give each operation the field node, spelt as in the event leads; also " + recordResignations,
+	MissingCompared:  "record the value that a declined compare-and-set found, as a read",
+	MissingTimes:     "give each event the field time",
+	MissingNames:     "give each operation the field node, spelt as in the event leads; also " + RemedyRecordResignations,
 }
 
 // Remedy returns a clause that tells the user how to get what is missing into the history.
 func Remedy(missing Missing, recorder Recorder) string {
 	switch {
-	case recorder == UsersRecorder:
+	case recorder == RecorderOfUser:
 		return remediesForRecorders[missing]
 	case missing == MissingStaleness:
 		return "test the workload register"
 	case missing == MissingWrite:
 		return "run for longer, so that a write succeeds after each takeover"
-	case recorder == ExperimentFile:
+	case recorder == RecorderOfExperimentFile:
 		return "let each node tell its own role with role in the experiment file (role: client ${key} if keys have leaders), " +
 			"and list the paths that only leaders serve under leader-only"
-	case recorder == GoTest:
+	case recorder == RecorderOfGoTest:
 		return "let each node tell its own role with the function Leads, or read on a path that followers refuse"
 	}
 	// A built-in system already records all that its nodes can tell, so only another run can help.

@@ -1,4 +1,11 @@
-package leaders
+package verdicts
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+)
 
 // This file has the result of checking the leader election of an application, as verdicts store it. The
 // processes of the application are called instances. They record when they take and give up the leader's
@@ -136,3 +143,35 @@ func (t Takeover) ByWork() Takeover {
 	}
 	return t
 }
+
+// Fencing says whether a resource could have refused the old leader's work by its tokens.
+type Fencing string
+
+const (
+	// Fenced means that all the old leader's work had a lower token than the new leader's.
+	Fenced Fencing = "fenced"
+	// Unfenced means that some work had no token, or that the old leader's token was not lower.
+	Unfenced Fencing = "unfenced"
+	// MaybeFenced means that the history does not decide it.
+	MaybeFenced Fencing = "unknown"
+)
+
+// IsUnsafe reports whether two leaders surely acted at once, and either there were no fencing tokens,
+// or the tokens did not fence the old leader off.
+func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
+
+// LongerOverlapFirst compares takeovers for sorting by the length of their overlaps.
+func LongerOverlapFirst(a, b Takeover) int {
+	return cmp.Or(
+		cmp.Compare(b.OverlapMS, a.OverlapMS), xslices.TrueFirst(a.Overlapped, b.Overlapped),
+		xslices.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
+	)
+}
+
+// LongestElection is how long an election may take. A fault that was healed this long before a takeover
+// may still have caused it.
+const LongestElection = int64(time.Second)
+
+// Reaction is about how many nanoseconds nodes take to notice that a fault has begun or ended. The
+// checks use it as their tolerance when they relate an operation to a fault or to a takeover.
+const Reaction = int64(100 * time.Millisecond)

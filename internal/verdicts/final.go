@@ -1,4 +1,4 @@
-package checker
+package verdicts
 
 import "time"
 
@@ -25,19 +25,6 @@ type Final struct {
 	// Assumptions lists what was assumed about leaders, either to judge the requirements or to
 	// blame a deposed leader for the incident.
 	Assumptions []Assumption `json:"assumptions,omitempty"`
-}
-
-// ExitCode returns the exit code of the command stalemate for an answer: 0 for Holds, 1 for
-// Violated and 2 for anything else.
-func (a Answer) ExitCode() int {
-	switch a {
-	case Holds:
-		return 0
-	case Violated:
-		return 1
-	case Undecided:
-	}
-	return 2
 }
 
 // Requirement is one thing that a flag, a policy or a promised level demands of a history, together

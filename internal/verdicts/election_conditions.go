@@ -1,4 +1,4 @@
-package leaders
+package verdicts
 
 import (
 	"fmt"
@@ -22,10 +22,10 @@ import (
 // OneLeader, NoOverlap and OverlapWithin all work alike. Each looks for a takeover that certainly
 // violates its condition. If there is none, holdsOrUndecided looks for a takeover that may violate it.
 
-// maxUnseenOverlapMS is the longest overlap that may hide between two polls of the instances, in a
+// MaxUnseenOverlapMS is the longest overlap that may hide between two polls of the instances, in a
 // history that passes. Without some such limit, no clean handover could pass, because one poll
 // notices both the resignation and the election, and so cannot tell which came first.
-const maxUnseenOverlapMS = 1000
+const MaxUnseenOverlapMS = 1000
 
 // ElectionFindings is the part of a verdict that the conditions on an election read.
 type ElectionFindings struct {
@@ -44,7 +44,7 @@ func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeove
 		if f.ByWork {
 			t = t.ByWork()
 		}
-		if matches(t) && (longest == nil || longerFirst(t, *longest) < 0) {
+		if matches(t) && (longest == nil || LongerOverlapFirst(t, *longest) < 0) {
 			longest = new(t)
 		}
 	}
@@ -54,19 +54,19 @@ func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeove
 // summary describes an overlap that longest has returned.
 func (f ElectionFindings) summary(t *Takeover) string {
 	if f.ByWork {
-		return t.bothNames() + " did double work " + t.lengthText()
+		return t.bothNames() + " did double work " + t.LengthText()
 	}
 	return t.Summary()
 }
 
-func (f ElectionFindings) violatedBy(t *Takeover) Answer {
-	return Violated(f.summary(t), assumptionsOfOverlap(f.Assumes))
+func (f ElectionFindings) violatedBy(t *Takeover) ConditionResult {
+	return ConditionViolated(f.summary(t), AssumptionsOfOverlap(f.Assumes))
 }
 
-// assumptionsOfOverlap returns the assumptions that a reported overlap rests on. It removes the
+// AssumptionsOfOverlap returns the assumptions that a reported overlap rests on. It removes the
 // assumption that all takeovers are recorded, since an unrecorded election could only add to the
 // overlap.
-func assumptionsOfOverlap(all Assumptions) Assumptions { return all &^ allTakeovers }
+func AssumptionsOfOverlap(all Assumptions) Assumptions { return all &^ AssumeAllTakeovers }
 
 // byRole returns a copy of f without ByWork. Its overlaps are the times in which two instances had the
 // leader's role, whether or not they worked.
@@ -78,26 +78,26 @@ func (f ElectionFindings) byRole() ElectionFindings {
 // OneLeader checks that no two instances acted as leader at once. An overlap is allowed if the old
 // leader was fenced: all its work had a lower fencing token than the new leader's, so a resource could
 // have refused that work.
-func (f ElectionFindings) OneLeader() Answer {
+func (f ElectionFindings) OneLeader() ConditionResult {
 	if t := f.longest(Takeover.IsUnsafe); t != nil {
 		return f.violatedBy(t)
 	}
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
-		return undecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
+		return conditionUndecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
-	return f.holdsOrUndecided(maxUnseenOverlapMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
+	return f.holdsOrUndecided(MaxUnseenOverlapMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
 }
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
-func (f ElectionFindings) NoOverlap() Answer {
+func (f ElectionFindings) NoOverlap() ConditionResult {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.holdsOrUndecided(maxUnseenOverlapMS, func(Takeover) bool { return false }, "")
+	return f.holdsOrUndecided(MaxUnseenOverlapMS, func(Takeover) bool { return false }, "")
 }
 
 // OverlapWithin checks that no overlap was longer than a limit, whatever the tokens.
-func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
+func (f ElectionFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	limitMS := words.MS(int64(limit))
 	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
 		return f.violatedBy(t)
@@ -117,13 +117,13 @@ func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostO
 //
 // isExcused says which overlaps the condition accepts at any length, such as the fenced ones. excuse
 // is the clause that tells the user why, such as ", which is within the limit".
-func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
+func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeover) bool, excuse string) ConditionResult {
 	// With ByWork, two instances may have the role at once if only one of them works. But DoubleWork is
 	// nil if one of the two recorded no work in its whole time as leader. That instance may simply not
 	// report its work, so we cannot conclude that it was idle.
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
 	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
-		return undecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
+		return conditionUndecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
 	}
 	// Find the longest overlap that may break the condition, and say why it cannot be decided.
 	switch t := f.longest(func(t Takeover) bool { return t.mayExceed(limitMS) && !isExcused(t) }); {
@@ -136,7 +136,7 @@ func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeo
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
 		// No double work was seen, but the test ended the overlap before the old leader's next job
 		// was overdue.
-		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", t.nextJobRemedy())
+		return conditionUndecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", t.nextJobRemedy())
 	default:
 		return f.undecidedByUnseenOverlap(t)
 	}
@@ -144,24 +144,24 @@ func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeo
 
 // Tested checks that a living leader was replaced, since a dead leader cannot overlap with its
 // successor.
-func (f ElectionFindings) Tested() Answer {
+func (f ElectionFindings) Tested() ConditionResult {
 	switch {
 	case len(f.Tenures) == 0:
-		return Violated("no instance ever led, so nothing was tested", noAssumptions)
+		return ConditionViolated("no instance ever led, so nothing was tested", NoAssumptions)
 	case f.Changes == 0:
-		return Violated("the lead never moved, so nothing was tested", noAssumptions)
+		return ConditionViolated("the lead never moved, so nothing was tested", NoAssumptions)
 	case f.Tests == nil:
-		return undecided("the release that made this verdict did not tell living leaders from dead ones", "check its history again")
+		return conditionUndecided("the release that made this verdict did not tell living leaders from dead ones", "check its history again")
 	case *f.Tests == 0:
-		return Violated("no living leader was replaced: the lead moved only when a leader or its store was dead, and a dead leader cannot overlap", noAssumptions)
+		return ConditionViolated("no living leader was replaced: the lead moved only when a leader or its store was dead, and a dead leader cannot overlap", NoAssumptions)
 	}
-	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), noAssumptions)
+	return conditionHolds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), NoAssumptions)
 }
 
 // holds returns the answer for a condition that holds. It only chooses the text, and the plain function
 // of the same name builds the Answer. The text says how close the instances came to breaking the
 // condition, so the cases go from the closest to the most harmless. excuse is as in holdsOrUndecided.
-func (f ElectionFindings) holds(excuse string) Answer {
+func (f ElectionFindings) holds(excuse string) ConditionResult {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
 	// t is the longest overlap, sure or possible, that counts for the condition. roleOverlap is the
 	// longest sure overlap of roles. The cases that use roleOverlap are for ByWork, where the roles
@@ -170,32 +170,32 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	roleOverlap := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
 	switch {
 	case t != nil && t.Overlapped: // a sure overlap, which the condition accepts
-		return holds(f.summary(t)+excuse, f.Assumes)
-	case t != nil && t.mayExceed(maxUnseenOverlapMS): // a possible long overlap, likewise accepted
-		return holds(t.possibleOverlapText()+excuse, f.Assumes)
+		return conditionHolds(f.summary(t)+excuse, f.Assumes)
+	case t != nil && t.mayExceed(MaxUnseenOverlapMS): // a possible long overlap, likewise accepted
+		return conditionHolds(t.possibleOverlapText()+excuse, f.Assumes)
 	case roleOverlap != nil && roleOverlap.IsKeptRole(): // the old leader had the role, but was surely idle
-		return holds(roleOverlap.Summary(), f.Assumes)
+		return conditionHolds(roleOverlap.Summary(), f.Assumes)
 	case roleOverlap != nil:
-		return holds(roleOverlap.Summary()+", but no double work was seen", f.Assumes)
+		return conditionHolds(roleOverlap.Summary()+", but no double work was seen", f.Assumes)
 	case t != nil: // a short overlap may hide between two polls
-		return holds(fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, lengthText(t.MostOverlapMS)), f.Assumes)
+		return conditionHolds(fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, OverlapLength(t.MostOverlapMS)), f.Assumes)
 	case f.ByWork:
-		return holds("no instance worked beside its successor"+changes, f.Assumes)
+		return conditionHolds("no instance worked beside its successor"+changes, f.Assumes)
 	}
-	return holds("no two instances acted as leader at once"+changes, f.Assumes)
+	return conditionHolds("no two instances acted as leader at once"+changes, f.Assumes)
 }
 
 // undecidedByUnseenOverlap returns the undecided answer for an overlap that was not seen, but may have been too long.
-func (f ElectionFindings) undecidedByUnseenOverlap(t *Takeover) Answer {
+func (f ElectionFindings) undecidedByUnseenOverlap(t *Takeover) ConditionResult {
 	switch {
-	case f.Recorder == UsersRecorder && t.isOpenEnded():
-		return undecided(t.possibleOverlapText(), recordResignations+", and go on recording after the last takeover")
-	case f.Recorder == UsersRecorder:
-		return undecided(t.possibleOverlapText(), "record each election and resignation, and the event claims while a node leads")
+	case f.Recorder == RecorderOfUser && t.isOpenEnded():
+		return conditionUndecided(t.possibleOverlapText(), RemedyRecordResignations+", and go on recording after the last takeover")
+	case f.Recorder == RecorderOfUser:
+		return conditionUndecided(t.possibleOverlapText(), "record each election and resignation, and the event claims while a node leads")
 	case t.CutShort:
-		return undecided(t.possibleOverlapText(), tellRoleAtOnce)
+		return conditionUndecided(t.possibleOverlapText(), tellRoleAtOnce)
 	}
-	return undecided(t.possibleOverlapText(), tellRoleAtOnce+", or allow that with --max-overlap")
+	return conditionUndecided(t.possibleOverlapText(), tellRoleAtOnce+", or allow that with --max-overlap")
 }
 
 const (

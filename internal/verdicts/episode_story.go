@@ -1,0 +1,175 @@
+package verdicts
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/words"
+)
+
+// Step is one line of an episode's story.
+type Step struct {
+	// When is the time as a label: "2.5 s", "2.5 s to 3.9 s", "by 2.5 s", or without times "event 12" or "events 11-12".
+	When string `json:"when"`
+	// AtMS is the first time in When. It is absent if the history has no times.
+	AtMS  *float64 `json:"at_ms,omitempty"`
+	Event int      `json:"event"` // The position of that time in the history.
+	Text  string   `json:"text"`  // What happened, in one sentence.
+}
+
+// Story returns the steps of an episode, which may be nil. An episode from a server's log or from an
+// earlier release has only a text, which then is the only step, and has no When.
+func (e *Episode) Story() []Step {
+	switch {
+	case e == nil || e.Text == "":
+		return nil
+	case e.Steps == nil:
+		return []Step{{AtMS: e.FromMS, Event: e.FirstEvent, Text: e.Text}}
+	}
+	return *e.Steps
+}
+
+// AddStep adds what a history cannot show, such as an event in a node's trace, to the story of an
+// episode. A less important step may give way to it. The step gets the position of a neighbouring step.
+// AddStep does nothing if the episode was read from a stored verdict.
+func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
+	if e.known == nil {
+		return
+	}
+	instant := words.Instant{Time: int64(at)}
+	for i, line := range e.known.Lines() {
+		if i == 0 || line.At.Time <= instant.Time {
+			instant.Position = line.At.Position
+		}
+	}
+	story := *e.known
+	story.Steps = slices.Clone(story.Steps)
+	if e.Candidates != nil { // the step says more than a guess among several faults
+		story.Steps = slices.DeleteFunc(story.Steps, func(step words.Step) bool { return step.Rank == words.Fault })
+	}
+	story.Steps = append(story.Steps, words.NewStep(words.Behaviour, instant, subject, predicate))
+	e.Tell(story)
+}
+
+// Tell sets the steps and the text of an episode.
+func (e *Episode) Tell(story words.Story) {
+	var steps []Step
+	var sentences []string
+	for _, line := range story.Lines() {
+		sentences = append(sentences, line.Sentence)
+		steps = append(steps, Step{When: line.When, AtMS: words.KnownMS(line.At.Time), Event: int(line.At.Position), Text: line.Text})
+	}
+	e.known = &story
+	e.Steps = &steps
+	e.Text = strings.Join(sentences, " ")
+	if e.Divergence != nil {
+		told := *e.Divergence
+		e.fillSentences(&told, story)
+		e.Divergence = &told
+	}
+}
+
+// fillSentences sets the sentences of a story, for programs that read those and not the steps of its episode.
+func (e *Episode) fillSentences(told *divergence.Story, story words.Story) {
+	isContext := func(step words.Step) bool { return step.Rank == words.Fault || step.Rank == words.Takeover }
+	context := story
+	context.Steps = slices.DeleteFunc(slices.Clone(story.Steps), func(step words.Step) bool { return !isContext(step) })
+	story.Steps = slices.DeleteFunc(slices.Clone(story.Steps), isContext)
+	told.Before = strings.Join(context.Sentences(), " ")
+	if told.IsTold() {
+		told.Sentences = story.Sentences()
+	}
+	if e.ContradictoryReads > 0 {
+		told.After = "The episode has " + english.Count(e.ContradictoryReads, "contradictory read") + "."
+	}
+}
+
+// KnownStory returns every step that is known of an episode, including those that Steps has no room for. It must not be
+// called for an episode of a stored verdict.
+func (e *Episode) KnownStory() words.Story { return *e.known }
+
+// FitsNoOrder describes a node whose contradictory reads have no more specific explanation.
+const FitsNoOrder = "gave answers that no single order explains"
+
+// Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads
+// of t-4".
+func (e *Episode) Summary() string {
+	if e.Takeover != nil {
+		return e.Takeover.Summary()
+	}
+	node := words.Node(e.Node)
+	key := cmp.Or(e.KeyName, e.Key)
+	switch e.Kind {
+	case EpisodeDeposedLeader:
+		reads := "stale reads"
+		if e.StaleReads == 0 {
+			reads = "contradictory reads"
+		}
+		return "the deposed leader " + node + " served " + reads + words.Prefixed(" of ", key)
+	case EpisodeRolledBack:
+		return node + " showed writes" + words.Prefixed(" to ", key) + " that appear to have been rolled back"
+	case EpisodeContradiction:
+		if e.Divergence != nil {
+			return e.Divergence.Summary
+		}
+		return node + " " + FitsNoOrder
+	case EpisodeFormerLeader:
+		return node + " named former leaders"
+	}
+	if e.Open != nil {
+		return node + " served stale reads, and may have been a deposed leader"
+	}
+	return node + " served stale reads"
+}
+
+// When returns "from 8.0 s to 10.0 s", or "at 8.0 s". It uses event numbers if the history has no times.
+func (e *Episode) When() string {
+	// words.Moment prints a time, or else the index of the event.
+	at := func(ms *float64, position int) string {
+		if ms == nil {
+			return words.Moment(histories.UnknownTime, int32(position))
+		}
+		return words.Moment(int64(math.Round(*ms*1e6)), 0)
+	}
+	from, to := at(e.FromMS, e.FirstEvent), at(e.ToMS, e.LastEvent)
+	if from == to {
+		return "at " + from
+	}
+	return "from " + from + " to " + to
+}
+
+// Age returns a clause about the staleness of the reads, such as ", up to 1200 ms old". It is empty
+// if the staleness is zero or unknown. If e.LowerBounds is set, the true staleness may be greater.
+func (e *Episode) Age() string {
+	if e.StalenessMS == nil || *e.StalenessMS == 0 {
+		return ""
+	}
+	age := tableNumber(*e.StalenessMS) + " ms"
+	switch {
+	case e.LowerBounds && e.StaleReads == 1:
+		return ", at least " + age + " old"
+	case e.LowerBounds:
+		return ", the oldest at least " + age + " old"
+	case e.StaleReads == 1:
+		return ", " + age + " old"
+	}
+	return ", up to " + age + " old"
+}
+
+// tableNumber rounds as the tables of reports do, so that a reader finds the same figure there.
+func tableNumber(ms float64) string {
+	switch {
+	case ms == math.Trunc(ms) || ms >= 100:
+		return fmt.Sprintf("%.0f", ms)
+	case ms < 1:
+		return fmt.Sprintf("%.2f", ms)
+	}
+	return fmt.Sprintf("%.1f", ms)
+}

@@ -1,0 +1,85 @@
+package verdicts
+
+// Failover measures one change of leader, from the node Old to the node New. It shows whether Old
+// went on answering as leader after New had begun to accept writes:
+//
+//	1000 ms    Old is cut off
+//	3000 ms    the first write under New is acknowledged    FirstWriteMS
+//	3400 ms    Old answers a read for the last time         LastAnswerMS
+//
+// The 400 ms between the first write and the last answer are the overlap. A read that Old answers
+// during the overlap can be stale.
+//
+// A change of leader has one Failover for each read path, and may have another for writes. Times
+// are milliseconds since the start of the run. In the fields, "the first write" is always the first
+// write under New.
+type Failover struct {
+	Old string `json:"old"` // The old leader.
+	New string `json:"new"` // Its successor.
+	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
+	Key string `json:"key,omitempty"`
+	// Path is the read path. It is empty if reads have no paths, or if none was sent to Old.
+	Path string `json:"path,omitempty"`
+	// FirstWriteMS is when the first write under New or a later leader was acknowledged. It is absent if there was
+	// none.
+	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
+	// LastAnswerMS is when Old last answered. After the first write, only answers that it gave as
+	// leader count.
+	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
+	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped
+	// that long before the first write. It is absent if Old was not seen to stop: clients may have
+	// left it, or it may have gone on as a follower. It is never negative if Open is set.
+	OverlapMS *float64 `json:"overlap_ms,omitempty"`
+	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
+	UntilHealed bool `json:"until_healed,omitempty"`
+	// CutBy is set if Old may have answered as leader after the first write, and was not seen to
+	// stop by itself. It names the event that ended the measurement. The overlap then has no upper
+	// bound.
+	CutBy Cut `json:"cut_by,omitempty"`
+	// FaultAgeMS is set along with CutBy if a longer fault could have completed the measurement. It
+	// is how long the fault had lasted at the first write.
+	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
+	// Reads counts the reads on this path that were sent to Old after the first write, and Answered
+	// counts how many of them returned a result. In Go, see [LeaderChange].
+	Reads    int `json:"reads"`
+	Answered int `json:"answered"`
+	// StaleReads counts the stale reads of the episodes in which Old is the deposed leader. They
+	// may include reads that were sent before the first write, and missed an earlier write.
+	StaleReads int `json:"stale_reads"`
+	// Open is set if the overlap may have been longer than OverlapMS. It describes a read for which
+	// the history does not show whether Old answered it as leader.
+	Open *OpenRead `json:"open,omitempty"`
+	// OfWrites is set if this entry measures the responses to writes, and not to reads. There is
+	// such an entry only if Old may have acknowledged a write as leader after the first write.
+	// Writes counts the writes for which that is certain.
+	OfWrites bool `json:"of_writes,omitempty"`
+	Writes   int  `json:"writes,omitempty"`
+	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
+	FirstWriteUnder string `json:"first_write_under,omitempty"`
+}
+
+// Term is a period in which one node was the leader. Its times are milliseconds since the start of
+// the run, and absent if the history has none.
+type Term struct {
+	Node string `json:"node"` // The leader.
+	// Epoch is the system's number for the term, if it has one.
+	Epoch *int64 `json:"epoch,omitempty"`
+	// The node took over between EarliestMS and FromMS.
+	EarliestMS *float64 `json:"earliest_ms,omitempty"`
+	FromMS     *float64 `json:"from_ms,omitempty"`
+	// ResignedMS is when the node was seen to have given up its role. That may be long after
+	// its successor took over.
+	ResignedMS *float64 `json:"resigned_ms,omitempty"`
+}
+
+// Cut is what the test did that cut an overlap short.
+type Cut string
+
+const (
+	// CutByHeal is the end of a fault that may have kept one leader from noticing the other.
+	CutByHeal Cut = "heal"
+	// CutByFault is a kill or a pause of one of the leaders.
+	CutByFault Cut = "fault"
+	// CutByEnd is the end of the history.
+	CutByEnd Cut = "end"
+)

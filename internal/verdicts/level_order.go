@@ -1,0 +1,106 @@
+package verdicts
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
+)
+
+// implied maps each level to those that directly follow from it. Ordered lag does not
+// imply monotonic reads or read your writes: a client that moves to another node may find
+// older data there. It does imply the other two, since its order of writes agrees with
+// real time and no observer is ahead of it.
+var implied = map[Level][]Level{
+	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable, Sequential},
+	Sequential:        {StrongSessionSerializable},
+	CausalConvergent:  {Causal},
+	Causal:            {StrongSessionReadAtomic},
+	OrderedLag:        {MonotonicWrites, WritesFollowReads, PrefixConsistent},
+	Eventual:          {None},
+	MonotonicReads:    {None},
+	ReadYourWrites:    {None},
+	MonotonicWrites:   {None},
+	WritesFollowReads: {None},
+	ExactlyOnce:       {AtLeastOnce, AtMostOnce},
+	AtLeastOnce:       {OrderedLag},
+	AtMostOnce:        {OrderedLag},
+
+	StrictSerializable:             {StrongSessionSerializable, StrongSnapshotIsolation},
+	StrongSessionSerializable:      {Sequential, Serializable, StrongSessionSnapshotIsolation},
+	Serializable:                   {SnapshotIsolation, RepeatableRead},
+	RepeatableRead:                 {ReadCommitted},
+	StrongSnapshotIsolation:        {StrongSessionSnapshotIsolation, StrongPrefixConsistent},
+	StrongSessionSnapshotIsolation: {SnapshotIsolation, StrongSessionPrefixConsistent},
+	SnapshotIsolation:              {PrefixConsistent},
+	StrongPrefixConsistent:         {OrderedLag, StrongSessionPrefixConsistent, StrongReadCommitted},
+	StrongSessionPrefixConsistent:  {CausalConvergent, PrefixConsistent, StrongSessionReadCommitted},
+	PrefixConsistent:               {ReadAtomic},
+	StrongSessionReadAtomic:        {ReadAtomic, StrongSessionReadCommitted},
+	ReadAtomic:                     {ReadCommitted},
+	StrongReadCommitted:            {StrongSessionReadCommitted, StrongReadUncommitted},
+	StrongSessionReadCommitted:     {ReadCommitted, StrongSessionReadUncommitted},
+	ReadCommitted:                  {ReadUncommitted},
+	StrongReadUncommitted:          {StrongSessionReadUncommitted},
+	StrongSessionReadUncommitted:   {ReadUncommitted},
+	ReadUncommitted:                {None},
+}
+
+// NextWeaker returns the levels that follow directly from l.
+func (l Level) NextWeaker() []Level { return implied[l] }
+
+// Implies reports whether a history that satisfies l also satisfies weaker.
+func (l Level) Implies(weaker Level) bool { return l == weaker || weakerLevels()[l][weaker] }
+
+// weakerLevels returns all that follows from each level, directly or through others.
+var weakerLevels = sync.OnceValue(func() map[Level]map[Level]bool {
+	all := map[Level]map[Level]bool{}
+	for _, l := range Levels() {
+		all[l] = map[Level]bool{}
+		l.addWithWeaker(all[l])
+	}
+	return all
+})
+
+func (l Level) addWithWeaker(set map[Level]bool) {
+	if set[l] {
+		return
+	}
+	set[l] = true
+	for _, next := range implied[l] {
+		next.addWithWeaker(set)
+	}
+}
+
+// ApplyImplications completes some answers with all that follows from them.
+func ApplyImplications(answers map[Level]Answer) { implication.Apply(answers, Level.Implies) }
+
+// IsOnRequest reports whether a verdict may lack an answer for a level that is not the promise.
+func (l Level) IsOnRequest() bool { return l == Eventual || l.IsAboutSessions() }
+
+// IsAboutSessions reports whether l is Sequential, Causal, CausalConvergent or
+// StrongSessionReadAtomic. These levels keep the order of each client's operations across all keys,
+// and ignore real time.
+func (l Level) IsAboutSessions() bool {
+	return slices.Contains([]Level{Sequential, CausalConvergent, Causal, StrongSessionReadAtomic}, l)
+}
+
+// NeedsClients reports whether a level can be checked only if the history names its clients. That
+// is true of the levels that keep each client's order but not real time. A level that keeps real
+// time needs no names, since real time includes each client's order.
+func (l Level) NeedsClients() bool {
+	// StrongSessionReadUncommitted is the weakest level that keeps each client's order, and
+	// StrongReadUncommitted the weakest that keeps real time.
+	return slices.Contains(SessionGuarantees, l) ||
+		(l.Implies(StrongSessionReadUncommitted) && !l.Implies(StrongReadUncommitted))
+}
+
+// NeedsRealTime reports whether a level depends on the real-time order. Sequential is the strongest
+// level that does not.
+func (l Level) NeedsRealTime() bool { return !Sequential.Implies(l) }
+
+// OrdersWritesByRealTime reports whether, under l, a write replaces every write that was acknowledged before it began.
+func (l Level) OrdersWritesByRealTime() bool {
+	isDefault := l == ""
+	return isDefault || l.Implies(OrderedLag) || l.Implies(StrongReadUncommitted)
+}

@@ -1,0 +1,47 @@
+package verdicts
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// Lost counts the acknowledged writes that are lost: the system's own complete log lacks them, or the
+// history proves that they are gone. This differs from a stale read, which returns an
+// earlier state. Most are lost when a primary is replaced but keeps accepting writes.
+type Lost struct {
+	Writes       int `json:"writes"`       // The number of lost writes.
+	Acknowledged int `json:"acknowledged"` // The number of acknowledged writes, including the lost ones.
+}
+
+func (l *Lost) String() string {
+	are := "are"
+	if l.Writes == 1 {
+		are = "is"
+	}
+	return fmt.Sprintf("%d of %s %s lost", l.Writes, english.Count(l.Acknowledged, "acknowledged write"), are)
+}
+
+// LossStatus says how much a history shows about lost writes.
+type LossStatus string
+
+// The statuses, from worst to best.
+const (
+	// LossProven means that an acknowledged write is gone.
+	LossProven LossStatus = "proven"
+	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
+	// the warning CodeMaybeLost.
+	LossSuspected LossStatus = "suspected"
+	// LossUnknown means that the history cannot rule out a loss.
+	LossUnknown LossStatus = "unknown"
+	// LossNone means that the system's own record has every write, or that every write which a read lacked is accounted for.
+	LossNone LossStatus = "none"
+)
+
+// LossDecision is the answer to whether any acknowledged write was lost.
+type LossDecision struct {
+	Status LossStatus `json:"status"`
+	Reason string     `json:"reason"` // The reason for the status.
+	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
+	Remedy string `json:"remedy,omitempty"`
+}
