@@ -110,7 +110,7 @@ func TestAHuntFindsTwoLeaders(t *testing.T) {
 
 func TestTheSampleElectionPassesOnEtcd(t *testing.T) {
 	needs.Declare(t, needs.Servers)
-	if err := etcd.NewSystem().Find(t.Context(), systems.Processes); err != nil {
+	if err := etcd.NewSystem().Find(t.Context(), systems.Processes, systems.NoHardware); err != nil {
 		t.Skip(err)
 	}
 	t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
@@ -68,7 +69,7 @@ func TestTheFirstTry(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := x.System.Find(t.Context(), x.Place); err != nil {
+			if err := x.System.Find(t.Context(), x.Place, systems.NoHardware); err != nil {
 				t.Skip(err)
 			}
 			for _, want := range test.commands {

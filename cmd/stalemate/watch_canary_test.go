@@ -21,10 +21,10 @@ func launch(t *testing.T, name string) (systems.Running, []string) {
 	t.Helper()
 	needs.Declare(t, needs.Servers)
 	s := experiment.Named(name)
-	if err := s.Find(t.Context(), systems.Processes); err != nil {
+	if err := s.Find(t.Context(), systems.Processes, systems.NoHardware); err != nil {
 		t.Skip(err)
 	}
-	cluster, err := s.Start(t.Context(), systems.Processes, t.TempDir())
+	cluster, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
 	if err != nil {
 		t.Fatal(err)
 	}

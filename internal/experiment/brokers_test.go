@@ -90,9 +90,9 @@ type shardedSystem struct {
 
 func (shardedSystem) Abilities() systems.SystemAbilities { return systems.SystemAbilities{} }
 
-func (s shardedSystem) Find(context.Context, systems.Place) error { return nil }
-func (s shardedSystem) Shape(systems.Place) systems.Shape         { return systems.ShapeOf(s.sharded) }
-func (s shardedSystem) Start(context.Context, systems.Place, string) (systems.Running, error) {
+func (s shardedSystem) Find(context.Context, systems.Place, systems.Hardware) error { return nil }
+func (s shardedSystem) Shape(systems.Place) systems.Shape                           { return systems.ShapeOf(s.sharded) }
+func (s shardedSystem) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
 	return s.sharded, nil
 }
 

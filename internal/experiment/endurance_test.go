@@ -49,7 +49,7 @@ func TestEndurance(t *testing.T) {
 
 func endure(t *testing.T, system string, length time.Duration) {
 	s := Named(system)
-	if err := s.Find(t.Context(), systems.Processes); err != nil {
+	if err := s.Find(t.Context(), systems.Processes, systems.NoHardware); err != nil {
 		t.Fatal("nothing to run against: ", err)
 	}
 	s.Bear(3 * time.Second)

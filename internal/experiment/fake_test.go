@@ -45,13 +45,13 @@ func (f *fake) Describe() systems.Description {
 	}
 }
 
-func (f *fake) Settings() []systems.Setting               { return nil }
-func (f *fake) Bear(time.Duration)                        {}
-func (f *fake) Check(systems.Place) error                 { return nil }
-func (f *fake) Find(context.Context, systems.Place) error { return nil }
-func (f *fake) Shape(systems.Place) systems.Shape         { return systems.ShapeOf(&fakeRunning{}) }
+func (f *fake) Settings() []systems.Setting                                 { return nil }
+func (f *fake) Bear(time.Duration)                                          {}
+func (f *fake) Check(systems.Place) error                                   { return nil }
+func (f *fake) Find(context.Context, systems.Place, systems.Hardware) error { return nil }
+func (f *fake) Shape(systems.Place) systems.Shape                           { return systems.ShapeOf(&fakeRunning{}) }
 
-func (f *fake) Start(context.Context, systems.Place, string) (systems.Running, error) {
+func (f *fake) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
 	f.started.Add(1)
 	return &fakeRunning{fake: f, values: map[string][]histories.Value{}}, nil
 }

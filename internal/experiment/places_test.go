@@ -43,7 +43,7 @@ func TestPlaceOfProcesses(t *testing.T) {
 	t.Run("etcd", func(t *testing.T) {
 		needs.Declare(t, needs.Servers, needs.Long)
 		x := New(Named("etcd"))
-		if err := x.System.Find(t.Context(), x.Place); err != nil {
+		if err := x.System.Find(t.Context(), x.Place, systems.NoHardware); err != nil {
 			t.Skip("nothing to run: ", err)
 		}
 		passesTheSuite(t, x)

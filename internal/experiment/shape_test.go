@@ -32,10 +32,10 @@ func haveTheirShape(t *testing.T, p systems.Place) {
 			if _, isKafka := s.(*kafka.System); isKafka {
 				needs.Declare(t, needs.Kafka)
 			}
-			if err := s.Find(t.Context(), p); err != nil {
+			if err := s.Find(t.Context(), p, systems.NoHardware); err != nil {
 				t.Skip("nothing to run: ", err)
 			}
-			running, err := s.Start(t.Context(), p, t.TempDir())
+			running, err := s.Start(t.Context(), p, t.TempDir(), systems.NoHardware)
 			must(t, err)
 			defer running.Close()
 			got, want := systems.ShapeOf(running), systems.ShapeIn(s, p)

@@ -37,8 +37,10 @@ type Layout struct {
 	// processes do, instead of directly. Then their links can be delayed, and single
 	// messages held back; otherwise links are cut by routes.
 	Proxied bool
-	// WatchDials is for processes that may go around their proxies. If they are installed
-	// WithHardware systems.Dials, even a short connection or a datagram across a cut is noticed.
+	// Hardware gives each node a disk or a clock that can fail. Other nodes have neither, and do not pay for them.
+	Hardware systems.Hardware
+	// WatchDials is for processes that may go around their proxies. If their Hardware
+	// has systems.Dials, even a short connection or a datagram across a cut is noticed.
 	// That delays each of their dials a little.
 	WatchDials bool
 	// MeasureClocks is for a system that reads times which its nodes have recorded. Containers may
@@ -74,7 +76,7 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 	}()
 	for _, name := range l.Names {
 		dir := filepath.Join(l.Dir, name)
-		g.Members[name] = &Node{Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: p}
+		g.Members[name] = &Node{Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: p, hardware: l.Hardware}
 	}
 	if l.MeasureClocks { // processes must not get the offsets of containers that used this folder before
 		if err := nodeclock.RemoveSamples(l.Dir); err != nil {

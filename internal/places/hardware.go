@@ -9,21 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-type hardwareKey struct{}
-
-// WithHardware returns a context in which nodes are installed with a disk or a clock that can fail.
-// Other nodes have neither, and do not pay for them.
-// The hardware is passed in a context because users implement systems.System, whose method Start cannot change.
-func WithHardware(ctx context.Context, h systems.Hardware) context.Context {
-	return context.WithValue(ctx, hardwareKey{}, h)
-}
-
-// HardwareOf returns what WithHardware was given.
-func HardwareOf(ctx context.Context) systems.Hardware {
-	h, _ := ctx.Value(hardwareKey{}).(systems.Hardware)
-	return h
-}
-
 // Lacks implements systems.SystemAbilities.Lacks for servers that take the time from the C library.
 func Lacks(p systems.Place, h systems.Hardware) error {
 	switch {

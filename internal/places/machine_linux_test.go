@@ -35,7 +35,8 @@ func scripted(t *testing.T, h systems.Hardware, script string) (*Node, systems.M
 	noError(t, err, os.Symlink(t.TempDir(), dir))
 	t.Cleanup(func() { noError(t, g.Close()) })
 	n := g.Members["n"]
-	noError(t, n.Install(WithHardware(t.Context(), h), map[string]string{"data/id": "1"}, Command{Path: "sh", Args: []string{"-c", script}}))
+	n.hardware = h
+	noError(t, n.Install(t.Context(), map[string]string{"data/id": "1"}, Command{Path: "sh", Args: []string{"-c", script}}))
 	return n, g.Machine("n")
 }
 
@@ -105,7 +106,8 @@ func TestANodeReportsItsDialsWithoutADisk(t *testing.T) {
 	defer server.Close()
 	at := server.LocalAddr().String()
 	script := "echo a >/dev/udp/" + strings.Replace(at, ":", "/", 1)
-	noError(t, n.Install(WithHardware(t.Context(), systems.Dials), nil, Command{Path: "bash", Args: []string{"-c", script}}), n.Start())
+	n.hardware = systems.Dials
+	noError(t, n.Install(t.Context(), nil, Command{Path: "bash", Args: []string{"-c", script}}), n.Start())
 	if to := patience.Receive(t, dials); to.String() != at || !n.dialsWatched() {
 		t.Errorf("dialled %v, want %s; watched: %v", to, at, n.dialsWatched())
 	}

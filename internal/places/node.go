@@ -109,13 +109,14 @@ type Node struct {
 	Home string // the path of that folder as the node sees it
 	Log  string // the file with its output
 
-	place   *Place
-	host    *docker.Host // for a container
-	ip      netip.Addr   // in a Network, like starter
-	starter func(*exec.Cmd) error
-	ports   []int
-	command Command
-	// dialled, if set before the node is installed WithHardware systems.Dials, is told about each
+	place    *Place
+	host     *docker.Host // for a container
+	ip       netip.Addr   // in a Network, like starter
+	starter  func(*exec.Cmd) error
+	ports    []int
+	command  Command
+	hardware systems.Hardware // see Layout
+	// dialled, if set before a node with systems.Dials is installed, is told about each
 	// address that the node's processes connect or send a datagram to.
 	dialled func(to netip.AddrPort)
 }
@@ -129,7 +130,7 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 	if err := n.write(files); err != nil {
 		return err
 	}
-	if err := n.replaceMachine(HardwareOf(ctx), files, c); err != nil {
+	if err := n.replaceMachine(n.hardware, files, c); err != nil {
 		return err
 	}
 	if n.command = c; n.host == nil {

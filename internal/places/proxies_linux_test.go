@@ -101,7 +101,8 @@ func startPuppets(t *testing.T, watchDials bool) puppets {
 		if name == "c" {
 			c.Env = append(c.Env, "DETACH=1")
 		}
-		must(t, n.Install(WithHardware(t.Context(), systems.Dials), nil, c))
+		n.hardware = systems.Dials
+		must(t, n.Install(t.Context(), nil, c))
 	}
 	must(t, g.StartAll())
 	p := puppets{g, t, map[string]net.Conn{}}

@@ -23,6 +23,9 @@ const (
 	Clocks = ClockAhead | ClockBehind | ClockRates
 )
 
+// NoHardware is the empty set, for nodes whose disks and clocks get no faults.
+const NoHardware Hardware = 0
+
 // Equipment is the hardware of a system in a place. The zero value has none.
 type Equipment struct {
 	system System

@@ -43,14 +43,15 @@ type System interface {
 	// Check returns what is wrong with the settings for a place. It looks at nothing
 	// else.
 	Check(Place) error
-	// Find returns what the system needs and the place lacks; ErrToFetch if Start gets
-	// it.
-	Find(context.Context, Place) error
+	// Find returns what the system needs for nodes with some hardware, and the place lacks;
+	// ErrToFetch if Start gets it.
+	Find(context.Context, Place, Hardware) error
 	// Shape describes what can be broken in a cluster with these settings.
 	Shape(Place) Shape
 	// Start starts the system, or connects to it, and returns once it serves. Its nodes
-	// keep their data in dir. If Start fails, nothing is left running.
-	Start(ctx context.Context, p Place, dir string) (Running, error)
+	// keep their data in dir, and get the hardware that the faults need. If Start fails,
+	// nothing is left running.
+	Start(ctx context.Context, p Place, dir string, hardware Hardware) (Running, error)
 }
 
 // ErrToFetch reports something large that a system downloads when it is started.

@@ -166,7 +166,7 @@ func (t *System) Check(p systems.Place) error {
 
 // Find checks that everything needed to run the system in a place is there, or that a
 // cluster of somebody else can be reached.
-func (t *System) Find(ctx context.Context, p systems.Place) error {
+func (t *System) Find(ctx context.Context, p systems.Place, _ systems.Hardware) error {
 	switch {
 	case p == systems.Connected:
 		_, err := t.connect(ctx)
@@ -200,7 +200,7 @@ func (t *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start starts the nodes, or connects to them.
-func (t *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
+func (t *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
 	if p == systems.Connected {
 		r, err := t.connect(ctx)
 		if err != nil {
@@ -209,7 +209,9 @@ func (t *System) Start(ctx context.Context, p systems.Place, dir string) (system
 		t.Cluster.Controllers, t.Cluster.Brokers = len(r.ControllerIDs()), len(r.BrokerIDs())
 		return r, nil
 	}
-	c, err := processes.Launch(ctx, processes.Options{Settings: t.Cluster, Dir: dir, Containers: p == systems.Containers, Image: t.Image, Acks: t.Acks})
+	c, err := processes.Launch(ctx, processes.Options{
+		Settings: t.Cluster, Dir: dir, Hardware: hardware, Containers: p == systems.Containers, Image: t.Image, Acks: t.Acks,
+	})
 	if err != nil {
 		return nil, err // not c: a nil pointer in an interface is not nil
 	}

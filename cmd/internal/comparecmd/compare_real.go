@@ -179,7 +179,7 @@ func (l *realComparison) isUsual(ctx context.Context, s systems.System) bool {
 			return false
 		}
 	}
-	err := s.Find(ctx, place)
+	err := s.Find(ctx, place, systems.NoHardware)
 	if err != nil {
 		l.skip(s.Describe().Name, err)
 	}

@@ -133,7 +133,7 @@ func (d *demo) runKafkaScene(ctx context.Context) error {
 	for _, system := range []string{"kafka-zk", "kafka-kraft"} {
 		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
 		t.Name = "demo-" + system
-		if err := t.System.Find(ctx, t.Place); err != nil {
+		if err := t.System.Find(ctx, t.Place, systems.NoHardware); err != nil {
 			return err
 		}
 		all = append(all, t)

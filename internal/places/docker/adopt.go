@@ -29,7 +29,6 @@ import (
 // as they were found. If this program is killed first, Restore does that.
 type Adopted struct {
 	choice Choice
-	trace  Trace
 	engine *Engine
 	dir    string
 	name   string // the label of its helpers
@@ -82,7 +81,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 		return nil, err
 	}
 	a := &Adopted{
-		choice: c, trace: traceOf(ctx, c), dir: dir, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), began: time.Now(),
+		choice: c, dir: dir, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), began: time.Now(),
 		all: map[string]*adoptedContainer{}, fleet: fleet.New(), unwatch: func() {},
 	}
 	if a.engine, err = Connect(ctx); err != nil {

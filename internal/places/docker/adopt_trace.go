@@ -13,34 +13,17 @@ type Trace struct {
 	Found func(*Adopted) error
 }
 
-type traceKey struct{}
-
-// WithTrace returns a context in which Adopt calls the functions of a trace, unless its Choice has one.
-//
-// Deprecated: Set Choice.Trace.
-func WithTrace(ctx context.Context, t Trace) context.Context {
-	return context.WithValue(ctx, traceKey{}, t)
-}
-
-func traceOf(ctx context.Context, c Choice) Trace {
-	if c.Trace != nil {
-		return *c.Trace
-	}
-	t, _ := ctx.Value(traceKey{}).(Trace)
-	return t
-}
-
 func (a *Adopted) traceFound(context.Context) error {
-	if a.trace.Found == nil {
+	if a.choice.Trace.Found == nil {
 		return nil
 	}
-	return a.trace.Found(a)
+	return a.choice.Trace.Found(a)
 }
 
 // printProgress tells the user something before the load.
 func (a *Adopted) printProgress(format string, args ...any) {
-	if a.trace.Say != nil {
-		a.trace.Say(fmt.Sprintf(format, args...))
+	if a.choice.Trace.Say != nil {
+		a.choice.Trace.Say(fmt.Sprintf(format, args...))
 	}
 }
 

@@ -38,8 +38,8 @@ type Choice struct {
 	OtherPorts  []int
 	// Breaks says that links will be cut, and ReadsFiles that ReadFile will be called.
 	Breaks, ReadsFiles bool
-	// Trace may be nil.
-	Trace *Trace
+	// Trace has the functions that Adopt calls on its way.
+	Trace Trace
 }
 
 // Of returns the choice for a system. A Port that is set stays.

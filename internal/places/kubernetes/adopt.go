@@ -18,21 +18,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Run is what AdoptFor has to know about a run. The functions may be nil.
+// Run is what Adopt has to know about a run. The functions may be nil.
 type Run struct {
 	Needs Needs
 	// Say is told what the user should know at once.
 	Say func(text string)
-	// Adopted is called with the result of Adopt.
-	Adopted func(*Adopted)
 }
-
-type runKey struct{}
-
-// WithRun returns a context in which Adopt works for a run. Without one, no fault is possible.
-//
-// Deprecated: Use Pods.AdoptFor.
-func WithRun(ctx context.Context, r Run) context.Context { return context.WithValue(ctx, runKey{}, r) }
 
 // Adopted is pods that have helpers.
 type Adopted struct {
@@ -64,15 +55,9 @@ var (
 	_ systems.Site    = (*Adopted)(nil)
 )
 
-// Adopt calls AdoptFor with the run that WithRun has put into ctx, or else for a run without faults.
-func (p *Pods) Adopt(ctx context.Context, of systems.Adoption, dir string) (*Adopted, error) {
-	run, _ := ctx.Value(runKey{}).(Run)
-	return p.AdoptFor(ctx, run, of, dir)
-}
-
-// AdoptFor finds the nodes of a system among the pods, and returns once they serve. Their logs, and what
+// Adopt finds the nodes of a system among the pods, and returns once they serve. Their logs, and what
 // has to be undone, are kept in dir. The pods can have one Adopted at a time.
-func (p *Pods) AdoptFor(ctx context.Context, run Run, of systems.Adoption, dir string) (_ *Adopted, err error) {
+func (p *Pods) Adopt(ctx context.Context, run Run, of systems.Adoption, dir string) (_ *Adopted, err error) {
 	a := &Adopted{pods: p, adoption: of, run: run, began: time.Now(), all: map[string]*node{}, fleet: fleet.New()}
 	if a.dir, err = filepath.Abs(dir); err != nil {
 		return nil, err
@@ -89,9 +74,6 @@ func (p *Pods) AdoptFor(ctx context.Context, run Run, of systems.Adoption, dir s
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, a.Close())
 		}
-	}
-	if a.run.Adopted != nil {
-		a.run.Adopted(a)
 	}
 	return a, nil
 }

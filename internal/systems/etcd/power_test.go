@@ -27,7 +27,7 @@ func TestContainedPowerLoss(t *testing.T) {
 // losePower checks that a write survives a power loss only if etcd syncs.
 func losePower(t *testing.T, place systems.Place) {
 	ctx := t.Context()
-	if err := errors.Join(NewSystem().Find(ctx, place), places.FindDisks(ctx, place)); err != nil {
+	if err := errors.Join(NewSystem().Find(ctx, place, systems.NoHardware), places.FindDisks(ctx, place)); err != nil {
 		t.Skip(err)
 	}
 	for setting, kept := range map[string]bool{"unsafe-no-fsync=false": true, "unsafe-no-fsync=true": false} {
@@ -40,7 +40,7 @@ func losePower(t *testing.T, place systems.Place) {
 			}
 			s := NewSystem()
 			s.members, s.election, s.set = 1, 200*time.Millisecond, systems.Overrides(setting)
-			c, err := s.launch(places.WithHardware(ctx, systems.Disks), place, t.TempDir())
+			c, err := s.launch(ctx, place, t.TempDir(), systems.Disks)
 			check(err)
 			defer c.Close()
 			systems.FlushDisks(c, c.Nodes())

@@ -140,7 +140,7 @@ func (s *System) Check(p systems.Place) error {
 }
 
 // Find looks for etcd, or for a Docker engine.
-func (s *System) Find(ctx context.Context, p systems.Place) error {
+func (s *System) Find(ctx context.Context, p systems.Place, _ systems.Hardware) error {
 	if s.upgradeTo != "" {
 		if err := places.Find(ctx, p, s.upgradeProgram()); err != nil {
 			return fmt.Errorf("--upgrade-to: %w", err)
@@ -155,7 +155,7 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start starts the members, or connects to existing ones.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
 	if p == systems.Connected {
 		access, err := s.access.Credentials()
 		if err != nil {
@@ -163,7 +163,7 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 		}
 		return connect(ctx, s.foreign, access)
 	}
-	c, err := s.launch(ctx, p, dir)
+	c, err := s.launch(ctx, p, dir, hardware)
 	if err != nil {
 		return nil, err
 	}

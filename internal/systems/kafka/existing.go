@@ -177,7 +177,7 @@ func (k *Existing) access() (*Access, error) {
 }
 
 // Find has nothing to find for a cluster that exists, and there is no other.
-func (k *Existing) Find(_ context.Context, p systems.Place) error {
+func (k *Existing) Find(_ context.Context, p systems.Place, _ systems.Hardware) error {
 	if p != systems.Connected {
 		return fmt.Errorf("kafka is an existing cluster: expected --on connect, not %s", p)
 	}
@@ -214,7 +214,7 @@ type existing struct {
 const connectTimeout = 10 * time.Second
 
 // Start finds the brokers.
-func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string) (systems.Running, error) {
+func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string, _ systems.Hardware) (systems.Running, error) {
 	access, err := k.access()
 	if err != nil {
 		return nil, err

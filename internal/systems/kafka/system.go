@@ -176,13 +176,13 @@ func (k *System) Bear(silence time.Duration) { k.SessionTimeout = silence }
 func (k *System) Check(systems.Place) error { return k.Options.Check() }
 
 // Find looks for Kafka's jars, or for an image of it.
-func (k *System) Find(ctx context.Context, p systems.Place) error {
+func (k *System) Find(ctx context.Context, p systems.Place, hardware systems.Hardware) error {
 	if p == systems.Processes {
 		in, err := Find(ctx, k.Mode, k.Home, k.Java)
 		if err != nil {
 			return err
 		}
-		return k.withQuorumFor(ctx).checkQuorumSupported(in.Version)
+		return k.withQuorumFor(hardware).checkQuorumSupported(in.Version)
 	}
 	engine, err := docker.Connect(ctx)
 	if err != nil {
@@ -218,9 +218,10 @@ func (k *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start launches a cluster.
-func (k *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
-	o := k.withQuorumFor(ctx)
+func (k *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+	o := k.withQuorumFor(hardware)
 	o.Dir, o.Containers = dir, p == systems.Containers
+	o.Hardware = hardware
 	c, err := Launch(ctx, o)
 	if err != nil {
 		return nil, err // not a nil *Cluster in the interface

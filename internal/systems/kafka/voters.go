@@ -36,8 +36,8 @@ const (
 )
 
 // withQuorumFor returns the options with a dynamic quorum, if they or the faults of the run need one.
-func (o Options) withQuorumFor(ctx context.Context) Options {
-	if places.HardwareOf(ctx)&systems.Membership != 0 || o.BootstrapControllers != 0 {
+func (o Options) withQuorumFor(hardware systems.Hardware) Options {
+	if hardware&systems.Membership != 0 || o.BootstrapControllers != 0 {
 		o.DynamicQuorum = true
 	}
 	return o

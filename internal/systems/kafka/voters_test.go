@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -19,7 +18,7 @@ func TestOnlyChangesOfMembersSelectADynamicQuorum(t *testing.T) {
 		{systems.Membership, 0, "controller.quorum.bootstrap.servers=a:1,b:2,c:3\n"},
 		{0, 1, "controller.quorum.bootstrap.servers=a:1\n"},
 	} {
-		o := Options{Mode: KRaft, BootstrapControllers: test.bootstrap}.withQuorumFor(places.WithHardware(t.Context(), test.hardware))
+		o := Options{Mode: KRaft, BootstrapControllers: test.bootstrap}.withQuorumFor(test.hardware)
 		if text := brokerProperties(o, place{}, controllers); !strings.Contains(text, test.want) {
 			t.Errorf("%+v: got\n%s", test, text)
 		}

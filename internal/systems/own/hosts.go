@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
+	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -38,13 +39,13 @@ func (s *System) AdoptionIn(dir string) systems.Adoption {
 }
 
 // findHostsAndConnect lets Start work outside an experiment, where no place brings the hosts.
-func (s *System) findHostsAndConnect(ctx context.Context, dir string) (systems.Running, error) {
+func (s *System) findHostsAndConnect(ctx context.Context, dir string, hardware systems.Hardware) (systems.Running, error) {
 	adoption := s.AdoptionIn(dir)
 	if s.pods != nil {
 		if s.foundPods == nil {
 			return nil, errors.New("the pods were not looked for: see UsePods")
 		}
-		pods, err := s.foundPods.Adopt(ctx, adoption, dir)
+		pods, err := s.foundPods.Adopt(ctx, kubernetes.Run{}, adoption, dir)
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +53,7 @@ func (s *System) findHostsAndConnect(ctx context.Context, dir string) (systems.R
 	}
 	choice, _ := s.Choice()
 	choice.Instances = adoption.Instances
-	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
+	choice.Breaks = hardware&systems.Dials != 0
 	containers, err := docker.Adopt(ctx, choice, dir)
 	if err != nil {
 		return nil, err

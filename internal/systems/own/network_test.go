@@ -48,7 +48,7 @@ func TestANodeStartsOnceTheOneBeforeIsReady(t *testing.T) {
 	s, err := read(t, "start: in-order\nprocesses:\n  n1: &node echo start ${node} >>calls; exec "+good+"\n  n2: *node\n"+aClient+aRead+
 		"ready: echo try ${node} >>calls; test -e ${node} || ! touch ${node}\nsetup: echo setup ${n2.ip}:${n2.client-port} >>calls\n")
 	must(t, err)
-	r, err := s.Start(t.Context(), systems.Processes, t.TempDir())
+	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
 	must(t, err)
 	defer r.Close()
 	calls, err := os.ReadFile(filepath.Join(filepath.Dir(s.path), "calls"))
@@ -62,11 +62,11 @@ func TestANodeThatListensOnlyOnItsLoopbackIsToldSo(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	s, err := read(t, "ports: 8080\nprocesses: {n1: '"+strings.Replace(good, "${port}", "8080", 1)+"'}\n"+aClient+aRead)
 	must(t, err)
-	if err := s.Find(t.Context(), systems.Processes); err != nil {
+	if err := s.Find(t.Context(), systems.Processes, systems.NoHardware); err != nil {
 		t.Skip(err)
 	}
 	t.Parallel()
-	if _, err := s.Start(t.Context(), systems.Processes, t.TempDir()); err == nil || !strings.Contains(err.Error(), "n1 does not listen on 10.77.0.1:8080") {
+	if _, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware); err == nil || !strings.Contains(err.Error(), "n1 does not listen on 10.77.0.1:8080") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -23,7 +23,7 @@ func (c *cluster) startStore(ctx context.Context) error {
 	if !c.store.isStarted() {
 		return nil
 	}
-	running, err := c.store.system.Start(ctx, systems.Processes, c.dir)
+	running, err := c.store.system.Start(ctx, systems.Processes, c.dir, c.hardware)
 	if err != nil {
 		return fmt.Errorf("starting %s: %w", c.store.title, err)
 	}

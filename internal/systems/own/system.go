@@ -200,9 +200,9 @@ func (s *System) checkPlace() error {
 
 // Find looks for a Docker engine if the nodes are containers, and tries a network
 // namespace if they have their own addresses. Whether a command exists only shows when it runs.
-func (s *System) Find(ctx context.Context, _ systems.Place) error {
+func (s *System) Find(ctx context.Context, _ systems.Place, hardware systems.Hardware) error {
 	if s.store.isStarted() {
-		return s.store.system.Find(ctx, systems.Processes)
+		return s.store.system.Find(ctx, systems.Processes, hardware)
 	}
 	if s.ownAddresses() {
 		return s.findNetwork()

@@ -43,7 +43,7 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 			err = fmt.Errorf("%w\nThe logs are kept in %s", errors.Join(err, secrets.HideInFiles(dir, s.Masker())), dir)
 		}
 	}()
-	running, err := s.Start(ctx, place, dir)
+	running, err := s.Start(ctx, place, dir, systems.NoHardware)
 	if err != nil {
 		return err
 	}

@@ -37,6 +37,8 @@ type Options struct {
 	Image     string
 	// Dir is the folder for the servers' logs.
 	Dir string
+	// Hardware is as in places.Layout.
+	Hardware systems.Hardware
 	// Set is added to postgresql.conf.
 	Set systems.Overrides
 }
@@ -130,7 +132,8 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 		}
 	}
 	names := launch.Names("p", 1+c.options.Standbys)
-	if c.Group, err = c.place.Group(ctx, places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog}); err != nil {
+	layout := places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog, Hardware: c.options.Hardware}
+	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err
 	}
 	if err := c.install(ctx, names); err != nil {
@@ -196,7 +199,7 @@ func (c *Cluster) install(ctx context.Context, names []string) error {
 	if _, err := c.place.Run(ctx, initdb, c.data); err != nil {
 		return fmt.Errorf("initdb: %w", err)
 	}
-	for file, text := range map[string]string{"postgresql.conf": c.configuration(places.HardwareOf(ctx)&systems.Disks != 0), "pg_hba.conf": admission} {
+	for file, text := range map[string]string{"postgresql.conf": c.configuration(c.options.Hardware&systems.Disks != 0), "pg_hba.conf": admission} {
 		if err := c.write(filepath.Join(first, file), text); err != nil {
 			return err
 		}

@@ -158,7 +158,7 @@ func (s *System) Check(p systems.Place) error {
 }
 
 // Find looks for PostgreSQL's programs, or for a Docker engine.
-func (s *System) Find(ctx context.Context, p systems.Place) error {
+func (s *System) Find(ctx context.Context, p systems.Place, _ systems.Hardware) error {
 	switch p {
 	case systems.Connected:
 		return nil
@@ -178,12 +178,13 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start launches the servers, or connects to them.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
 	if p == systems.Connected {
 		return connect(ctx, systems.Foreign(s.Addresses), &s.Access)
 	}
 	o := s.Options
 	o.Dir, o.Contained = dir, p == systems.Containers
+	o.Hardware = hardware
 	return Launch(ctx, o)
 }
 

@@ -153,7 +153,7 @@ func (s *System) Check(p systems.Place) error {
 }
 
 // Find looks for redis-server, or for a Docker engine.
-func (s *System) Find(ctx context.Context, p systems.Place) error {
+func (s *System) Find(ctx context.Context, p systems.Place, _ systems.Hardware) error {
 	return places.Find(ctx, p, s.program)
 }
 
@@ -166,11 +166,11 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start starts the servers, or connects to existing ones.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
 	if p == systems.Connected {
 		return s.connect(ctx)
 	}
-	c, err := s.launch(ctx, p, dir)
+	c, err := s.launch(ctx, p, dir, hardware)
 	if err != nil {
 		return nil, err
 	}

@@ -163,7 +163,7 @@ func (s *System) addresses() (all systems.Foreign, path string) {
 }
 
 // Find looks for Java and ZooKeeper's jars, or for a Docker engine.
-func (s *System) Find(ctx context.Context, p systems.Place) error {
+func (s *System) Find(ctx context.Context, p systems.Place, _ systems.Hardware) error {
 	switch p {
 	case systems.Processes:
 		_, err := s.findRelease(ctx, s.release)
@@ -187,9 +187,10 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start launches an ensemble, or connects to one.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
 	o := s.Options
 	o.Dir, o.underTest = dir, true
+	o.Hardware = hardware
 	switch p {
 	case systems.Connected:
 		r, err := s.connect(ctx)

@@ -24,6 +24,8 @@ type Options struct {
 	// Dir is the cluster's folder. It contains a folder for each node, and the folder store
 	// for the ensemble. Files of an earlier cluster are removed.
 	Dir string
+	// Hardware is as in places.Layout.
+	Hardware systems.Hardware
 	// Containers runs each node and each server of the ensemble in a Docker container.
 	// Image is the image for the servers, as in zookeeper.LaunchIn.
 	Containers bool

@@ -12,7 +12,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
@@ -52,7 +51,7 @@ func (l *Local) launch(ctx context.Context, dir string, a *Act) (*processes.Clus
 		done := l.Starting(a.title())
 		defer done()
 	}
-	return processes.Launch(places.WithHardware(ctx, a.requiredHardware()), processes.Options{Settings: a.settings(), Dir: dir, Containers: l.Containers})
+	return processes.Launch(ctx, processes.Options{Settings: a.settings(), Dir: dir, Hardware: a.requiredHardware(), Containers: l.Containers})
 }
 
 // start starts the cluster of an act in a folder.

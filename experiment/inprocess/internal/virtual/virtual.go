@@ -115,10 +115,10 @@ func (s *System) Describe() systems.Description {
 	return d
 }
 
-func (*System) Settings() []systems.Setting               { return nil }
-func (*System) Bear(time.Duration)                        {}
-func (*System) Check(systems.Place) error                 { return nil }
-func (*System) Find(context.Context, systems.Place) error { return nil }
+func (*System) Settings() []systems.Setting                                 { return nil }
+func (*System) Bear(time.Duration)                                          {}
+func (*System) Check(systems.Place) error                                   { return nil }
+func (*System) Find(context.Context, systems.Place, systems.Hardware) error { return nil }
 
 // Abilities implements systems.System.
 func (s *System) Abilities() systems.SystemAbilities {
@@ -128,7 +128,7 @@ func (s *System) Abilities() systems.SystemAbilities {
 	}
 }
 
-func (*System) Start(context.Context, systems.Place, string) (systems.Running, error) {
+func (*System) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
 	return nil, errors.New("only its place can start a store in virtual time")
 }
 

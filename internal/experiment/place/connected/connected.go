@@ -36,14 +36,14 @@ func (Deployment) Schedule(run *plan.Plan) error {
 }
 
 func (p Deployment) Find(ctx context.Context, _ place.Needs) error {
-	if err := p.System.Find(ctx, systems.Connected); !errors.Is(err, systems.ErrToFetch) {
+	if err := p.System.Find(ctx, systems.Connected, systems.NoHardware); !errors.Is(err, systems.ErrToFetch) {
 		return err
 	}
 	return nil
 }
 
 func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
-	running, err := p.System.Start(ctx, systems.Connected, needs.Dir)
+	running, err := p.System.Start(ctx, systems.Connected, needs.Dir, systems.NoHardware)
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func (p Deployment) Describe() plan.Site { return plan.SiteOf(p.System, systems.
 func (p Deployment) Check() error        { return p.System.Check(systems.Simulator) }
 
 func (p Deployment) Find(ctx context.Context, _ place.Needs) error {
-	return p.System.Find(ctx, systems.Simulator)
+	return p.System.Find(ctx, systems.Simulator, systems.NoHardware)
 }
 
 func (Deployment) Start(_ context.Context, needs place.Needs) (*place.Cluster, error) {

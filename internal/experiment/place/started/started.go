@@ -35,7 +35,7 @@ func (Deployment) Schedule(run *plan.Plan) error { return run.DrawFaults() }
 
 // Find looks for the system's software, and for what gives the nodes their own clocks and disks.
 func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
-	if err := p.System.Find(places.WithHardware(ctx, needs.Hardware), p.Kind); err != nil && !errors.Is(err, systems.ErrToFetch) {
+	if err := p.System.Find(ctx, p.Kind, needs.Hardware); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return err
 	}
 	if _, ownClock := p.System.(*toys.System); needs.Hardware&systems.Clocks != 0 && !ownClock {
@@ -49,9 +49,8 @@ func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
 	return nil
 }
 
-// Start passes the hardware in the context, since System.Start has no argument for it.
 func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
-	running, err := p.System.Start(places.WithHardware(ctx, needs.Hardware), p.Kind, needs.Dir)
+	running, err := p.System.Start(ctx, p.Kind, needs.Dir, needs.Hardware)
 	if err != nil {
 		return nil, err
 	}
