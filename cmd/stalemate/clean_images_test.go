@@ -11,7 +11,7 @@ import (
 
 func TestCleanRemovesTheImageForAdoptedContainersUnlessItIsInUse(t *testing.T) {
 	dockertest.Need(t)
-	space, err := docker.OpenSpace(t.Context())
+	space, err := docker.OpenSpace(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ func launch(t *testing.T, name string) (systems.Running, []string) {
 	if err := s.Find(t.Context(), systems.Processes, systems.NoHardware); err != nil {
 		t.Skip(err)
 	}
-	cluster, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
+	cluster, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

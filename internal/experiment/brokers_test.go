@@ -92,7 +92,7 @@ func (shardedSystem) Abilities() systems.SystemAbilities { return systems.System
 
 func (s shardedSystem) Find(context.Context, systems.Place, systems.Hardware) error { return nil }
 func (s shardedSystem) Shape(systems.Place) systems.Shape                           { return systems.ShapeOf(s.sharded) }
-func (s shardedSystem) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
+func (s shardedSystem) Start(context.Context, systems.Place, string, systems.Needs) (systems.Running, error) {
 	return s.sharded, nil
 }
 

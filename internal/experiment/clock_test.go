@@ -32,8 +32,8 @@ func (r *slowRunning) Abilities() systems.ClusterAbilities {
 	return can
 }
 
-func (s *slowToConnect) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
-	running, err := s.fake.Start(ctx, p, dir, hardware)
+func (s *slowToConnect) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
+	running, err := s.fake.Start(ctx, p, dir, needs)
 	s.running = &slowRunning{fakeRunning: running.(*fakeRunning), refusal: s.refusal}
 	return s.running, err
 }

@@ -51,7 +51,7 @@ func (f *fake) Check(systems.Place) error                                   { re
 func (f *fake) Find(context.Context, systems.Place, systems.Hardware) error { return nil }
 func (f *fake) Shape(systems.Place) systems.Shape                           { return systems.ShapeOf(&fakeRunning{}) }
 
-func (f *fake) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
+func (f *fake) Start(context.Context, systems.Place, string, systems.Needs) (systems.Running, error) {
 	f.started.Add(1)
 	return &fakeRunning{fake: f, values: map[string][]histories.Value{}}, nil
 }

@@ -29,7 +29,7 @@ func (l *logging) Describe() systems.Description {
 	return d
 }
 
-func (l *logging) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
+func (l *logging) Start(context.Context, systems.Place, string, systems.Needs) (systems.Running, error) {
 	return &loggingRunning{&fakeRunning{fake: &l.fake}, l}, nil
 }
 

@@ -35,7 +35,7 @@ func haveTheirShape(t *testing.T, p systems.Place) {
 			if err := s.Find(t.Context(), p, systems.NoHardware); err != nil {
 				t.Skip("nothing to run: ", err)
 			}
-			running, err := s.Start(t.Context(), p, t.TempDir(), systems.NoHardware)
+			running, err := s.Start(t.Context(), p, t.TempDir(), systems.Needs{})
 			must(t, err)
 			defer running.Close()
 			got, want := systems.ShapeOf(running), systems.ShapeIn(s, p)

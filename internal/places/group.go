@@ -37,8 +37,9 @@ type Layout struct {
 	// processes do, instead of directly. Then their links can be delayed, and single
 	// messages held back; otherwise links are cut by routes.
 	Proxied bool
-	// Hardware gives each node a disk or a clock that can fail. Other nodes have neither, and do not pay for them.
-	Hardware systems.Hardware
+	// Needs is what a run asks of the nodes. Its Hardware gives each of them a disk or a clock that can fail.
+	// Other nodes have neither, and do not pay for them.
+	Needs systems.Needs
 	// WatchDials is for processes that may go around their proxies. If their Hardware
 	// has systems.Dials, even a short connection or a datagram across a cut is noticed.
 	// That delays each of their dials a little.
@@ -76,7 +77,7 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 	}()
 	for _, name := range l.Names {
 		dir := filepath.Join(l.Dir, name)
-		g.Members[name] = &Node{Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: p, hardware: l.Hardware}
+		g.Members[name] = &Node{Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: p, hardware: l.Needs.Hardware}
 	}
 	if l.MeasureClocks { // processes must not get the offsets of containers that used this folder before
 		if err := nodeclock.RemoveSamples(l.Dir); err != nil {

@@ -46,7 +46,7 @@ func Launch(ctx context.Context, p systems.Place, program Program, l Layout, ins
 }
 
 func (s *Servers) launch(ctx context.Context, p systems.Place, program Program, l Layout, install func(*Group, Command) error) (err error) {
-	if s.place, err = Open(ctx, p == systems.Containers); err != nil {
+	if s.place, err = Open(ctx, p == systems.Containers, l.Needs.Hide); err != nil {
 		return err
 	}
 	command, err := s.place.command(ctx, program, s.Versions)

@@ -46,7 +46,7 @@ func (m *machine) MachineAbilities() systems.MachineAbilities {
 	}
 }
 
-// Machine returns the disk and clock of a node that has some Layout.Hardware, or nil.
+// Machine returns the disk and clock of a node that has some systems.Hardware, or nil.
 func (g *Group) Machine(node string) systems.Machine {
 	if n := g.groupOf(node).Members[node]; n != nil && n.machine != nil && n.machine.has != systems.Dials {
 		return n.machine
@@ -159,7 +159,7 @@ func (m *machine) close() {
 // memberWithMachine is a node's process or container, with its machine.
 type memberWithMachine struct {
 	member
-	machine *machine // nil unless it has some Layout.Hardware
+	machine *machine // nil unless it has some systems.Hardware
 }
 
 // Start runs the node's command. It fails if the node is running.

@@ -41,7 +41,7 @@ func OpenNetwork(l Layout) (*Network, error) {
 		dir, address := filepath.Join(l.Dir, name), hostAddress(i)
 		n.Members[name] = &Node{
 			Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: n.place, ports: l.Ports, ip: address.Addr(),
-			hardware: l.Hardware,
+			hardware: l.Needs.Hardware,
 			// A node stays plugged in after it has ended, so that its peers learn of that as usual.
 			starter: func(cmd *exec.Cmd) error {
 				_, err := n.startAsHost(name, address, cmd)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Place is where nodes run. Several systems may share it, such as brokers and the
@@ -23,12 +24,12 @@ type Place struct {
 func Here() *Place { return &Place{Ports: local.ReservePorts} }
 
 // Open returns a place for containers, on the Docker engine that the environment
-// names, or this machine.
-func Open(ctx context.Context, containers bool) (*Place, error) {
+// names, or this machine. hide is as in systems.Needs.
+func Open(ctx context.Context, containers bool, hide secrets.Hider) (*Place, error) {
 	if !containers {
 		return Here(), nil
 	}
-	space, err := docker.OpenSpace(ctx)
+	space, err := docker.OpenSpace(ctx, hide)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // A system knows how to start its nodes and how to talk to them, and nothing of faults or checks. So a new system gets
@@ -49,9 +50,16 @@ type System interface {
 	// Shape describes what can be broken in a cluster with these settings.
 	Shape(Place) Shape
 	// Start starts the system, or connects to it, and returns once it serves. Its nodes
-	// keep their data in dir, and get the hardware that the faults need. If Start fails,
-	// nothing is left running.
-	Start(ctx context.Context, p Place, dir string, hardware Hardware) (Running, error)
+	// keep their data in dir. If Start fails, nothing is left running.
+	Start(ctx context.Context, p Place, dir string, needs Needs) (Running, error)
+}
+
+// Needs is what a run asks of the nodes that a system starts. The zero value asks for nothing.
+type Needs struct {
+	// Hardware is what the faults of the run need.
+	Hardware Hardware
+	// Hide, if not nil, is applied to what containers and pods print before it reaches a file.
+	Hide secrets.Hider
 }
 
 // ErrToFetch reports something large that a system downloads when it is started.

@@ -200,7 +200,7 @@ func (t *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start starts the nodes, or connects to them.
-func (t *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (t *System) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
 	if p == systems.Connected {
 		r, err := t.connect(ctx)
 		if err != nil {
@@ -210,7 +210,7 @@ func (t *System) Start(ctx context.Context, p systems.Place, dir string, hardwar
 		return r, nil
 	}
 	c, err := processes.Launch(ctx, processes.Options{
-		Settings: t.Cluster, Dir: dir, Hardware: hardware, Containers: p == systems.Containers, Image: t.Image, Acks: t.Acks,
+		Settings: t.Cluster, Dir: dir, Needs: needs, Containers: p == systems.Containers, Image: t.Image, Acks: t.Acks,
 	})
 	if err != nil {
 		return nil, err // not c: a nil pointer in an interface is not nil

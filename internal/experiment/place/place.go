@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -47,6 +48,8 @@ type Needs struct {
 	Accepts func(systems.Shape) error
 	// Say, if not nil, is told what the user should know at once.
 	Say func(text string)
+	// Hide is as in systems.Needs.
+	Hide secrets.Hider
 	// Print, if not nil, takes each line that a node prints, in a place that HandsOverLines.
 	Print func(node, line string)
 }

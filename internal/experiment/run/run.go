@@ -39,7 +39,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
-	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -133,7 +132,8 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	defer r.nodes.release()
 	needs.Dir = r.nodes.path
 	needs.Say = job.Watch.Say
-	outcome, err := r.startAndRun(secrets.WithHider(ctx, r.hide), needs)
+	needs.Hide = r.hide
+	outcome, err := r.startAndRun(ctx, needs)
 	if isOnlyRefusal(err) && r.rec == nil {
 		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
 	}

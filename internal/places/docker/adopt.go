@@ -87,6 +87,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	if a.engine, err = Connect(ctx); err != nil {
 		return nil, err
 	}
+	a.engine.hideSecrets = c.Hide
 	a.fleet.Remote = a.engine.isRemote()
 	a.fleet.Revive = a.replaceLostHelpers
 	a.fleet.MayExit = c.Instances.Names

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Choice says which of the user's containers are the nodes of a cluster.
@@ -40,6 +41,8 @@ type Choice struct {
 	Breaks, ReadsFiles bool
 	// Trace has the functions that Adopt calls on its way.
 	Trace Trace
+	// Hide is as in systems.Needs.
+	Hide secrets.Hider
 }
 
 // Of returns the choice for a system. A Port that is set stays.

@@ -34,8 +34,8 @@ type Engine struct {
 	// maxClockLag is by how much the engine's wall clock was at most behind ours when we connected. It is
 	// negative if that clock is ahead. It is precise enough for the age of a container, but not for a verdict.
 	maxClockLag time.Duration
-	// hideSecrets is applied to the lines of containers before they reach a log.
-	hideSecrets func(text string) string
+	// hideSecrets is applied to the lines of containers before they reach a log. It may be nil.
+	hideSecrets secrets.Hider
 }
 
 const (
@@ -107,7 +107,7 @@ func ask(ctx context.Context, api *client.Client) (*Engine, error) {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	// In containers of a rootless engine, root is the user who runs the engine.
-	e := &Engine{api: api, version: v.Version, arch: v.Arch, user: "0:0", hideSecrets: secrets.HiderOf(ctx)}
+	e := &Engine{api: api, version: v.Version, arch: v.Arch, user: "0:0"}
 	e.program = program.This()
 	if showed, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
 		e.maxClockLag = time.Since(showed)

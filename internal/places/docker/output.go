@@ -120,7 +120,7 @@ func (o *logCopier) copyNewLines(ctx context.Context, follow bool) error {
 		return err
 	}
 	defer r.Close()
-	log := secrets.Writer{To: o.file, Hide: o.engine.hideSecrets}
+	log := secrets.Writer{To: o.file, Hide: o.engine.hideSecrets.OrDefault()}
 	stdout := stamped.NewWriter(log, &o.stdout, o.instance)
 	if !o.tty {
 		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(log, &o.stderr, o.instance), r)

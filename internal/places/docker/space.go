@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/stalemate-io/stalemate/internal/places/internal/fleet"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
@@ -43,11 +44,13 @@ type Space struct {
 
 // OpenSpace creates a space on the engine that the environment names. If it fails,
 // nothing is left.
-func OpenSpace(ctx context.Context) (*Space, error) {
+// hide is as in systems.Needs.
+func OpenSpace(ctx context.Context, hide secrets.Hider) (*Space, error) {
 	e, err := Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
+	e.hideSecrets = hide
 	s, err := e.Open(ctx)
 	if err != nil {
 		return nil, errors.Join(err, e.Close())

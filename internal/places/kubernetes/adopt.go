@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Run is what Adopt has to know about a run. The functions may be nil.
@@ -23,6 +24,8 @@ type Run struct {
 	Needs Needs
 	// Say is told what the user should know at once.
 	Say func(text string)
+	// Hide is as in systems.Needs.
+	Hide secrets.Hider
 }
 
 // Adopted is pods that have helpers.

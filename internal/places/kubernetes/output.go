@@ -46,7 +46,7 @@ func (n *node) newOutput(ctx context.Context) (*logCopier, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &logCopier{node: n, file: file, log: secrets.Writer{To: file, Hide: secrets.HiderOf(ctx)}, machine: n.currentPod().Status.HostIP}
+	o := &logCopier{node: n, file: file, log: secrets.Writer{To: file, Hide: n.run.Hide.OrDefault()}, machine: n.currentPod().Status.HostIP}
 	if n.isInstance() {
 		if o.clockOffset, err = nodeclock.Start(ctx, filepath.Dir(path), n.readClock); err != nil {
 			return nil, errors.Join(err, file.Close())

@@ -45,10 +45,10 @@ func connect(ctx context.Context, addresses []string, access *systems.Credential
 	return c, systems.AwaitAny(ctx, addresses, c.answers)
 }
 
-func (s *System) launch(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (c *cluster, err error) {
+func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (c *cluster, err error) {
 	layout := places.Layout{
 		Dir: dir, Names: launch.Names("e", s.members), Ports: []int{2379, 2380}, Log: runfolder.ServerLog,
-		OneAddress: true, Hardware: hardware,
+		OneAddress: true, Needs: needs,
 	}
 	var peers map[string]string
 	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) (err error) {

@@ -142,7 +142,7 @@ func breakAndRead(t *testing.T, place systems.Place) {
 	s.Bear(500 * time.Millisecond)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	running, err := s.Start(ctx, place, t.TempDir(), systems.NoHardware)
+	running, err := s.Start(ctx, place, t.TempDir(), systems.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func losePower(t *testing.T, place systems.Place) {
 			}
 			s := NewSystem()
 			s.members, s.election, s.set = 1, 200*time.Millisecond, systems.Overrides(setting)
-			c, err := s.launch(ctx, place, t.TempDir(), systems.Disks)
+			c, err := s.launch(ctx, place, t.TempDir(), systems.Needs{Hardware: systems.Disks})
 			check(err)
 			defer c.Close()
 			systems.FlushDisks(c, c.Nodes())

@@ -155,7 +155,7 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start starts the members, or connects to existing ones.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
 	if p == systems.Connected {
 		access, err := s.access.Credentials()
 		if err != nil {
@@ -163,7 +163,7 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardwar
 		}
 		return connect(ctx, s.foreign, access)
 	}
-	c, err := s.launch(ctx, p, dir, hardware)
+	c, err := s.launch(ctx, p, dir, needs)
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 
 // find finds what the nodes run from.
 func (c *Cluster) find(ctx context.Context) (err error) {
-	if c.place, err = places.Open(ctx, c.options.Containers); err != nil {
+	if c.place, err = places.Open(ctx, c.options.Containers, c.options.Needs.Hide); err != nil {
 		return err
 	}
 	if c.options.Containers {

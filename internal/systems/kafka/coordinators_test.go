@@ -27,7 +27,7 @@ func (c *lone) start(t *testing.T, k *Existing) *existing {
 	k.bootstrap = []string{server.Addr().String()}
 	l := listener{advertised: k.bootstrap, config: map[string]string{groupCoordinator.factorSetting: c.factors[0], transactionCoordinator.factorSetting: c.factors[1]}}
 	go serve(t, server, func(q kmsg.Request) kmsg.Response { return c.answer(l, q) })
-	running, err := k.Start(t.Context(), systems.Connected, "", systems.NoHardware)
+	running, err := k.Start(t.Context(), systems.Connected, "", systems.Needs{})
 	must(t, err)
 	t.Cleanup(func() { running.Close() })
 	return running.(*existing)

@@ -214,7 +214,7 @@ type existing struct {
 const connectTimeout = 10 * time.Second
 
 // Start finds the brokers.
-func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string, _ systems.Hardware) (systems.Running, error) {
+func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string, _ systems.Needs) (systems.Running, error) {
 	access, err := k.access()
 	if err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ func TestForeignBrokers(t *testing.T) {
 			defer func() { must(t, c.Close()) }()
 			k := NewExisting()
 			k.bootstrap = []string{c.ClientAddr("b2")}
-			foreign, err := k.Start(ctx, systems.Connected, "", systems.NoHardware)
+			foreign, err := k.Start(ctx, systems.Connected, "", systems.Needs{})
 			must(t, err)
 			sendAndPoll(ctx, t, foreign)
 			moveAndAsk(ctx, t, foreign.(*existing))
@@ -79,7 +79,7 @@ func inheritAndRemove(ctx context.Context, t *testing.T, c *Cluster) {
 	} {
 		k.bootstrap = []string{c.ClientAddr("b1")}
 		must(t, systems.Await(ctx, c, "all nodes to know the defaults", func() error {
-			running, err := k.Start(ctx, systems.Connected, "", systems.NoHardware)
+			running, err := k.Start(ctx, systems.Connected, "", systems.Needs{})
 			must(t, err)
 			tries++
 			e, run := running.(*existing), fmt.Sprint("inherited", tries)

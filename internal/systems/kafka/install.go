@@ -26,7 +26,7 @@ const (
 func (c *Cluster) launchStore(ctx context.Context) (err error) {
 	o := zookeeper.Options{
 		Servers: c.options.Controllers, TickTime: time.Second, Dir: storeIn(c.options.Dir),
-		Home: c.installation.Libs, Java: c.installation.Java, Hardware: c.options.Hardware,
+		Home: c.installation.Libs, Java: c.installation.Java, Needs: c.options.Needs,
 	}
 	if session := c.options.SessionTimeout; session < 2*o.TickTime { // ZooKeeper would grant two ticks instead
 		o.TickTime = session / 2
@@ -42,7 +42,7 @@ func (c *Cluster) launchStore(ctx context.Context) (err error) {
 func (c *Cluster) install(ctx context.Context) (err error) {
 	layout := places.Layout{
 		Dir: c.options.Dir, Ports: []int{9092, 9093}, Log: runfolder.ServerLog, Others: c.Dependencies(), OneAddress: true,
-		Names: protocol.Names(c.ids), MeasureClocks: true, Hardware: c.options.Hardware,
+		Names: protocol.Names(c.ids), MeasureClocks: true, Needs: c.options.Needs,
 	}
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err

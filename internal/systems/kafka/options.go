@@ -27,8 +27,8 @@ type Options struct {
 	Mode Mode
 	// Dir is the folder for configurations, data and logs, one folder per node.
 	Dir string
-	// Hardware is as in places.Layout.
-	Hardware systems.Hardware
+	// Needs is what a run asks of the nodes.
+	Needs systems.Needs
 	// Home is where Kafka's jars are: an unpacked release (KAFKA_HOME), or what "make
 	// kafka" downloaded. Java is the java command.
 	Home, Java string

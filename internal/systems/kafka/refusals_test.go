@@ -55,7 +55,7 @@ func TestTheFirstLineOfARefusalNamesItsCause(t *testing.T) {
 			continue
 		}
 		k.bootstrap = []string{"127.0.0.1:1", address}
-		_, started := k.Start(t.Context(), systems.Connected, "", systems.NoHardware)
+		_, started := k.Start(t.Context(), systems.Connected, "", systems.Needs{})
 		for _, err := range []error{found, started} {
 			_, denied := errors.AsType[*systems.DeniedError](err)
 			first, rest, _ := strings.Cut(fmt.Sprint(err), "\n")

@@ -218,10 +218,10 @@ func (k *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start launches a cluster.
-func (k *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
-	o := k.withQuorumFor(hardware)
+func (k *System) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
+	o := k.withQuorumFor(needs.Hardware)
 	o.Dir, o.Containers = dir, p == systems.Containers
-	o.Hardware = hardware
+	o.Needs = needs
 	c, err := Launch(ctx, o)
 	if err != nil {
 		return nil, err // not a nil *Cluster in the interface

@@ -47,10 +47,10 @@ const (
 	routePort
 )
 
-func (s *System) launch(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (c *cluster, err error) {
+func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (c *cluster, err error) {
 	layout := places.Layout{
 		Dir: dir, Names: launch.Names("n", s.servers), Ports: []int{4222, 6222}, Log: runfolder.ServerLog,
-		OneAddress: true, Hardware: hardware,
+		OneAddress: true, Needs: needs,
 	}
 	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) error {
 		return s.install(ctx, g, command)

@@ -53,7 +53,7 @@ func TestContainedServersWhoseLeaderIsKilled(t *testing.T) {
 func killLeader(t *testing.T, place systems.Place) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	running, err := NewSystem().Start(ctx, place, t.TempDir(), systems.NoHardware)
+	running, err := NewSystem().Start(ctx, place, t.TempDir(), systems.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

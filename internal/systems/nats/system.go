@@ -153,11 +153,11 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start starts the servers, or connects to existing ones.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
 	if p == systems.Connected {
 		return s.connect(ctx)
 	}
-	c, err := s.launch(ctx, p, dir, hardware)
+	c, err := s.launch(ctx, p, dir, needs)
 	if err != nil {
 		return nil, err
 	}

@@ -25,8 +25,8 @@ var startTime = time.Minute
 type cluster struct {
 	*places.Group
 	*file
-	dir      string           // for the files of nodes and clients
-	hardware systems.Hardware // what the faults of the run need
+	dir   string // for the files of nodes and clients
+	needs systems.Needs
 
 	mu   sync.Mutex
 	open *wound // what is broken by a command, nil for nothing
@@ -59,11 +59,11 @@ type cluster struct {
 
 // Start starts the nodes, and returns once they are set up and ready. The first operation of each
 // client shows whether they serve.
-func (s *System) Start(ctx context.Context, _ systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, _ systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
 	if s.usesContainersOrPods() && !s.foreign {
-		return s.findHostsAndConnect(ctx, dir, hardware)
+		return s.findHostsAndConnect(ctx, dir, needs)
 	}
-	c := &cluster{file: &s.file, Group: new(places.Group), hardware: hardware, contenders: s.newContenders(dir)}
+	c := &cluster{file: &s.file, Group: new(places.Group), needs: needs, contenders: s.newContenders(dir)}
 	return c.begin(ctx, dir, func() error {
 		if s.foreign {
 			return nil
@@ -209,7 +209,7 @@ func (c *cluster) Warnings() (all []string) {
 	if warning := c.misreadRole.Load(); warning != nil {
 		all = append(all, *warning)
 	}
-	breaksLinks := c.hardware&systems.Dials != 0
+	breaksLinks := c.needs.Hardware&systems.Dials != 0
 	usesProxies := c.Proxied() && c.network == nil
 	if breaksLinks && usesProxies && !c.SeesDials() {
 		all = append(all, "on this machine, nodes may have gone around the proxies without being noticed; check in their logs that they were separated")

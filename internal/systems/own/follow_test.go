@@ -44,7 +44,7 @@ func startLed(t *testing.T, serving, more string) *led {
 	}
 	s, err := read(t, text+"client: {read: GET /, write: PUT /, version: header Node}\n"+aRead+more)
 	must(t, err)
-	r, err := s.Start(t.Context(), systems.Connected, t.TempDir(), systems.NoHardware)
+	r, err := s.Start(t.Context(), systems.Connected, t.TempDir(), systems.Needs{})
 	must(t, err)
 	l.cluster = r.(*cluster)
 	l.keys = l.Registers("x", "register").(*registers)

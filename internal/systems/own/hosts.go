@@ -39,13 +39,13 @@ func (s *System) AdoptionIn(dir string) systems.Adoption {
 }
 
 // findHostsAndConnect lets Start work outside an experiment, where no place brings the hosts.
-func (s *System) findHostsAndConnect(ctx context.Context, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (s *System) findHostsAndConnect(ctx context.Context, dir string, needs systems.Needs) (systems.Running, error) {
 	adoption := s.AdoptionIn(dir)
 	if s.pods != nil {
 		if s.foundPods == nil {
 			return nil, errors.New("the pods were not looked for: see UsePods")
 		}
-		pods, err := s.foundPods.Adopt(ctx, kubernetes.Run{}, adoption, dir)
+		pods, err := s.foundPods.Adopt(ctx, kubernetes.Run{Hide: needs.Hide}, adoption, dir)
 		if err != nil {
 			return nil, err
 		}
@@ -53,7 +53,8 @@ func (s *System) findHostsAndConnect(ctx context.Context, dir string, hardware s
 	}
 	choice, _ := s.Choice()
 	choice.Instances = adoption.Instances
-	choice.Breaks = hardware&systems.Dials != 0
+	choice.Hide = needs.Hide
+	choice.Breaks = needs.Hardware&systems.Dials != 0
 	containers, err := docker.Adopt(ctx, choice, dir)
 	if err != nil {
 		return nil, err

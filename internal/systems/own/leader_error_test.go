@@ -39,7 +39,7 @@ func TestAFailedSearchForTheWriterShowsEachAnswer(t *testing.T) {
 		s, err := read(t, "addresses: {n1: '127.0.0.1:1', n2: '127.0.0.1:2'}\nwrites: leader\n"+aRead+test.more+
 			"client: if [ ${node} = n1 ]; then "+test.first+"; else "+test.second+"; fi\n")
 		must(t, err)
-		r, err := s.Start(t.Context(), systems.Connected, t.TempDir(), systems.NoHardware)
+		r, err := s.Start(t.Context(), systems.Connected, t.TempDir(), systems.Needs{})
 		must(t, err)
 		keys := r.(*cluster).Registers("x", "register").(*registers)
 		found := make(chan error)

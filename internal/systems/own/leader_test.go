@@ -15,7 +15,7 @@ func TestALeaderCommandThatHangsGetsAWarning(t *testing.T) {
 	t.Parallel()
 	s, err := read(t, aNode+aClient+aRead+"leader: sleep 60\n")
 	must(t, err)
-	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
+	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.Needs{})
 	must(t, err)
 	defer r.Close()
 	ended, cancel := context.WithCancel(t.Context())

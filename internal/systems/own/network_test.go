@@ -48,7 +48,7 @@ func TestANodeStartsOnceTheOneBeforeIsReady(t *testing.T) {
 	s, err := read(t, "start: in-order\nprocesses:\n  n1: &node echo start ${node} >>calls; exec "+good+"\n  n2: *node\n"+aClient+aRead+
 		"ready: echo try ${node} >>calls; test -e ${node} || ! touch ${node}\nsetup: echo setup ${n2.ip}:${n2.client-port} >>calls\n")
 	must(t, err)
-	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
+	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.Needs{})
 	must(t, err)
 	defer r.Close()
 	calls, err := os.ReadFile(filepath.Join(filepath.Dir(s.path), "calls"))
@@ -66,7 +66,7 @@ func TestANodeThatListensOnlyOnItsLoopbackIsToldSo(t *testing.T) {
 		t.Skip(err)
 	}
 	t.Parallel()
-	if _, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware); err == nil || !strings.Contains(err.Error(), "n1 does not listen on 10.77.0.1:8080") {
+	if _, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.Needs{}); err == nil || !strings.Contains(err.Error(), "n1 does not listen on 10.77.0.1:8080") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -138,7 +138,7 @@ func start(t *testing.T, node, client string) (systems.Running, systems.Register
 	t.Helper()
 	s, err := read(t, "processes:\n  n1: "+node+"\nclient: "+client+"\n"+aRead)
 	must(t, err)
-	r, err := s.Start(t.Context(), systems.Processes, filepath.Join(t.TempDir(), "nodes"), systems.NoHardware)
+	r, err := s.Start(t.Context(), systems.Processes, filepath.Join(t.TempDir(), "nodes"), systems.Needs{})
 	if err != nil {
 		return nil, nil, err
 	}

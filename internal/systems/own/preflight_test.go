@@ -175,7 +175,7 @@ func TestTheFolderOfANodeIsEmptyAlsoAfterAWipe(t *testing.T) {
 		t.Skip(err)
 	}
 	dir := t.TempDir()
-	running, err := s.Start(t.Context(), systems.Processes, dir, systems.Disks)
+	running, err := s.Start(t.Context(), systems.Processes, dir, systems.Needs{Hardware: systems.Disks})
 	must(t, err)
 	defer running.Close()
 	c := running.(*cluster)

@@ -78,7 +78,7 @@ func (c *cluster) prepareHelpers(ctx context.Context) error {
 func (c *cluster) layOut(ctx context.Context) (err error) {
 	l := places.Layout{
 		Dir: c.dir, Names: c.names(), Ports: c.portNumbers(), PortNames: c.ports, Log: runfolder.ServerLog, OneAddress: local.TellsDiallers, WatchDials: true,
-		Hardware: c.hardware,
+		Needs: c.needs,
 	}
 	if c.isApplication() {
 		l.Names = append(c.helperNodes(), c.memberNodes()...)

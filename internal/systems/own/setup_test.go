@@ -18,7 +18,7 @@ func TestSetupRunsOnceAndReadyUntilItSucceeds(t *testing.T) {
 ready: echo ${node} >>calls; test -e ${node} || ! touch ${node}
 `)
 	must(t, err)
-	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
+	r, err := s.Start(t.Context(), systems.Processes, t.TempDir(), systems.Needs{})
 	must(t, err)
 	defer r.Close()
 	must(t, r.Kill(t.Context(), "n1"))
@@ -45,7 +45,7 @@ func TestMistakesInSetupAndReadyAreNamed(t *testing.T) {
 			t.Parallel()
 			s, err := read(t, text)
 			if err == nil {
-				_, err = s.Start(t.Context(), systems.Processes, t.TempDir(), systems.NoHardware)
+				_, err = s.Start(t.Context(), systems.Processes, t.TempDir(), systems.Needs{})
 			}
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v", err)

@@ -23,7 +23,7 @@ func (c *cluster) startStore(ctx context.Context) error {
 	if !c.store.isStarted() {
 		return nil
 	}
-	running, err := c.store.system.Start(ctx, systems.Processes, c.dir, c.hardware)
+	running, err := c.store.system.Start(ctx, systems.Processes, c.dir, c.needs)
 	if err != nil {
 		return fmt.Errorf("starting %s: %w", c.store.title, err)
 	}

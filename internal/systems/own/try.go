@@ -27,7 +27,6 @@ func (s *System) Try(ctx context.Context, place systems.Place, workload string, 
 // After a failure it keeps the temporary folder with the logs, and the error names it.
 func (s *System) TryWith(ctx context.Context, place systems.Place, workload string, o Preflight, w io.Writer) (err error) {
 	defer func() { err = s.mask().hideInError(err) }() // it may quote the log of a node
-	ctx = secrets.WithHider(ctx, s.Masker())
 	if err := s.Check(place); err != nil {
 		return err
 	}
@@ -43,7 +42,7 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 			err = fmt.Errorf("%w\nThe logs are kept in %s", errors.Join(err, secrets.HideInFiles(dir, s.Masker())), dir)
 		}
 	}()
-	running, err := s.Start(ctx, place, dir, systems.NoHardware)
+	running, err := s.Start(ctx, place, dir, systems.Needs{Hide: s.Masker()})
 	if err != nil {
 		return err
 	}

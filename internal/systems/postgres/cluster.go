@@ -37,8 +37,8 @@ type Options struct {
 	Image     string
 	// Dir is the folder for the servers' logs.
 	Dir string
-	// Hardware is as in places.Layout.
-	Hardware systems.Hardware
+	// Needs is what a run asks of the nodes.
+	Needs systems.Needs
 	// Set is added to postgresql.conf.
 	Set systems.Overrides
 }
@@ -75,7 +75,7 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 	RemoveLeftovers()
 	var c *Cluster
 	err := places.Retry(func() error {
-		place, err := places.Open(ctx, o.Contained)
+		place, err := places.Open(ctx, o.Contained, o.Needs.Hide)
 		if err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 		}
 	}
 	names := launch.Names("p", 1+c.options.Standbys)
-	layout := places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog, Hardware: c.options.Hardware}
+	layout := places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog, Needs: c.options.Needs}
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func (c *Cluster) install(ctx context.Context, names []string) error {
 	if _, err := c.place.Run(ctx, initdb, c.data); err != nil {
 		return fmt.Errorf("initdb: %w", err)
 	}
-	for file, text := range map[string]string{"postgresql.conf": c.configuration(c.options.Hardware&systems.Disks != 0), "pg_hba.conf": admission} {
+	for file, text := range map[string]string{"postgresql.conf": c.configuration(c.options.Needs.Hardware&systems.Disks != 0), "pg_hba.conf": admission} {
 		if err := c.write(filepath.Join(first, file), text); err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ func TestClientsFindThePrimaryAfterAFailover(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	listServers(t, theirs, s)
-	running, err := s.Start(ctx, systems.Connected, "", systems.NoHardware)
+	running, err := s.Start(ctx, systems.Connected, "", systems.Needs{})
 	must(err)
 	keys := running.Abilities().Registers("test", "")
 	must(keys.Create(ctx, s.Addresses[0], "k", histories.Int(0)).Err)

@@ -54,7 +54,7 @@ func TestForeignTablesAreNeverPublished(t *testing.T) {
 	refused := func(want string) {
 		t.Helper()
 		accesstest.Refuse(t, s, want)
-		running, err := s.Start(t.Context(), systems.Connected, "", systems.NoHardware)
+		running, err := s.Start(t.Context(), systems.Connected, "", systems.Needs{})
 		if err != nil {
 			t.Fatal(err)
 		}

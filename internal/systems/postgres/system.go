@@ -178,13 +178,13 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start launches the servers, or connects to them.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
 	if p == systems.Connected {
 		return connect(ctx, systems.Foreign(s.Addresses), &s.Access)
 	}
 	o := s.Options
 	o.Dir, o.Contained = dir, p == systems.Containers
-	o.Hardware = hardware
+	o.Needs = needs
 	return Launch(ctx, o)
 }
 

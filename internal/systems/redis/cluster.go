@@ -29,11 +29,11 @@ type cluster struct {
 	watchers []string // the Sentinels
 }
 
-func (s *System) launch(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (c *cluster, err error) {
+func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (c *cluster, err error) {
 	servers, watchers := launch.Names("r", 1+s.replicas), launch.Names("s", sentinels)
 	layout := places.Layout{
 		Dir: dir, Names: slices.Concat(servers, watchers), Ports: []int{6379}, Log: runfolder.ServerLog,
-		OneAddress: true, Hardware: hardware,
+		OneAddress: true, Needs: needs,
 	}
 	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) error {
 		c = &cluster{watchers: watchers, directory: &directory{names: servers, address: g.ClientAddr, wait: s.wait, announced: map[string]string{}}}

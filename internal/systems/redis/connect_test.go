@@ -85,7 +85,7 @@ sentinel down-after-milliseconds any 1000
 		t.Fatal(err)
 	}
 
-	running, err := s.Start(ctx, systems.Connected, "", systems.NoHardware)
+	running, err := s.Start(ctx, systems.Connected, "", systems.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,7 @@ func cutOff(t *testing.T, place systems.Place) {
 	s.Bear(2 * time.Second) // on a busy machine, less causes a second failover
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	running, err := s.Start(ctx, place, t.TempDir(), systems.NoHardware)
+	running, err := s.Start(ctx, place, t.TempDir(), systems.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

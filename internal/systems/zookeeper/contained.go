@@ -32,7 +32,7 @@ type Contained struct{ *Ensemble }
 // LaunchContained starts an ensemble of containers on the Docker engine that the
 // environment names, as LaunchIn does.
 func LaunchContained(ctx context.Context, o Options, image string) (*Contained, error) {
-	place, err := places.Open(ctx, true)
+	place, err := places.Open(ctx, true, o.Needs.Hide)
 	if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func LaunchIn(ctx context.Context, place *places.Place, o Options, image string)
 
 func (e *Ensemble) launch(ctx context.Context) (err error) {
 	names := launch.Names("zk", e.options.Servers)
-	layout := places.Layout{Dir: e.options.Dir, Names: names, Ports: []int{2181, 2888, 3888}, Log: runfolder.ServerLog, Hardware: e.options.Hardware}
+	layout := places.Layout{Dir: e.options.Dir, Names: names, Ports: []int{2181, 2888, 3888}, Log: runfolder.ServerLog, Needs: e.options.Needs}
 	e.Group, err = e.place.Group(ctx, layout)
 	if err != nil {
 		return err

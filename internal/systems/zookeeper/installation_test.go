@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -132,7 +133,7 @@ func checkMissing(t *testing.T, err error, what, failure string) {
 
 func TestOptions(t *testing.T) {
 	defaults := Options{Dir: "d", Servers: 3, TickTime: 2 * time.Second, SyncLimit: 2, InitLimit: 10, HeapMB: 128}
-	if got, err := (Options{Dir: "d"}).withDefaults(); err != nil || got != defaults {
+	if got, err := (Options{Dir: "d"}).withDefaults(); err != nil || !reflect.DeepEqual(got, defaults) {
 		t.Errorf("%+v, %v: want %+v", got, err, defaults)
 	}
 	for _, c := range []struct {

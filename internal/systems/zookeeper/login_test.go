@@ -81,7 +81,7 @@ func TestAServerThatRequiresAnotherLogin(t *testing.T) {
 		t.Error(err)
 	}
 	as = requiring(t, requireSASL...) // which has no passwords
-	if _, err := as("alice", "secret").Start(t.Context(), systems.Connected, "", systems.NoHardware); !errors.Is(err, errNoDigestMD5) {
+	if _, err := as("alice", "secret").Start(t.Context(), systems.Connected, "", systems.Needs{}); !errors.Is(err, errNoDigestMD5) {
 		t.Errorf("got %v", err)
 	}
 }

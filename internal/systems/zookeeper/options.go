@@ -25,8 +25,8 @@ type Options struct {
 	// Dir is the folder for configurations, data and logs, one folder per server.
 	// Required.
 	Dir string
-	// Hardware is as in places.Layout.
-	Hardware systems.Hardware
+	// Needs is what a run asks of the nodes.
+	Needs systems.Needs
 	// HeapMB is the largest Java heap of a server in MiB; 128 by default.
 	HeapMB int
 	// Home is the folder of a ZooKeeper chosen by the user; by default that of

@@ -102,7 +102,7 @@ func TestAForeignEnsembleWithTLSAndUsers(t *testing.T) {
 	if err := accesstest.Use(t, as("alice", "/hers"), PathGet, PathSync, PathWrite, PathCheck, PathWatch); err != nil {
 		t.Error(err)
 	}
-	running, err := as("alice", "/hers").Start(t.Context(), systems.Connected, "", systems.NoHardware)
+	running, err := as("alice", "/hers").Start(t.Context(), systems.Connected, "", systems.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

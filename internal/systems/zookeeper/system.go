@@ -187,10 +187,10 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 }
 
 // Start launches an ensemble, or connects to one.
-func (s *System) Start(ctx context.Context, p systems.Place, dir string, hardware systems.Hardware) (systems.Running, error) {
+func (s *System) Start(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
 	o := s.Options
 	o.Dir, o.underTest = dir, true
-	o.Hardware = hardware
+	o.Needs = needs
 	switch p {
 	case systems.Connected:
 		r, err := s.connect(ctx)

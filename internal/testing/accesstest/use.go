@@ -22,7 +22,7 @@ func Use(t *testing.T, s systems.System, paths ...string) (err error) {
 	if err := s.Check(systems.Connected); err != nil {
 		return err
 	}
-	running, err := s.Start(ctx, systems.Connected, "", systems.NoHardware)
+	running, err := s.Start(ctx, systems.Connected, "", systems.Needs{})
 	if err != nil {
 		return err
 	}

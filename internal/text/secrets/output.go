@@ -1,26 +1,20 @@
 package secrets
 
 import (
-	"context"
 	"io"
 )
 
 // This file hides secrets in what nodes print before it reaches a file, so that a run which is killed leaves none.
 
-type hiderKey struct{}
+// Hider takes the secrets out of a text.
+type Hider func(text string) string
 
-// WithHider returns a context in which places pass the output of nodes through hide. The function is passed in a
-// context because users implement systems.System, whose method Start cannot change.
-func WithHider(ctx context.Context, hide func(text string) string) context.Context {
-	return context.WithValue(ctx, hiderKey{}, hide)
-}
-
-// HiderOf returns what WithHider was given, and otherwise HideInURLs.
-func HiderOf(ctx context.Context) func(text string) string {
-	if hide, ok := ctx.Value(hiderKey{}).(func(string) string); ok {
-		return hide
+// OrDefault returns h, or HideInURLs if h is nil.
+func (h Hider) OrDefault() Hider {
+	if h == nil {
+		return HideInURLs
 	}
-	return HideInURLs
+	return h
 }
 
 // Writer passes the text of each call through Hide. So a call should have whole lines.

@@ -24,8 +24,8 @@ type Options struct {
 	// Dir is the cluster's folder. It contains a folder for each node, and the folder store
 	// for the ensemble. Files of an earlier cluster are removed.
 	Dir string
-	// Hardware is as in places.Layout.
-	Hardware systems.Hardware
+	// Needs is what a run asks of the nodes.
+	Needs systems.Needs
 	// Containers runs each node and each server of the ensemble in a Docker container.
 	// Image is the image for the servers, as in zookeeper.LaunchIn.
 	Containers bool
@@ -72,7 +72,7 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{options: o, ids: o.IDs()}
-	if c.place, err = places.Open(ctx, o.Containers); err != nil {
+	if c.place, err = places.Open(ctx, o.Containers, o.Needs.Hide); err != nil {
 		return nil, err
 	}
 	if o.System == "push" {

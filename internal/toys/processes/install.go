@@ -22,7 +22,7 @@ func diskIn(dir string) string  { return filepath.Join(dir, "disk") }
 func (c *Cluster) install(ctx context.Context) (err error) {
 	layout := places.Layout{
 		Dir: c.options.Dir, Ports: []int{9092}, Log: "node.log", Others: c.Dependencies(), Proxied: c.options.Proxied,
-		MeasureClocks: true, Hardware: c.options.Hardware,
+		MeasureClocks: true, Needs: c.options.Needs,
 	}
 	layout.Names = protocol.Names(c.ids)
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {

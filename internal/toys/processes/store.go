@@ -20,7 +20,7 @@ func (c *Cluster) startStore(ctx context.Context) (err error) {
 	if c.clocks, err = clock.Keep(o.Dir); err != nil {
 		return err
 	}
-	options := zookeeper.Options{Dir: storeIn(o.Dir), TickTime: tickFor(o.SessionTimeout), SyncLimit: storeSyncLimit, Hardware: o.Hardware}
+	options := zookeeper.Options{Dir: storeIn(o.Dir), TickTime: tickFor(o.SessionTimeout), SyncLimit: storeSyncLimit, Needs: o.Needs}
 	c.store, err = zookeeper.LaunchIn(ctx, c.place, options, o.Image)
 	return err
 }

@@ -51,7 +51,8 @@ func (l *Local) launch(ctx context.Context, dir string, a *Act) (*processes.Clus
 		done := l.Starting(a.title())
 		defer done()
 	}
-	return processes.Launch(ctx, processes.Options{Settings: a.settings(), Dir: dir, Hardware: a.requiredHardware(), Containers: l.Containers})
+	needs := systems.Needs{Hardware: a.requiredHardware()}
+	return processes.Launch(ctx, processes.Options{Settings: a.settings(), Dir: dir, Needs: needs, Containers: l.Containers})
 }
 
 // start starts the cluster of an act in a folder.

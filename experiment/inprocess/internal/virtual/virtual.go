@@ -128,7 +128,7 @@ func (s *System) Abilities() systems.SystemAbilities {
 	}
 }
 
-func (*System) Start(context.Context, systems.Place, string, systems.Hardware) (systems.Running, error) {
+func (*System) Start(context.Context, systems.Place, string, systems.Needs) (systems.Running, error) {
 	return nil, errors.New("only its place can start a store in virtual time")
 }
 

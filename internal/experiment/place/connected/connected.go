@@ -43,7 +43,7 @@ func (p Deployment) Find(ctx context.Context, _ place.Needs) error {
 }
 
 func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
-	running, err := p.System.Start(ctx, systems.Connected, needs.Dir, systems.NoHardware)
+	running, err := p.System.Start(ctx, systems.Connected, needs.Dir, systems.Needs{Hide: needs.Hide})
 	if err != nil {
 		return nil, err
 	}

@@ -89,6 +89,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	}
 	choice := p.choiceFor(adoption)
 	choice.Breaks = BreaksLinks(needs)
+	choice.Hide = needs.Hide
 	choice.Trace = docker.Trace{Say: needs.Say}
 	if needs.Accepts != nil {
 		choice.Trace.Found = func(found *docker.Adopted) error {

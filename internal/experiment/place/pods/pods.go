@@ -80,7 +80,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err != nil {
 		return nil, err
 	}
-	found, err := p.Pods.Adopt(ctx, kubernetes.Run{Needs: p.NeedsOf(needs.Faults), Say: needs.Say}, adoption, needs.Dir)
+	found, err := p.Pods.Adopt(ctx, kubernetes.Run{Needs: p.NeedsOf(needs.Faults), Say: needs.Say, Hide: needs.Hide}, adoption, needs.Dir)
 	if err != nil {
 		return nil, err
 	}
