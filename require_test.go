@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate"
-	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
@@ -69,10 +69,14 @@ func TestAFolderOfTheUserIsNotReplaced(t *testing.T) {
 }
 
 func TestARunIsJudgedByThePolicyAndKeptWithItsReport(t *testing.T) {
-	x := experiment.New(experiment.Named("push"))
+	x, err := experiment.New("push")
+	if err != nil {
+		t.Fatal(err)
+	}
 	x.Store = runtest.Store(t)
-	x.Trouble = "reordered-push"
-	x.Seed = 7
+	if err := errors.Join(x.Set("trouble", "reordered-push"), x.Set("seed", "7")); err != nil {
+		t.Fatal(err)
+	}
 	policy := filepath.Join(t.TempDir(), "policy.yaml")
 	if err := os.WriteFile(policy, []byte("version: 1\nfail-on: [divergence]\n"), 0o666); err != nil {
 		t.Fatal(err)

@@ -3,19 +3,24 @@ package stalemate
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // Experiment is something that can be run, such as an [github.com/stalemate-io/stalemate/experiment.Experiment].
 type Experiment interface {
-	// Record does the experiment, and returns its folder without a verdict. If the run has failed, it returns
-	// the folder together with the error, if there is one.
-	Record(context.Context) (*runs.Run, error)
+	// Record does the experiment, and returns the folder of its run, which has no verdict yet. If the run
+	// has failed, it returns the error together with the folder, or with "" if there is none.
+	// required may be nil.
+	Record(ctx context.Context, required *Requirements) (dir string, err error)
 }
+
+// Requirements are the [Options] of [Run] in the form in which the folder of a run keeps them. An experiment
+// gets them in advance, because a limit on overlaps lengthens its faults.
+type Requirements = runs.Required
 
 // Run does an experiment and checks it. If ctx is over before the end, it heals the system and checks what
 // was recorded until then. A node that crashed is a result, which does not hold. Other failures of the run
@@ -25,8 +30,16 @@ func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	run, failure := x.Record(overlap.WithRequired(ctx, required.Required()))
-	if failure != nil && (run == nil || (run.Info.Crashes == nil && run.Info.BrokenInvariant == "")) {
+	dir, failure := x.Record(ctx, required.Required())
+	if dir == "" {
+		return nil, cmp.Or(failure, errors.New("the experiment has left no folder"))
+	}
+	run, err := runs.Open(dir)
+	if err != nil {
+		return nil, cmp.Or(failure, err)
+	}
+	failureIsResult := run.Info.Crashes != nil || run.Info.BrokenInvariant != ""
+	if failure != nil && !failureIsResult {
 		return nil, failure
 	}
 	if err := judge.Require(run, required); err != nil {
@@ -39,5 +52,5 @@ func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 	if failure != nil && r.Answer() != checker.Violated {
 		r.Verdict.Final.ExitCode = judge.ExitFailed
 	}
-	return resultOf(r, run.Dir)
+	return resultOf(r, dir)
 }

@@ -34,15 +34,15 @@ type drawnRun struct {
 	history, log string
 }
 
-func (d drawnRun) Record(context.Context) (*runs.Run, error) {
+func (d drawnRun) Record(context.Context, *rootpackage.Requirements) (string, error) {
 	run, err := runs.Create("store", d.info)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	if d.log != "" {
 		err = os.WriteFile(run.Path(runs.LogFile), []byte(d.log), 0o600)
 	}
-	return run, errors.Join(err, os.WriteFile(run.Path(runs.HistoryFile), []byte(d.history), 0o600), run.End(d.info.Outcome, nil))
+	return run.Dir, errors.Join(err, os.WriteFile(run.Path(runs.HistoryFile), []byte(d.history), 0o600), run.End(d.info.Outcome, nil))
 }
 
 // drawRun returns a run in which n2 may take over from n1, any node may answer with an old value, and the system's log may

@@ -119,9 +119,9 @@ func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err
 // finishedExperiment is an experiment that has been done.
 type finishedExperiment struct{ run *runs.Run }
 
-func (r finishedExperiment) Record(context.Context) (*runs.Run, error) {
+func (r finishedExperiment) Record(context.Context, *stalemate.Requirements) (string, error) {
 	if r.run.Info.Outcome == runs.Broken {
-		return r.run, errors.New(r.run.Info.Error)
+		return r.run.Dir, errors.New(r.run.Info.Error)
 	}
-	return r.run, nil
+	return r.run.Dir, nil
 }

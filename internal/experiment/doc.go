@@ -1,8 +1,7 @@
 // Package experiment runs experiments: it starts a system, has clients work on it while
 // it breaks things, and judges what the clients saw.
 //
-// You need it only to test real servers from Go. Make an experiment with [New] or [ReadFile], and give it to
-// [github.com/stalemate-io/stalemate.Run].
+// Users reach it through the command, and through [github.com/stalemate-io/stalemate/experiment].
 //
 // An Experiment is a plain value. Run does all of it, and leaves a run's folder:
 //
@@ -10,8 +9,6 @@
 //	x.Place, x.Faults = systems.Processes, "kill-leader"
 //	r, err := experiment.Run(ctx, x, experiment.Watch{})
 //	if err != nil || r.Verdict.Answer() != checker.Holds { … }
-//
-// [github.com/stalemate-io/stalemate.Run] also applies a policy, and its result can write a report.
 //
 // Simulate is Run for the simulator without a folder, for callers that need many seeds.
 //
@@ -22,14 +19,13 @@
 // # For those who change it
 //
 // This package turns an Experiment into a place and a plan (plan.go). The module's internal/judging/runcheck
-// judges the run, and the rest is in the packages of internal:
+// judges the run, and the rest is in the packages below this one:
 //
 //	place   what a place is, and below it one package for each
 //	plan    checks the settings, and draws the faults
 //	run     starts, loads, heals and settles
 //	load    the clients of each workload, and what they leave in a cluster
 //	folder  the files of a run that only experiments have
-//	bubble  runs in virtual time, for package inprocess
 //
 // A run reports when it did not do what was requested. If a node exits by itself, the run
 // fails. If a run failed, never settled or tested nothing, "holds" becomes

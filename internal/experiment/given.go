@@ -49,6 +49,9 @@ func (x *Experiment) AdjustFileToGiven(given func(setting string) bool) {
 	}
 }
 
+// HasDefaultLoad reports whether the length of the run was left open.
+func (x *Experiment) HasDefaultLoad() bool { return x.planSettings().HasDefaultLoad(x.System) }
+
 // IgnoredByTrouble returns the given settings that have no effect, because a trouble on real nodes has its own
 // faults and times.
 func (x *Experiment) IgnoredByTrouble(given func(setting string) bool) []string {

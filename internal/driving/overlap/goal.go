@@ -1,7 +1,6 @@
 package overlap
 
 import (
-	"context"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/policy"
@@ -60,18 +59,4 @@ func (g Goal) MaxWait() time.Duration {
 		return g.Limit + waitMargin + MaxJobWait
 	}
 	return g.Limit + waitMargin
-}
-
-type requiredKey struct{}
-
-// WithRequired returns a context that carries the requirements of a run. Package stalemate needs it, because the
-// method Record of its interface Experiment has no other parameter.
-func WithRequired(ctx context.Context, required *runs.Required) context.Context {
-	return context.WithValue(ctx, requiredKey{}, required)
-}
-
-// RequiredIn returns the requirements that WithRequired has added to a context, or nil.
-func RequiredIn(ctx context.Context) *runs.Required {
-	required, _ := ctx.Value(requiredKey{}).(*runs.Required)
-	return required
 }

@@ -65,10 +65,16 @@ type Job struct {
 	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*checker.Verdict, error)
 }
 
-// Result is a recorded run. experiment.Result documents the fields.
+// Result is the result of an experiment.
 type Result struct {
-	Run           *runs.Run
-	Counts        workloads.Counts
+	Run *runs.Run
+	// Verdict is nil until the run has been judged, which Record does not do.
+	Verdict *checker.Verdict
+	// Counts is the number of operations by outcome.
+	Counts workloads.Counts
+	// OffsetsBehind is the largest number of records of its metadata log by which
+	// the system's answers were behind, by read path. Systems without such a log
+	// have none.
 	OffsetsBehind map[string]int64
 	// LoadBegan is set if the workload could be set up.
 	LoadBegan bool

@@ -10,17 +10,26 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// Watch receives the progress of a run. It is experiment.Watch, which documents the fields.
+// Watch receives the progress of an experiment. Each field may be nil.
 type Watch struct {
-	Say      func(text string)
-	Fault    func(what string)
-	Load     func(elapsed, length time.Duration, c workloads.Counts)
-	Skipped  func(nemesis.Step, error)
-	Overdue  func() (again bool)
-	Enough   func() bool
-	Started  func(io.Closer)
+	// Say receives what has begun, and what is worth knowing.
+	Say func(text string)
+	// Fault receives what is in force, "" when all is healed.
+	Fault func(what string)
+	// Load receives the progress of the load once a second.
+	Load func(elapsed, length time.Duration, c workloads.Counts)
+	// Skipped receives each line of a schedule that was not carried out, and why.
+	Skipped func(nemesis.Step, error)
+	// Overdue is asked whether to wait as long again, when a schedule has awaited a recovery in vain.
+	Overdue func() (again bool)
+	// Enough is asked whether to leave out the rest of a schedule, whenever that has reached a recovery.
+	Enough func() bool
+	// Started receives what now runs, for callers that may have to end it at once.
+	Started func(io.Closer)
+	// Awaiting receives what a schedule has begun to wait for, such as "a new leader (at most 20s)", and "" when it goes on.
 	Awaiting func(what string)
-	Reached  func(nemesis.PointReached)
+	// Reached receives the crash points that the nodes pass during a schedule. If it is set, they get simulated disks.
+	Reached func(nemesis.PointReached)
 }
 
 func (w *Watch) printProgress(format string, a ...any) {

@@ -1,0 +1,113 @@
+package experiment
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+)
+
+// This file applies the rules of the command line to the calls of Set. Like the command, it takes most of
+// them from the fields of systems.Setting.
+
+// flag is one call of Set.
+type flag struct{ name, value string }
+
+// flags are in the order of their calls, which matters for a flag that may be repeated.
+type flags []flag
+
+// hostFlags name the user's containers or pods.
+var hostFlags = []string{"compose", "containers", "pods"}
+
+// randomFaultFlags describe random faults, which a schedule replaces.
+var randomFaultFlags = []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}
+
+func (all flags) has(name string) bool {
+	return slices.ContainsFunc(all, func(f flag) bool { return f.name == name })
+}
+
+// settings are those of an experiment, by the names of their flags.
+type settings map[string]systems.Setting
+
+func settingsOf(x *experiment.Experiment) settings {
+	byFlag := settings{}
+	for _, stored := range x.Settings() {
+		s := stored.AsFlag()
+		byFlag[s.Name] = s
+	}
+	return byFlag
+}
+
+// applyTo sets the settings of an experiment. Its errors do not repeat a value, since that may be a secret.
+func (all flags) applyTo(x *experiment.Experiment) error {
+	known := settingsOf(x)
+	for _, f := range all {
+		s, ok := known[f.name]
+		if !ok {
+			hint := suggest.Or(f.name, slices.Sorted(maps.Keys(known)), "the help of stalemate run lists the settings")
+			return fmt.Errorf("%s has no setting %q; %s", x.System.Describe().Name, f.name, hint)
+		}
+		if err := s.Set(f.value); err != nil {
+			return fmt.Errorf("--%s: %w", f.name, err)
+		}
+	}
+	return nil
+}
+
+// implyConnect adds --on connect if a flag names the user's containers or pods.
+func (all flags) implyConnect(x *experiment.Experiment) error {
+	i := slices.IndexFunc(hostFlags, all.has)
+	if i < 0 {
+		return nil
+	}
+	known := settingsOf(x)
+	name := hostFlags[i]
+	if known[name].String() == "" {
+		return fmt.Errorf("--%s: expected a name, found nothing", name)
+	}
+	if all.has("on") && x.Place == systems.Processes {
+		return fmt.Errorf("--%s and --on local cannot be used together", name)
+	}
+	return known["on"].Set(string(systems.Connected))
+}
+
+// check returns an error for flags that exclude each other. It also refuses a flag that has no effect, since
+// whoever sets a flag relies on its effect.
+func (all flags) check(x *experiment.Experiment) error {
+	if ignored := x.IgnoredByTrouble(all.has); len(ignored) > 0 {
+		return fmt.Errorf("--%s has no effect, because a trouble has its own faults and times", ignored[0])
+	}
+	known := settingsOf(x)
+	for _, f := range all {
+		s := known[f.name]
+		if all.has("schedule") && slices.Contains(randomFaultFlags, f.name) {
+			return fmt.Errorf("--%s and --schedule cannot be used together", f.name)
+		}
+		if !known.worksAt(s, x.Place) {
+			return fmt.Errorf("--%s has no effect with --on %s", f.name, x.Place)
+		}
+		if s.Beside != "" && !known.isSet(s.Beside) {
+			return fmt.Errorf("--%s works only with --%s", f.name, s.Beside)
+		}
+	}
+	return nil
+}
+
+// worksAt reports whether a setting has an effect in a place.
+func (known settings) worksAt(s systems.Setting, place systems.Place) bool {
+	return s.Places == nil || slices.Contains(s.Places, place) || slices.ContainsFunc(s.Unless, known.isSet)
+}
+
+// isSet reports whether a setting has a certain value, as in "workload set", or any value except none, as in "faults".
+func (known settings) isSet(condition string) bool {
+	name, wanted, wantsValue := strings.Cut(condition, " ")
+	value := known[name].String()
+	if wantsValue {
+		return value == wanted
+	}
+	return value != "" && value != "none"
+}
