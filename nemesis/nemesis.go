@@ -163,12 +163,6 @@ func (d Disruption) recorded(f Fault) histories.Fault {
 	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: traits, Declared: true, CutFrom: d.cutFrom, ShutsDown: f.Action() == Terminate}
 }
 
-// Event returns the event that records one moment of a disruption in a history. It declares no
-// traits, which only its Fault knows.
-func (d Disruption) Event(f string, err error) histories.Event {
-	return histories.Fault{Targets: d.Targets, What: d.What, Deposes: d.Deposes}.Event(f, err)
-}
-
 // sleepUntil waits for t and reports whether it came before ctx was done.
 func sleepUntil(ctx context.Context, t time.Time) bool {
 	timer := time.NewTimer(time.Until(t))

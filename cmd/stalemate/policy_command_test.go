@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
@@ -78,7 +78,7 @@ func TestPolicyInitAgreesWithTheCommandThatItSuggests(t *testing.T) {
 			wantCode = exitUndecided
 		} else {
 			v.Doubt(checker.CodeSearchLimit, "the time ran out")
-			text, _ := experiment.VerdictJSON(v)
+			text, _ := runcheck.VerdictJSON(v)
 			err = run.WriteFile(runs.VerdictFile, text)
 		}
 		if err != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -46,41 +45,8 @@ func completeHistory(ctx context.Context, run *runs.Run) (bool, error) {
 //
 // The history of a run that was killed is completed first.
 func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	return JudgeRead(ctx, run, nil, o)
-}
-
-// JudgeRead is like Judge for a run whose history the caller has already read.
-func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
-	r := judge.Judge(ctx, judge.Subject{Name: run.Dir, Run: run, History: h}, judge.Options{Check: o})
+	r := judge.Judge(ctx, judge.Subject{Name: run.Dir, Run: run}, judge.Options{Check: o})
 	return r.Verdict, cmp.Or(r.Err, r.RunErr)
-}
-
-// JudgeHistory checks the history of a run as its run.json describes it, with the
-// system's own log unless that is nil. If the run did not go as it should, what holds
-// is undecided.
-func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, log *histories.Log, o checker.Options) (*checker.Verdict, error) {
-	return runcheck.JudgeHistory(ctx, info, h, log, o)
-}
-
-// Check checks a history, with the system's own log unless that is nil.
-func Check(ctx context.Context, h *histories.History, log *histories.Log, o checker.Options) (*checker.Verdict, error) {
-	return checker.CheckWithLog(ctx, h, log, o)
-}
-
-// Options completes the options from run.json: model, promises and initial
-// values.
-func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
-	return runcheck.Options(info, o)
-}
-
-// VerdictJSON is the content of verdict.json.
-func VerdictJSON(v *checker.Verdict) ([]byte, error) { return runcheck.VerdictJSON(v) }
-
-// ExplainIncident adds what only a run knows to the incident of its verdict: the lines of the servers'
-// logs, and why the system behaves so. files is the folder of the run. [Judge]
-// has done this, so it is needed only after choosing another incident.
-func ExplainIncident(info *runs.Info, files fs.FS, v *checker.Verdict) {
-	runcheck.ExplainIncident(info, files, v)
 }
 
 // causeOfDivergence leaves out lag, which makes no nodes diverge. It explains only one side of a proof.

@@ -57,7 +57,7 @@ func (x Experiment) Record(ctx context.Context, w Watch) (Result, error) {
 		return Result{}, err
 	}
 	r, err := run.Record(ctx, run.Job{
-		Plan: p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: w, Info: x.runInfo, Preflight: x.preflightFor(p), Judge: JudgeHistory,
+		Plan: p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: w, Info: x.runInfo, Preflight: x.preflightFor(p), Judge: runcheck.JudgeHistory,
 	})
 	if _, refused := errors.AsType[*plan.RefusedError](err); refused {
 		return r, &RefusedError{err}

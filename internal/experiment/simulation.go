@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
@@ -58,7 +59,7 @@ func Simulate(ctx context.Context, x Experiment) (Simulation, error) {
 	if err != nil {
 		return Simulation{}, err
 	}
-	v, err := JudgeHistory(ctx, &s.Info, h, nil, checker.Options{Timeout: x.CheckTimeout, Engine: x.Engine})
+	v, err := runcheck.JudgeHistory(ctx, &s.Info, h, nil, checker.Options{Timeout: x.CheckTimeout, Engine: x.Engine})
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return Simulation{}, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
@@ -43,7 +44,7 @@ func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
 			info.Crashes = []runs.Crash{{Node: "n1", Fault: "kill"}}
 			info.NotRestarted = []runs.NotRestarted{{Node: "n1", Fault: "kill", Ended: true}}
 		}
-		v, err := JudgeHistory(t.Context(), info, h, nil, checker.Options{})
+		v, err := runcheck.JudgeHistory(t.Context(), info, h, nil, checker.Options{})
 		must(t, err)
 		if v.Answer() != test.want || v.Warns(checker.CodeTmpfsEmptied) != test.warned {
 			t.Errorf("%s: %s, with the warnings %q", test.name, v.Answer(), v.Warnings)

@@ -33,10 +33,6 @@ type Layout struct {
 	// the kernel has to be asked which node dials it. Where the kernel does not provide
 	// this, links of processes cannot be broken.
 	OneAddress bool
-	// Proxied makes containers reach each other through proxies of this program, as
-	// processes do, instead of directly. Then their links can be delayed, and single
-	// messages held back; otherwise links are cut by routes.
-	Proxied bool
 	// Needs is what a run asks of the nodes. Its Hardware gives each of them a disk or a clock that can fail.
 	// Other nodes have neither, and do not pay for them.
 	Needs systems.Needs
@@ -84,7 +80,6 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 			return g, err
 		}
 	}
-	host := loopback
 	if p.space != nil {
 		err := systems.Each(g.Members, func(n *Node) (err error) {
 			n.ports, n.Home = l.Ports, docker.DataDir
@@ -94,27 +89,21 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 		if err == nil && l.MeasureClocks {
 			err = g.measureClocks(ctx, l.Dir)
 		}
-		if err != nil || !l.Proxied {
-			return g, err
-		}
-		if host, err = p.space.Gateway(ctx); err != nil {
-			return g, err
-		}
-	} else {
-		if g.held, err = p.Ports(len(l.Names) * len(l.Ports)); err != nil {
-			return g, err
-		}
-		for i, name := range l.Names {
-			g.Members[name].ports = g.held.Numbers[i*len(l.Ports):][:len(l.Ports)]
-		}
+		return g, err
+	}
+	if g.held, err = p.Ports(len(l.Names) * len(l.Ports)); err != nil {
+		return g, err
+	}
+	for i, name := range l.Names {
+		g.Members[name].ports = g.held.Numbers[i*len(l.Ports):][:len(l.Ports)]
 	}
 	if g.oneAddress = l.OneAddress; l.OneAddress && !local.TellsDiallers {
 		return g, nil
 	}
-	if g.held != nil && bypass.Supported {
+	if bypass.Supported {
 		g.watchSockets(l)
 	}
-	g.mesh = links.New(host, append(slices.Clone(l.Names), l.Others...)...)
+	g.mesh = links.New(loopback, append(slices.Clone(l.Names), l.Others...)...)
 	return g, nil
 }
 

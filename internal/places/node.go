@@ -92,7 +92,6 @@ var (
 // Why a node does not answer, if this was caused on purpose, and how one ended by
 // itself.
 var (
-	ErrPaused    = local.ErrPaused
 	ErrStopped   = local.ErrStopped
 	ErrPortTaken = local.ErrPortTaken
 )

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/places/links"
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 func must(t *testing.T, err error) {
@@ -38,7 +39,7 @@ func TestANodeFindsItsFilesAndIsStartedAgain(t *testing.T) {
 	}
 	must(t, g.StartAll())
 	must(t, errors.Join(g.Kill(ctx, "a"), g.Start(ctx, "a"), g.Pause(ctx, "a")))
-	if a, b := g.Members["a"].Asleep(), g.Members["b"].Asleep(); a != ErrPaused || b != nil {
+	if a, b := g.Members["a"].Asleep(), g.Members["b"].Asleep(); a != local.ErrPaused || b != nil {
 		t.Errorf("asleep: %v and %v: want the first paused", a, b)
 	}
 	for begin := time.Now(); ; time.Sleep(time.Millisecond) {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/places/local"
 )
 
 func TestALaunchIsTriedAgainWhereAPortWasTaken(t *testing.T) {
@@ -17,7 +19,7 @@ func TestALaunchIsTriedAgainWhereAPortWasTaken(t *testing.T) {
 		{"it succeeds at once", []error{nil}, nil},
 		{"it succeeds with other ports", []error{taken, nil}, nil},
 		{"another error is no reason", []error{other}, other},
-		{"ports are taken every time", []error{taken, errors.Join(taken, ErrPaused), taken}, taken},
+		{"ports are taken every time", []error{taken, errors.Join(taken, local.ErrPaused), taken}, taken},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tried := 0

@@ -2,6 +2,7 @@ package toys
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/toys/node"
@@ -30,6 +31,12 @@ func (f Family) OffIn(system string) []string {
 		return f.Off
 	}
 	return nil
+}
+
+// With returns a family that leaves some guards on.
+func (f Family) With(guards []string) Family {
+	f.Off = slices.DeleteFunc(slices.Clone(f.Off), func(guard string) bool { return slices.Contains(guards, guard) })
+	return f
 }
 
 // Families lists all families.

@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
-	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -142,24 +141,6 @@ func (t *Trial) Options() checker.Options {
 		return checker.Options{Model: checker.Register, Promises: map[string]checker.Level{protocol.FetchPath: checker.OrderedLag}}
 	}
 	return checker.Options{Model: checker.Leadership, Promises: Promises(t.System)}
-}
-
-// Judge checks a history of leadership that contains the committed changes.
-func Judge(ctx context.Context, system string, events []histories.Event) (*checker.Verdict, error) {
-	t := Trial{Config: Config{Settings: processes.Settings{System: system}}}
-	return judge(ctx, events, t.Options())
-}
-
-// JudgeData checks a history of workload data.
-func JudgeData(ctx context.Context, events []histories.Event) (*checker.Verdict, error) {
-	t := Trial{Workload: Data}
-	return judge(ctx, events, t.Options())
-}
-
-// JudgeTopics checks a history of topics. Each topic is a register whose value is the
-// number of its partitions.
-func JudgeTopics(ctx context.Context, system string, events []histories.Event) (*checker.Verdict, error) {
-	return judge(ctx, events, checker.Options{Model: checker.Register, Promises: Promises(system)})
 }
 
 func judge(ctx context.Context, events []histories.Event, o checker.Options) (*checker.Verdict, error) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/html"
@@ -98,7 +99,7 @@ func several(write func(io.Writer, []reports.Judged) error) func([]*Reported) ([
 }
 
 func (r *Reported) json() ([]byte, error) {
-	text, err := experiment.VerdictJSON(r.Verdict)
+	text, err := runcheck.VerdictJSON(r.Verdict)
 	return inert.JSON(text), err
 }
 

@@ -127,9 +127,6 @@ func (a *Adopted) HostAbilities() systems.HostAbilities {
 // Warnings returns what the verdict should say about the place.
 func (a *Adopted) Warnings() []string { return slices.Concat(a.warnings, a.clockWarnings()) }
 
-// Engine returns the version of the engine.
-func (a *Adopted) Engine() string { return a.engine.Version() }
-
 // IDs returns the ids of the nodes' containers.
 func (a *Adopted) IDs() (ids []string) {
 	for _, name := range a.cluster.Nodes {

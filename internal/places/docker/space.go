@@ -77,20 +77,6 @@ func (e *Engine) Open(ctx context.Context) (*Space, error) {
 // Engine returns the engine of the space.
 func (s *Space) Engine() *Engine { return s.engine }
 
-// Gateway returns the address of this machine on the space's network.
-func (s *Space) Gateway(ctx context.Context) (string, error) {
-	n, err := s.engine.api.NetworkInspect(ctx, s.name, client.NetworkInspectOptions{})
-	if err != nil {
-		return "", err
-	}
-	for _, c := range n.Network.IPAM.Config {
-		if c.Gateway.Is4() {
-			return c.Gateway.String(), nil
-		}
-	}
-	return "", fmt.Errorf("network %s has no IPv4 gateway", s.name)
-}
-
 // Name returns the value of the label of everything that belongs to the space.
 func (s *Space) Name() string { return s.name }
 

@@ -11,14 +11,10 @@ import (
 // Fate is what happens to a frame on a link, in addition to what the link does to all
 // bytes. The zero Fate lets it pass.
 type Fate struct {
-	// Lose drops the frame: its receiver never receives it.
-	Lose bool
 	// Delay holds the frame back while later frames pass it. A frame that is held arrives
 	// even after its sender has closed the connection, like one that the receiver's
 	// kernel has accepted and the receiver has not read yet.
 	Delay time.Duration
-	// Double makes the frame arrive twice: once in its place, and again after Delay.
-	Double bool
 }
 
 // maxFrame is the frame size from which on a connection is assumed not to consist of
@@ -43,20 +39,12 @@ func (s *stream) readFrames(judge func(frame []byte) Fate) {
 			return
 		}
 		fate := judge(frame[4:])
-		if fate.Lose {
-			continue
-		}
 		if fate.Delay > 0 {
 			held = true
 			late.Go(func() { s.pushLate(frame, fate.Delay) })
-			if !fate.Double {
-				continue
-			}
+			continue
 		}
 		s.push(chunk{bytes: frame, arrived: time.Now()})
-		if fate.Double && fate.Delay == 0 {
-			s.push(chunk{bytes: frame, arrived: time.Now()})
-		}
 	}
 }
 

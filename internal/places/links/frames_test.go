@@ -24,10 +24,7 @@ func TestWhatBecomesOfAFrame(t *testing.T) {
 		want string
 	}{
 		{"the zero fate lets it pass", Fate{}, framed("one") + framed("struck") + framed("three")},
-		{"a lost one never arrives", Fate{Lose: true}, framed("one") + framed("three")},
 		{"one that is held is overtaken", Fate{Delay: late}, framed("one") + framed("three") + framed("struck")},
-		{"a doubled one arrives twice", Fate{Double: true}, framed("one") + framed("struck") + framed("struck") + framed("three")},
-		{"or once more later", Fate{Double: true, Delay: late}, framed("one") + framed("struck") + framed("three") + framed("struck")},
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {

@@ -2,13 +2,5 @@
 
 package local
 
-import (
-	"errors"
-	"net"
-)
-
-// TellsDiallers reports whether Dialler works on this system.
+// TellsDiallers reports whether this operating system tells which process has dialled a connection.
 const TellsDiallers = false
-
-// Dialler is not supported on this system.
-func Dialler(net.Conn, map[int]string) (string, error) { return "", errors.ErrUnsupported }

@@ -111,9 +111,6 @@ func (c *Cluster) launch(ctx context.Context) error {
 	return c.createTopic(ctx)
 }
 
-// Options returns the options of the launch with the defaults filled in.
-func (c *Cluster) Options() Options { return c.options }
-
 // Versions returns the versions of what the cluster runs from.
 func (c *Cluster) Versions() map[string]string {
 	v := map[string]string{"kafka": c.installation.Version}

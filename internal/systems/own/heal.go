@@ -142,20 +142,6 @@ func (w *wound) heal(log string) error {
 	return fmt.Errorf("%s: %w; it was tried %d times. Run it by hand in %s, or try again with stalemate clean", w.name, err, healTries, w.Folder)
 }
 
-// Clean heals what killed runs in a store left broken by commands of their files.
-func Clean(store string, w io.Writer) error {
-	dirs, err := fs.Glob(os.DirFS(store), "*/*/*")
-	for _, dir := range dirs {
-		dir = filepath.Join(store, dir)
-		if failed := Heal(dir, w); errors.Is(failed, journal.ErrInUse) {
-			fmt.Fprintf(w, "%s is still in progress: skipped\n", filepath.Dir(dir))
-		} else {
-			err = errors.Join(err, failed)
-		}
-	}
-	return err
-}
-
 // Heal is like Clean for one run. dir is the folder that System.Start was given. It returns
 // docker.ErrInUse if the run is still in progress.
 func Heal(dir string, out io.Writer) error {

@@ -140,7 +140,7 @@ func TestThePreflightOfAProgram(t *testing.T) {
 	s, err := read(t, aNode+aRead+"client: "+withClient("echo"))
 	must(t, err)
 	for _, workload := range []string{"register", "list-append"} {
-		err := s.Try(t.Context(), systems.Processes, workload, io.Discard)
+		err := s.TryWith(t.Context(), systems.Processes, workload, Preflight{}, io.Discard)
 		if err == nil || !containsAll(err.Error(), "asked", "answered", "taken as", "redis.yaml:4: client: ", "--skip-preflight") {
 			t.Errorf("%s: %v", workload, err)
 		}
@@ -161,7 +161,7 @@ func TestADeathEndsEveryWaitAtTheStart(t *testing.T) {
 	for _, rest := range []string{"client" + hangs, aClient + "setup" + hangs, aClient + "start: in-order\nready" + hangs} {
 		s, err := read(t, node+aRead+rest)
 		must(t, err)
-		err = s.Try(t.Context(), systems.Processes, "register", io.Discard)
+		err = s.TryWith(t.Context(), systems.Processes, "register", Preflight{}, io.Discard)
 		if !errors.As(err, new(*places.DiedError)) || !strings.Contains(err.Error(), "panic: oh") {
 			t.Errorf("%s: %v", rest, err)
 		}

@@ -56,7 +56,7 @@ func TestOnlyATryThatFailsKeepsItsLogs(t *testing.T) {
 		s.startWithin = time.Minute
 		temporary := t.TempDir()
 		t.Setenv("TMPDIR", temporary)
-		err = s.Try(t.Context(), systems.Processes, "register", io.Discard)
+		err = s.TryWith(t.Context(), systems.Processes, "register", Preflight{}, io.Discard)
 		kept, _ := filepath.Glob(filepath.Join(temporary, "stalemate-try-*"))
 		if (err != nil) != fails || (len(kept) > 0) != fails {
 			t.Fatalf("kept %q after the error %v", kept, err)

@@ -16,11 +16,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
-// Try is TryWith with the default preflight.
-func (s *System) Try(ctx context.Context, place systems.Place, workload string, w io.Writer) error {
-	return s.TryWith(ctx, place, workload, Preflight{}, w)
-}
-
 // TryWith starts the nodes and does the preflight. Then it does a write, and a read along each path of
 // each node, prints their requests and answers, and ends the nodes. It records nothing. A read that
 // returns nothing yet is repeated for a while, since the write may still be on its way to the node.

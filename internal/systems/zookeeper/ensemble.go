@@ -197,9 +197,6 @@ func portTaken(log string) bool {
 // Version returns the version that the servers report.
 func (e *Ensemble) Version() string { return e.version }
 
-// Java returns the version of the Java that runs servers on this machine.
-func (e *Ensemble) Java() string { return e.installation.JavaVersion }
-
 // Image returns the image that servers in containers run from.
 func (e *Ensemble) Image() string { return e.image }
 

@@ -61,9 +61,6 @@ func (b *Broker) Start() {
 // Replica returns the broker's replica of the metadata log.
 func (b *Broker) Replica() *raft.Replica { return b.replica }
 
-// Image returns the state that the broker has applied. The caller must not change it.
-func (b *Broker) Image() *metadata.Image { return b.image }
-
 // Err returns the error that stopped the broker, or nil if it runs.
 func (b *Broker) Err() error { return cmp.Or(b.err, b.replica.Err()) }
 

@@ -43,10 +43,6 @@ func (c *Controller) Start() { c.replica.Start() }
 // Replica returns the controller's replica of the metadata log.
 func (c *Controller) Replica() *raft.Replica { return c.replica }
 
-// Image returns the committed state that the controller has applied. The caller must not
-// change it.
-func (c *Controller) Image() *metadata.Image { return c.image }
-
 // Active reports whether the controller believes that it is the active one.
 func (c *Controller) Active() bool { return c.active != nil }
 

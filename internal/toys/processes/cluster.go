@@ -33,10 +33,6 @@ type Options struct {
 	// Acks is 1 if clients that send messages wait only for the leader. Otherwise they wait
 	// for all in-sync replicas.
 	Acks string
-	// Proxied is as in places.Layout.
-	//
-	// Deprecated: Only Intercept needs it.
-	Proxied bool
 	// Program and Args are the command that runs a node. The node's role and --config FILE
 	// are added. Default is this program with the arguments "lab node", which containers always
 	// use.
@@ -54,7 +50,6 @@ type Cluster struct {
 	store   *zookeeper.Ensemble // nil for kraft
 	clocks  io.Closer           // records the wall clock, for times in ZooKeeper's logs; nil for kraft
 
-	intercept interceptors
 	elections electionTracker
 }
 
@@ -137,11 +132,7 @@ func (c *Cluster) launch(ctx context.Context) error {
 	if err := c.StartAll(); err != nil {
 		return err
 	}
-	err := c.awaitLeaders(ctx)
-	if errors.Is(err, context.DeadlineExceeded) && c.options.Containers && c.options.Proxied {
-		err = fmt.Errorf("%w; its containers reach each other through proxies of this machine: a firewall may keep them from it", err)
-	}
-	return err
+	return c.awaitLeaders(ctx)
 }
 
 // Options returns the options of the launch, including defaults.

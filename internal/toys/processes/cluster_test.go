@@ -16,14 +16,11 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/stalemate-io/stalemate/internal/places/links"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
-	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/internal/toys/kraft"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 )
 
@@ -182,22 +179,6 @@ func TestAClusterSurvivesFaults(t *testing.T) {
 			must(t, errors.Join(c.Links().Heal(name, third), c.Links().Heal(third, name)))
 		}
 	}
-	// Requests that are lost are sent again.
-	lost := make(chan Envelope, 1)
-	remove := c.Intercept(func(e Envelope) links.Fate {
-		if e.From == "b1" && e.Kind() == "BrokerHeartbeat" {
-			select {
-			case lost <- e:
-				return links.Fate{Lose: true}
-			default:
-			}
-		}
-		return links.Fate{}
-	})
-	if e := patience.Receive(t, lost); e.Message.(*kraft.BrokerHeartbeatRequest).Broker != 1 {
-		t.Errorf("lost %+v", e)
-	}
-	remove()
 	elect(t, c, fourth, 3)
 	elect(t, c, leads(t, c, "a last leader", func(string) bool { return true }), 1)
 

@@ -21,7 +21,7 @@ func diskIn(dir string) string  { return filepath.Join(dir, "disk") }
 // folder.
 func (c *Cluster) install(ctx context.Context) (err error) {
 	layout := places.Layout{
-		Dir: c.options.Dir, Ports: []int{9092}, Log: "node.log", Others: c.Dependencies(), Proxied: c.options.Proxied,
+		Dir: c.options.Dir, Ports: []int{9092}, Log: "node.log", Others: c.Dependencies(),
 		MeasureClocks: true, Needs: c.options.Needs,
 	}
 	layout.Names = protocol.Names(c.ids)
@@ -73,7 +73,7 @@ func (c *Cluster) connect(config *NodeConfig) (err error) {
 			continue
 		}
 		config.Peers[id], err = c.Reach(links.Route{
-			From: string(from), To: string(id), Target: c.Members[string(id)].Inside(0), Frames: c.intercept.on(from, id),
+			From: string(from), To: string(id), Target: c.Members[string(id)].Inside(0), Frames: passFrame,
 		})
 		if err != nil {
 			return err
@@ -88,3 +88,6 @@ func (c *Cluster) connect(config *NodeConfig) (err error) {
 	}
 	return nil
 }
+
+// passFrame makes a proxy forward each request as a whole, and unchanged.
+func passFrame([]byte) links.Fate { return links.Fate{} }

@@ -24,20 +24,11 @@ type Options struct {
 	Ended func(*runs.Run)
 }
 
-// Play replays a scenario in a simulated cluster and writes its story to w. It returns an
-// error if an expectation of the scenario is not met.
-func (s *Scenario) Play(ctx context.Context, w io.Writer) error {
-	return s.PlayWith(ctx, w, Options{})
-}
-
-// PlayFor replays a scenario with real processes. It skips the rest of an act at the first
-// fault that only the simulator can inject, and says so in the story.
-func (l *Local) PlayFor(ctx context.Context, s *Scenario, w io.Writer) error {
-	return s.PlayWith(ctx, w, Options{Local: l})
-}
-
-// PlayWith is like Play, in any place. It goes on after an unmet expectation, but not after an act that
-// failed before its verdict.
+// PlayWith replays a scenario and writes its story to w. It returns an error if an expectation of the scenario
+// is not met. It goes on after an unmet expectation, but not after an act that failed before its verdict.
+//
+// With real processes, it skips the rest of an act at the first fault that only the simulator can inject, and
+// says so in the story.
 func (s *Scenario) PlayWith(ctx context.Context, w io.Writer, o Options) error {
 	var head strings.Builder
 	fmt.Fprintf(&head, "%s\n\n", s.Name)

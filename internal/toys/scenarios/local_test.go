@@ -81,11 +81,11 @@ func holdAgainstSimulator(t *testing.T, containers bool) {
 				t.Fatal(err)
 			}
 			var simulated, real strings.Builder
-			if err := s.Play(t.Context(), &simulated); err != nil {
+			if err := s.PlayWith(t.Context(), &simulated, Options{}); err != nil {
 				t.Fatal(err)
 			}
 			l := Local{Dir: t.TempDir(), Containers: containers}
-			if err := l.PlayFor(t.Context(), s, &real); err != nil {
+			if err := s.PlayWith(t.Context(), &real, Options{Local: &l}); err != nil {
 				t.Errorf("%v\n%s", err, real.String())
 			}
 			if !aVerdict.MatchString(simulated.String()) && name == "a short scenario" {

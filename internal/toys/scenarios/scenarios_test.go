@@ -27,7 +27,7 @@ func TestStories(t *testing.T) {
 				t.Fatal(err)
 			}
 			var b strings.Builder
-			if err := s.Play(context.Background(), &b); err != nil {
+			if err := s.PlayWith(context.Background(), &b, Options{}); err != nil {
 				t.Errorf("%v\n%s", err, b.String())
 			}
 			golden := filepath.Join("testdata", name+".golden")
@@ -59,7 +59,7 @@ func TestUnmetExpectation(t *testing.T) {
 		t.Fatal(err)
 	}
 	var b strings.Builder
-	if err := s.Play(context.Background(), &b); err == nil || !strings.Contains(err.Error(), "line 3: path broker is linearizable, expected divergent") {
+	if err := s.PlayWith(context.Background(), &b, Options{}); err == nil || !strings.Contains(err.Error(), "line 3: path broker is linearizable, expected divergent") {
 		t.Errorf("error is %v", err)
 	}
 }
@@ -67,7 +67,7 @@ func TestUnmetExpectation(t *testing.T) {
 func TestTheSimulatorStillPlaysItsOwnNotation(t *testing.T) {
 	s, err := Parse("own", "system push\nfault kill-node @controller on @controller store-write t-0 #1\nelect t-0 2\nask t-0\nexpect broker ordered-lag\n")
 	must(t, err)
-	must(t, s.Play(t.Context(), new(strings.Builder)))
+	must(t, s.PlayWith(t.Context(), new(strings.Builder), Options{}))
 }
 
 func TestParse(t *testing.T) {
@@ -110,7 +110,7 @@ func BenchmarkScenario(b *testing.B) {
 	}
 	start := time.Now()
 	for b.Loop() {
-		if err := s.Play(context.Background(), &strings.Builder{}); err != nil {
+		if err := s.PlayWith(context.Background(), &strings.Builder{}, Options{}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -182,9 +182,6 @@ func (w *World) Heal() {
 	}
 }
 
-// Healed reports whether Heal was called.
-func (w *World) Healed() bool { return w.healed }
-
 // armMessage waits for the message that a fault affects.
 func (w *World) armMessage(f *Fault) {
 	seen := 0

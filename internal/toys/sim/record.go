@@ -66,9 +66,6 @@ func (r *Recording) renew() {
 	r.world.recorder.clients++
 }
 
-// Process returns the process number of the client's next operation.
-func (r *Recording) Process() int { return r.process }
-
 // Invoke records that the client begins an operation, described by F, Key, Value, Node and
 // Path of the event.
 func (r *Recording) Invoke(e histories.Event) {

@@ -77,7 +77,7 @@ func newLab(t *testing.T) *lab {
 		l.peer.Addresses = append(l.peer.Addresses, netip.MustParsePrefix(farAddresses[i]).Addr())
 	}
 	ours, theirs := net.Pipe()
-	go func() { l.served <- Serve(theirs) }()
+	go func() { l.served <- serveSession(theirs, sessionConfig()) }()
 	var err error
 	l.Client, err = NewClient(ours)
 	l.must(err)

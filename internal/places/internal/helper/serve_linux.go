@@ -42,11 +42,6 @@ type standardStreams struct {
 // Close does nothing, since a read of the input could not be interrupted.
 func (standardStreams) Close() error { return nil }
 
-// Serve answers the requests of a Client until that is gone. Shaping needs NET_ADMIN, NET_RAW and
-// /dev/net/tun, or MKNOD to create that. Files and sockets of another user's processes need SYS_PTRACE and DAC_READ_SEARCH, and
-// pausing them needs KILL. Freezing and killing need SYS_PTRACE.
-func Serve(conn io.ReadWriteCloser) error { return serveSession(conn, sessionConfig()) }
-
 func serveSession(conn io.ReadWriteCloser, config *yamux.Config) error {
 	session, err := yamux.Server(conn, config)
 	if err != nil {

@@ -152,9 +152,6 @@ func (r *Replica) Standing() Standing {
 // replica knows.
 func (r *Replica) HighWatermark() int64 { return r.hw }
 
-// Applied returns the offset before which the state machine has applied everything.
-func (r *Replica) Applied() int64 { return r.applied }
-
 // End returns the log end offset.
 func (r *Replica) End() int64 { return r.log.End() }
 

@@ -1,7 +1,6 @@
-package docker
+package helper
 
 import (
-	"io"
 	"os"
 	"os/exec"
 	"strconv"
@@ -26,9 +25,7 @@ func TestTheFirstProcessReapsOrphans(t *testing.T) {
 		}
 		return
 	}
-	if err := ServeRoutes(strings.NewReader(""), io.Discard); err != nil {
-		t.Fatal(err)
-	}
+	ReapOrphans()
 	out, _ := exec.Command("sh", "-c", "sleep 600 >&- 2>&- & echo $!").Output() // there is no status to wait for
 	orphan, err := strconv.Atoi(strings.TrimSpace(string(out)))
 	if err != nil {
