@@ -54,10 +54,7 @@ func ParseScript(text []byte, name string, s Settings) (Script, error) {
 // ParseSteps is like ParseScript for a script that is only inspected, and not run. It accepts an
 // empty script, and does not check which faults overlap.
 func ParseSteps(text []byte, name string, s Settings) (script Script, err error) {
-	lines, err := textlines.Split(text)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
+	lines := textlines.Split(text)
 	basic := All(s)
 	for i, line := range lines {
 		w := lineWords(strings.Fields(commentPattern.ReplaceAllString(line, "")))

@@ -30,10 +30,7 @@ func readSchedule(file string, l *bubble.Lab) (*hunt.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines, err := textlines.Split(text)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
+	lines := textlines.Split(text)
 	trial := &hunt.Trial{Flags: []lab.Flag{{Name: "seed", Value: "1"}}}
 	for _, setting := range plan.SettingsInSchedule(lines) {
 		f := lab.Flag{Name: setting.Name, Value: setting.Value}

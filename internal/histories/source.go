@@ -11,7 +11,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-	"golang.org/x/text/encoding/unicode"
+
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // Plaintext is a text whose source may be compressed with gzip or Zstandard, and may be in
@@ -62,15 +63,7 @@ func Decompress(r io.Reader) (*Plaintext, error) {
 		p.decoder = z
 		p.buffered = bufio.NewReaderSize(&inside{z, p}, headBytes)
 	}
-	switch mark, _ := p.buffered.Peek(3); {
-	case string(mark) == "\ufeff":
-		if _, err := p.buffered.Discard(3); err != nil {
-			return nil, err
-		}
-	case bytes.HasPrefix(mark, []byte{0xff, 0xfe}), bytes.HasPrefix(mark, []byte{0xfe, 0xff}): // as PowerShell's > writes
-		text := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Reader(p.buffered)
-		p.buffered = bufio.NewReaderSize(text, headBytes)
-	}
+	p.buffered = bufio.NewReaderSize(bom.NewReader(p.buffered), headBytes)
 	if head := p.Head(); bytes.IndexByte(head, '\n') < 0 && bytes.Count(head, []byte{'\r'}) > 1 {
 		p.buffered = bufio.NewReaderSize(returns{p.buffered}, headBytes)
 	}

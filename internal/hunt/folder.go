@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -60,7 +60,7 @@ func Read(dir string) (*State, error) {
 		return nil, refusedErrorf("%w", err)
 	}
 	s := &State{dir: dir}
-	switch err := json.Unmarshal([]byte(strings.TrimPrefix(string(text), "\ufeff")), s); {
+	switch err := json.Unmarshal(bom.Decode(text), s); {
 	case err != nil:
 		return nil, refusedErrorf("%s: expected the JSON of a hunt: %w", file, err)
 	case s.Format != format:

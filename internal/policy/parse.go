@@ -13,7 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
+	"github.com/stalemate-io/stalemate/internal/text/yamltext"
 )
 
 // Error is a fault in a policy file.
@@ -101,7 +101,7 @@ func (p *parser) truth(n *yaml.Node, to *bool) error {
 
 // root returns the single mapping that makes up a file.
 func (p *parser) root(text []byte) (*yaml.Node, error) {
-	text, err := yamltabs.Expand(text)
+	text, err := yamltext.Decode(text)
 	if err != nil {
 		return nil, p.syntax(err)
 	}

@@ -33,7 +33,7 @@ func SettingsInSchedule(lines []string) (all []ScheduleSetting) {
 
 // unappliedSettings warns of the settings in the text of a schedule that the run does not have.
 func (p *Plan) unappliedSettings(schedule []byte) []checker.Note {
-	lines, _ := textlines.Split(schedule) // the parser of the faults reports that
+	lines := textlines.Split(schedule)
 	own := p.Named()
 	var flags, foreign []string
 	for _, s := range SettingsInSchedule(lines) {

@@ -14,10 +14,7 @@ func TestASettingIsReadHoweverItWasSaved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lines, err := textlines.Split(text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lines := textlines.Split(text)
 	if got := SettingsInSchedule(lines); !slices.Equal(got, []ScheduleSetting{{"late-by", "7s", 1}}) {
 		t.Errorf("%q gives %v", lines, got)
 	}

@@ -7,11 +7,9 @@ import (
 	"io/fs"
 	"os"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // This file loads the policy, a file (usually stalemate.yaml) that says what a project requires of
@@ -39,8 +37,7 @@ func WithPolicy(name string) (Options, error) {
 		return Options{}, fmt.Errorf("the policy: %w", err)
 	}
 	// The text is saved in run.json, which must be UTF-8, but a YAML file may be in UTF-16.
-	text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
-	return Options{Policy: p, policyText: string(text), policyFound: name == ""}, err
+	return Options{Policy: p, policyText: string(bom.Decode(text)), policyFound: name == ""}, nil
 }
 
 // NamedPolicy returns the name that was passed to WithPolicy.

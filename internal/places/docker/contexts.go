@@ -14,6 +14,8 @@ import (
 
 	"github.com/docker/go-connections/tlsconfig"
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // newClient returns a client of the engine that the docker command would use: the engine of
@@ -105,7 +107,7 @@ func contextClient(dir, name string) (*client.Client, error) {
 // readJSON reads a file of the docker command. An empty one has no settings.
 func readJSON[T any](path string) (content T, err error) {
 	text, err := os.ReadFile(path)
-	text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff")))
+	text = bytes.TrimSpace(bom.Decode(text))
 	if err != nil || len(text) == 0 {
 		return content, err
 	}

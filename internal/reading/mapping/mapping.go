@@ -15,7 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
+	"github.com/stalemate-io/stalemate/internal/text/yamltext"
 )
 
 // Mapping says what the fields and words of a file mean. What it leaves open is detected.
@@ -71,7 +71,8 @@ type Mapping struct {
 // open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
 	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit, duration-unit, leader-per and offset-reset: %w"
-	if err := yamltabs.RefuseOddSpaces(text); err != nil {
+	text, err = yamltext.Decode(text)
+	if err != nil {
 		return m, err
 	}
 	var file yaml.Node

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // File is the name of the file in a run's folder, and Header its first line.
@@ -57,7 +59,7 @@ func Read(files fs.FS, folder string) ([]Message, error) {
 	if len(data) == 0 {
 		return nil, fmt.Errorf("%s:1: the file is empty", name)
 	}
-	text := strings.TrimPrefix(strings.ReplaceAll(string(data), "\r\n", "\n"), "\uFEFF")
+	text := strings.ReplaceAll(string(bom.Decode(data)), "\r\n", "\n")
 	all := make([]Message, 0, strings.Count(text, "\t")/(len(columns)-1))
 	var number, damaged int
 	for line := range strings.Lines(text) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/magiconair/properties"
 	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // This file parses the Java properties file of --command-config, which is the file that Kafka's own
@@ -47,8 +47,8 @@ func abbreviateValue(text string) string {
 // itself, since the properties library does that only within values, and only for Unix line
 // endings.
 func (s clientSettings) parseProperties(file []byte) error {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), file)
-	if err != nil || bytes.Contains(text, []byte{0}) {
+	text := bom.Decode(file)
+	if bytes.Contains(text, []byte{0}) {
 		return errors.New("expected a text file with key=value on each line")
 	}
 	hasByteOrderMark := !bytes.Equal(text, file)

@@ -21,7 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
+	"github.com/stalemate-io/stalemate/internal/text/yamltext"
 )
 
 // file is the content of an experiment file.
@@ -221,7 +221,7 @@ func parse(path string, text []byte) (*file, error) {
 	if len(text) > maxFile {
 		return nil, f.fail(0, "expected at most %d bytes, found %d", maxFile, len(text))
 	}
-	text, err := yamltabs.Expand(text)
+	text, err := yamltext.Decode(text)
 	if err != nil {
 		return nil, f.syntax(err)
 	}

@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode"
+
+	"golang.org/x/text/encoding/charmap"
 )
 
 // digestMD5 is the client's side of one SASL login with DIGEST-MD5 (RFC 2831), which ZooKeeper uses
@@ -53,12 +54,9 @@ func (d digestMD5) hash(method string) string {
 // toLatin1 converts a text to ISO 8859-1, as the RFC requires for user names and passwords. It
 // returns the text unchanged if some character does not fit.
 func toLatin1(text string) string {
-	var converted []byte
-	for _, r := range text {
-		if r > unicode.MaxLatin1 {
-			return text
-		}
-		converted = append(converted, byte(r))
+	converted, err := charmap.ISO8859_1.NewEncoder().String(text)
+	if err != nil {
+		return text
 	}
-	return string(converted)
+	return converted
 }

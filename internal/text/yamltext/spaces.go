@@ -1,4 +1,4 @@
-package yamltabs
+package yamltext
 
 import (
 	"bytes"
@@ -12,17 +12,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// RefuseOddSpaces returns an error if a character such as a no-break space stands where YAML needs a space. Text that was
+// refuseOddSpaces returns an error if a character such as a no-break space stands where YAML needs a space. Text that was
 // copied from a web page often has them. Within a value or a comment they are ordinary text.
-func RefuseOddSpaces(text []byte) error {
+func refuseOddSpaces(text []byte) error {
 	if !bytes.ContainsFunc(text, isOddSpace) {
 		return nil
 	}
+	// The author meant ordinary spaces. If the document is the same with those, the odd ones do no harm.
 	meant := tokensOf(bytes.Map(toSpace, text))
 	if meant == nil || slices.Equal(tokensOf(text), meant) {
 		return nil
 	}
-	// Find the first line from which on they cannot stay.
+	// Keep the odd spaces in more and more lines, to find the first line in which they change the document.
 	lines := bytes.SplitAfter(text, []byte("\n"))
 	n := sort.Search(len(lines), func(n int) bool {
 		mixed := append(bytes.Join(lines[:n+1], nil), bytes.Map(toSpace, bytes.Join(lines[n+1:], nil))...)
@@ -55,8 +56,7 @@ type token struct {
 // tokensOf returns the nodes of a text, or nil if it is invalid. All spaces in their values become ordinary ones.
 func tokensOf(text []byte) []token {
 	var document yaml.Node
-	withoutTabs, _ := expandTabs(text, 2)
-	if yaml.Unmarshal(withoutTabs, &document) != nil {
+	if yaml.Unmarshal(text, &document) != nil {
 		return nil
 	}
 	return appendTokens(nil, &document)

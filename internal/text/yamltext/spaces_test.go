@@ -1,11 +1,11 @@
-package yamltabs_test
+package yamltext_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
+	"github.com/stalemate-io/stalemate/internal/text/yamltext"
 )
 
 func TestANoBreakSpaceIsNamedOnlyWhereItChangesTheMeaning(t *testing.T) {
@@ -19,7 +19,7 @@ func TestANoBreakSpaceIsNamedOnlyWhereItChangesTheMeaning(t *testing.T) {
 		"a: |\n  ~b:~c\n":           0,
 		"a: [x~y\n":                 0,
 	} {
-		_, err := yamltabs.Expand([]byte(strings.ReplaceAll(text, "~", "\u00a0")))
+		_, err := yamltext.Decode([]byte(strings.ReplaceAll(text, "~", "\u00a0")))
 		want := "<nil>"
 		if line > 0 {
 			want = fmt.Sprintf("yaml: line %d: expected an ordinary space, found a no-break space (U+00A0)", line)
