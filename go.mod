@@ -6,6 +6,7 @@ require (
 	github.com/anishathalye/porcupine v1.3.1 // the reference checker, which confirms our engine's violations
 	github.com/chromedp/cdproto v0.162.7 // tests: goes with chromedp
 	github.com/chromedp/chromedp v0.25.0 // tests: opens reports in a real browser
+	github.com/clipperhouse/displaywidth v0.11.0 // the columns that a text takes in a terminal, whatever the locale
 	github.com/cockroachdb/datadriven v1.0.3 // tests: cases as text with expected output
 	github.com/containerd/errdefs v1.0.0 // tells the errors of Docker's client apart
 	github.com/creack/pty v1.1.24 // gives the instances of an election a terminal
@@ -48,6 +49,7 @@ require (
 
 require (
 	github.com/Microsoft/go-winio v0.6.2 // indirect
+	github.com/clipperhouse/uax29/v2 v2.7.0 // indirect
 	github.com/containerd/errdefs/pkg v0.3.0 // indirect
 	github.com/docker/go-units v0.5.0 // indirect
 	github.com/felixge/httpsnoop v1.0.4 // indirect

@@ -3,6 +3,8 @@ package histories
 import (
 	"fmt"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // InputError is a fault in a history: its position, what was expected there and what was
@@ -72,11 +74,8 @@ func (e *syntaxError) Error() string { return e.message }
 
 // quoteShort quotes what was found, shortened to fit in a message.
 func quoteShort(s string) string {
-	const most = 40
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "") + "…"
-	}
-	return fmt.Sprintf("%q", s)
+	const maxBytes = 40 + len(shorten.Ellipsis)
+	return fmt.Sprintf("%q", shorten.ToBytes(s, maxBytes))
 }
 
 // shown formats a value that was found: text in quotes, anything else as EDN.

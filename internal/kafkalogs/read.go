@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // Reading summarizes the result of reading a file.
@@ -402,11 +403,7 @@ func (r *reader) tellAll(facts []Fact, text string) bool {
 }
 
 func shortened(text string) string {
-	text = strings.TrimSpace(text)
-	if len(text) > shownText {
-		text = strings.ToValidUTF8(text[:shownText], "") + "…"
-	}
-	return text
+	return shorten.ToBytes(strings.TrimSpace(text), shownText+len(shorten.Ellipsis))
 }
 
 func (r *reader) other(kind string) {

@@ -3,7 +3,8 @@ package reports
 import (
 	"io"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/clipperhouse/displaywidth"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -85,17 +86,17 @@ func (p *printer) wrap(prefix string, indent int, texts ...string) {
 // further.
 func (p *printer) wrapAfter(prefix, further, text string) {
 	p.WriteString(prefix)
-	column := utf8.RuneCountInString(prefix)
+	column := displaywidth.String(prefix)
 	words := strings.Fields(text)
 	for n, word := range words {
 		word = clean(word) // which may make it longer
-		size, unit := utf8.RuneCountInString(word), 0
+		size, unit := displaywidth.String(word), 0
 		if n+1 < len(words) && isUnitOfTime(words[n+1]) { // it stays with its number
 			unit = 1 + len(words[n+1])
 		}
 		if n > 0 && column+1+size+unit > p.Width {
 			p.WriteString("\n" + further)
-			column = utf8.RuneCountInString(further)
+			column = displaywidth.String(further)
 		} else if n > 0 {
 			p.WriteByte(' ')
 			column++

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/clipperhouse/displaywidth"
 
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
@@ -12,6 +13,7 @@ import (
 // Table formats rows in columns that are as wide as their widest cell, two spaces
 // apart, without lines or frames. A column whose first row holds a number is aligned
 // to the right. Cells may be coloured depending on their text; colours take no space.
+// Widths are in columns of a terminal, of which a character such as 東 takes two.
 type Table struct {
 	// Indent is written before every line.
 	Indent string
@@ -62,11 +64,13 @@ func (p *printer) table(t *Table) {
 			if c > 0 {
 				p.WriteString("  ")
 			}
-			pad, right := strings.Repeat(" ", widths[c]-utf8.RuneCountInString(cell)), isNumber(t.rows[1][c])
+			pad := strings.Repeat(" ", widths[c]-displaywidth.String(cell))
+			right := isNumber(t.rows[1][c])
 			if right {
 				p.WriteString(pad)
 			}
-			if p.paint(t.color(n, c), cell); !right && c < last {
+			p.paint(t.color(n, c), cell)
+			if !right && c < last {
 				p.WriteString(pad)
 			}
 		}
@@ -78,7 +82,7 @@ func (t *Table) widths() []int {
 	widths := make([]int, len(t.rows[0]))
 	for _, row := range t.rows {
 		for c, cell := range row {
-			widths[c] = max(widths[c], utf8.RuneCountInString(cell))
+			widths[c] = max(widths[c], displaywidth.String(cell))
 		}
 	}
 	return widths
@@ -86,7 +90,7 @@ func (t *Table) widths() []int {
 
 // width returns the width of the widest line.
 func (t *Table) width() int {
-	sum := utf8.RuneCountInString(t.Indent) - len("  ")
+	sum := displaywidth.String(t.Indent) - len("  ")
 	for _, w := range t.widths() {
 		sum += w + len("  ")
 	}

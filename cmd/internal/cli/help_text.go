@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/clipperhouse/displaywidth"
+
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reports"
 )
@@ -53,7 +55,7 @@ func Refill(text string, width int) string {
 		free, wide := true, false
 		for _, line := range lines {
 			free = free && !strings.HasPrefix(line, " ")
-			wide = wide || len([]rune(line)) > width
+			wide = wide || displaywidth.String(line) > width
 		}
 		if !free || !wide {
 			continue

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/clipperhouse/displaywidth"
 	"golang.org/x/term"
 
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -176,9 +177,7 @@ func (p *Progress) put(text string) {
 	lines := strings.Split(inert.Lines(text), "\n") // escaped before they are measured
 	for i, line := range lines {
 		// Lines are cut, since a line that the terminal wraps cannot be overwritten.
-		if r := []rune(line); len(r) >= p.width() {
-			lines[i] = string(r[:p.width()-1])
-		}
+		lines[i] = displaywidth.TruncateString(line, p.width()-1, "")
 	}
 	fmt.Fprint(p.w, strings.Join(lines, "\n"))
 	p.open = len(lines)

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // Bytes is how much of the end of a log is worth reading. Go may print the stacks of all goroutines.
@@ -82,11 +84,8 @@ func Line(log string, status int) string {
 	if signalled && (signal == syscall.SIGKILL || best < stated) { // the program had no say
 		return "signal: " + signal.String()
 	}
-	text := []rune(strings.Join(strings.Fields(cmp.Or(found, last, strings.TrimSpace(log), fmt.Sprint("exit status ", status))), " "))
-	if len(text) > maxLineRunes {
-		text = append(text[:maxLineRunes-1], '…')
-	}
-	return string(text)
+	text := cmp.Or(found, last, strings.TrimSpace(log), fmt.Sprint("exit status ", status))
+	return shorten.Text(strings.Join(strings.Fields(text), " "), maxLineRunes)
 }
 
 // Status returns the status for Line of a process whose Wait returned err.

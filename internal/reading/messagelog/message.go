@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -126,10 +127,7 @@ func breaksField(r rune) bool { return r == '\t' || r == '\n' || r == '\r' }
 
 // OneLine returns a label as the Text of a message.
 func OneLine(label string) string {
-	if len(label) > maxTextBytes {
-		label = strings.ToValidUTF8(label[:maxTextBytes], "") + "…"
-	}
-	label = strings.TrimSpace(label)
+	label = strings.TrimSpace(shorten.ToBytes(label, maxTextBytes+len(shorten.Ellipsis)))
 	if strings.ContainsAny(label, "\t\n\r") {
 		label = strings.Join(strings.FieldsFunc(label, breaksField), " ")
 	}

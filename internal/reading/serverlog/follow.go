@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 const (
@@ -212,12 +213,12 @@ func WithoutColours(text string) string {
 func (f *Follower) writeLine(node string, at time.Duration, text string) {
 	text = WithoutColours(text)
 	line := Line{At: at - f.zero, Node: node}
-	line.Mark, line.Key = f.markOf(truncateText(text, maxLineBytes))
+	line.Mark, line.Key = f.markOf(shorten.ToBytes(text, maxLineBytes))
 	if f.options.Mask != nil {
 		text = f.options.Mask(text)
 		line.Key = f.options.Mask(line.Key)
 	}
-	line.Text = truncateText(text, maxLineBytes)
+	line.Text = shorten.ToBytes(text, maxLineBytes)
 	_, _ = f.out.Write(line.Append(f.out.AvailableBuffer())) // it keeps its error for Close
 }
 
@@ -230,12 +231,4 @@ func (f *Follower) markOf(text string) (mark checker.QuoteKind, key string) {
 		}
 	}
 	return "", ""
-}
-
-// truncateText shortens a text to at most maxBytes, and marks the cut with an ellipsis.
-func truncateText(text string, maxBytes int) string {
-	if len(text) <= maxBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxBytes-len("…")], "") + "…"
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 const (
@@ -190,7 +191,7 @@ func quotesIn(slots []*quoteSlot) (quotes []checker.Quote) {
 		for _, c := range s.kept {
 			if !slices.Contains(taken, c.Line) {
 				taken = append(taken, c.Line)
-				quotes = append(quotes, checker.Quote{Kind: s.kind, Node: c.Node, AtMS: toMilliseconds(c.At), Text: truncateText(c.Text, maxQuoteBytes)})
+				quotes = append(quotes, checker.Quote{Kind: s.kind, Node: c.Node, AtMS: toMilliseconds(c.At), Text: shorten.ToBytes(c.Text, maxQuoteBytes)})
 			}
 		}
 	}

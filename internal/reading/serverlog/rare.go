@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // A shape stands for the lines that differ only in words with digits, such as times, ports and
@@ -76,7 +77,7 @@ func (g Log) countShapes() (*shapeCounts, error) {
 			if len(c.shapes) == maxShapes {
 				return true
 			}
-			f = &frequency{latest: -1, fatal: len(c.shapes) < maxShapesTriedAsFatal && crash.IsFatal(truncateText(l.Text, maxQuoteBytes))}
+			f = &frequency{latest: -1, fatal: len(c.shapes) < maxShapesTriedAsFatal && crash.IsFatal(shorten.ToBytes(l.Text, maxQuoteBytes))}
 			c.shapes[s] = f
 		}
 		f.lines++

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // PreflightError reports an operation that does not work before any fault. The likely cause is a
@@ -48,11 +49,7 @@ func (e *PreflightError) Error() string {
 // oneLineExcerpt returns the beginning of a text, in one line.
 func oneLineExcerpt(text string) string {
 	const maxRunes = 400
-	runes := []rune(strings.Join(strings.Fields(text), " "))
-	if len(runes) > maxRunes {
-		return string(runes[:maxRunes]) + "…"
-	}
-	return string(runes)
+	return shorten.Text(strings.Join(strings.Fields(text), " "), maxRunes)
 }
 
 // takenAs says what was made of the answer.

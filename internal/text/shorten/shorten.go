@@ -47,6 +47,14 @@ func Among(texts []string, width int) *Labels {
 // Text cuts the end off a text that need not be told from another, such as a title, so that it has at most width characters.
 func Text(text string, width int) string { return shortenAround(text, nil, max(width, 1)) }
 
+// ToBytes cuts the end off a text, so that it has at most maxBytes, including the Ellipsis. It splits no character.
+func ToBytes(text string, maxBytes int) string {
+	if len(text) <= maxBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxBytes-len(Ellipsis)], "") + Ellipsis
+}
+
 // Of returns the label of a text. If the text is not in the set, the label shows where it differs from the most similar
 // one that is.
 func (l *Labels) Of(text string) string {

@@ -102,3 +102,11 @@ func TestBrokenTextsGetValidLabels(t *testing.T) {
 		seen[label] = true
 	}
 }
+
+func TestToBytesSplitsNoCharacter(t *testing.T) {
+	for maxBytes, want := range map[int]string{12: "東京一号", 11: "東京…", 9: "東京…", 8: "東…"} {
+		if got := ToBytes("東京一号", maxBytes); got != want {
+			t.Errorf("at most %d bytes: got %q, want %q", maxBytes, got, want)
+		}
+	}
+}

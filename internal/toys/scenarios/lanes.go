@@ -3,8 +3,10 @@ package scenarios
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
+	"github.com/clipperhouse/displaywidth"
+
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
@@ -70,7 +72,7 @@ func (l *lanes) row(out *strings.Builder, head string, cell func(node.ID) string
 			b.WriteString("·")
 			c = "."
 		}
-		b.WriteString(strings.Repeat(" ", max(1, laneWidth-utf8.RuneCountInString(c))))
+		b.WriteString(strings.Repeat(" ", max(1, laneWidth-displaywidth.String(c))))
 	}
 	out.WriteString(strings.TrimRight(b.String(), " ") + "\n")
 }
@@ -134,13 +136,7 @@ func (l *lanes) cell(e *sim.Entry) string {
 
 // wrap writes a text in lines of at most 80 columns.
 func wrap(out *strings.Builder, indent, text string) {
-	line := indent
-	for _, word := range strings.Fields(text) {
-		if len(line)+1+len(word) > 80 && len(line) > len(indent) {
-			out.WriteString(strings.TrimRight(line, " ") + "\n")
-			line = indent
-		}
-		line += word + " "
+	for line := range strings.Lines(reports.Wrap(text, reports.TextOptions{Width: 80 - len(indent)})) {
+		out.WriteString(indent + line)
 	}
-	out.WriteString(strings.TrimRight(line, " ") + "\n")
 }
