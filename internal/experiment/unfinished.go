@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
-	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/machine/filelock"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
@@ -46,7 +46,7 @@ func finish(ctx context.Context, run *runs.Run) (bool, error) {
 		return false, err
 	}
 	defer saw.Close()
-	ended, err := local.Lock(saw)
+	ended, err := filelock.Lock(saw)
 	if err == nil && !ended {
 		err = errStillRunning
 	}

@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/machine/filelock"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
-	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/bom"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -44,7 +44,7 @@ func createAndLockFolder(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if ours, err := local.Lock(f); !ours {
+	if ours, err := filelock.Lock(f); !ours {
 		return nil, errors.Join(refusedErrorf("another hunt is using %s: choose another --out", dir), err, f.Close())
 	}
 	return f, nil

@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/machine/filelock"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
@@ -23,7 +23,7 @@ func CreateClients(run *runs.Run) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := local.Lock(f); err != nil {
+	if _, err := filelock.Lock(f); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name(), err), f.Close())
 	}
 	return f, nil

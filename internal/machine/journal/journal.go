@@ -121,7 +121,7 @@ func (j *File[R]) Name() string { return j.f.Name() }
 // Share keeps the journal locked while a command runs, even if this process dies first. So nobody
 // undoes what the command is still doing.
 func (j *File[R]) Share(c *exec.Cmd) {
-	if runtime.GOOS != "windows" { // which passes no files, and has no locks
+	if runtime.GOOS != "windows" { // which passes no files to a command
 		c.ExtraFiles = append(c.ExtraFiles, j.f)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/machine/filelock"
 )
 
 // Program is the file of a test or of a main package, with the seeded runtime.
@@ -147,7 +147,7 @@ func awaitLock(ctx context.Context, name string) (*os.File, error) {
 		return nil, err
 	}
 	for {
-		ours, err := local.Lock(f)
+		ours, err := filelock.Lock(f)
 		if ours {
 			return f, nil
 		}

@@ -1,2 +1,0 @@
-// Package filelock locks files against other processes.
-package filelock
