@@ -1,7 +1,8 @@
-// Package histories represents what the clients of a system saw: the events of a run in
-// the order in which they happened, and the operations built from them.
+// Package histories is the implementation of histories. Users import the public package
+// [github.com/stalemate-io/stalemate/histories], which offers the few names that recording needs.
 //
-// Most programs need only its [Recorder] and its types. Start with [github.com/stalemate-io/stalemate.Check].
+// A history is what the clients of a system saw: the events of a run in the order in which
+// they happened, and the operations built from them.
 //
 // The format is Jepsen's. A client's operation is two events: an invoke when the client
 // sends it, and a completion when it learns the outcome: ok (it happened), fail (it
@@ -18,7 +19,7 @@
 // The package reads and writes histories in several formats (see Format), and records the
 // operations of a live system (see Recorder). Package checker judges them.
 //
-// # For those who change it
+// # The code
 //
 // The files, by what they are about:
 //
@@ -34,7 +35,6 @@
 //	reading     read*.go, parse_*.go, format.go, source.go, stream.go, scan.go, records.go, fields.go,
 //	            text_columns.go; errors are in input_error.go, misspelt.go and ambiguous_input.go
 //	writing     recorder.go, writer.go, write_events.go; log.go has a system's own log of writes
-//	releases    deprecated*.go, v1_leader_moves.go
 //
 // Why they are built as they are:
 //

@@ -60,14 +60,14 @@ const (
 // encodeDiskLosses converts losses into the value of an event's field "disks".
 func encodeDiskLosses(losses []DiskLoss) Value {
 	text, _ := json.Marshal(losses) // cannot fail, since there are only strings and numbers
-	v, _ := ParseJSON(string(text))
+	v, _ := parseJSON(string(text))
 	return v
 }
 
 // decodeDiskLosses is the inverse of encodeDiskLosses. It returns nil for a value of any other
 // form, since another tool may use a field of the same name.
 func decodeDiskLosses(v Value) (losses []DiskLoss) {
-	if v.IsNil() || json.Unmarshal(v.AppendJSON(nil), &losses) != nil {
+	if v.IsNil() || json.Unmarshal(v.appendJSON(nil), &losses) != nil {
 		return nil
 	}
 	return losses

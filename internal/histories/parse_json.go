@@ -31,7 +31,6 @@ type jsonParser struct {
 	buf    []byte
 	pos    int
 	final  bool
-	raw    bool // see fields
 	depth  int
 	intern *interner
 

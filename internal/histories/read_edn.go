@@ -84,9 +84,7 @@ func readEDNEvent(w *window, s *stream, p *ednParser, c byte) error {
 	}
 	plain := plainEDN
 	if p.raw {
-		if plain = parsePlainEDNRecord; !w.lent {
-			e.Extra = nil
-		}
+		plain = parsePlainEDNRecord
 	}
 	if n, ok := plain(p.buf[p.pos:], p.intern, e); ok {
 		p.pos += n

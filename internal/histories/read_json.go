@@ -4,7 +4,6 @@ package histories
 func (p *jsonParser) event(e *Event) error {
 	start := p.pos
 	f := newFields(e)
-	f.raw = p.raw
 	for first := true; ; first = false {
 		name, more, err := p.field(first)
 		if err != nil {
@@ -70,7 +69,7 @@ func (p *jsonParser) skipTo(o ScanOptions, first bool) (found bool, err error) {
 // readObjects is readJSON with a function that reads each object. If o.List is set, an object with an
 // array in that field stands for the array.
 func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) error) (ending, error) {
-	p := jsonParser{intern: new(interner), raw: w.raw}
+	p := jsonParser{intern: new(interner)}
 	var end ending
 	const (
 		before = iota // nothing read yet

@@ -209,14 +209,6 @@ type Client struct {
 	busy     bool
 }
 
-// Process returns the client's current process number. It changes after an operation of
-// unknown outcome, because that one may still take effect.
-func (c *Client) Process() int {
-	c.recorder.mu.Lock()
-	defer c.recorder.mu.Unlock()
-	return c.process
-}
-
 // renew assigns the client a number never used before; the lock is held.
 func (c *Client) renew() {
 	c.process = c.recorder.clients

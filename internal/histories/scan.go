@@ -30,8 +30,10 @@ type ScanOptions struct {
 	Opens func(name string) bool
 }
 
-// ScanRecords is like ReadRecords, but faster. The slice of fields is valid only until take
-// returns.
+// ScanRecords calls take with the fields of each record in r, whatever their names and values. A
+// record is a JSON object, an EDN map or a line of text. The slice of fields is valid only until
+// take returns. Of the ReadOptions, only Format and Name apply. The closing line with which our
+// JSONL files end is passed on like any other record.
 func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field) error) (s Summary, err error) {
 	src, err := Decompress(r)
 	if err == nil && o.Format == Auto {
@@ -40,11 +42,10 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 	if err != nil {
 		return s, nameInput(err, o.Name)
 	}
-	if o.Format != JSON && o.Format != JSONL {
-		const reuseFields = true
-		return readRecords(src, o.ReadOptions, reuseFields, take)
-	}
 	defer src.Close()
+	if o.Format != JSON && o.Format != JSONL {
+		return scanEDNOrText(src, o.ReadOptions, take)
+	}
 	records := &jsonRecords{ScanOptions: o, take: take}
 	end, err := readObjects(newWindow(src), o, records.readRecord)
 	end.of(src) // adds a warning if the compressed data was cut off

@@ -148,7 +148,6 @@ type window struct {
 	col  int // the bytes of that line before pos
 	eof  bool
 	raw  bool // see fields
-	lent bool // see readRecords
 }
 
 func newWindow(r io.Reader) *window {

@@ -1,5 +1,4 @@
-// Package runfolder creates the folders of runs, for package runs and
-// for the deprecated names of package histories. It imports nothing from this module.
+// Package runfolder creates the folders of runs, and names the files in them. It imports nothing from this module.
 package runfolder
 
 import (
