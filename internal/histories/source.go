@@ -63,7 +63,7 @@ func Decompress(r io.Reader) (*Plaintext, error) {
 		p.decoder = z
 		p.buffered = bufio.NewReaderSize(&inside{z, p}, headBytes)
 	}
-	p.buffered = bufio.NewReaderSize(bom.NewReader(p.buffered), headBytes)
+	p.buffered = bom.NewReader(p.buffered)
 	if head := p.Head(); bytes.IndexByte(head, '\n') < 0 && bytes.Count(head, []byte{'\r'}) > 1 {
 		p.buffered = bufio.NewReaderSize(returns{p.buffered}, headBytes)
 	}

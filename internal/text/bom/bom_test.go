@@ -1,6 +1,7 @@
 package bom_test
 
 import (
+	"bufio"
 	"io"
 	"strings"
 	"testing"
@@ -23,7 +24,7 @@ func TestFilesAndStreamsAreDecodedAlike(t *testing.T) {
 		if got := bom.Decode([]byte(c.file)); string(got) != c.want {
 			t.Errorf("%s: Decode returned %q, want %q", c.name, got, c.want)
 		}
-		got, err := io.ReadAll(bom.NewReader(iotest.OneByteReader(strings.NewReader(c.file))))
+		got, err := io.ReadAll(bom.NewReader(bufio.NewReader(iotest.OneByteReader(strings.NewReader(c.file)))))
 		if err != nil || string(got) != c.want {
 			t.Errorf("%s: the reader returned %q and %v, want %q", c.name, got, err, c.want)
 		}
