@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/stored/policytabs"
 )
 
 // Version is the version of run.json that this package writes. In histories of version 1
@@ -165,6 +166,9 @@ func ParseInfo(text []byte, name string) (Info, error) {
 	var info Info
 	if err := runfolder.ParseInfo(text, &info, &info.Version); err != nil {
 		return info, &histories.InputError{File: name, Message: err.Error()}
+	}
+	if info.Required != nil {
+		info.Required.PolicyText = policytabs.Expand(info.Required.PolicyText)
 	}
 	return info, nil
 }
