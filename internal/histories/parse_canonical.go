@@ -7,8 +7,9 @@ import (
 
 // canonicalEvent reads a line of JSONL that has exactly the form in which a Recorder
 // writes it: the fields in its order, no space between them, small integers, texts
-// without escapes. Reading it this way costs a third. Any other line is left to parseUsualEvent
-// or the general parser, which can also report errors: ok is false, and e is not usable.
+// without escapes. Without this path, a whole check takes a tenth to a fifth longer. Any other
+// line is left to parseUsualEvent or the general parser, which can also report errors: ok is
+// false, and e is not usable.
 //
 // Unless d is nil, a list of steps is left in d as a draft, and e has an empty list.
 func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
