@@ -40,7 +40,7 @@ func TestUsersTextStaysText(t *testing.T) {
 	for file, text := range map[string]string{
 		name:          script.EDN(t, fields, "0: write 1; 0: write 2; 0: read 1; 1: read 2 path=b"),
 		name + ".log": "[2025-03-04 09:00:00,100] INFO [Broker id=1] Leader p-0 starts at leader epoch 3 from offset 0\n" + name,
-		name + ".yml": "version: 1\nallow:\n\t- {anomaly: stale, expires: 2999-01-01, reason: " + strconv.QuoteToASCII(name) + "}",
+		name + ".yml": "version: 1\nallow:\n  - {anomaly: stale, expires: 2999-01-01, reason: " + strconv.QuoteToASCII(name) + "}",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o666); err != nil {
 			t.Fatal(err)

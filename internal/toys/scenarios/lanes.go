@@ -134,9 +134,9 @@ func (l *lanes) cell(e *sim.Entry) string {
 	return ""
 }
 
-// wrap writes a text in lines of at most 80 columns.
+// wrap writes a text in lines of fewer than 80 columns.
 func wrap(out *strings.Builder, indent, text string) {
-	for line := range strings.Lines(reports.Wrap(text, reports.TextOptions{Width: 80 - len(indent)})) {
+	for line := range strings.Lines(reports.Wrap(text, reports.TextOptions{Width: 79 - len(indent)})) {
 		out.WriteString(indent + line)
 	}
 }
