@@ -1,0 +1,3 @@
+name: shop
+processes:
+	r1: redis-server --port ${port} --dir ${dir}
