@@ -45,41 +45,69 @@ type excuseJudge struct {
 	isLogged            func() func(*histories.Operation) bool
 	store               histories.StoreHas
 	areWritesLeaderOnly bool
-	// acks has the acknowledged writes in order of invocation, and lastAck the last one of each node.
-	acks, lastAck []int32
-	// writesAlternate is set if a node acknowledged writes both before and after another node did.
+	// The next three are set only in a history without terms. See acknowledgedWrites.
+	acks, lastAck   []int32
 	writesAlternate bool
 	// reconnected caches the results of reconnectedAt, by the start of the partition.
 	reconnected map[int32]int32
 }
 
 func newExcuseJudge(r *Replay, h *histories.History, log *histories.Log) *excuseJudge {
-	j := &excuseJudge{replay: r, h: h, faults: h.FaultSpans(), store: h.StoreHas(), lastAck: slices.Repeat([]int32{none}, len(h.Nodes))}
+	j := &excuseJudge{
+		replay:              r,
+		h:                   h,
+		faults:              h.FaultSpans(),
+		termsOf:             termsOfKeys(h),
+		final:               finalReadsBegin(h),
+		store:               h.StoreHas(),
+		areWritesLeaderOnly: h.LeaderOnly().Writes,
+		reconnected:         map[int32]int32{},
+	}
+	j.finalReadsOf = readsByKeyAfter(h, j.final)
 	j.isLogged = sync.OnceValue(func() func(*histories.Operation) bool {
 		if log == nil {
 			return func(*histories.Operation) bool { return false }
 		}
 		return loggedWrites(h, log)
 	})
-	j.areWritesLeaderOnly = h.LeaderOnly().Writes
-	j.reconnected = map[int32]int32{}
-	j.final = finalReadsBegin(h)
-	j.finalReadsOf = map[int32][]int32{}
-	for i := int32(len(h.Operations)) - 1; i >= 0 && h.Operations[i].Invoked > j.final; i-- {
-		if op := &h.Operations[i]; op.F == histories.Read {
-			j.finalReadsOf[op.Key] = append(j.finalReadsOf[op.Key], i)
-		}
-	}
-	j.termsOf = termsOfKeys(h)
 	j.hasTerms = slices.ContainsFunc(j.termsOf, func(terms []histories.Term) bool { return len(terms) > 0 })
-	for i := int32(0); !j.hasTerms && int(i) < len(h.Operations); i++ {
-		if op := &h.Operations[i]; op.F != histories.Read && op.Outcome == histories.Happened {
-			j.writesAlternate = j.writesAlternate || (j.lastAck[op.Node] != none && j.lastAck[op.Node] != j.acks[len(j.acks)-1])
-			j.lastAck[op.Node] = i
-			j.acks = append(j.acks, i)
-		}
+	if !j.hasTerms {
+		j.acks, j.lastAck, j.writesAlternate = acknowledgedWrites(h)
 	}
 	return j
+}
+
+// readsByKeyAfter returns the reads that were invoked after a position, the last one first.
+func readsByKeyAfter(h *histories.History, position int32) map[int32][]int32 {
+	reads := map[int32][]int32{}
+	for i := int32(len(h.Operations)) - 1; i >= 0 && h.Operations[i].Invoked > position; i-- {
+		if op := &h.Operations[i]; op.F == histories.Read {
+			reads[op.Key] = append(reads[op.Key], i)
+		}
+	}
+	return reads
+}
+
+// acknowledgedWrites returns the acknowledged writes in order of invocation, and the last one of each node. alternate
+// is set if a node acknowledged writes both before and after another node did.
+func acknowledgedWrites(h *histories.History) (all, lastOfNode []int32, alternate bool) {
+	lastOfNode = slices.Repeat([]int32{none}, len(h.Nodes))
+	for i := range int32(len(h.Operations)) {
+		op := &h.Operations[i]
+		if !isAcknowledgedWrite(op) {
+			continue
+		}
+		if previous := lastOfNode[op.Node]; previous != none && previous != all[len(all)-1] {
+			alternate = true
+		}
+		lastOfNode[op.Node] = i
+		all = append(all, i)
+	}
+	return all, lastOfNode, alternate
+}
+
+func isAcknowledgedWrite(op *histories.Operation) bool {
+	return op.F != histories.Read && op.Outcome == histories.Happened
 }
 
 // miss is a read that lacks a write, with the names of the reader and of the holder. In the examples, n1 is the holder
@@ -99,7 +127,11 @@ func (j *excuseJudge) accepts(e Excuse, lacked completion) bool {
 	}
 	m := miss{excuseJudge: j, Excuse: e, read: &j.h.Operations[e.Read], write: &j.h.Operations[e.Write]}
 	isLacked := m.write.F != histories.Read && m.write.Key == m.read.Key && j.replay.stateOf[e.Write] > j.replay.stateOf[e.Read]
-	if !isLacked || !m.write.Precedes(m.read) || lacked.position < m.write.Invoked {
+	if !isLacked || !m.write.Precedes(m.read) {
+		return false
+	}
+	// An excuse for a later write would say nothing about the first one that the read lacks.
+	if lacked.position < m.write.Invoked {
 		return false
 	}
 	m.terms = j.termsOf[m.read.Key]
@@ -129,6 +161,7 @@ func (j *excuseJudge) accepts(e Excuse, lacked completion) bool {
 	return false
 }
 
+// isPlaced reports whether an index is that of an operation in the replayed order.
 func (j *excuseJudge) isPlaced(op int32) bool {
 	return op >= 0 && int(op) < len(j.h.Operations) && j.replay.stateOf[op] != none
 }
@@ -136,7 +169,13 @@ func (j *excuseJudge) isPlaced(op int32) bool {
 // isLackedByAllFinalReads reports whether the read is final, and no final read has the write or a state that may
 // contain it. That proves a loss. Only a store behind the nodes can still have the write.
 func (m *miss) isLackedByAllFinalReads() bool {
-	if m.read.Invoked < m.final || m.write.Completed > m.final || m.replay.objects.AreCaches || slices.Contains(m.store.Keys, m.h.Keys[m.read.Key]) {
+	isFinalRead := m.read.Invoked >= m.final
+	isEarlierWrite := m.write.Completed <= m.final
+	if !isFinalRead || !isEarlierWrite {
+		return false
+	}
+	hasStoreBehindNodes := m.replay.objects.AreCaches || slices.Contains(m.store.Keys, m.h.Keys[m.read.Key])
+	if hasStoreBehindNodes {
 		return false
 	}
 	r := m.replay
@@ -144,6 +183,7 @@ func (m *miss) isLackedByAllFinalReads() bool {
 		if r.stateOf[i] < r.stateOf[m.Write] {
 			continue
 		}
+		// A newer value counts too, unless it was written during the final reads: that would hide the loss.
 		if r.contains(i, m.Write) || m.h.Operations[r.states[r.stateOf[i]].write].Invoked < m.final {
 			return false
 		}
@@ -167,7 +207,11 @@ func (m *miss) isOnRecord() bool {
 // holderWasHealthy accepts "read 1 at n2", if nothing had happened to n1 by then. The leader itself may lack the write
 // only briefly.
 func (m *miss) holderWasHealthy() bool {
-	if m.wasReplaced(m.write.Invoked, m.read.Invoked) || m.firstThreat() != histories.Open || m.writesHaveMoved() || m.holderFellSilent() {
+	if m.wasReplaced(m.write.Invoked, m.read.Invoked) || m.firstThreat() != histories.Open {
+		return false
+	}
+	// If the history records no leaders, these are the only signs of a failover.
+	if m.writesHaveMoved() || m.holderFellSilent() {
 		return false
 	}
 	return !m.readerLeads() || m.leaderAppliesLate()
@@ -177,12 +221,14 @@ func (m *miss) holderWasHealthy() bool {
 // not for long.
 func (m *miss) leaderAppliesLate() bool {
 	termOfWrite := len(m.termsBefore(m.write.Invoked))
+	// If the holder was not yet the recorded leader, it took the write in the next term, which was recorded late.
 	if m.leaderAt(m.write.Invoked) != m.holder {
 		termOfWrite++
 	}
 	if m.reader != m.holder || m.termsBegunBy(m.read) > termOfWrite || timeBetween(m.write, m.read) >= longLag {
 		return false
 	}
+	// Another node can have acknowledged one of these writes only by forwarding it to the reader.
 	for write := range m.lackedWrites {
 		other := *m
 		other.write = write
@@ -211,16 +257,24 @@ func (m *miss) lackedWrites(yield func(*histories.Operation) bool) {
 func (m *miss) readerWasDeposed() bool {
 	isReplacedLater := slices.ContainsFunc(m.terms[len(m.termsBefore(m.write.Invoked)):], func(t histories.Term) bool { return t.Node != m.reader })
 	wasKilled := m.firstFault(m.reader, m.write.Invoked, m.read.Completed, kills) != histories.Open
-	return m.WasForwarded && m.reader == m.holder && m.write.Node != m.read.Node && isReplacedLater && !wasKilled
+	isReaderRecordedLeader := m.WasForwarded && m.reader == m.holder
+	wasAcknowledgedElsewhere := m.write.Node != m.read.Node
+	// A reader that was killed may have committed the write, and then lost it.
+	wasOnlyDeposed := isReplacedLater && !wasKilled
+	return isReaderRecordedLeader && wasAcknowledgedElsewhere && wasOnlyDeposed
 }
 
 // readerHadFault accepts a follower that could not receive the write: "n2 is cut off; read 1 at n2".
 func (m *miss) readerHadFault() bool {
-	if m.Cites < 0 || int(m.Cites) >= len(m.faults) || m.holder == "" || m.readerLeads() {
+	citesFault := m.Cites >= 0 && int(m.Cites) < len(m.faults)
+	if !citesFault || m.holder == "" || m.readerLeads() {
 		return false
 	}
 	f := &m.faults[m.Cites]
-	return slices.Contains(f.Targets, m.reader) && !slices.Contains(f.Targets, m.holder) && f.Start < m.read.Completed && f.Stop > m.write.Invoked
+	// A fault that hit the holder too may have cost the write.
+	hitReaderButNotHolder := slices.Contains(f.Targets, m.reader) && !slices.Contains(f.Targets, m.holder)
+	wasBetweenWriteAndRead := f.Start < m.read.Completed && f.Stop > m.write.Invoked
+	return hitReaderButNotHolder && wasBetweenWriteAndRead
 }
 
 // isShownByRead accepts "read 1 at n2; read 2 at n2", and a read of the 2 at any node that the loss of n1 cannot affect.
@@ -234,15 +288,16 @@ func (m *miss) isShownByRead() bool {
 	switch {
 	case m.mayShowDeposedCopy(witness, m.write, m.read):
 		return false
-	case witness.Node == m.read.Node && isLater:
+	case witness.Node == m.read.Node && isLater: // the reader caught up, unless it is a leader that got the value anew
 		return !m.readerLeads() || !m.replay.mayBeOfLaterWrite(m.Cites)
-	case m.readerLeads(): // a follower will adopt the reader's state
+	case m.readerLeads(): // a follower will adopt the reader's state, so only a later leader counts
 		return m.isAtLeader(witness) && m.termsBegunBy(witness) > m.termsBegunBy(m.read)
-	case node != m.holder:
+	case node != m.holder: // the write was replicated
 		return true
-	case isLater:
+	case isLater: // the holder still has the write, which counts unless the holder is deposed
 		return m.isAtLeader(witness) || !m.wasReplaced(m.write.Invoked, witness.Invoked)
 	}
+	// The holder had the write before the read. That counts only if nothing has happened to the holder since.
 	strikesLater := func(f *histories.FaultSpan) bool { return f.Start > witness.Invoked && (kills(f) || cuts(f)) }
 	isUndisturbed := m.firstFault(m.holder, witness.Invoked, m.read.Completed, strikesLater) == histories.Open
 	from := m.write.Invoked
@@ -266,14 +321,22 @@ func (m *miss) isInStateOf(read int32) bool {
 	if later.Invoked > m.read.Completed {
 		return false
 	}
+	// A write that was not acknowledged may never have left its node.
 	if later.Outcome != histories.Happened {
 		return later.Node == m.write.Node
 	}
-	wasKilled := m.firstFault(m.holder, m.write.Completed, later.Invoked, func(f *histories.FaultSpan) bool { return kills(f) && f.Start > m.write.Invoked })
-	if m.h.Nodes[later.Node] == m.holder {
-		return wasKilled == histories.Open
+	// A holder that was killed in between may have lost the write before the later one.
+	killsAfterWrite := func(f *histories.FaultSpan) bool { return kills(f) && f.Start > m.write.Invoked }
+	if m.firstFault(m.holder, m.write.Completed, later.Invoked, killsAfterWrite) != histories.Open {
+		return false
 	}
-	return wasKilled == histories.Open && !m.wasReplaced(m.write.Invoked, later.Invoked) && (m.hasTerms || m.writesAlternate)
+	if m.h.Nodes[later.Node] == m.holder {
+		return true
+	}
+	// Another node acknowledged the later write, and must have forwarded it to the holder. Without recorded leaders,
+	// that is assumed only if nodes take turns with writes. Otherwise the change of node looks like a failover.
+	wouldNoticeFailover := m.hasTerms || m.writesAlternate
+	return wouldNoticeFailover && !m.wasReplaced(m.write.Invoked, later.Invoked)
 }
 
 // nextVersionFollows accepts "write 2 with version 7; read 1 at n2; write 3 at n2 with version 8". Without the 2, the 3
@@ -283,31 +346,63 @@ func (m *miss) nextVersionFollows() bool {
 		return false
 	}
 	next := &m.h.Operations[m.Cites]
-	isDeposedHolder := m.holder != "" && m.h.Nodes[next.Node] == m.holder && m.holder != m.leaderAt(next.Invoked) && m.wasReplaced(m.write.Invoked, next.Invoked)
-	isBeforeRisk := next.Invoked < m.read.Invoked && next.Node == m.write.Node && len(m.termsBefore(next.Completed)) == len(m.termsBefore(m.write.Completed))
-	isBeforeLeadersRead := next.Invoked < m.read.Invoked && m.readerLeads()
-	isWrite := next.F != histories.Read && next.Outcome == histories.Happened && next.Key == m.write.Key
-	if !isWrite || isDeposedHolder || isBeforeLeadersRead || (isBeforeRisk && m.hasTerms) || m.write.Version == histories.UnknownVersion || next.Version <= m.write.Version {
+	isWriteOfSameKey := isAcknowledgedWrite(next) && next.Key == m.write.Key
+	hasHigherVersion := m.write.Version != histories.UnknownVersion && next.Version > m.write.Version
+	if !isWriteOfSameKey || !hasHigherVersion {
 		return false
 	}
+	return !m.mayBeLostTogether(next) && m.versionsCountTheWrite(next)
+}
+
+// mayBeLostTogether reports whether a later write may have been lost along with the write, and so proves nothing.
+func (m *miss) mayBeLostTogether(next *histories.Operation) bool {
+	// A deposed holder goes on counting versions in a copy that will be discarded.
+	isAtHolder := m.holder != "" && m.h.Nodes[next.Node] == m.holder
+	isDeposed := m.holder != m.leaderAt(next.Invoked) && m.wasReplaced(m.write.Invoked, next.Invoked)
+	if isAtHolder && isDeposed {
+		return true
+	}
+	if next.Invoked >= m.read.Invoked {
+		return false
+	}
+	// The later write began before the read. If the reader leads, it has lost both.
+	if m.readerLeads() {
+		return true
+	}
+	// Two writes at one node in one term run the same risk.
+	isInSameTerm := m.hasTerms && len(m.termsBefore(next.Completed)) == len(m.termsBefore(m.write.Completed))
+	return isInSameTerm && next.Node == m.write.Node
+}
+
+// versionsCountTheWrite reports whether the versions up to that of a later write add up only if the write was kept.
+func (m *miss) versionsCountTheWrite(next *histories.Operation) bool {
 	// Count the versions in between that no acknowledged write has, and the writes that may have them.
 	unused := next.Version - m.write.Version - 1
 	var unknown, unknownElsewhere int64
 	ops := m.h.Operations
 	for i := max(0, int(m.Write)-maxConcurrency); i < len(ops) && ops[i].Invoked < next.Completed; i++ {
-		switch op := &ops[i]; {
-		case op.F == histories.Read:
-		case op.Key == next.Key && op.Version == m.write.Version && op.Node != m.write.Node: // the version was given again
+		op := &ops[i]
+		if op.F == histories.Read {
+			continue
+		}
+		isSameKey := op.Key == next.Key
+		hasVersionBetween := m.write.Version < op.Version && op.Version < next.Version
+		wasSentElsewhereLater := op.Invoked > m.write.Invoked && m.h.Nodes[op.Node] != m.holder
+		switch {
+		case isSameKey && op.Version == m.write.Version && op.Node != m.write.Node: // the version was given again
 			return false
-		case op.Outcome == histories.Happened && op.Key == next.Key && m.write.Version < op.Version && op.Version < next.Version:
+		case isSameKey && op.Outcome == histories.Happened && hasVersionBetween:
 			unused--
-		case op.Outcome == histories.Unknown && op.Key == next.Key && op.Invoked > m.write.Invoked && m.h.Nodes[op.Node] != m.holder:
+		case isSameKey && op.Outcome == histories.Unknown && wasSentElsewhereLater:
 			unknownElsewhere++
 		case op.Outcome != histories.Failed: // the keys may share one counter
 			unknown++
 		}
 	}
-	return unknownElsewhere <= max(unused, 0) && unused <= unknown+unknownElsewhere
+	// If there are more timeouts at other nodes than unused versions, one of them may have got the write's version.
+	mayHaveTakenVersion := unknownElsewhere > max(unused, 0)
+	explainsAllVersions := unused <= unknown+unknownElsewhere
+	return explainsAllVersions && !mayHaveTakenVersion
 }
 
 // maxConcurrency is how many operations before a write may have taken effect after it.

@@ -23,7 +23,8 @@ func termsOfKeys(h *histories.History) [][]histories.Term {
 	}
 	all := make([][]histories.Term, len(h.Keys))
 	for key, name := range h.Keys {
-		if all[key] = byLed[name]; all[key] == nil {
+		all[key] = byLed[name]
+		if all[key] == nil {
 			all[key] = byLed[led[key]]
 		}
 	}
@@ -38,24 +39,39 @@ func (m *miss) hasPossibleHolder() bool {
 	if leader == "" || leader == node {
 		return !m.WasForwarded
 	}
-	hadLed := m.lastTermOfWriter() != nil
+	lastTerm := m.lastTermOfWriter()
+	hadLed := lastTerm != nil
 	if !m.WasForwarded {
 		return hadLed || m.areWritesLeaderOnly || m.mayHaveTakenOver()
 	}
-	cutsOffOnlyNode := func(f *histories.FaultSpan) bool {
-		return cuts(f) && slices.Equal(f.Targets, []string{node}) && f.Start < m.write.Invoked && f.Stop > m.write.Completed &&
-			m.reconnectedAt(f, m.write.Node) > m.write.Completed
+	if m.h.RoleAnswerOf(m.write).Role == histories.LeaderRole {
+		return false
 	}
-	saysItLeads := m.h.RoleAnswerOf(m.write).Role == histories.LeaderRole
-	if !hadLed || saysItLeads {
-		return !saysItLeads
+	if !hadLed {
+		return true
 	}
 	// A node that has resigned is a follower like one that never led, also if no end of its partition is recorded.
-	resigned := m.lastTermOfWriter().Resigned
-	hadResigned := resigned != nil && resigned.Position < m.write.Invoked
-	isCutOff := !hadResigned && m.firstFault(node, m.write.Invoked, m.write.Completed, cutsOffOnlyNode) != histories.Open
+	hadResigned := lastTerm.Resigned != nil && lastTerm.Resigned.Position < m.write.Invoked
+	isCutOff := !hadResigned && m.writerWasCutOff()
+	if isCutOff || m.keptOldRole() {
+		return false
+	}
 	// If the leader itself lacks the write, the node must have been seen to step down.
-	return !m.keptOldRole() && !isCutOff && (m.reader != leader || m.Reason != HolderWasHealthy || m.hadSteppedDown())
+	if m.reader == leader && m.Reason == HolderWasHealthy {
+		return m.hadSteppedDown()
+	}
+	return true
+}
+
+// writerWasCutOff reports whether the node of the write was alone behind a partition for as long as the write took.
+func (m *miss) writerWasCutOff() bool {
+	node := m.h.Nodes[m.write.Node]
+	isolatesNode := func(f *histories.FaultSpan) bool {
+		cutsOffOnlyNode := cuts(f) && slices.Equal(f.Targets, []string{node})
+		spansWrite := f.Start < m.write.Invoked && f.Stop > m.write.Completed
+		return cutsOffOnlyNode && spansWrite && m.reconnectedAt(f, m.write.Node) > m.write.Completed
+	}
+	return m.firstFault(node, m.write.Invoked, m.write.Completed, isolatesNode) != histories.Open
 }
 
 // reconnectedAt returns the position at which the only target of a partition first returned a write that another node
@@ -71,7 +87,11 @@ func (j *excuseJudge) reconnectedAt(partition *histories.FaultSpan, node int16) 
 		if ops[i].Node != node || ops[i].F != histories.Read || !j.isPlaced(int32(i)) {
 			continue
 		}
-		if write := j.replay.states[j.replay.stateOf[i]].write; int(write) >= first && ops[write].Node != node && ops[write].Node != 0 {
+		write := j.replay.states[j.replay.stateOf[i]].write
+		if int(write) < first { // also if the read returned the initial value
+			continue
+		}
+		if writer := ops[write].Node; writer != node && writer != 0 { // 0 means that the history does not name the node
 			position = min(position, ops[i].Completed)
 		}
 	}
@@ -99,7 +119,11 @@ func (m *miss) hadSteppedDown() bool {
 // keptOldRole reports whether the node of the write had led before, and gave up that role only after the write.
 func (m *miss) keptOldRole() bool {
 	t := m.lastTermOfWriter()
-	return t != nil && t.Resigned != nil && t.Resigned.Position > m.write.Completed && t.Resigned.Earliest > m.write.Return
+	if t == nil || t.Resigned == nil {
+		return false
+	}
+	// A resignation may be recorded late, so its earliest possible time must be after the write too.
+	return t.Resigned.Position > m.write.Completed && t.Resigned.Earliest > m.write.Return
 }
 
 // mayHaveTakenOver reports whether the node of the write is the next leader, and may have been that already.
@@ -111,6 +135,7 @@ func (m *miss) mayHaveTakenOver() bool {
 	if next.Began.Earliest < m.write.Call {
 		return true
 	}
+	// The takeover is dated after the write, but such dates are not exact. So look for signs against an earlier one.
 	leader := m.leaderAt(m.write.Invoked)
 	ops := m.h.Operations
 	for i := int(m.Write); leader != "" && i < len(ops) && ops[i].Invoked < next.Began.Position; i++ {
@@ -124,7 +149,8 @@ func (m *miss) mayHaveTakenOver() bool {
 // isAckUnderSameLeaders reports whether an operation is an acknowledged write of a key with the same leaders as the read's.
 func (m *miss) isAckUnderSameLeaders(op *histories.Operation) bool {
 	terms := m.termsOf[op.Key]
-	return op.F != histories.Read && op.Outcome == histories.Happened && len(terms) > 0 && terms[0].Key == m.terms[0].Key
+	hasSameLeaders := len(terms) > 0 && terms[0].Key == m.terms[0].Key
+	return isAcknowledgedWrite(op) && hasSameLeaders
 }
 
 // termsBegunBy counts the terms that had begun when an operation did. Terms are recorded late, so the next one counts
@@ -192,7 +218,11 @@ func (m *miss) nextTermAfter(position int32) *histories.Term {
 // its new term may instead be missing from the history.
 func (m *miss) holderWasDeposed() bool {
 	leader := m.leaderAt(m.write.Invoked)
-	return leader != "" && leader != m.holder && !m.mayHaveTakenOver() && (!m.areWritesLeaderOnly || m.keptOldRole())
+	hadOtherLeader := leader != "" && leader != m.holder
+	if !hadOtherLeader || m.mayHaveTakenOver() {
+		return false
+	}
+	return !m.areWritesLeaderOnly || m.keptOldRole()
 }
 
 // wasReplaced reports whether another node than the holder was the leader between two positions.
@@ -228,7 +258,11 @@ func (m *miss) lastWriteOfHolder() int32 {
 // writesHaveMoved reports whether another node acknowledged a write after the holder's last, and before the read.
 func (m *miss) writesHaveMoved() bool {
 	n, hasStopped := slices.BinarySearch(m.acks, m.lastWriteOfHolder())
-	return hasStopped && n+1 < len(m.acks) && m.acks[n+1] < m.Read && !m.writesAlternate
+	// If nodes take turns with writes, a change of the node means nothing.
+	if !hasStopped || m.writesAlternate {
+		return false
+	}
+	return n+1 < len(m.acks) && m.acks[n+1] < m.Read
 }
 
 // holderFellSilent reports whether the holder's last write was long ago, and no fault of the reader explains its lag.
@@ -254,7 +288,11 @@ func (m *miss) firstThreat() int32 {
 func (m *miss) firstFault(node string, from, to int32, matches func(*histories.FaultSpan) bool) int32 {
 	for i := 0; i < len(m.faults) && m.faults[i].Start < to; i++ {
 		f := &m.faults[i]
-		if f.Stop > from && (node == "" || len(f.Targets) == 0 || slices.Contains(f.Targets, node)) && matches(f) {
+		if f.Stop <= from {
+			continue
+		}
+		mayHaveHitNode := node == "" || len(f.Targets) == 0 || slices.Contains(f.Targets, node)
+		if mayHaveHitNode && matches(f) {
 			return f.Start
 		}
 	}

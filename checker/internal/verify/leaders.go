@@ -84,9 +84,11 @@ func (l *OldLeaders) NoStaleLeader(named []string) error {
 			if l.missed[i] == 0 || !l.isLate(old, read) || old.hadResignedAt(read.Call) {
 				continue
 			}
+			// The history does not show the node's role, so only an assumption can clear the read.
 			isRestarted := old.wentDown < read.Completed && slices.Contains(named, returnsFollowing)
 			isUpToDate := old.upToDate <= read.Completed && slices.Contains(named, upToDateFollows)
-			if l.stillHadRole(old, read) || (!isRestarted && !isUpToDate) {
+			isAssumedFollower := isRestarted || isUpToDate
+			if l.stillHadRole(old, read) || !isAssumedFollower {
 				return fmt.Errorf("nothing shows that %s had stepped down when it served the stale read of event %d", old.election.Node, read.Completed)
 			}
 		}
@@ -97,6 +99,8 @@ func (l *OldLeaders) NoStaleLeader(named []string) error {
 // OverlapsWithin confirms that no old leader answered as leader for longer after the first write under a later leader
 // than is claimed, and that each that did answer as leader was then seen to stop.
 func (l *OldLeaders) OverlapsWithin(claim OverlapClaim) error {
+	// namedBelow is the overlap up to which the pass admits that it rests on an assumption. What the history guarantees
+	// need not be named.
 	namedBelow := time.Duration(0)
 	for _, name := range []string{returnsFollowing, upToDateFollows, rightfulWrites} {
 		namedBelow = max(namedBelow, claim.NamedBelow[name])
@@ -113,7 +117,8 @@ func (l *OldLeaders) OverlapsWithin(claim OverlapClaim) error {
 			}
 			overlap := time.Duration(op.Return - old.firstWrite.Return - roundingOfClaims)
 			mayBeFollowers := l.mayHaveSteppedDown(old, i)
-			if (mayBeFollowers && overlap <= namedBelow) || old.wasInterrupted(op) {
+			isClearedByAssumption := mayBeFollowers && overlap <= namedBelow
+			if isClearedByAssumption || old.wasInterrupted(op) {
 				continue
 			}
 			if overlap > claim.Longest {
@@ -130,6 +135,7 @@ func (l *OldLeaders) OverlapsWithin(claim OverlapClaim) error {
 	return nil
 }
 
+// oldLeaderOf finds out what happened to a tenure. cited has the citations of reads at its node.
 func (l *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
 	old := &oldLeader{tenure: t, replaced: t.successor.At.Position, wentDown: histories.Open, upToDate: histories.Open}
 	old.partition = t.faultAtTakeover(histories.Cuts)
@@ -146,6 +152,7 @@ func (l *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
 	for i, end := l.sentBetween(t.from, t.until()); i < end && l.h.Operations[i].Invoked < old.wentDown; i++ {
 		op := &l.h.Operations[i]
 		isRefusal := op.Node == t.node && op.Outcome == histories.Failed && !op.Declined
+		// A node that is cut off may refuse requests, and still take itself for the leader.
 		if isRefusal && t.mayBeOverAt(op, l.h) && !old.wasCutOffAt(op) {
 			old.wentDown = min(old.wentDown, op.Completed)
 		}
@@ -180,14 +187,19 @@ func (l *Leaders) firstWriteAfter(t *term) (first *histories.Operation) {
 		isAfterTakeover := op.Completed > t.successor.At.Position
 		mayFollowTakeover := !t.successor.Dated || op.Return > t.successor.At.Earliest
 		isAtSuccessor := op.Return > separatedFrom && mayFollowTakeover && l.h.Nodes[op.Node] == t.successor.Node
-		if (!isAfterTakeover && !isAtSuccessor) || op.Node == t.node || op.Outcome == histories.Failed || !l.isLedBy(op, t) {
+		isUnderLaterLeader := (isAfterTakeover || isAtSuccessor) && op.Node != t.node
+		if !isUnderLaterLeader || op.Outcome == histories.Failed || !l.isLedBy(op, t) {
 			continue
 		}
 		isWrite := l.of(op) == writeService && !l.mayBeAtOlderLeader(op, t)
-		if isWrite && op.F == histories.Write && (op.Invoked > t.successor.At.Position || op.Call > separatedFrom) {
+		// A write that was sent earlier may still have been committed by the old leader.
+		wasSentTooLateForOldLeader := op.Invoked > t.successor.At.Position || op.Call > separatedFrom
+		if isWrite && op.F == histories.Write && wasSentTooLateForOldLeader {
 			isLaterValue[keyAndValue{op.Key, op.Argument}] = true
 		}
-		showsWrite := isWrite || (op.F == histories.Read && isAfterTakeover && isLaterValue[keyAndValue{op.Key, op.Result}] && !l.wasWrittenBefore(op, t))
+		// A read may show such a write before it is acknowledged, unless an older write had the same value.
+		returnsLaterValue := op.F == histories.Read && isAfterTakeover && isLaterValue[keyAndValue{op.Key, op.Result}]
+		showsWrite := isWrite || (returnsLaterValue && !l.wasWrittenBefore(op, t))
 		if showsWrite && wasAnswered(op) && op.Completed < until {
 			first = op
 			until = op.Completed
@@ -200,12 +212,14 @@ func (l *Leaders) firstWriteAfter(t *term) (first *histories.Operation) {
 func (l *Leaders) wasWrittenBefore(read *histories.Operation, t *term) bool {
 	_, end := l.sentBetween(0, t.successor.At.Position)
 	return slices.ContainsFunc(l.h.Operations[:end], func(op histories.Operation) bool {
-		return op.Key == read.Key && op.F != histories.Read && op.Outcome != histories.Failed && valueLeftBy(&op) == read.Result
+		mayHaveWritten := op.F != histories.Read && op.Outcome != histories.Failed
+		return mayHaveWritten && op.Key == read.Key && valueLeftBy(&op) == read.Result
 	})
 }
 
 // mayBeAtOlderLeader reports whether a write went to a node that seems to have kept the role from a term before t.
 func (l *Leaders) mayBeAtOlderLeader(write *histories.Operation, t *term) bool {
+	// Keep the tenures of the write's node that began before t, and had not ended when the write was sent.
 	all := l.tenuresOf[nodeAndKey{write.Node, t.election.Key}]
 	all = all[:sort.Search(len(all), func(i int) bool { return all[i].election.At.Position >= t.election.At.Position })]
 	all = all[sort.Search(len(all), func(i int) bool { return all[i].until() > write.Invoked }):]
@@ -227,8 +241,12 @@ func (l *OldLeaders) returnsLaterWrite(t *tenure, cited UpToDateAnswer) bool {
 // mayBeOwnDelete reports whether the node of a read that found nothing had itself deleted the key since another write.
 func (l *Leaders) mayBeOwnDelete(read, since *histories.Operation) bool {
 	first, end := l.sentBetween(since.Invoked, read.Invoked)
-	return read.Result == nilDatum && first < end && slices.ContainsFunc(l.h.Operations[first:end], func(op histories.Operation) bool {
-		return op.Node == read.Node && op.Key == read.Key && l.h.Functions[op.F] == "delete" && wasAnswered(&op)
+	if read.Result != nilDatum || first >= end {
+		return false
+	}
+	return slices.ContainsFunc(l.h.Operations[first:end], func(op histories.Operation) bool {
+		isSameCopy := op.Node == read.Node && op.Key == read.Key
+		return isSameCopy && l.h.Functions[op.F] == "delete" && wasAnswered(&op)
 	})
 }
 
@@ -242,10 +260,15 @@ func (l *OldLeaders) missedElsewhere(read int32) *histories.Operation {
 
 // isLate reports whether the node of a tenure answered an operation after it had been replaced, and not as a follower.
 func (l *Leaders) isLate(old *oldLeader, op *histories.Operation) bool {
+	if op.Node != old.node || op.Completed <= old.replaced {
+		return false
+	}
+	if !op.IsAnswered() || op.Return == histories.OpenTime {
+		return false
+	}
 	// A claim between a resignation and an election may be about that election.
 	isEarlyClaim := old.isResumed() && old.resignation == nil && old.reelection != nil
-	return op.Node == old.node && op.Completed > old.replaced && op.IsAnswered() && op.Return != histories.OpenTime && !isEarlyClaim &&
-		l.isLedBy(op, old.term) && l.h.RoleAnswerOf(op).Role != histories.FollowerRole
+	return !isEarlyClaim && l.isLedBy(op, old.term) && l.h.RoleAnswerOf(op).Role != histories.FollowerRole
 }
 
 func (t *tenure) hadResignedAt(at int64) bool {
@@ -254,8 +277,13 @@ func (t *tenure) hadResignedAt(at int64) bool {
 
 // stillHadRole reports whether the history shows that an old leader served an operation as leader.
 func (l *Leaders) stillHadRole(old *oldLeader, op *histories.Operation) bool {
+	claimedLater := old.claimedUntil > op.Return
 	resignedLater := old.resignation != nil && old.resignation.Dated && old.resignation.At.Earliest > op.Return
-	return old.claimedUntil > op.Return || resignedLater || (l.isLeadersAnswer(op) && !old.mayLeadAgainAt(op.Return))
+	if claimedLater || resignedLater {
+		return true
+	}
+	// An answer as leader shows the old role only if the node cannot have been elected again.
+	return l.isLeadersAnswer(op) && !old.mayLeadAgainAt(op.Return)
 }
 
 // mayHaveSteppedDown reports whether an old leader may have given a late answer as a follower, or as the rightful
@@ -267,9 +295,10 @@ func (l *OldLeaders) mayHaveSteppedDown(old *oldLeader, answer int32) bool {
 		return false
 	case old.wentDown < op.Completed || old.upToDate <= op.Completed:
 		return true
-	case old.wasCutOffAt(op):
+	case old.wasCutOffAt(op): // it cannot have followed anybody, but it may have been elected again
 		return old.reelection != nil && op.Return >= old.reelection.At.Earliest-electionTime
 	}
+	// Nothing tells its role, so it counts as a leader only if it missed what another node had.
 	return l.missedElsewhere(answer) == nil
 }
 
@@ -300,7 +329,11 @@ func (l *Leaders) wasSeenToStop(old *oldLeader, last *histories.Operation) bool 
 	}
 	for i, end := l.sentBetween(last.Invoked, old.until()); i < end && l.h.Operations[i].Call <= healed; i++ {
 		op := &l.h.Operations[i]
-		if op.Node == old.node && (!wasAnswered(op) || op.Return-op.Call > reactionTime || op.Completed >= old.upToDate) {
+		if op.Node != old.node {
+			continue
+		}
+		wasLeftUnserved := !wasAnswered(op) || op.Return-op.Call > reactionTime
+		if wasLeftUnserved || op.Completed >= old.upToDate {
 			return true
 		}
 	}

@@ -51,10 +51,10 @@ func (r *Replay) NoLostWrites(h *histories.History, log *histories.Log, excuses 
 	j := newExcuseJudge(r, h, log)
 	return r.eachRead(func(read, next int32) error {
 		lacked := r.states[r.stateOf[read]].newerAck
-		if lacked.position > h.Operations[read].Invoked {
+		if lacked.position > h.Operations[read].Invoked { // it lacks nothing that was acknowledged
 			return nil
 		}
-		if next != none && r.stateOf[next] < r.stateOf[lacked.op] {
+		if next != none && r.stateOf[next] < r.stateOf[lacked.op] { // the next read lacks the write too, and must be cleared
 			return nil
 		}
 		catchesUp := next != none && r.contains(next, lacked.op) && !r.mayBeOfLaterWrite(next)
@@ -76,7 +76,7 @@ func (r *Replay) NoLostWrites(h *histories.History, log *histories.Log, excuses 
 func LogHasAllWrites(h *histories.History, log *histories.Log) error {
 	isLogged := loggedWrites(h, log)
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.F != histories.Read && op.Outcome == histories.Happened && !isLogged(op) {
+		if op := &h.Operations[i]; isAcknowledgedWrite(op) && !isLogged(op) {
 			return fmt.Errorf("the log may lack the write of event %d", op.Invoked)
 		}
 	}
@@ -91,7 +91,7 @@ func loggedWrites(h *histories.History, log *histories.Log) func(*histories.Oper
 	}
 	missing := map[histories.Pair]int{}
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.F != histories.Read && op.Outcome == histories.Happened {
+		if op := &h.Operations[i]; isAcknowledgedWrite(op) {
 			missing[pairOf(op)]++
 		}
 	}
@@ -128,7 +128,10 @@ func (r *Replay) NoStuckNode(isLeaderOnly func() []bool) error {
 		hasSuccessor := isReadLater[onPath]
 		isReadLater[onPath] = true
 		missed := r.missedBy(i)
-		if missed == none || timeBetween(&r.h.Operations[missed], read) < longLag || (hasSuccessor && isLeaderOnly()[read.Path]) {
+		if missed == none || timeBetween(&r.h.Operations[missed], read) < longLag {
+			return nil
+		}
+		if hasSuccessor && isLeaderOnly()[read.Path] { // clients went on to the next leader
 			return nil
 		}
 		if longestTimeWithoutFault(faults, r.h.Operations[missed].Return, read.Call) >= longLag {

@@ -3,6 +3,7 @@ package verify
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -32,7 +33,8 @@ func (o *Objects) counts(op *histories.Operation) bool {
 		return op.Outcome != histories.Failed
 	}
 	isOnPath := o.Path == AllPaths || op.Path == o.Path
-	return isOnPath && op.Outcome == histories.Happened && !(o.IgnoresNilReads && op.Result == nilDatum)
+	isUnknownResult := o.IgnoresNilReads && op.Result == nilDatum
+	return isOnPath && op.Outcome == histories.Happened && !isUnknownResult
 }
 
 // object is the content of a key. It executes one operation at a time.
@@ -72,7 +74,9 @@ type register struct {
 const lowestVersion = -1
 
 func (r *register) execute(op *histories.Operation) (isChange bool, err error) {
-	if (op.F == histories.Read && op.Result != r.value) || (op.F == histories.CAS && op.Argument != r.value) {
+	readsOtherValue := op.F == histories.Read && op.Result != r.value
+	expectsOtherValue := op.F == histories.CAS && op.Argument != r.value
+	if readsOtherValue || expectsOtherValue {
 		return false, errWrongValue
 	}
 	isChange = op.F != histories.Read
@@ -133,6 +137,7 @@ func isAppend(h *histories.History, op *histories.Operation) bool {
 	return h.Functions[op.F] == "append"
 }
 
+// holds reports whether v is the written value with all appends since, as a list or as one string.
 func (a *appendable) holds(v histories.Value) bool {
 	if len(a.appended) == 0 {
 		return v == a.value
@@ -142,10 +147,16 @@ func (a *appendable) holds(v histories.Value) bool {
 		return (wasList || a.value.IsNil()) && slices.Equal(elements, slices.Concat(before, a.appended))
 	}
 	rest, isText := v.AsString()
+	if !isText {
+		return false
+	}
 	for n, part := range slices.Concat([]histories.Value{a.value}, a.appended) {
 		text, isPartText := part.AsString()
-		isText = isText && (isPartText || (n == 0 && part.IsNil())) && len(rest) >= len(text) && rest[:len(text)] == text
-		if !isText {
+		isMissingKey := n == 0 && part.IsNil() // which counts as the empty string
+		if !isPartText && !isMissingKey {
+			return false
+		}
+		if !strings.HasPrefix(rest, text) {
 			return false
 		}
 		rest = rest[len(text):]

@@ -98,7 +98,8 @@ func (w *walk) restart() {
 
 // place makes an operation the next one of the order, and reports whether it changes its key.
 func (w *walk) place(i int32) (isChange bool, err error) {
-	if i < 0 || int(i) >= len(w.isPlaced) || w.isPlaced[i] || !w.objects.counts(&w.h.Operations[i]) {
+	isOperation := i >= 0 && int(i) < len(w.isPlaced)
+	if !isOperation || w.isPlaced[i] || !w.objects.counts(&w.h.Operations[i]) {
 		return false, fmt.Errorf("the order has operation %d twice, or that operation cannot have happened", i)
 	}
 	w.isPlaced[i] = true

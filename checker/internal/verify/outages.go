@@ -107,7 +107,11 @@ func AttemptsOf(h *histories.History) (_ *Attempts, isCovered bool) {
 			return nil, false
 		}
 		previousCall = op.Call
-		a.hasTrouble = a.hasTrouble || op.Return-op.Call > shortestOutage || (op.Outcome != histories.Happened && !a.isConditional[op.F])
+		isSlow := op.Return-op.Call > shortestOutage
+		failedUnexpectedly := op.Outcome != histories.Happened && !a.isConditional[op.F]
+		if isSlow || failedUnexpectedly {
+			a.hasTrouble = true
+		}
 		if op.Invoked > a.finalReads {
 			continue
 		}
@@ -166,9 +170,10 @@ func (a *Attempts) longestUnderFaults() (longest int64) {
 	if a.firstWrite == histories.OpenTime {
 		return 0
 	}
-	covered := int64(0)
+	covered := int64(0) // until when the earlier faults were in force
 	for _, f := range a.h.FaultSpans() {
-		if f.NoEffect != "" || f.From == histories.UnknownTime || f.Start > a.finalReads || f.To <= covered {
+		hadEffectUnderLoad := f.NoEffect == "" && f.Start <= a.finalReads
+		if !hadEffectUnderLoad || f.From == histories.UnknownTime || f.To <= covered {
 			continue
 		}
 		end := a.stopped

@@ -81,6 +81,7 @@ func LeadersOf(h *histories.History) (_ *Leaders, isCovered bool) {
 	return l, true
 }
 
+// replacedTenures returns the tenures of all terms that another node's election ended, in the order in which they began.
 func replacedTenures(h *histories.History, reports []histories.RoleReport) (all []*tenure) {
 	type holder struct {
 		node string
@@ -102,10 +103,10 @@ func replacedTenures(h *histories.History, reports []histories.RoleReport) (all 
 			ofKey[r.Key] = &term{election: *r, node: int16(slices.Index(h.Nodes, r.Node))}
 			t = &tenure{term: ofKey[r.Key], from: r.At.Position}
 			all = append(all, t)
-		case t == nil:
+		case t == nil: // the node was never elected
 		case r.Kind == histories.ResignationReport && t.resignation == nil:
 			t.resignation = r
-		case r.Kind == histories.ClaimReport && t.resignation != nil:
+		case r.Kind == histories.ClaimReport && t.resignation != nil: // it takes the role up again, without an election
 			t = &tenure{term: t.term, from: r.At.Position}
 			all = append(all, t)
 		case r.Kind == histories.ClaimReport && (!r.Repeated || t.hasEpoch(r.Epoch)):
@@ -119,14 +120,16 @@ func replacedTenures(h *histories.History, reports []histories.RoleReport) (all 
 // addFaults gives each term the faults that may have hit its node. faults are in order of their start.
 func addFaults(tenures []*tenure, faults []histories.FaultSpan) {
 	for _, t := range tenures {
-		if t.isResumed() {
+		if t.isResumed() { // it shares its term, and so its faults, with an earlier tenure
 			continue
 		}
 		for len(faults) > 0 && faults[0].Stop <= t.from {
 			faults = faults[1:]
 		}
 		for i := 0; i < len(faults) && (t.reelection == nil || faults[i].Start < t.reelection.At.Position); i++ {
-			if f := &faults[i]; f.Stop > t.from && (len(f.Targets) == 0 || slices.Contains(f.Targets, t.election.Node)) {
+			f := &faults[i]
+			mayHaveHitNode := len(f.Targets) == 0 || slices.Contains(f.Targets, t.election.Node)
+			if f.Stop > t.from && mayHaveHitNode {
 				t.faults = append(t.faults, *f)
 			}
 		}
@@ -149,6 +152,7 @@ func (t *term) hasEpoch(epoch histories.Version) bool {
 	return epoch != histories.Version{} && epoch == t.election.Epoch
 }
 
+// isResumed reports whether a tenure began with a claim after a resignation, and not with the election.
 func (t *tenure) isResumed() bool { return t.from != t.election.At.Position }
 
 // lastClaim returns when the node last said that it leads, or 0. It skips claims that may be about its next term.
@@ -163,7 +167,11 @@ func (t *tenure) lastClaim() int64 {
 
 // mayLeadAgainAt reports whether the node may have won its next election by a time, without having resigned.
 func (t *tenure) mayLeadAgainAt(at int64) bool {
-	return t.resignation == nil && t.reelection != nil && (!t.reelection.Dated || at >= t.reelection.At.Earliest-electionTime)
+	if t.resignation != nil || t.reelection == nil {
+		return false
+	}
+	// An election without a date may have happened at any time before it was recorded.
+	return !t.reelection.Dated || at >= t.reelection.At.Earliest-electionTime
 }
 
 // mayBeOverAt reports whether anything suggests that a term was over when an operation returned.
@@ -193,8 +201,11 @@ func (t *term) firstKill() *histories.FaultSpan {
 func (t *term) faultAtTakeover(traits histories.Traits) *histories.FaultSpan {
 	for i := range t.faults {
 		f := &t.faults[i]
-		separates := f.Traits.Any(traits) && f.NoEffect == "" && len(f.Targets) > 0 && !slices.Contains(f.Targets, t.successor.Node)
-		if separates && t.election.At.Position < f.Start && f.Start < t.successor.At.Position && t.successor.At.Position < f.Stop {
+		tookEffect := f.Traits.Any(traits) && f.NoEffect == ""
+		sparesSuccessor := len(f.Targets) > 0 && !slices.Contains(f.Targets, t.successor.Node)
+		takeover := t.successor.At.Position
+		beganInTermAndOutlastedIt := t.election.At.Position < f.Start && f.Start < takeover && takeover < f.Stop
+		if tookEffect && sparesSuccessor && beganInTermAndOutlastedIt {
 			return f
 		}
 	}

@@ -27,13 +27,18 @@ func (l *Leaders) WasTested(test Test) error {
 	write := &l.h.Operations[test.Write]
 	read := &l.h.Operations[test.Read]
 	shown := &l.h.Operations[test.Shown]
-	isShown := (shown == write && wasAnswered(write)) || (shown != write && l.mayHaveReturned(shown, write))
-	switch {
-	case l.of(write) != writeService || write.Node == t.node || !isShown || !t.mayBeOverAt(shown, l.h):
+	isAcknowledged := shown == write && wasAnswered(write)
+	isReturned := shown != write && l.mayHaveReturned(shown, write)
+	isWriteElsewhere := l.of(write) == writeService && write.Node != t.node
+	isShownAfterTerm := (isAcknowledged || isReturned) && t.mayBeOverAt(shown, l.h)
+	if !isWriteElsewhere || !isShownAfterTerm {
 		return errors.New("the cited write did not succeed under a later leader")
-	case l.of(read) != readService || read.Node != t.node || !shown.Precedes(read) || !l.shareKey(write, read):
+	}
+	isReadAtOldLeader := l.of(read) == readService && read.Node == t.node
+	if !isReadAtOldLeader || !shown.Precedes(read) || !l.shareKey(write, read) {
 		return errors.New("the cited read is no later read of the written key at the old leader")
-	case !l.mayHaveMissedTakeover(t.term, read):
+	}
+	if !l.mayHaveMissedTakeover(t.term, read) {
 		return errors.New("the old leader knew of its successor when the cited read was sent")
 	}
 	return nil
@@ -42,13 +47,13 @@ func (l *Leaders) WasTested(test Test) error {
 // mayHaveMissedTakeover reports whether a read was sent while an old leader had neither resigned nor died, or while a
 // fault may have kept the news from it.
 func (l *Leaders) mayHaveMissedTakeover(old *term, read *histories.Operation) bool {
-	kill := old.faultAtTakeover(killingTraits)
-	// A kill that is only guessed from the name of a fault was none if its target answers meanwhile.
-	wasKilled := kill != nil && max(kill.Start, kill.Exited) < read.Invoked && (kill.Declared || !wasAnswered(read) || kill.Stop < read.Invoked)
+	wasKilled := old.wasKilledBefore(read)
 	mayHaveRole := func(t *tenure) bool {
+		isReadInTenure := t.term == old && t.from < read.Completed && read.Invoked < t.until()
 		resignsLater := t.resignation != nil && t.resignation.At.Earliest >= read.Call
 		isSeenWithRole := resignsLater || t.lastClaim() >= read.Call || t.isResumed()
-		return t.term == old && t.from < read.Completed && read.Invoked < t.until() && (isSeenWithRole || !wasKilled)
+		// A restart ends the role, unless the node says that it still has it.
+		return isReadInTenure && (isSeenWithRole || !wasKilled)
 	}
 	isUnderFault := func(f histories.FaultSpan) bool {
 		return f.Start < old.successor.At.Position && read.Call-reactionTime <= f.To && !wasKilled
@@ -56,6 +61,18 @@ func (l *Leaders) mayHaveMissedTakeover(old *term, read *histories.Operation) bo
 	return slices.ContainsFunc(l.tenures, mayHaveRole) || slices.ContainsFunc(old.faults, isUnderFault) || l.isLeadersAnswer(read)
 }
 
+// wasKilledBefore reports whether the leader of a term was down at the takeover, and had died before a read was sent.
+func (t *term) wasKilledBefore(read *histories.Operation) bool {
+	kill := t.faultAtTakeover(killingTraits)
+	if kill == nil || max(kill.Start, kill.Exited) >= read.Invoked {
+		return false
+	}
+	// A kill that is only guessed from the name of a fault was none if its target answers meanwhile.
+	answeredDuringKill := wasAnswered(read) && kill.Stop >= read.Invoked
+	return kill.Declared || !answeredDuringKill
+}
+
+// hasOperations reports whether all indexes are those of operations of the history.
 func (l *Leaders) hasOperations(indexes ...int32) bool {
 	return slices.Min(indexes) >= 0 && int(slices.Max(indexes)) < len(l.h.Operations)
 }
@@ -65,7 +82,9 @@ func (l *Leaders) mayHaveReturned(read, write *histories.Operation) bool {
 	isRead := read.F == histories.Read || read.F == histories.Txn || read.F == histories.CAS
 	isWrite := l.of(write) == writeService && write.Outcome != histories.Failed
 	switch {
-	case !isRead || !isWrite || !wasAnswered(read) || read.Precedes(write) || !l.shareKey(write, read):
+	case !isRead || !isWrite || !wasAnswered(read):
+		return false
+	case read.Precedes(write) || !l.shareKey(write, read):
 		return false
 	case read.F == histories.Read && write.F == histories.Write:
 		return read.Result == write.Argument
@@ -86,6 +105,7 @@ func (l *Leaders) shareKey(write, read *histories.Operation) bool {
 	return slices.ContainsFunc(l.keysOf(read, false), func(key histories.Value) bool { return key.IsNil() || slices.Contains(written, key) })
 }
 
+// keysOf returns the key of an operation. For a transaction, it returns those of all steps, or of the steps that write.
 func (l *Leaders) keysOf(op *histories.Operation, onlyChanged bool) (keys []histories.Value) {
 	if op.F != histories.Txn {
 		return []histories.Value{l.h.Keys[op.Key]}
