@@ -125,7 +125,8 @@ func (t Takeover) IsDoubleWork() bool { return t.DoubleWork != nil && t.DoubleWo
 // IsKeptRole reports whether the old leader only kept the role: there was an overlap, but the old
 // leader, which had worked before, surely did no work in it.
 func (t Takeover) IsKeptRole() bool {
-	return t.Overlapped && t.DoubleWork != nil && !t.DoubleWork.Seen && t.DoubleWork.MostMS == 0
+	surelyDidNoWork := t.DoubleWork != nil && !t.DoubleWork.Seen && t.DoubleWork.MostMS == 0
+	return t.Overlapped && surelyDidNoWork
 }
 
 // ByWork returns a copy in which the fields about the overlap describe the double work instead.

@@ -64,7 +64,8 @@ func CheckRegisters(v *order.View, spec *model.Spec, level Level, stop Stop) Res
 
 // ifConfirmed returns the result if independent code agrees with its flaw.
 func (r Result) ifConfirmed(h *histories.History, spec *model.Spec) Result {
-	if r.Flaw == nil || r.Flaw.IsOneOfMany || r.Flaw.Ops == nil || confirmFlaw(h, spec, r.Flaw) {
+	hasProof := r.Flaw != nil && !r.Flaw.IsOneOfMany && r.Flaw.Ops != nil
+	if !hasProof || confirmFlaw(h, spec, r.Flaw) {
 		return r
 	}
 	return Result{Undecided: "internal error: the proof of a violation does not hold; please report this history", IsBug: true}
@@ -78,11 +79,13 @@ func (r *registerHistory) findFlaw(level Level, stop Stop, steps int) Result {
 		return Result{Flaw: unexplained}
 	}
 	isAmbiguous := len(r.candidates) > 0
-	if (level == Sequential || isAmbiguous) && r.version != nil && r.isSequentialByVersions(d) {
+	needsOneOrder := level == Sequential || isAmbiguous
+	if needsOneOrder && r.version != nil && r.isSequentialByVersions(d) {
 		return Result{Held: Sequential}
 	}
 	result, passedOver := checkCausal(d, stop)
-	if isAmbiguous && result.Held > None && (result.Flaw == nil || result.Flaw.Breaks > level) {
+	mayHold := result.Held > None && (result.Flaw == nil || result.Flaw.Breaks > level)
+	if isAmbiguous && mayHold {
 		result = r.tryChoices(min(level, Convergent), stop)
 	} else if isAmbiguous {
 		result.Held = None

@@ -24,6 +24,7 @@ type access struct {
 	version int64
 }
 
+// accessesOf visits the reads and writes of an operation that may have happened.
 func accessesOf(h *histories.History, i int32, visit func(access)) {
 	op := &h.Operations[i]
 	switch {
@@ -87,7 +88,8 @@ func confirmFlaw(h *histories.History, spec *model.Spec, f *Flaw) bool {
 	}
 	for i := range int32(len(h.Operations)) {
 		accessesOf(h, i, func(a access) {
-			if keys[a.key] && (a.isWrite || a.version != noVersion || a.isList) {
+			tellsOrderOfWrites := a.isWrite || a.version != noVersion || a.isList
+			if keys[a.key] && tellsOrderOfWrites {
 				p.all = append(p.all, a)
 			}
 		})
@@ -114,26 +116,46 @@ func (p *proof) elementsOf(read access) (elements []histories.Datum) {
 // versionOf returns the place of a write in the order of its key, which may be unknown.
 func (p *proof) versionOf(write access) int64 {
 	if write.isList {
-		var longest access
-		for _, a := range p.all {
-			if a.key == write.key && a.isList && !a.isWrite && (longest.values == nil || a.values[1] > longest.values[1]) {
-				longest = a
-			}
-		}
-		if at := slices.Index(p.elementsOf(longest), write.values[0]); at >= 0 {
-			return int64(at)
-		}
-		return math.MaxInt64
+		return p.placeInList(write)
 	}
+	if write.version != noVersion {
+		return write.version
+	}
+	// A read of the value tells the version, unless it may have returned another write of the same value.
 	isAlike := func(a access) bool { return a.key == write.key && a.values[0] == write.values[0] }
-	isRepeated := slices.ContainsFunc(p.all, func(a access) bool { return isAlike(a) && a.isWrite && a.op != write.op && a.version == noVersion })
-	for _, a := range p.all {
-		isOfOther := func(other access) bool { return other.isWrite && isAlike(other) && other.version == a.version }
-		if write.version == noVersion && !isRepeated && isAlike(a) && !a.isWrite && a.version != noVersion && !slices.ContainsFunc(p.all, isOfOther) {
-			return a.version
+	isRepeated := slices.ContainsFunc(p.all, func(a access) bool {
+		isOtherWrite := a.isWrite && a.op != write.op
+		return isOtherWrite && isAlike(a) && a.version == noVersion
+	})
+	if isRepeated {
+		return noVersion
+	}
+	for _, read := range p.all {
+		if read.isWrite || !isAlike(read) || read.version == noVersion {
+			continue
+		}
+		hasVersionOfRead := func(other access) bool { return other.isWrite && isAlike(other) && other.version == read.version }
+		if !slices.ContainsFunc(p.all, hasVersionOfRead) {
+			return read.version
 		}
 	}
-	return write.version
+	return noVersion
+}
+
+// placeInList returns the index of an appended element in the longest list that was read. An element that is not in
+// that list comes after all that are.
+func (p *proof) placeInList(write access) int64 {
+	var longest access
+	for _, a := range p.all {
+		isReadOfList := a.key == write.key && a.isList && !a.isWrite
+		if isReadOfList && (longest.values == nil || a.values[1] > longest.values[1]) {
+			longest = a
+		}
+	}
+	if at := slices.Index(p.elementsOf(longest), write.values[0]); at >= 0 {
+		return int64(at)
+	}
+	return math.MaxInt64
 }
 
 // possibleWriters returns the operations that can have written the value which a read returned. none is the initial value.
@@ -146,10 +168,16 @@ func (p *proof) possibleWriters(read access) (ops []int32) {
 		ops = append(ops, none)
 	}
 	for _, a := range p.all {
-		if a.isWrite && a.key == read.key && a.values[0] == read.values[0] && (a.op != read.op || p.ofTransactions) {
-			if version := p.versionOf(a); version == noVersion || read.version == noVersion || version == read.version || p.mayRepeat(a) {
-				ops = append(ops, a.op)
-			}
+		writesValue := a.isWrite && a.key == read.key && a.values[0] == read.values[0]
+		// A transaction may read its own write, but a compare-and-set cannot.
+		mayBeVisible := a.op != read.op || p.ofTransactions
+		if !writesValue || !mayBeVisible {
+			continue
+		}
+		version := p.versionOf(a)
+		versionsAgree := version == noVersion || read.version == noVersion || version == read.version
+		if versionsAgree || p.mayRepeat(a) {
+			ops = append(ops, a.op)
 		}
 	}
 	return ops
@@ -162,20 +190,28 @@ func (p *proof) isUnexplained(read access) bool {
 		if a.key != read.key || a.version == noVersion || read.version == noVersion {
 			return false
 		}
+		// Two reads of one write must agree on its version.
 		if !a.isWrite && slices.Equal(p.possibleWriters(a), sources) {
 			return a.version != read.version
 		}
-		return sources[0] == none && (a.version < read.version || (a.version == read.version && a.values[0] != read.values[0]))
+		// Nothing is older than the initial value, and no other value has its version.
+		isOlder := a.version < read.version
+		sharesVersion := a.version == read.version && a.values[0] != read.values[0]
+		return sources[0] == none && (isOlder || sharesVersion)
 	}
 	return len(sources) == 0 || (len(sources) == 1 && slices.ContainsFunc(p.own, contradicts))
 }
 
 // mayRepeat reports whether a write without a version has a value that another write or the beginning has too.
 func (p *proof) mayRepeat(write access) bool {
-	isTwin := func(a access) bool {
-		return a.isWrite && a.op != write.op && a.key == write.key && a.values[0] == write.values[0]
+	if write.version != noVersion || p.ofTransactions {
+		return false
 	}
-	return write.version == noVersion && !p.ofTransactions && (p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin))
+	isTwin := func(a access) bool {
+		isOtherWrite := a.isWrite && a.op != write.op
+		return isOtherWrite && a.key == write.key && a.values[0] == write.values[0]
+	}
+	return p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin)
 }
 
 // proofOrder says for each operation of a proof which ones come after it.
@@ -210,7 +246,8 @@ func (p *proof) readsWithCertainWriters() (views []readWithWriters) {
 		if read.isList {
 			elements := p.elementsOf(read)
 			for _, a := range p.own {
-				if a.isWrite && a.key == read.key && a.op != read.op && slices.Contains(elements, a.values[0]) {
+				isAppendOfOther := a.isWrite && a.key == read.key && a.op != read.op
+				if isAppendOfOther && slices.Contains(elements, a.values[0]) {
 					v.writers = append(v.writers, a.op)
 				}
 			}
@@ -227,6 +264,7 @@ func (p *proof) readsWithCertainWriters() (views []readWithWriters) {
 // hasBadPattern reports whether the order that a level demands has a cycle, or a read missed a write in its past.
 func (p *proof) hasBadPattern(level Level) bool {
 	views := p.readsWithCertainWriters()
+	// An operation's past has the earlier operations of its client, and the writes that it read.
 	past := proofOrder{}
 	for n, first := range p.ops {
 		for _, later := range p.ops[n+1:] {
@@ -245,9 +283,12 @@ func (p *proof) hasBadPattern(level Level) bool {
 	total := maps.Clone(past)
 	for _, write := range p.own {
 		for _, v := range views {
-			if !write.isWrite || write.key != v.key || !past[[2]int32{write.op, v.op}] || slices.Contains(v.writers, write.op) {
+			isInPastOfRead := write.isWrite && write.key == v.key && past[[2]int32{write.op, v.op}]
+			if !isInPastOfRead || slices.Contains(v.writers, write.op) {
 				continue
 			}
+			// The read did not return a write of its past. That is wrong at once for a list, for the initial value,
+			// and for a value that the write had replaced. Otherwise the write must be older than the returned one.
 			if v.isList || len(v.writers) == 0 || past[[2]int32{v.writers[0], write.op}] {
 				return true
 			}
@@ -260,10 +301,12 @@ func (p *proof) hasBadPattern(level Level) bool {
 		p.addVersions(total)
 		p.closeTransitively(total)
 	}
+	// In a sequential order, a read also comes before each write that is later than the one it returned.
 	for _, v := range views {
 		for _, write := range p.own {
+			isWriteOfOther := write.isWrite && write.key == v.key && write.op != v.op
 			isLater := len(v.writers) == 0 || (total[[2]int32{v.writers[0], write.op}] && write.op != v.writers[0])
-			if level == Sequential && write.isWrite && write.key == v.key && write.op != v.op && isLater {
+			if level == Sequential && isWriteOfOther && isLater {
 				total[[2]int32{v.op, write.op}] = true
 			}
 		}
@@ -272,6 +315,7 @@ func (p *proof) hasBadPattern(level Level) bool {
 	return slices.ContainsFunc(p.ops, func(i int32) bool { return total[[2]int32{i, i}] })
 }
 
+// addVersions orders the writes of a proof by their versions.
 func (p *proof) addVersions(r proofOrder) {
 	writes := slices.DeleteFunc(slices.Clone(p.own), func(a access) bool { return !a.isWrite })
 	for n := range writes {
@@ -279,8 +323,14 @@ func (p *proof) addVersions(r proofOrder) {
 	}
 	for _, a := range writes {
 		for _, b := range writes {
-			isConflict := a.key == b.key && a.version == b.version && !a.isList && a.values[0] != b.values[0]
-			if a.op != b.op && a.version != noVersion && (isConflict || (a.version < b.version && (a.key == b.key || p.h.Revisions))) {
+			if a.op == b.op || a.version == noVersion {
+				continue
+			}
+			// Two values with one version are ordered both ways, and so form a cycle.
+			sharesVersion := a.key == b.key && a.version == b.version
+			isConflict := sharesVersion && !a.isList && a.values[0] != b.values[0]
+			areComparable := a.key == b.key || p.h.Revisions
+			if isConflict || (areComparable && a.version < b.version) {
 				r[[2]int32{a.op, b.op}] = true
 			}
 		}
@@ -293,8 +343,10 @@ func (p *proof) hasOrder() bool {
 	keys := map[int32]register{}
 	for _, i := range p.ops {
 		op := p.h.Operations[i]
+		// An operation is blind if it may have read a write that is not in the proof. What it read is then ignored.
+		isOutside := func(source int32) bool { return source != none && !slices.Contains(p.ops, source) }
 		isBlind := slices.ContainsFunc(p.own, func(a access) bool {
-			return a.op == i && !a.isWrite && slices.ContainsFunc(p.possibleWriters(a), func(source int32) bool { return source != none && !slices.Contains(p.ops, source) })
+			return a.op == i && !a.isWrite && slices.ContainsFunc(p.possibleWriters(a), isOutside)
 		})
 		if isBlind && op.F == histories.CAS {
 			op.F = histories.Write
@@ -328,7 +380,8 @@ func (p *proof) hasOrder() bool {
 				return other.Process == op.Process && other.Outcome == histories.Happened
 			})
 			keys[op.Key] = next
-			if ok && !waits && newest >= revision && completes(slices.Delete(slices.Clone(left), n, n+1), newest) {
+			mayComeNext := ok && !waits && newest >= revision
+			if mayComeNext && completes(slices.Delete(slices.Clone(left), n, n+1), newest) {
 				return true
 			}
 			keys[op.Key] = before

@@ -21,7 +21,9 @@ type register struct {
 
 // stateAfter returns the state after an operation, and whether the operation is possible.
 func (r register) stateAfter(op *histories.Operation) (register, bool) {
-	if (op.F == histories.Read && op.Result != r.value) || (op.F == histories.CAS && op.Argument != r.value) {
+	readsOtherValue := op.F == histories.Read && op.Result != r.value
+	expectsOtherValue := op.F == histories.CAS && op.Argument != r.value
+	if readsOtherValue || expectsOtherValue {
 		return r, false
 	}
 	if op.F != histories.Read {
@@ -32,8 +34,9 @@ func (r register) stateAfter(op *histories.Operation) (register, bool) {
 	if op.Version == noVersion {
 		return r, true
 	}
-	isPossible := (op.Version == r.newest && r.mayBeNewest) || (op.Version > r.newest && !r.isNewest)
-	return register{r.value, op.Version, true, true}, isPossible
+	keepsVersion := op.Version == r.newest && r.mayBeNewest
+	raisesVersion := op.Version > r.newest && !r.isNewest
+	return register{value: r.value, newest: op.Version, isNewest: true, mayBeNewest: true}, keepsVersion || raisesVersion
 }
 
 // confirmOrder reports whether an order has all that happened, keeps the order of each client, and explains

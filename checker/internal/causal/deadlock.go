@@ -79,7 +79,8 @@ func (s *orderSearch) lessonAgainst(write int32) (forbiddenOrders, int) {
 	for _, l := range s.lessons[write] {
 		s.steps -= len(l)
 		at := slices.IndexFunc(l, isOpen)
-		if at >= 0 && l[at].first == write && s.doneAt[l[at].second] == 0 && !slices.ContainsFunc(l[at+1:], isOpen) {
+		wouldCloseFirstPair := at >= 0 && l[at].first == write && s.doneAt[l[at].second] == 0
+		if wouldCloseFirstPair && !slices.ContainsFunc(l[at+1:], isOpen) {
 			return l, at
 		}
 	}

@@ -64,8 +64,13 @@ func newOverwriteCollector(d *dependencies) *overwriteCollector {
 
 // compare notes a write that a reader saw, unless its read of that key returned it.
 func (s *overwriteCollector) compare(writer, reader node, r read) {
+	if r.source == writer {
+		return
+	}
+	// A read of a list has also returned the appends before its last one.
 	at, isListed := s.appendedAt[read{r.key, writer}]
-	if r.source != writer && (r.source == none || !isListed || at > s.length[r.source]) {
+	isInList := r.source != none && isListed && at <= s.length[r.source]
+	if !isInList {
 		s.passedOver = append(s.passedOver, edge{from: writer, to: r.source, older: writer, via: reader})
 	}
 }

@@ -149,7 +149,9 @@ func (s *orderSearch) run() bool {
 				return true
 			}
 			s.undoTo(before)
-			if (wasSafe && s.deadlockAt == noDeadlock) || s.deadlockAt <= before || s.steps <= 0 {
+			// No other write can do better if this one was safe, or if the deadlock is older than this choice.
+			isHopeless := (wasSafe && s.deadlockAt == noDeadlock) || s.deadlockAt <= before
+			if isHopeless || s.steps <= 0 {
 				break
 			}
 			s.deadlockAt = noDeadlock

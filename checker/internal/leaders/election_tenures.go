@@ -198,7 +198,8 @@ func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 		t := f.current
 		// If the current tenure was recorded after the kill began, either process may own it.
 		mayBeOfNextProcess := t != nil && t.noticedAt > death.from
-		isElectedAgain := s.kind == electionEvent && s.noticed > death.from && t.isOngoing() && !mayBeOfNextProcess
+		isElectionAfterKillBegan := s.kind == electionEvent && s.noticed > death.from
+		isElectedAgain := isElectionAfterKillBegan && t.isOngoing() && !mayBeOfNextProcess
 		diedBeforeEvent := death.to < s.at.Earliest || isElectedAgain
 		switch {
 		case !diedBeforeEvent:

@@ -129,7 +129,8 @@ func workedClause(pieces int) string {
 // previous tenure (its previous time as leader). A real election gives a new token, so the instance
 // was probably not elected again.
 func (t *instanceTenure) keepsEarlierToken() bool {
-	return t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil && *t.earlier.tokens.highest == *t.tokens.first
+	hasBothTokens := t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil
+	return hasBothTokens && *t.earlier.tokens.highest == *t.tokens.first
 }
 
 // oldLeaderClause says what the old leader did after the takeover. It follows the name of the old
@@ -165,12 +166,13 @@ func describeWork(t *verdicts.Takeover) (instance, clause string) {
 	did := cmp.Or(workedClause(t.Work), "had last worked")
 	hasBoth := t.OldToken != nil && t.NewToken != nil
 	newTokenIsLower := hasBoth && *t.NewToken < *t.OldToken
+	onlyNewLeaderWorked := t.Work == 0 && t.IsDoubleWork()
 	switch {
 	case t.Fencing == verdicts.Fenced && newTokenIsLower:
 		// The tokens show that the two leaders were elected in the opposite order to the recorded
 		// one.
 		return t.New, fmt.Sprintf("had token %d, and %s had %d, so %s was the old leader, and a resource could refuse it", *t.NewToken, old, *t.OldToken, next)
-	case t.Fencing == verdicts.Unfenced && newTokenIsLower && t.Work == 0 && t.IsDoubleWork():
+	case t.Fencing == verdicts.Unfenced && newTokenIsLower && onlyNewLeaderWorked:
 		// The old leader has no work in the overlap to describe, so describe the new leader's.
 		return t.New, fmt.Sprintf("had worked with token %d, although %s had shown %d", *t.NewToken, old, *t.OldToken)
 	case t.Fencing == verdicts.Fenced && hasBoth:

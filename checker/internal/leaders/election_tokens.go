@@ -120,7 +120,8 @@ func (p tenurePair) compareTokens(t *verdicts.Takeover) {
 // hasLowerSuccessor reports whether the later tenure has only lower tokens than the earlier one.
 func (p tenurePair) hasLowerSuccessor() bool {
 	old, next := &p.old.tokens, &p.next.tokens
-	return old.lowest != nil && next.highest != nil && !next.lacksSome && *next.highest < *old.lowest
+	areTokensKnown := old.lowest != nil && next.highest != nil && !next.lacksSome
+	return areTokensKnown && *next.highest < *old.lowest
 }
 
 // fencingOfLowerSuccessor judges a pair in which the later tenure has only lower tokens. Suppose that

@@ -197,7 +197,9 @@ func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *
 		// Clients were still sending reads. The node had stopped if it failed this one, made it wait,
 		// or answered only after it had resigned.
 		hadToWait := read.Return-read.Call > verdicts.Reaction
-		row.stopped = row.stopped || !isAnswered || hadToWait || t.resigned.before(m.returned(read))
+		if !isAnswered || hadToWait || t.resigned.before(m.returned(read)) {
+			row.stopped = true
+		}
 	}
 }
 
@@ -265,8 +267,8 @@ func (m *FailoverMeter) completeRow(row verdicts.Failover, tally *failoverTally,
 	row.FaultAgeMS = cut.faultAgeMS(firstWrite.Return)
 	// UntilHealed says that the old leader was still answering when its fault was healed.
 	answeredUntilCut := answers.lastAt >= cut.at-busyRequestInterval
-	isCutAfterTakeover := cut.at > tally.term.ReplacedBy.Began.Earliest
-	row.UntilHealed = overlapped && cut.by == verdicts.CutByHeal && answeredUntilCut && isCutAfterTakeover
+	isHealedAfterTakeover := cut.by == verdicts.CutByHeal && cut.at > tally.term.ReplacedBy.Began.Earliest
+	row.UntilHealed = overlapped && isHealedAfterTakeover && answeredUntilCut
 	return row
 }
 

@@ -35,7 +35,9 @@ func (all faultList) around(from, to int32) faultList {
 func (all faultList) findFirst(n *node, from, to int32, matches func(*recorded.Fault) bool) *recorded.Fault {
 	faults := all.around(from, to)
 	for i := range faults {
-		if f := &faults[i]; f.Overlaps(from, to) && f.Acted() && f.MayHit(n.name) && matches(f) {
+		f := &faults[i]
+		mayHaveActed := f.Overlaps(from, to) && f.Acted() && f.MayHit(n.name)
+		if mayHaveActed && matches(f) {
 			return f
 		}
 	}
@@ -81,7 +83,8 @@ func (all faultList) findInterruption(n *node, op *histories.Operation) *recorde
 	return all.findFirst(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
 		// The request may have reached the node until the injection of the fault was complete.
 		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
-		return wasSentBefore && f.DeadFrom() < op.Completed && f.Hits(n.name) && stopsProcess(f)
+		wasUnderWay := wasSentBefore && f.DeadFrom() < op.Completed
+		return wasUnderWay && f.Hits(n.name) && stopsProcess(f)
 	})
 }
 
@@ -119,9 +122,15 @@ func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 // That is so if the fault had taken them out for the whole duration of the write, and the write went
 // to another node. The targets cannot have committed such a write.
 func (x *indexedHistory) succeededWithoutTargets(f *recorded.Fault, write *histories.Operation) bool {
-	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
-		(!x.hasTimes || (write.Call > feltAt(f) && write.Return < healingFrom(f)))
+	isBetweenEvents := write.Invoked > f.Start && write.Completed < f.Stop
+	// Injecting and healing take time, in which the targets may still, or again, take part.
+	isInForce := isBetweenEvents && (!x.hasTimes || wasFeltThroughout(f, write))
 	return isInForce && takesOut(f) && !f.Hits(x.nodeName(write))
+}
+
+// wasFeltThroughout reports whether a fault had its full effect from the call of an operation to its return.
+func wasFeltThroughout(f *recorded.Fault, op *histories.Operation) bool {
+	return op.Call > feltAt(f) && op.Return < healingFrom(f)
 }
 
 // takesOut reports whether a fault really killed, paused or cut off its targets. A fault that did
@@ -158,12 +167,15 @@ func (t *Term) CutOffUntilReplaced() bool {
 // wasCutOff reports whether the fault that ended the term was a network partition between the node and
 // its successor.
 func (t *Term) wasCutOff() bool {
-	return t.LostToFault() && t.Fault.Traits.Any(histories.Cuts) && !t.Fault.Leaked && !t.Fault.Hits(t.ReplacedBy.Node)
+	lostToPartition := t.LostToFault() && t.Fault.Traits.Any(histories.Cuts)
+	return lostToPartition && !t.Fault.Leaked && !t.Fault.Hits(t.ReplacedBy.Node)
 }
 
 // wasCutOffAt reports whether the partition that ended the term was in force when an operation
 // returned.
 func (t *Term) wasCutOffAt(op *histories.Operation) bool {
-	f := t.Fault
-	return t.wasTakenOut() && t.wasCutOff() && f.Overlaps(op.Completed, op.Completed) && op.Return <= healingFrom(f)
+	if !t.wasTakenOut() || !t.wasCutOff() {
+		return false
+	}
+	return t.Fault.Overlaps(op.Completed, op.Completed) && op.Return <= healingFrom(t.Fault)
 }

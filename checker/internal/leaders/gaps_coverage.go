@@ -21,15 +21,17 @@ func (f *gapFinder) assessCoverage(t *Term) {
 	// A term is dated if its event "leads" also says when the node had not taken over yet, which shows
 	// that the recorder was looking before. The first leader is already in office when the recorder starts,
 	// so its event cannot say that, and the second term decides in its place.
-	isDated := t.isDated || (t.previous == nil && t.next != nil && t.next.isDated)
+	isDatedBySecondTerm := t.previous == nil && t.next != nil && t.next.isDated
+	isDated := t.isDated || isDatedBySecondTerm
 	// The recorder can have seen every takeover only if it also knew all nodes.
 	isWatched := f.knowsMembers && isDated
 	// A recorder that polls can miss a short term. The last term is an exception if it has an epoch: any
 	// later election would have raised the epoch, and the next poll would have seen that.
 	isLastEpoch := t.next == nil && t.Epoch != histories.Version{}
+	recorderMissesNothing := isWatched && (!f.isPolled || isLastEpoch)
 
 	coverage := f.table.coverageOf(t)
-	coverage.isComplete = (isWatched && (!f.isPolled || isLastEpoch)) || t.epochsUntilNext() == 1
+	coverage.isComplete = recorderMissesNothing || t.epochsUntilNext() == 1
 	coverage.seemsComplete = coverage.isComplete || isWatched || claimsCoverTerm(t)
 
 	// Keep the running total of incomplete terms. The time before the first term counts like a term.

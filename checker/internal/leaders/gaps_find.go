@@ -112,7 +112,10 @@ func (f *gapFinder) provesForwarding(t *Term) bool {
 //     write as a deposed leader.
 func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bool {
 	name := f.nodeName(write)
-	if name == t.Node || (f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated)) {
+	if name == t.Node {
+		return false
+	}
+	if f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated) {
 		return false
 	}
 	own := f.tenures.at(f.nodeIn(t.node.leadership, write), write.Invoked)

@@ -26,7 +26,8 @@ func faultsOf(h *histories.History, reports []histories.RoleReport) faultList {
 		f := &faults[i]
 		isGuessedKill := !f.Declared && f.Traits == histories.Restarts|histories.Kills
 		// If the restart is not recorded, any answer may come from a new process.
-		if isGuessedKill && f.From != histories.UnknownTime && f.Stop != histories.Open && isDisproved(f, h, reports, work()) {
+		hasKnownSpan := f.From != histories.UnknownTime && f.Stop != histories.Open
+		if isGuessedKill && hasKnownSpan && isDisproved(f, h, reports, work()) {
 			f.Traits = 0
 		}
 	}

@@ -151,7 +151,8 @@ func (m *overlapMeasurement) measureNode(n *node) {
 		}
 		// The other reads at a replaced leader may show by what margin it stopped before the first
 		// write.
-		if t.isReplaced() && op.Call >= tally.marginReadsFrom && blame.Deposed == nil && m.roles.Reads(op) {
+		isNearTakeover := t.isReplaced() && op.Call >= tally.marginReadsFrom
+		if isNearTakeover && blame.Deposed == nil && m.roles.Reads(op) {
 			m.addReadForMargin(tally, t, op)
 		}
 	}

@@ -123,7 +123,8 @@ func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Op
 	// it. That is so in two cases. In the first, the node was paused or killed during the operation,
 	// and is not known to have been replaced before that. It may then have served the operation as
 	// the rightful leader.
-	mayHaveServedInTime := isInterrupted && t != nil && t.term != nil && !b.prover.accepts(b.proveReplacedByAnswer(t, op))
+	hasTerm := t != nil && t.term != nil
+	mayHaveServedInTime := isInterrupted && hasTerm && !b.prover.accepts(b.proveReplacedByAnswer(t, op))
 	// In the second case, the operation has an innocent explanation, and does not lack another
 	// node's write.
 	isPlausible := mayHaveServedInTime || (m.mayBeHarmless(n, t, op, blame.Doubt) && m.outdatedBy(n, op) == nil)

@@ -186,7 +186,10 @@ func (t *termTracer) isExplainedByReport(n *tracedNode, s sighting) bool {
 		return true
 	}
 	epoch, hasEpoch := s.Epoch.Get()
-	if len(t.elections) == 0 || t.elections[0].Node != n.name || (hasEpoch && epoch <= t.highestEpoch) {
+	winsNextElection := len(t.elections) > 0 && t.elections[0].Node == n.name
+	// An answer with an epoch that was already seen cannot belong to that election.
+	hasOldEpoch := hasEpoch && epoch <= t.highestEpoch
+	if !winsNextElection || hasOldEpoch {
 		return false
 	}
 	next := t.elections[0]
@@ -236,7 +239,8 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 // If it adds no event, the later stages leave the operation open.
 func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 	successor := t.leader
-	wasSentDuringTerm := n.termBegan >= 0 && (s.Invoked < t.electedBy.Completed || (n.resignedBy != nil && s.Invoked < n.resignedBy.Completed))
+	wasSentBeforeResigning := n.resignedBy != nil && s.Invoked < n.resignedBy.Completed
+	wasSentDuringTerm := n.termBegan >= 0 && (s.Invoked < t.electedBy.Completed || wasSentBeforeResigning)
 	tookWrite := t.tookWrite(s)
 	isNew := n.lastLeading == nil && n.lastFollowing == nil
 	switch {
@@ -249,7 +253,7 @@ func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 		n.isDeposed = true
 	case !n.hasRole || t.hasReturned(n, s):
 		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), n.hasRole)
-	case tookWrite && successor.leadsNext() && (n.isDeposed || t.lookAhead(successor).lacks != nil): // both go on, apart
+	case tookWrite && t.bothGoOnApart(n, successor):
 		t.claim(n, s)
 		n.isDeposed = true
 	case tookWrite:
@@ -257,6 +261,11 @@ func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 	case !n.mayLeadAgain:
 		t.claim(n, s)
 	}
+}
+
+// bothGoOnApart reports whether the successor of an old leader goes on as leader too, without following it.
+func (t *termTracer) bothGoOnApart(old, successor *tracedNode) bool {
+	return successor.leadsNext() && (old.isDeposed || t.lookAhead(successor).lacks != nil)
 }
 
 // hasReturned reports whether an old leader that never answered as follower seems to be elected again. Each
@@ -278,10 +287,11 @@ func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
 	case !tookWrite:
 		return false
 	}
-	outlasts := n.leadsUntil() > successor.leadsUntil()
-	stepsDown := successor.ledAhead < len(successor.pending)
 	seen := t.lookAhead(successor).has
-	return (seen != nil && seen.Completed <= n.leadsUntil()) || (outlasts && stepsDown && !n.isDeposed)
+	successorHasFollowed := seen != nil && seen.Completed <= n.leadsUntil()
+	outlastsSuccessor := n.leadsUntil() > successor.leadsUntil() && !n.isDeposed
+	successorStepsDown := successor.ledAhead < len(successor.pending) // leadsUntil has advanced ledAhead
+	return successorHasFollowed || (outlastsSuccessor && successorStepsDown)
 }
 
 func (t *termTracer) tookWrite(s sighting) bool { return t.roles.Writes(s.Operation) && !s.Declined }

@@ -67,5 +67,6 @@ func (x *indexedHistory) isRefusal(n *node, op *histories.Operation) bool {
 // isUnconditional reports whether a healthy leader always lets an operation succeed. That is false of
 // a compare-and-set, for example.
 func (x *indexedHistory) isUnconditional(op *histories.Operation) bool {
-	return op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || x.roles.Reads(op)
+	isPlainWrite := op.F == histories.Write || op.F == histories.Add || op.F == histories.Send
+	return isPlainWrite || x.roles.Reads(op)
 }

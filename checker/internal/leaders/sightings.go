@@ -98,7 +98,9 @@ func sightingsOfWrites(h *histories.History, sorted []sightingRef, writes []int3
 		write := &h.Operations[i]
 		own := byNode[write.Node]
 		next, _ := slices.BinarySearchFunc(own, sightingRef{position: write.Completed}, byPosition)
-		if next < len(own) && own[next].leads && (next == 0 || own[next-1].leads) {
+		nextAnswersAsLeader := next < len(own) && own[next].leads
+		lastAnsweredAsFollower := next > 0 && !own[next-1].leads
+		if nextAnswersAsLeader && !lastAnsweredAsFollower {
 			found = append(found, sightingRef{position: write.Completed, operation: i, answerOf: own[next].operation, leads: true})
 		}
 	}

@@ -215,11 +215,18 @@ func (w *Writers) mayHaveTakenOver(term int, write *histories.Operation) bool {
 // leader in between.
 func (w *Writers) HasSameHolder(holder Holder, write, later *histories.Operation) bool {
 	other := w.HolderOf(later)
-	if holder.term < 0 && other.term < 0 && w.areForwardedAt(write) && w.areForwardedAt(later) { // to a leader that is not recorded
+	precedeAllTerms := holder.term < 0 && other.term < 0
+	if precedeAllTerms && w.areForwardedAt(write) && w.areForwardedAt(later) {
+		// Both went to a leader that is not recorded. Only a fault is taken to change it.
 		return !slices.ContainsFunc(w.h.FaultSpans(), func(f histories.FaultSpan) bool { return f.Start < later.Invoked && f.Stop > write.Invoked })
 	}
 	isFirstTermRecordedLate := holder.term < 0 && other.term == 0 && !w.WasForwarded(write)
-	return other.Node == holder.Node && (other.term == holder.term || isFirstTermRecordedLate) && (other.term >= 0 || w.IsInCharge(write, later))
+	isSameTerm := other.term == holder.term || isFirstTermRecordedLate
+	if other.Node != holder.Node || !isSameTerm {
+		return false
+	}
+	// Without a recorded term, the history must show otherwise that nobody took over in between.
+	return other.term >= 0 || w.IsInCharge(write, later)
 }
 
 // ResignsUnderHolder reports whether the node of a read still had the role of a term before the holder's, and
@@ -229,7 +236,9 @@ func (w *Writers) ResignsUnderHolder(holder Holder, read *histories.Operation) b
 		return false
 	}
 	own := w.timeline.Terms.LastTerm(w.h.Nodes[read.Node], w.terms[holder.term].Key, read.Invoked)
-	if own == nil || w.indexOf(own) >= holder.term || own.Resigned == nil || own.Resigned.Position < read.Invoked {
+	hasEarlierTerm := own != nil && w.indexOf(own) < holder.term
+	resignsAfterRead := hasEarlierTerm && own.Resigned != nil && own.Resigned.Position >= read.Invoked
+	if !resignsAfterRead {
 		return false
 	}
 	end := histories.Open
@@ -387,7 +396,8 @@ func (w *Writers) FailedLast(write, before *histories.Operation) bool {
 		return false
 	}
 	last := ops[len(ops)-1]
-	return last.Outcome == histories.Unknown || (last.Outcome == histories.Failed && last.F != histories.CAS && last.F != histories.Txn)
+	mayFailAtHealthyNode := last.F == histories.CAS || last.F == histories.Txn
+	return last.Outcome == histories.Unknown || (last.Outcome == histories.Failed && !mayFailAtHealthyNode)
 }
 
 // IsSuccessor reports whether the node of a later operation had taken over the writes from the node of a read.
@@ -447,20 +457,28 @@ func (w *Writers) AckAsNextLeader(holder Holder, write, read *histories.Operatio
 // Silence alone is no failover if the first node is heard of again, since each node may own other keys.
 func (w *Writers) ownWriteAfterMove(write, read *histories.Operation) *histories.Operation {
 	own := w.Acks(read.Node, 0, read.Invoked)
-	if len(own) == 0 || write.Node == 0 || read.Node == 0 || !write.Precedes(own[0]) {
+	areNodesNamed := write.Node != 0 && read.Node != 0
+	if !areNodesNamed || len(own) == 0 || !write.Precedes(own[0]) {
 		return nil
 	}
 	hasMoved := len(own) == len(sentBetween(w.acks, own[0].Invoked, read.Invoked)) &&
 		len(w.Acks(write.Node, 0, own[0].Invoked)) == len(sentBetween(w.acks, 0, own[0].Invoked))
+	if !hasMoved {
+		return nil
+	}
 	hasFailed := w.FailedLast(write, own[0]) || w.wasFaultOn(write.Node, write, own[0])
-	if !hasMoved || (!hasFailed && (read.Call-write.Return < maxSilence || w.mayStillOwnKey(write, own))) {
+	isLongAgo := read.Call-write.Return >= maxSilence
+	isFailover := hasFailed || (isLongAgo && !w.mayStillOwnKey(write, own))
+	if !isFailover {
 		return nil
 	}
 	values := w.timeline.history.values
 	for _, op := range slices.Backward(sentBetween(w.operations()[read.Node], own[0].Invoked, read.Invoked+1)) {
 		for access := range written.Accesses(w.h, op) {
 			source := values.Source(op, access)
-			if source != nil && source.Node == read.Node && source.Precedes(read) && op.Path == read.Path && (op == read || op.Precedes(read)) {
+			returnsOwnWrite := source != nil && source.Node == read.Node && source.Precedes(read)
+			isUpToRead := op.Path == read.Path && (op == read || op.Precedes(read))
+			if returnsOwnWrite && isUpToRead {
 				return source
 			}
 		}

@@ -153,7 +153,9 @@ func cutsOffMinority(f *recorded.Fault, h *histories.History) bool {
 func acknowledgedWrites(f *recorded.Fault, h *histories.History, roles *recorded.Roles) (writes []*histories.Operation) {
 	ops := recorded.InvokedAfter(h, f.Start)
 	for i := 0; i < len(ops) && ops[i].Invoked < f.Stop; i++ {
-		if op := &ops[i]; recorded.Acknowledged(op) && roles.Writes(op) && op.Completed < f.Stop && f.MayHit(h.Nodes[op.Node]) {
+		op := &ops[i]
+		isAcknowledgedWrite := recorded.Acknowledged(op) && roles.Writes(op)
+		if isAcknowledgedWrite && op.Completed < f.Stop && f.MayHit(h.Nodes[op.Node]) {
 			writes = append(writes, op)
 		}
 	}

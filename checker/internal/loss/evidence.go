@@ -107,7 +107,8 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 		return e
 	}
 	e.isLogInconclusive = len(s.record.unconfirmed) > 0
-	e.RestsOnLog = s.record.hasLog && !s.record.logShowsLoss && !e.isLogInconclusive && s.model.HasRegistersAsKeys()
+	logConfirmsAllWrites := s.record.hasLog && !s.record.logShowsLoss && !e.isLogInconclusive
+	e.RestsOnLog = logConfirmsAllWrites && s.model.HasRegistersAsKeys()
 	e.unread = s.describeUnreadFailover()
 	if order.Linearizable == verdicts.Holds && len(misses.Unexplained) == 0 {
 		return e
@@ -207,7 +208,8 @@ func (s Finder) lossRemedy() string {
 func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
 	final := recorded.FinalReads(s.h)
 	grows := s.model.OnlyAdds
-	if final == histories.Open || s.model.ValuesAreLeaders || !(grows || (order.IsOnlyStuck && s.model.HasRegistersAsKeys())) {
+	lossWouldShow := grows || (order.IsOnlyStuck && s.model.HasRegistersAsKeys())
+	if final == histories.Open || s.model.ValuesAreLeaders || !lossWouldShow {
 		return false
 	}
 	// After a removal or a subtraction, a missing amount no longer shows what was lost.
@@ -222,7 +224,13 @@ func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
 		return false
 	}
 	isFreshAndFinal := func(read written.Entry) bool {
-		return read.Invoked > final && (isSet || (!index.AnyMayBeStale(read.Operation) && s.stale.missedBy(written.Key(read.Key), read.Operation) == nil))
+		if read.Invoked <= final {
+			return false
+		}
+		if isSet { // its elements were looked for above
+			return true
+		}
+		return !index.AnyMayBeStale(read.Operation) && s.stale.missedBy(written.Key(read.Key), read.Operation) == nil
 	}
 	for key := range written.Key(len(s.h.Keys)) {
 		changes := index.Writes(key)

@@ -49,7 +49,8 @@ func (s Finder) newRecord(order OrderFacts, log *histories.Log) record {
 			count, isLogged := certain[pair]
 			mayBeOverwritten := write.F == histories.Txn && !isLogged // by its own transaction
 			value, isTaken := values[versionOfKey{pair.Key, histories.At(write.Version)}]
-			hasOtherValue := key >= 0 && write.Version != histories.UnknownVersion && isTaken && value != pair.Value
+			hasVersion := key >= 0 && write.Version != histories.UnknownVersion // the keys of transactions are negative
+			hasOtherValue := hasVersion && isTaken && value != pair.Value
 			switch {
 			case write.Outcome != histories.Happened || mayBeOverwritten:
 			case count == 0 || hasOtherValue:
@@ -72,11 +73,15 @@ func (r record) pairOf(key written.Key, write written.Entry) histories.Pair {
 
 // has reports whether the record says what became of an acknowledged write.
 func (r record) has(key written.Key, write written.Entry) bool {
-	return r.overrulesReads(key) || (r.hasLog && (len(r.unconfirmed) == 0 || !r.unconfirmed[r.pairOf(key, write)]))
+	if r.overrulesReads(key) {
+		return true
+	}
+	return r.hasLog && (len(r.unconfirmed) == 0 || !r.unconfirmed[r.pairOf(key, write)])
 }
 
 // overrulesReads reports whether reads of a key can prove no further loss. The event "store-has" says that they come
 // from caches, and a log that shows a loss has counted all losses.
 func (r record) overrulesReads(key written.Key) bool {
-	return r.logShowsLoss || (key >= 0 && len(r.inStore) > 0 && r.inStore[r.h.Keys[key]])
+	isInStore := key >= 0 && len(r.inStore) > 0 && r.inStore[r.h.Keys[key]]
+	return r.logShowsLoss || isInStore
 }

@@ -91,12 +91,13 @@ func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (foun
 	}
 	slices.Sort(found.Writes)
 	acknowledged := s.countAcknowledged()
+	onlyStoreCanTell := store.covers != nil && !order.HasLog && order.OrderedLag != verdicts.Holds
 	switch lost := len(found.Writes); {
 	case lost > 0:
 		found.Count = &verdicts.Lost{Writes: lost, Acknowledged: acknowledged}
 		found.IsByStore = lost == len(store.lost)
 		found.IsLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
-	case store.covers != nil && !order.HasLog && order.OrderedLag != verdicts.Holds && uncoveredKeysOnlyLag(h, order, store):
+	case onlyStoreCanTell && uncoveredKeysOnlyLag(h, order, store):
 		// The store has confirmed its keys, and the others show nothing worse than lag.
 		found.Count = &verdicts.Lost{Acknowledged: acknowledged}
 	}
@@ -154,6 +155,7 @@ func wentToReplacedController(h *histories.History, write *histories.Operation, 
 // If the data keys merely lag, the result is still that no write was lost.
 func uncoveredKeysOnlyLag(h *histories.History, order OrderFacts, store storeRecord) bool {
 	return !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !order.PathOnlyLags[op.Path]
+		isAnsweredRead := op.F == histories.Read && op.Outcome == histories.Happened
+		return isAnsweredRead && !store.covers[op.Key] && !order.PathOnlyLags[op.Path]
 	})
 }

@@ -118,7 +118,8 @@ func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 
 	later := recorded.InvokedAfter(h, add.Completed)
 	for i := range later {
 		read := &later[i]
-		if read.F != histories.Read || read.Outcome != histories.Happened || read.Key != add.Key || read.Node != add.Node {
+		isAnsweredRead := read.F == histories.Read && read.Outcome == histories.Happened
+		if !isAnsweredRead || read.Key != add.Key || read.Node != add.Node {
 			continue
 		}
 		has := false

@@ -58,7 +58,8 @@ type faultInForce struct {
 func (f *faultInForce) takesOut(at int64) bool {
 	stops := f.ShutsDown || f.Traits.Any(histories.Kills|histories.CutsPower|histories.Pauses)
 	cuts := f.Declared && f.Traits.Any(histories.Cuts) && !f.Leaked
-	return (stops || cuts) && f.inForce <= at && at < f.healing
+	isInForce := f.inForce <= at && at < f.healing
+	return isInForce && (stops || cuts)
 }
 
 func newMembership(h *histories.History, hasBrokers bool) *membership {
@@ -163,7 +164,8 @@ func (c *membership) majorityAt(faults []*faultInForce, at int64) verdicts.Major
 		if at < f.From || at >= f.To {
 			continue
 		}
-		bounded = bounded && len(f.Targets) > 0 && (f.Declared || f.Traits != 0)
+		isKnownKind := f.Declared || f.Traits != 0
+		bounded = bounded && len(f.Targets) > 0 && isKnownKind
 		for _, node := range f.Targets {
 			bounded = bounded && c.alike[node]
 			hit[node] = true

@@ -144,8 +144,12 @@ func (a *attemptLog) lookAhead() (timed, sorted bool) {
 	return true, sorted
 }
 
+// isSystemWrite reports whether the system made a write by itself, and not for a client. Such a write names no node.
 func (a *attemptLog) isSystemWrite(op *histories.Operation) bool {
-	return a.hasSystemWrites && op.Node == 0 && a.roles.Writes(op) && recorded.Acknowledged(op)
+	if !a.hasSystemWrites || op.Node != 0 {
+		return false
+	}
+	return a.roles.Writes(op) && recorded.Acknowledged(op)
 }
 
 // stoppedWhileServed looks for a node that served when clients stopped: its last attempt succeeded, within
@@ -358,7 +362,8 @@ func (a *attemptLog) failedThroughout(service verdicts.Service, s unavailablePer
 		return false
 	}
 	return !slices.ContainsFunc(a.calledBetween(from, to), func(op histories.Operation) bool {
-		return recorded.Acknowledged(&op) && s.to <= a.answeredAt(&op) && a.answeredAt(&op) < to && a.usesService(service, &op)
+		succeededBeforeHeal := recorded.Acknowledged(&op) && s.to <= a.answeredAt(&op) && a.answeredAt(&op) < to
+		return succeededBeforeHeal && a.usesService(service, &op)
 	})
 }
 

@@ -67,7 +67,10 @@ func (a *attemptLog) starvationOf(m *serviceMeter) (text string, works bool) {
 		return "", true
 	}
 	failed := all.tried - all.answered
-	if failed < starvedAttempts || (2*all.waited <= failed && (m.service == verdicts.Writes || 2*silent <= length)) {
+	mostlyTimedOut := 2*all.waited > failed
+	readsWereMostlySilent := m.service != verdicts.Writes && 2*silent > length
+	isStarved := failed >= starvedAttempts && (mostlyTimedOut || readsWereMostlySilent)
+	if !isStarved {
 		return "", false
 	}
 	return fmt.Sprintf("the cluster hardly answered even without faults: %d of %d %s succeeded then", all.answered, all.tried, m.service), false

@@ -174,13 +174,19 @@ func (r *registerReads) stateOf(read *histories.Operation) written.State {
 	return r.register.StateReadBy(written.InvokedBetween(r.Index.Reads(r.key), read.Invoked, histories.Open)[0])
 }
 
+// certainlyLacks reports whether a write is certainly newer than the state that a read returned.
 func (r *registerReads) certainlyLacks(read *histories.Operation, write written.Entry) bool {
 	state := r.stateOf(read)
 	if write.Invoked > state.Known {
 		return true
 	}
+	// Real time does not order the two. But the write may be the one that replaced the state, or come after that one.
 	newer := r.successorOf(read, state)
-	return newer.isCertain && write.Datum != state.Datum && (write.Operation == newer.Operation || (write.Invoked > newer.Known && !state.IsAmbiguous()))
+	if !newer.isCertain || write.Datum == state.Datum {
+		return false
+	}
+	followsSuccessor := write.Invoked > newer.Known && !state.IsAmbiguous()
+	return write.Operation == newer.Operation || followsSuccessor
 }
 
 func (r *registerReads) buildingOn(write written.Entry, until int32) []written.Entry {

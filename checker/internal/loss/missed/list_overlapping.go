@@ -39,7 +39,11 @@ func (r *registerReads) writeFoundByLevels(read *histories.Operation, state writ
 	if shown := written.InvokedBetween(r.Index.Reads(r.key), missed.Invoked, missed.Invoked+1); newer == nil && len(shown) > 0 {
 		newer = r.register.Candidates(shown[0]).Only()
 	}
-	if newer == nil || newer.IsInitial() || newer == state.Write || newer.Begun > state.Known || newer.Known < state.Begun {
+	if newer == nil || newer.IsInitial() || newer == state.Write {
+		return nil
+	}
+	overlapsState := newer.Begun <= state.Known && newer.Known >= state.Begun
+	if !overlapsState {
 		return nil
 	}
 	return newer

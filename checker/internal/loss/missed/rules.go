@@ -78,9 +78,15 @@ func (s *situation) thirdNodeTakesKeyFirst() bool {
 
 // holderOutlivedRead is for a holder that is not at risk. With recorded leaders, that already shows it.
 func (s *situation) holderOutlivedRead() bool {
+	if s.nodes.NamesLeaders() {
+		return true
+	}
+	// A reader that has taken writes itself may have replaced the holder.
+	if len(s.nodes.Acks(s.Read.Node, 0, s.Read.Invoked)) > 0 {
+		return false
+	}
 	failsLater := s.hasFault(s.holder.Node, s.Read.Completed, s.until(), isAnyFault)
-	hasTakenWrites := len(s.nodes.Acks(s.Read.Node, 0, s.Read.Invoked)) > 0
-	return s.nodes.NamesLeaders() || (!hasTakenWrites && (failsLater || leaders.IsTooSoonForFailover(s.Write(), s.Read)))
+	return failsLater || leaders.IsTooSoonForFailover(s.Write(), s.Read)
 }
 
 // catchesUp finds "read 1 at n2; read 2 at n2". The second read may be on any path.
@@ -112,7 +118,11 @@ func (s *situation) hadOwnFault() bool {
 //	n2 leads; write 2 at n3; n1 leads; read 1 at n2
 func (s *situation) wasDeposed() bool {
 	isOldLeader := s.nodeOf(s.Read) == s.holder.Node && s.Write().Node != s.Read.Node && s.nodes.IsReplacedLater(s.holder)
-	if !isOldLeader || s.Had != nil || (s.Reader != leaders.Follows && !s.isAtRisk()) {
+	if !isOldLeader || s.Had != nil {
+		return false
+	}
+	leadsUndisturbed := s.Reader != leaders.Follows && !s.isAtRisk()
+	if leadsUndisturbed {
 		return false
 	}
 	// A leader that was killed may have committed the write itself, and lost it.
@@ -127,7 +137,14 @@ func (s *situation) wasDeposed() bool {
 // Its old role explains the lag, however long that was. It must still show that it has caught up: by returning
 // a later write of the holder, or by the version of its own first write.
 func (s *situation) catchesUpAfterResigning() bool {
-	if !s.hasWritesThatReplace() || s.Reader != leaders.TakesOverLater || s.Had != nil || s.isAtRisk() || !s.nodes.ResignsUnderHolder(s.holder, s.Read) {
+	if !s.hasWritesThatReplace() || s.Reader != leaders.TakesOverLater {
+		return false
+	}
+	// An old role explains neither a reader that had the write before, nor a write whose holder failed.
+	if s.Had != nil || s.isAtRisk() {
+		return false
+	}
+	if !s.nodes.ResignsUnderHolder(s.holder, s.Read) {
 		return false
 	}
 	return s.nextReadShowsLaterWriteOfHolder() || s.versionsContinue()
@@ -148,7 +165,9 @@ func (s *situation) nextReadShowsLaterWriteOfHolder() bool {
 //
 //	write 1 at n2; write 2 at n1; read 1 at n2; write 3 at n1
 func (s *situation) hasHandedOverKey() bool {
-	if s.nodes.NamesLeaders() || s.Reader != leaders.Follows || s.Had != nil || s.Read.Node == 0 || s.Write().Node == s.Read.Node {
+	isOnlyFollower := s.Reader == leaders.Follows && s.Had == nil
+	isOtherNode := s.Read.Node != 0 && s.Read.Node != s.Write().Node
+	if s.nodes.NamesLeaders() || !isOnlyFollower || !isOtherNode {
 		return false
 	}
 	previous := s.source.sourceOf(s.Read)
@@ -181,7 +200,8 @@ func (s *situation) isShownBySurvivor() bool {
 		case s.nodeOf(read) == s.holder.Node:
 			strikesLater := func(f *recorded.Fault) bool { return f.Start > read.Invoked }
 			lastsUntilRead := s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read) && !s.hasFault(s.holder.Node, read.Invoked, s.Read.Completed, strikesLater)
-			return read.Invoked > s.riskFrom && s.nodes.IsInCharge(s.Write(), read) && (s.Read.Precedes(read) || lastsUntilRead)
+			survivedAsLeader := read.Invoked > s.riskFrom && s.nodes.IsInCharge(s.Write(), read)
+			return survivedAsLeader && (s.Read.Precedes(read) || lastsUntilRead)
 		}
 		return true
 	})
@@ -198,7 +218,11 @@ func (s *situation) isShownBySuccessor() bool {
 // appliesLate finds a leader that briefly lacks a write which it has committed itself. A follower may
 // acknowledge a write before the leader has applied it, and a path may be a cache.
 func (s *situation) appliesLate() bool {
-	if s.nodeOf(s.Read) != s.holder.Node || s.isAtRisk() || s.lag() >= longLag || s.nodes.FailedLast(s.Write(), s.Read) {
+	if s.nodeOf(s.Read) != s.holder.Node || s.lag() >= longLag {
+		return false
+	}
+	// A leader that had a fault, or failed a request, may have restarted without the write.
+	if s.isAtRisk() || s.nodes.FailedLast(s.Write(), s.Read) {
 		return false
 	}
 	for write := range s.Acknowledged {

@@ -127,7 +127,11 @@ func (a *accountant) faultsOn(node string, from, to int32) iter.Seq2[int, *recor
 			f := &a.faults[i]
 			disables := f.MayKill() || f.Traits.Any(histories.Cuts|histories.Pauses)
 			hits := f.Stop > from && (node == "" || f.MayHit(node))
-			if disables && hits && f.Acted() && !f.OfMessage() && !yield(i, f) {
+			actedOnProcess := f.Acted() && !f.OfMessage()
+			if !disables || !hits || !actedOnProcess {
+				continue
+			}
+			if !yield(i, f) {
 				return
 			}
 		}
@@ -184,7 +188,8 @@ func (s *situation) evidence(yield func(*histories.Operation) bool) {
 	}
 	for read := range s.source.showing(writes) {
 		isTooWeak := (s.Reader == leaders.TakesWrites && s.mayBeMadeUp(s.Key, read)) || s.mayBeAtDeposedHolder(read)
-		if (s.Had == nil || s.Read.Precedes(read)) && !isTooWeak && !yield(read) {
+		isLateEnough := s.Had == nil || s.Read.Precedes(read)
+		if isLateEnough && !isTooWeak && !yield(read) {
 			return
 		}
 	}
@@ -196,8 +201,11 @@ func (s *situation) evidence(yield func(*histories.Operation) bool) {
 //
 // n2 may have lost the 2, which n1 still returns as a deposed leader. A holder that was killed answers nothing.
 func (s *situation) mayBeAtDeposedHolder(read *histories.Operation) bool {
-	return read.Node == 0 && s.isAtRisk() && !s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read) &&
-		!s.hasFault(s.holder.Node, s.Write().Invoked, read.Invoked, (*recorded.Fault).Kills)
+	if read.Node != 0 {
+		return false
+	}
+	mayBeReplaced := s.isAtRisk() && !s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read)
+	return mayBeReplaced && !s.hasFault(s.holder.Node, s.Write().Invoked, read.Invoked, (*recorded.Fault).Kills)
 }
 
 func (s *situation) mayNotBuildOnWrite(later written.Entry) bool {
@@ -234,7 +242,8 @@ func (s *situation) isOnlyBehind() bool {
 	isSingle := !slices.ContainsFunc(written.InvokedBetween(s.Index.Reads(s.Key), s.Missed.Completed, histories.Open), func(read written.Entry) bool {
 		return read.Operation != s.Read
 	})
-	if isSingle && s.Read.Node != s.Write().Node && (s.First == s.Read || !s.Missed.Precedes(s.First)) {
+	isSingleAtReplica := isSingle && s.Read.Node != s.Write().Node
+	if isSingleAtReplica && (s.First == s.Read || !s.Missed.Precedes(s.First)) {
 		return true // any replica may be behind for one read
 	}
 	const partOfHistory = 10 // a short history has no time for a second of lag

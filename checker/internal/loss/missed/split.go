@@ -20,7 +20,8 @@ type Split struct {
 // write that it lacks.
 func (s *situation) overwritesLackedWrite() bool {
 	write := s.Write()
-	if s.Read.Node == write.Node || s.Read.Node == 0 || write.Node == 0 || !s.WritesOn {
+	areTwoNodes := s.Read.Node != 0 && write.Node != 0 && s.Read.Node != write.Node
+	if !areTwoNodes || !s.WritesOn {
 		return false
 	}
 	var next *histories.Operation
@@ -56,7 +57,8 @@ func (a *accountant) findSplits(entries []*Entry) (splits []Split) {
 		found.isMutual = found.isMutual || e.Read.Node != found.first.Read.Node
 		found.hasUnexplainedRead = found.hasUnexplainedRead || e.Fate == Unexplained
 		isNewPath := !slices.ContainsFunc(splits, func(s Split) bool { return s.Last.Read.Path == e.Read.Path })
-		if isNewPath && found.isMutual && found.hasUnexplainedRead && timeBetween(found.first.Write().Return, e.Read.Call) >= briefLag {
+		isSplit := found.isMutual && found.hasUnexplainedRead
+		if isNewPath && isSplit && timeBetween(found.first.Write().Return, e.Read.Call) >= briefLag {
 			splits = append(splits, Split{First: found.first, Last: e})
 		}
 	}

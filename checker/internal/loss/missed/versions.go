@@ -19,7 +19,8 @@ import (
 // after a write of its own.
 func (s *situation) nextVersionFollows() bool {
 	isFollower := s.Reader == leaders.Follows || s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole
-	return s.OwnWrite == nil && (isFollower || s.lag() < longLag) && s.versionsContinue()
+	mayOnlyLag := s.OwnWrite == nil && (isFollower || s.lag() < longLag)
+	return mayOnlyLag && s.versionsContinue()
 }
 
 // versionsContinue reports whether the version of the next write that can tell follows those of the lacked writes.
@@ -36,9 +37,10 @@ func (s *situation) versionsContinue() bool {
 		// that takes the writes lacks it too.
 		isHolders := s.nodes.HasSameHolder(s.holder, s.Write(), next.Operation)
 		isEarlier := next.Invoked < s.Read.Invoked
-		mayBeDeposed := isHolders && s.holder.Node != "" && next.Node != s.Read.Node &&
-			(s.Reader != leaders.Follows || s.isCutOffWithHolder(next.Operation) || !s.nodes.HolderOf(next.Operation).Blame.IsCleared())
-		if mayBeDeposed || (isEarlier && (isHolders || s.Reader != leaders.Follows)) {
+		isAtOtherNodeThanReader := s.holder.Node != "" && next.Node != s.Read.Node
+		mayBeDeposed := isHolders && isAtOtherNodeThanReader && s.holderMayBeDeposedAt(next.Operation)
+		mayShareFate := isEarlier && (isHolders || s.Reader != leaders.Follows)
+		if mayBeDeposed || mayShareFate {
 			write = next.Operation
 			continue
 		}
@@ -46,6 +48,11 @@ func (s *situation) versionsContinue() bool {
 		return next.Version > write.Version && s.areVersionsUsedBetween(write, next.Operation)
 	}
 	return false
+}
+
+// holderMayBeDeposedAt reports whether the holder may have committed a later write after it had been replaced.
+func (s *situation) holderMayBeDeposedAt(write *histories.Operation) bool {
+	return s.Reader != leaders.Follows || s.isCutOffWithHolder(write) || !s.nodes.HolderOf(write).Blame.IsCleared()
 }
 
 // maxConcurrentOperations is how far back a search looks for operations that overlap a given one.
@@ -61,7 +68,10 @@ func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) boo
 	operations := s.History.Operations
 	for i := max(0, int(s.indexOf(s.Write()))-maxConcurrentOperations); i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
-		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !s.hasGlobalVersions()) {
+		if op.F == histories.Read || op.Outcome == histories.Failed {
+			continue
+		}
+		if op.Key != write.Key && !s.hasGlobalVersions() { // its key has a counter of its own
 			continue
 		}
 		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
