@@ -82,7 +82,8 @@ func CheckScripts(t *testing.T, cases []Case) {
 		want := strings.Split(c.Want, ", ")
 		c.Script = c.Script[max(len(c.Script)-500, 0):] // to show
 		if text, refused := strings.CutPrefix(c.Want, "refused: "); refused || c.Want == "nothing" {
-			if err == nil || errors.Is(err, checker.ErrNothingChecked) == refused || (refused && !strings.Contains(err.Error(), text)) {
+			isRightKind := err != nil && errors.Is(err, checker.ErrNothingChecked) != refused
+			if !isRightKind || (refused && !strings.Contains(err.Error(), text)) {
 				t.Errorf("%s\ngot the error %v, want %s", c.Script, err, c.Want)
 			}
 			continue
@@ -102,11 +103,21 @@ func CheckScripts(t *testing.T, cases []Case) {
 			}
 			return slices.Contains(facts, fact) == missing
 		}
-		right := string(v.Kept) == want[0] || (want[0] == "no pass" && v.Kept != checker.Holds) || (want[0] == "no fail" && v.Kept != checker.Violated)
-		if !right || slices.ContainsFunc(want[1:], untrue) {
+		if !fitsAnswer(want[0], v.Kept) || slices.ContainsFunc(want[1:], untrue) {
 			t.Errorf("%s\ngot %s, %s\n%s\nwant %s", c.Script, v.Kept, strings.Join(facts, ", "), strings.Join(texts, "\n"), c.Want)
 		}
 	}
+}
+
+// fitsAnswer reports whether an answer is the wanted one. "no pass" and "no fail" each allow two answers.
+func fitsAnswer(want string, got checker.Answer) bool {
+	switch want {
+	case "no pass":
+		return got != checker.Holds
+	case "no fail":
+		return got != checker.Violated
+	}
+	return string(got) == want
 }
 
 func CheckJSONL(t *testing.T, text string, log *histories.Log, o checker.Options) *checker.Verdict {

@@ -12,7 +12,8 @@ import (
 func (c *historyCheck) checkElection(name string, folder answersByZxid) {
 	var leader *op
 	for _, o := range folder.ops {
-		if leader != nil && (o.f == Elect || (o.f == Read && !o.listsChild(name))) {
+		showsLeaderGone := o.f == Elect || (o.f == Read && !o.listsChild(name))
+		if leader != nil && showsLeaderGone {
 			switch s := c.sessionByID(leader.session); {
 			case !s.aliveAt(o.zxid):
 				s.endedBy(name, leader, o)
@@ -97,7 +98,8 @@ func (c *historyCheck) followHolders(name string, folder answersByZxid) {
 // candidateEnd returns the answer from whose zxid on a candidate cannot hold the node, or nil.
 func (s *holderSearch) candidateEnd(elect *op) *op {
 	session := s.sessionByID(elect.session)
-	if s.final != nil && s.mustHaveExpired(session) && (session.ended == nil || s.final.zxid < session.ended.zxid) {
+	hadExpired := s.final != nil && s.mustHaveExpired(session)
+	if hadExpired && (session.ended == nil || s.final.zxid < session.ended.zxid) {
 		return s.final
 	}
 	return session.ended
@@ -217,8 +219,13 @@ func (c *historyCheck) checkEpochs(hasElections bool) {
 		case fence != nil && fence.zxid <= o.zxid:
 			o.unfenced = true
 			c.reportAnomaly(Unfenced, "a leader's change was accepted after its successor had been elected", fence, o)
-		case hasElections && o.epoch > won && (len(c.unknownElections) == 0 || c.reachedBeforeRequest(c.unknownElections[0], o) != nil):
+		case hasElections && o.epoch > won && !c.mayFollowUnknownElection(o):
 			c.reportAnomaly(Unfenced, "a change was accepted in an epoch that nobody had won", o)
 		}
 	}
+}
+
+// mayFollowUnknownElection reports whether an election of unknown outcome was requested in time to precede an answer.
+func (c *historyCheck) mayFollowUnknownElection(o *op) bool {
+	return len(c.unknownElections) > 0 && c.reachedBeforeRequest(c.unknownElections[0], o) == nil
 }

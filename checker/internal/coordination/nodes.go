@@ -27,7 +27,11 @@ type folderEntry struct {
 
 // existsAt reports whether the node was seen at the zxid or later.
 func (n *folderEntry) existsAt(zxid int64) bool {
-	return n.last != nil && (n.last.zxid > zxid || (n.last.zxid == zxid && n.last.f != Delete))
+	if n.last == nil {
+		return false
+	}
+	// A delete shows that the node existed until its zxid, but not at it.
+	return n.last.zxid > zxid || (n.last.zxid == zxid && n.last.f != Delete)
 }
 
 // followNodes follows each node of a folder from its creation to its end.
@@ -174,5 +178,6 @@ func (c *historyCheck) reportLost(n *folderEntry, why string, ops ...*op) {
 // mayBeDeleted reports whether a delete of unknown outcome was requested in time to explain why a
 // node is missing.
 func (c *historyCheck) mayBeDeleted(n *folderEntry) bool {
-	return n.missing != nil && n.deleted == nil && len(n.attempts) > 0 && c.reachedBeforeRequest(n.attempts[0], n.missing) == nil
+	isMissingWithoutDelete := n.missing != nil && n.deleted == nil
+	return isMissingWithoutDelete && len(n.attempts) > 0 && c.reachedBeforeRequest(n.attempts[0], n.missing) == nil
 }

@@ -60,7 +60,10 @@ func (o *op) listsChild(name string) bool {
 
 // noteOutlivedSession notes that a read lists a node of a session that has ended, if ended is not nil.
 func (o *op) noteOutlivedSession(ended *op) {
-	if ended != nil && ended.zxid > o.zxid && (o.outlived == nil || ended.zxid < o.outlived.zxid) {
+	if ended == nil || ended.zxid <= o.zxid {
+		return
+	}
+	if o.outlived == nil || ended.zxid < o.outlived.zxid {
 		o.outlived = ended
 	}
 }
@@ -79,10 +82,11 @@ func decodeOperation(h *histories.History, i int32) (*op, error) {
 	if err == nil && o.happened() {
 		err = o.decodeFields(h.Data.Unpack(o.Result), fields[o.f].answer)
 	}
+	needsSession := o.ephemeral || o.f == Elect || o.watched
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("event %d: %s: %w", o.Invoked, o.f, err)
-	case o.session == "" && (o.ephemeral || o.f == Elect || o.watched) && o.Outcome != histories.Failed:
+	case needsSession && o.session == "" && o.Outcome != histories.Failed:
 		return nil, fmt.Errorf("event %d: %s: expected the field session", o.Invoked, o.f)
 	case o.f == Elect && o.happened() && o.epoch == 0:
 		return nil, fmt.Errorf("event %d: %s: expected an answer with an epoch from 1", o.Invoked, o.f)

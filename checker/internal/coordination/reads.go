@@ -120,8 +120,9 @@ func (c *historyCheck) seenBefore() []*op {
 	all := map[observer][]*op{}
 	for _, o := range c.ops {
 		who := observer{session: o.session}
+		isChangeWithoutSession := o.session == "" && o.f != Read
 		switch {
-		case !o.happened() || o.f == Close || (o.session == "" && o.f != Read):
+		case !o.happened() || o.f == Close || isChangeWithoutSession:
 			continue
 		case o.session != "":
 		case o.Node > 0:

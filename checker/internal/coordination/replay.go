@@ -173,7 +173,12 @@ func (r *orderSearch) satisfyDemand(s *serviceState, d precondition) (satisfied,
 		s.waiting = append(s.waiting, d)
 		r.applyWaiting(s)
 	case nodeCreated, nodeGone:
-		if !s.changed[d.node] && (d.kind == nodeCreated || !d.node.create.ephemeral || !r.endSession(s, r.sessionByID(d.node.create.session), d.by)) {
+		isSatisfied := s.changed[d.node]
+		// An ephemeral node is also gone if its session can end here.
+		if !isSatisfied && d.kind == nodeGone && d.node.create.ephemeral {
+			isSatisfied = r.endSession(s, r.sessionByID(d.node.create.session), d.by)
+		}
+		if !isSatisfied {
 			i := slices.IndexFunc(s.waiting, func(w precondition) bool { return w.node == d.node })
 			if i < 0 {
 				return false, false

@@ -91,7 +91,8 @@ func (c *historyCheck) checkUnknownChanges(n *folderEntry) {
 			c.reportAnomaly(Phantom, n.name+" was created after the session that asked for it had ended", c.sessionByID(n.create.session).had, n.create, o.over, o.since, n.first)
 		}
 	}
-	if !c.mayBeDeleted(n) || n.existsAt(n.missing.zxid) || c.mayHaveExpired(n) || len(c.possibleDeletes(n)) > 0 {
+	needsUnknownDelete := c.mayBeDeleted(n) && !n.existsAt(n.missing.zxid) && !c.mayHaveExpired(n)
+	if !needsUnknownDelete || len(c.possibleDeletes(n)) > 0 {
 		return
 	}
 	if o, _ := c.obstacleTo(n.attempts[0], n.last); o.fenced {

@@ -132,11 +132,15 @@ func (s *search) step(order []int, state model.State, n int) *model.State {
 	return next
 }
 
+// firstToComplete returns the successful operation that completed first among those not yet placed, or len(s.ops).
 func (s *search) firstToComplete() int {
 	first := len(s.ops)
 	for n := range s.ops {
 		op := &s.ops[n]
-		if s.placed[n] == 0 && op.Outcome == histories.Happened && (first == len(s.ops) || op.Completed < s.ops[first].Completed) {
+		if s.placed[n] != 0 || op.Outcome != histories.Happened {
+			continue
+		}
+		if first == len(s.ops) || op.Completed < s.ops[first].Completed {
 			first = n
 		}
 	}

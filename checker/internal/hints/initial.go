@@ -188,7 +188,8 @@ func hasStaleReadOfWrittenValue(h *histories.History, index *written.Index) bool
 	zero, _ := h.Data.Find(histories.Int(0))
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F != histories.Read || op.Outcome != histories.Happened || op.Result == model.NilDatum || op.Result == zero {
+		isAnsweredRead := op.F == histories.Read && op.Outcome == histories.Happened
+		if !isAnsweredRead || op.Result == model.NilDatum || op.Result == zero {
 			continue
 		}
 		register := index.Register(written.Key(op.Key))
@@ -254,7 +255,8 @@ func hasSignOfInitialZero(h *histories.History) bool {
 		returnedZero := op.F == histories.Read && op.Result == zero
 		// The Argument of a compare-and-set is the value that it expects.
 		expectedZero := op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed
-		if (returnedZero || expectedZero) && (isShort || op.Invoked < zeroAcknowledgedAt[op.Key]) {
+		mayBeInitial := isShort || op.Invoked < zeroAcknowledgedAt[op.Key]
+		if (returnedZero || expectedZero) && mayBeInitial {
 			return true
 		}
 		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {

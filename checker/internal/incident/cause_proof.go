@@ -40,10 +40,11 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	ops := h.Operations
 	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
 	first := &ops[proof[0]]
+	beginsWithWrite := first.F == histories.Write || first.F == histories.CAS
 	switch {
 	case len(proof) == 1: // the operation is wrong by itself, so the last good observation is the one before it
 		first = previousAtNode(h, proof[0])
-	case len(proof) > 2 && (first.F == histories.Write || first.F == histories.CAS) && first.Precedes(&ops[proof[1]]):
+	case len(proof) > 2 && beginsWithWrite && first.Precedes(&ops[proof[1]]):
 		// The proof begins with a write that was over before the rest began, as in "write 1; write 2;
 		// read 2; read 1". That write only set up the old value, possibly long before anything went
 		// wrong. So the window begins with the second operation.
@@ -78,7 +79,9 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 func previousAtNode(h *histories.History, i int32) *histories.Operation {
 	op := &h.Operations[i]
 	for i--; i >= 0; i-- {
-		if other := &h.Operations[i]; other.Node == op.Node && other.Key == op.Key && other.Outcome == histories.Happened && other.Precedes(op) {
+		other := &h.Operations[i]
+		isSameCopy := other.Node == op.Node && other.Key == op.Key
+		if isSameCopy && other.Outcome == histories.Happened && other.Precedes(op) {
 			return other
 		}
 	}

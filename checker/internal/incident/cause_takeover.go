@@ -74,8 +74,9 @@ func (c *Cluster) lastCommittedWriteStart(term *leaders.Term, before int32) int3
 		if op.Invoked < term.Began.Position || op.Call < lastKnownToLead-verdicts.LongestElection {
 			break
 		}
-		isAcknowledged := order.Writes(op) && c.Roles.Writes(op) && op.Outcome == histories.Happened && op.Completed < before
-		if !isAcknowledged {
+		isWrite := order.Writes(op) && c.Roles.Writes(op)
+		isAcknowledged := op.Outcome == histories.Happened && op.Completed < before
+		if !isWrite || !isAcknowledged {
 			continue
 		}
 		wasCommittedByNode := op.Return < lastKnownToLead || c.History.Nodes[op.Node] == term.Node

@@ -143,7 +143,8 @@ func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	write := &finder.h.Operations[r.Missed]
 	nodes := finder.terms.leadersDuring(read, write.Invoked, read.Completed)
 	old := finder.terms.unresignedPreviousTerm(read, write.Invoked)
-	if write.F == histories.Read && finder.hasRegisters && r.stale && len(nodes) == 0 {
+	missedReadOfRegister := write.F == histories.Read && finder.hasRegisters && r.stale
+	if missedReadOfRegister && len(nodes) == 0 {
 		// The missed operation is a read that saw the newer value before its write was acknowledged.
 		// No leader is known, so find that write.
 		write = finder.writeReturnedBy(write, r.Missed, -1)

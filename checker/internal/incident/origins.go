@@ -247,7 +247,8 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	// Case 2. After the writes of 1, 2 and 3, the previous read returned 1. This read shows the same
 	// problem if it returns 1 again. It also does if it returns 2 with more than slight lag, provided
 	// that the missed write of 3 had ended before the previous read began.
-	if wasAlreadyWrong && (sameWrongValue || (!isSlight && missed.Precedes(last.Operation))) {
+	missesSameWrite := func() bool { return !isSlight && missed.Precedes(last.Operation) }
+	if wasAlreadyWrong && (sameWrongValue || missesSameWrite()) {
 		r.origin = last.origin
 		// No fault was found while the origin looked like plain lag. This read shows that it is more than
 		// lag, so look for a fault that lost or delayed a single message.

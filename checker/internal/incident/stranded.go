@@ -174,7 +174,10 @@ func (s *strandedWrites) seenOnlyOnOldSide(f *strandedFinder, reads []opWithValu
 	// that forwards writes. So a later write counts only if the node is known to have served it as leader.
 	isFromOldLeader := func(v written.State) bool {
 		w := v.Operation
-		if w == nil || (w.Node != 0 && !s.isOnOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
+		if w == nil || w.Invoked < term.Began.Position {
+			return false
+		}
+		if w.Node != 0 && !s.isOnOldLeadersSide(h, w) { // a write that names no node may have gone to either side
 			return false
 		}
 		isBeforeFaultEnded := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-verdicts.Reaction < term.Fault.To)
@@ -221,7 +224,8 @@ func wasSeenWhileCutOff(term *leaders.Term, op opWithValue) bool {
 	f := term.Fault
 	write := op.value.Operation
 	inForceFrom := f.From + f.Beginning // Beginning is how long it took to inject the fault
-	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= inForceFrom && op.Completed < f.Stop
+	wasWrittenAfterCut := write.Invoked > f.Start && write.Call >= inForceFrom
+	return term.CutOffUntilReplaced() && wasWrittenAfterCut && op.Completed < f.Stop
 }
 
 // lackedAfter reports whether a node still lacked the value of op after the time at. reads are the

@@ -43,7 +43,10 @@ type Totals struct {
 
 // SharesPeriodWith reports whether another episode has stale reads of the same node, path and key during this one.
 func (p *Period) SharesPeriodWith(other *Period) bool {
-	return other != p && other.Node == p.Node && other.Path == p.Path && other.Key == p.Key && other.StaleReads > 0 && other.FirstEvent <= p.LastEvent && p.FirstEvent <= other.LastEvent
+	isSameCopy := other.Node == p.Node && other.Path == p.Path && other.Key == p.Key
+	overlaps := other.FirstEvent <= p.LastEvent && p.FirstEvent <= other.LastEvent
+	isOtherStalePeriod := other != p && other.StaleReads > 0
+	return isOtherStalePeriod && isSameCopy && overlaps
 }
 
 // Describe finds the possible causes of an episode, and writes its steps.

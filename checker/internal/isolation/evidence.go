@@ -112,7 +112,9 @@ func (t *teller) whoShowsOrder(a, b, key int32, element histories.Datum) string 
 	for n := range t.Operations {
 		i := (min(a, b) + int32(n)) % int32(len(t.Operations)) // the reader is mostly near
 		for s, to, told := t.history.steps(i); told && s < to; s++ {
-			if of, changes := t.Data.StepKey(s); of == key && !changes && t.at[s] >= state && t.at[s] < silent {
+			of, changes := t.Data.StepKey(s)
+			readsKey := of == key && !changes
+			if readsKey && state <= t.at[s] && t.at[s] < silent {
 				return fmt.Sprintf(", as the read of event %d shows", t.Operations[i].Invoked)
 			}
 		}
@@ -144,7 +146,8 @@ func (t *teller) laterByVersion(a, b int32, e edge) (write histories.Step, found
 func (t *teller) sourceBefore(a, b, key int32) int32 {
 	for s, to, _ := t.history.steps(a); s < to; s++ {
 		of, state, ok := t.external(a, s)
-		if ok && of == key && state > 0 && t.Operations[t.writer(key, state)].Precedes(&t.Operations[b]) {
+		readsWriteOfKey := ok && of == key && state > 0 // the state 0 is the initial one
+		if readsWriteOfKey && t.Operations[t.writer(key, state)].Precedes(&t.Operations[b]) {
 			return t.Operations[t.writer(key, state)].Invoked
 		}
 	}

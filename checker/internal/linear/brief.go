@@ -45,7 +45,8 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 		single := &h.Operations[f.Witness[0]]
 		return op.Outcome != histories.Failed && op.F != single.F && op.Argument == single.Result
 	}
-	if count := spec.Model.Count; count != nil && (long || (len(f.Witness) == 1 && slices.ContainsFunc(ops, offers))) {
+	isTooShort := func() bool { return len(f.Witness) == 1 && slices.ContainsFunc(ops, offers) }
+	if count := spec.Model.Count; count != nil && (long || isTooShort()) {
 		if c := count(h, ops, spec, f.Key); c != nil {
 			f.Brief = &Brief{Shown: c.Shown, Count: c}
 			return

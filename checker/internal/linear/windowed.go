@@ -111,8 +111,9 @@ type searchWindow struct {
 	beam    beamLimits
 	budget  *searchBudget
 
-	starves func(state uint64, c *model.Call, calls []int32) []int32 // may be nil
-	starved []int32
+	// overwrittenReaders is the result of model.Program.OverwrittenReaders, and may be nil. readers is its buffer.
+	overwrittenReaders func(state uint64, c *model.Call, calls []int32) []int32
+	readers            []int32
 
 	next, queue []configuration
 	met         map[configuration]struct{} // see isNew
@@ -121,7 +122,7 @@ type searchWindow struct {
 
 func newWindow(p *model.Program, b *searchBudget, use reductions, width int) *searchWindow {
 	w := &searchWindow{
-		p: p, use: use, budget: b, starves: p.Starves(),
+		p: p, use: use, budget: b, overwrittenReaders: p.OverwrittenReaders(),
 		returns: model.ByCompletion(p.Calls),
 		beam:    beamLimits{base: width, width: width, trouble: -2 * pointEvery},
 		met:     map[configuration]struct{}{},
@@ -205,8 +206,11 @@ func (w *searchWindow) rankAmongEqualUpdates(slot int) {
 	c := w.pendingCall(slot)
 	for left := w.pending &^ w.reads; left != 0; left &= left - 1 {
 		n := bits.TrailingZeros64(left)
-		switch other := w.pendingCall(n); {
-		case other.Action != c.Action || other.Arg != c.Arg || other.Res != c.Res || other.Version != c.Version:
+		other := w.pendingCall(n)
+		isSameRequest := other.Action == c.Action && other.Arg == c.Arg
+		isSameAnswer := other.Res == c.Res && other.Version == c.Version
+		switch {
+		case !isSameRequest || !isSameAnswer:
 		case other.Completed < c.Completed:
 			w.sooner[slot] |= 1 << n
 		default:
@@ -314,7 +318,7 @@ func (w *searchWindow) tryNextCalls(c configuration, x uint64) {
 			continue
 		}
 		call := w.pendingCall(slot)
-		if w.starves != nil && w.tooSoon(&c, w.slots[slot]) {
+		if w.overwrittenReaders != nil && w.tooSoon(&c, w.slots[slot]) {
 			continue
 		}
 		state, ok := w.p.Machine.Step(c.state, call)
@@ -335,12 +339,16 @@ func (w *searchWindow) tryNextCalls(c configuration, x uint64) {
 	}
 	for _, n := range w.open.awaited {
 		class := &w.open.classes[n]
-		if !w.canUse(&c, n) || (w.starves != nil && w.tooSoon(&c, class.first)) {
+		if !w.canUse(&c, n) || (w.overwrittenReaders != nil && w.tooSoon(&c, class.first)) {
 			continue
 		}
 		state, ok := w.p.Machine.Step(c.state, &w.p.Calls[class.first])
-		if !ok || (state == c.state && (!class.blind || w.blind&^(c.done|c.free) == 0)) {
-			continue // nothing would change: no state, and no write to hide
+		if !ok {
+			continue
+		}
+		hidesWrite := class.blind && w.blind&^(c.done|c.free) != 0
+		if state == c.state && !hidesWrite {
+			continue // nothing would change
 		}
 		after := c
 		after.state = state
@@ -354,13 +362,13 @@ func (w *searchWindow) tryNextCalls(c configuration, x uint64) {
 
 // tooSoon reports whether a call would overwrite for good what another has yet to read.
 func (w *searchWindow) tooSoon(c *configuration, call int32) bool {
-	w.starved = w.starves(c.state, &w.p.Calls[call], w.starved[:0])
+	w.readers = w.overwrittenReaders(c.state, &w.p.Calls[call], w.readers[:0])
 	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
-		if other := w.slots[bits.TrailingZeros64(left)]; other != call && slices.Contains(w.starved, other) {
+		if other := w.slots[bits.TrailingZeros64(left)]; other != call && slices.Contains(w.readers, other) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(w.starved, func(other int32) bool { return int(other) >= w.invocations })
+	return slices.ContainsFunc(w.readers, func(other int32) bool { return int(other) >= w.invocations })
 }
 
 // recordConfiguration records a configuration that a call led to on the way to x. If that call was a

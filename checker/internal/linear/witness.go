@@ -246,7 +246,8 @@ func (m *proofMinimizer) dropNeedlessCalls(calls []model.Call) ([]model.Call, bo
 			if m.limited {
 				trial = model.Sweep(m.p.Machine, trial)
 			}
-			if forgot && (!m.limited || m.countUncertainCalls(trial) <= model.MaxLoose) && m.fitsNoOrder(trial) {
+			isWorthTrying := forgot && (!m.limited || m.countUncertainCalls(trial) <= model.MaxLoose)
+			if isWorthTrying && m.fitsNoOrder(trial) {
 				// A forgotten read is removed, so the next range begins earlier by as
 				// many.
 				from += size - (len(calls) - len(trial))
@@ -301,7 +302,8 @@ func (m *proofMinimizer) markCertainCAS(calls []model.Call) []model.Call {
 		changed = false
 		for i := len(calls) - 1; i >= 0; i-- { // a cas mostly comes before the next of its chain
 			c := &calls[i]
-			if !c.Known && c.Action == model.ActCAS && c.Arg != c.Res && seen[c.Res] && writers[c.Res] == 1 {
+			isLooseChange := !c.Known && c.Action == model.ActCAS && c.Arg != c.Res
+			if isLooseChange && seen[c.Res] && writers[c.Res] == 1 {
 				c.Known = true
 				changed = true
 				see(c)

@@ -58,7 +58,8 @@ func (h *history) withPlace(sent *sighting) *sighting {
 func (h *history) firstPollFrom(sender int32) (first *sighting) {
 	for n := range h.sightings {
 		at := &h.sightings[n]
-		if !at.isPoll || at.outcome != histories.Happened || (first != nil && first.when <= at.when) {
+		isAnsweredPoll := at.isPoll && at.outcome == histories.Happened
+		if !isAnsweredPoll || (first != nil && first.when <= at.when) {
 			continue
 		}
 		if sent := h.send(at.number); sent != nil && sent.Op == sender {

@@ -96,8 +96,12 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 		for ; len(unknown[key]) > 0 && !first.Precedes(&h.Operations[unknown[key][0]]); unknown[key] = unknown[key][1:] {
 			begun[key] = append(begun[key], unknown[key][0])
 		}
-		if len(begun[key]) > 0 && (m.deliveries == 0 || m.missedBy(empty[key]) || (lenient && m.mayBeMissedBy(empty[key]))) {
-			m.deliveries++
+		if len(begun[key]) > 0 {
+			// A dequeue of unknown outcome must have taken the message if no other did, or if it was gone meanwhile.
+			wasTaken := m.deliveries == 0 || m.missedBy(empty[key])
+			if wasTaken || (lenient && m.mayBeMissedBy(empty[key])) {
+				m.deliveries++
+			}
 		}
 		if left := len(begun[key]) - max(len(m.acks)-m.deliveries, 0); left >= 0 {
 			repeated = append(append(repeated, m.acks[1:]...), begun[key][left:]...)

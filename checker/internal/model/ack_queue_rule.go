@@ -88,8 +88,12 @@ func ruleAckQueue(o *keyHistory) (Ruling, error) {
 	if short == nil {
 		return Ruling{Order: q.sortByMoments(at)}, nil
 	}
-	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) && (len(q.unknownDequeues) == 0 || q.unknownDequeues[0] > q.lastMoment(first.by)) {
-		return q.violationOf(violationWaiting, q.proveWaiting(first.by)...), nil
+	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) {
+		// A dequeue found the queue empty. Only an earlier dequeue of unknown outcome could explain that.
+		mayBeExplained := len(q.unknownDequeues) > 0 && q.unknownDequeues[0] <= q.lastMoment(first.by)
+		if !mayBeExplained {
+			return q.violationOf(violationWaiting, q.proveWaiting(first.by)...), nil
+		}
 	}
 	if short = q.unmetNeeds(q.certainNeeds()); short == nil {
 		return Ruling{}, BeyondError("the fast engine cannot tell what the dequeues of unknown outcome took")

@@ -15,7 +15,8 @@ const MaxLoose = 8
 func ForgetRange(calls []Call, from, to int, kept int32) (out []Call, forgot bool) {
 	out = make([]Call, 0, len(calls))
 	for i, c := range calls {
-		if i >= from && i < to && c.Known && c.Op != kept {
+		isInRange := from <= i && i < to
+		if isInRange && c.Known && c.Op != kept {
 			forgot = true
 			if c.IsRead() {
 				continue

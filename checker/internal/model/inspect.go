@@ -65,7 +65,8 @@ func (o Inspected) Results(op *histories.Operation) []histories.Value {
 // have. That is enough to confirm a given order, but a search would overlook valid ones.
 func (o Inspected) ChoosesForUnknown(op *histories.Operation) bool {
 	q, isQueue := o.object.(*plainQueue)
-	return isQueue && q.takes == anyFirst && op.F == histories.Dequeue && op.Outcome == histories.Unknown
+	isUnorderedQueue := isQueue && q.takes == anyFirst
+	return isUnorderedQueue && op.F == histories.Dequeue && op.Outcome == histories.Unknown
 }
 
 // CompareValues sorts integers by their size, and other values by their text.

@@ -52,7 +52,8 @@ func (s storedValue) String() string {
 }
 
 func (s storedValue) holdsValue(v histories.Value) bool {
-	return !s.garbled && (v == s.value || (v == s.other && !v.IsNil()))
+	isOther := v == s.other && !v.IsNil()
+	return !s.garbled && (v == s.value || isOther)
 }
 
 // withAppended returns a value with another one added at its end.

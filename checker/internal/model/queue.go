@@ -147,7 +147,8 @@ func (m *queueMachine) placeOfDequeued(c *Call) (at int) {
 	if m.takes == newestFirst {
 		return last
 	}
-	for m.takes == anyFirst && c.Known && at < last && m.elementAt(at) != c.Res {
+	searchesForResult := m.takes == anyFirst && c.Known
+	for searchesForResult && at < last && m.elementAt(at) != c.Res {
 		at += 4
 	}
 	return at

@@ -113,7 +113,8 @@ func (q *queueRule) notEmpty(dequeue int32) Ruling {
 func (q *queueRule) proveNeverEmpty(from, to int32, among func(*elementLifetime) bool) (positions []int32) {
 	var inside []elementLifetime
 	for _, e := range q.elements {
-		if e.enterBy < to && e.leaveFrom > from && e.certainlyQueued() && among(&e) {
+		overlapsPeriod := e.enterBy < to && e.leaveFrom > from
+		if overlapsPeriod && e.certainlyQueued() && among(&e) {
 			inside = append(inside, e)
 		}
 	}

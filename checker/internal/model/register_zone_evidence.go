@@ -54,8 +54,10 @@ func (z *Zones) withReader(n int32) []int32 {
 			ops = append(ops, z.ops[reader])
 			continue
 		}
-		for m := range z.clusters {
-			if m := int32(m); z.isCAS(m) && z.casHappened(m) && z.expectedCluster(m) == n && !visited[m] {
+		// Nobody read the value, so a compare-and-set that expected it must show it.
+		for m := range int32(len(z.clusters)) {
+			expectedValue := z.isCAS(m) && z.casHappened(m) && z.expectedCluster(m) == n
+			if expectedValue && !visited[m] {
 				visited[m] = true
 				todo = append(todo, m)
 			}

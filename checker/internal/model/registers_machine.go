@@ -9,21 +9,35 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// registersMachine does what the definition of Registers does, without parsing values at each
-// step. A state is the number of a text that has four bytes for the value of each key.
+// registersMachine does what the definition of Registers does, without parsing values at each step.
+//
+// It gives each key and each value a number. The content of all registers is then a string with one cell for each
+// key, which holds the number of its value:
+//
+//	{x: "a", y: nil}    00 00 00 01  00 00 00 00
+//
+// stateTexts numbers these strings, and such a number is the state that a search sees.
 type registersMachine struct {
-	txns [][]cellStep // by the arg of a call
+	txns [][]cellStep // by Call.Arg
 	stateTexts
 
 	keys, values valueNumbering[histories.Value]
 }
 
-// cellStep is a read or write of the value at a place in a state.
+// cellBytes is the size of a cell, which holds a uint32.
+const cellBytes = 4
+
+// cellStep is a read or a write of a cell. As the key of a map, a read also stands for "this value in this cell".
 type cellStep struct {
 	write bool
-	at    int
+	at    int // the offset of the cell in a state
 	value uint32
 }
+
+func (s cellStep) isWrite() bool { return s.write }
+
+// asRead returns the step that reads the same value from the same cell.
+func (s cellStep) asRead() cellStep { return cellStep{at: s.at, value: s.value} }
 
 // Two numbers stand for more than one value.
 const (
@@ -43,48 +57,54 @@ func (n valueNumbering[T]) numberOf(v T) uint32 {
 	return i
 }
 
-// newRegistersMachine numbers the transactions of the calls. Transactions that only read become reads.
+// newRegistersMachine returns the machine for some calls. It changes them: the argument of each becomes the number of
+// its transaction, and a transaction that only reads becomes a read.
 func newRegistersMachine(h *histories.History, initial histories.Datum, calls []Call) (*registersMachine, error) {
 	first, err := registers.initialState(h, initial)
 	if err != nil {
 		return nil, err
 	}
-	m := &registersMachine{}
-	keys := valueNumbering[histories.Value]{}
-	values := valueNumbering[histories.Value]{histories.Nil: 0}
+	m := &registersMachine{keys: valueNumbering[histories.Value]{}, values: valueNumbering[histories.Value]{histories.Nil: 0}}
 	txns := valueNumbering[Op]{}
 	for i := range calls {
 		c := &calls[i]
 		op := newOp(h, &h.Operations[c.Op], c.Known)
-		if c.Arg, c.Res = uint64(txns.numberOf(op)), 0; c.Arg == uint64(len(m.txns)) {
-			var txn []cellStep
-			steps, _ := txnSteps(op)
-			for _, s := range steps {
-				if s.write || !op.Output.IsNil() {
-					txn = append(txn, cellStep{s.write, 4 * int(keys.numberOf(s.key)), values.numberOf(s.value)})
-				}
-			}
-			m.txns = append(m.txns, txn)
+		c.Arg = uint64(txns.numberOf(op))
+		c.Res = 0
+		if isNew := c.Arg == uint64(len(m.txns)); isNew {
+			m.txns = append(m.txns, m.numberSteps(op))
 		}
-		if c.Known && !slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return s.write }) {
+		if c.Known && !slices.ContainsFunc(m.txns[c.Arg], cellStep.isWrite) {
 			c.Action = ActRead
 		}
 	}
-	m.keys = keys
-	m.values = values
 	m.mergeUnread()
-	m.next = make([]byte, 4*len(keys))
+
+	// The first state gets the number 0. Keys that the calls do not use have no cell.
+	m.next = make([]byte, cellBytes*len(m.keys))
 	pairs, _ := first.Pairs()
 	for _, p := range pairs {
-		if key, used := keys[p.Key]; used {
-			binary.BigEndian.PutUint32(m.next[4*key:], values.numberOf(p.Value))
+		if key, used := m.keys[p.Key]; used {
+			binary.BigEndian.PutUint32(m.next[cellBytes*key:], m.values.numberOf(p.Value))
 		}
 	}
 	m.numberOfNext()
 	return m, nil
 }
 
-// mergeUnread makes all written values equal that nobody reads.
+// numberSteps translates the steps of a transaction. If that has no result, only its writes are known.
+func (m *registersMachine) numberSteps(op Op) (txn []cellStep) {
+	steps, _ := txnSteps(op)
+	for _, s := range steps {
+		if s.write || !op.Output.IsNil() {
+			txn = append(txn, cellStep{write: s.write, at: cellBytes * int(m.keys.numberOf(s.key)), value: m.values.numberOf(s.value)})
+		}
+	}
+	return txn
+}
+
+// mergeUnread gives one number to all written values that nobody reads. States that differ only in such values are
+// then one state, which a search visits once.
 func (m *registersMachine) mergeUnread() {
 	read := map[cellStep]bool{}
 	for _, txn := range m.txns {
@@ -96,7 +116,7 @@ func (m *registersMachine) mergeUnread() {
 	}
 	for _, txn := range m.txns {
 		for n, s := range txn {
-			if s.write && !read[cellStep{at: s.at, value: s.value}] {
+			if s.write && !read[s.asRead()] {
 				txn[n].value = unreadValue
 			}
 		}
@@ -111,7 +131,10 @@ func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	for _, s := range m.txns[c.Arg] {
 		if s.write {
 			binary.BigEndian.PutUint32(m.next[s.at:], s.value)
-		} else if held := binary.BigEndian.Uint32(m.next[s.at:]); c.Known && held != s.value && held != anyValue {
+			continue
+		}
+		held := binary.BigEndian.Uint32(m.next[s.at:])
+		if c.Known && held != s.value && held != anyValue {
 			return state, false
 		}
 	}
@@ -126,7 +149,7 @@ func (m *registersMachine) Describe(state uint64) string {
 	var pairs []histories.Pair
 	for key, at := range m.keys {
 		for value, n := range m.values {
-			if !value.IsNil() && m.valueAt(state, 4*int(at)).value == n {
+			if !value.IsNil() && m.valueAt(state, cellBytes*int(at)).value == n {
 				pairs = append(pairs, histories.Pair{Key: key, Value: value})
 			}
 		}
@@ -134,9 +157,9 @@ func (m *registersMachine) Describe(state uint64) string {
 	return histories.Map(pairs...).String()
 }
 
-// valueAt returns the value at a place in a state.
+// valueAt returns the read that fits the cell at an offset in a state.
 func (m *registersMachine) valueAt(state uint64, at int) cellStep {
-	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+4]))}
+	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+cellBytes]))}
 }
 
 // seenBy returns a function that reports whether a call writes a value that one of the calls read.
@@ -145,12 +168,12 @@ func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
 	for i := range calls {
 		for _, s := range m.txns[calls[i].Arg] {
 			if !s.write && calls[i].Known {
-				read[cellStep{true, s.at, s.value}] = true
+				read[s] = true
 			}
 		}
 	}
 	return func(c *Call) bool {
-		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return read[s] })
+		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return s.write && read[s.asRead()] })
 	}
 }
 
@@ -163,32 +186,39 @@ func (p *Program) FromAnywhere() *Program {
 	}
 	open := *m
 	open.stateTexts = stateTexts{next: make([]byte, len(m.next))}
-	for at := 0; at < len(open.next); at += 4 {
+	for at := 0; at < len(open.next); at += cellBytes {
 		binary.BigEndian.PutUint32(open.next[at:], anyValue)
 	}
 	open.numberOfNext()
 	return &Program{Calls: p.Calls, Machine: &open, Resets: func(*Call) bool { return true }}
 }
 
-// Starves returns a function that lists the calls, by number, which read a value that a call
-// overwrites in a state, if nothing can write that value again. They must come before it. The
-// function is nil for all models but Registers.
-func (p *Program) Starves() func(state uint64, c *Call, calls []int32) []int32 {
+// OverwrittenReaders lets a search give up early on a call that comes too soon. It returns a function that appends
+// to calls the indexes of those which must come before c, because they read a value that c would overwrite in a state
+// and that nothing can write again:
+//
+//	write x=1; write x=2; read x=1    while x is 1, the write of 2 must wait for the read
+//
+// The function is nil for all models but Registers.
+func (p *Program) OverwrittenReaders() func(state uint64, c *Call, calls []int32) []int32 {
 	m, ok := p.Machine.(*registersMachine)
 	if !ok {
 		return nil
 	}
 	readers := map[cellStep][]int32{}
-	sources := map[cellStep]int{}
-	for at := 0; at < len(m.next); at += 4 {
+	sources := map[cellStep]int{} // how many writes can put a value into a cell, where the first state counts as one
+	for at := 0; at < len(m.next); at += cellBytes {
 		sources[m.valueAt(0, at)]++
 	}
 	for i, c := range p.Calls {
 		txn := m.txns[c.Arg]
 		for n, s := range txn {
 			if s.write {
-				sources[cellStep{at: s.at, value: s.value}]++
-			} else if c.Known && !slices.ContainsFunc(txn[:n], func(own cellStep) bool { return own.write && own.at == s.at }) {
+				sources[s.asRead()]++
+				continue
+			}
+			readsOwnWrite := slices.ContainsFunc(txn[:n], func(own cellStep) bool { return own.write && own.at == s.at })
+			if c.Known && !readsOwnWrite {
 				readers[s] = append(readers[s], int32(i))
 			}
 		}

@@ -16,8 +16,8 @@ func ruleRegisters(o *keyHistory) (Ruling, error) {
 	if err != nil {
 		return Ruling{}, err
 	}
-	written := newSources[cellStep](calls, len(m.next)/4)
-	for at := 0; at < len(m.next); at += 4 {
+	written := newSources[cellStep](calls, len(m.next)/cellBytes)
+	for at := 0; at < len(m.next); at += cellBytes {
 		written.last[m.valueAt(0, at)] = noCall
 	}
 	var stale Ruling
@@ -31,7 +31,7 @@ func ruleRegisters(o *keyHistory) (Ruling, error) {
 			}
 		}
 		for _, s := range m.txns[calls[i].Arg] {
-			register := int(s.at / 4)
+			register := s.at / cellBytes
 			if s.write {
 				written.noteCompleted(i, register)
 				continue

@@ -53,7 +53,12 @@ func (s *setRule) proveMissing(n int32) Ruling {
 	}
 	for i := range s.calls {
 		c := &s.calls[i]
-		if c.Completed < known && ((c.Action == actAdd && s.place[i] == n) || (c.Action == ActRead && s.readContains(int32(i), n))) {
+		if c.Completed >= known {
+			continue
+		}
+		addsMember := c.Action == actAdd && s.place[i] == n
+		returnsMember := c.Action == ActRead && s.readContains(int32(i), n)
+		if addsMember || returnsMember {
 			known = c.Completed
 			by = int32(i)
 		}

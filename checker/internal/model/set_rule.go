@@ -52,7 +52,10 @@ func ruleSet(h *histories.History, initial histories.Datum, calls []Call) (Rulin
 	}
 	for n := range s.members {
 		m := &s.members[n]
-		if (m.reads > 0 && int(m.reads) < len(s.reads)-s.countSmallerReads(m.smallest)) || (m.add == noCall && int(m.reads) < len(s.reads)) {
+		// Sets only grow. So once a read has a member, each read that is no smaller must have it too.
+		isMissingFromLargerRead := m.reads > 0 && int(m.reads) < len(s.reads)-s.countSmallerReads(m.smallest)
+		isInitialAndMissing := m.add == noCall && int(m.reads) < len(s.reads)
+		if isMissingFromLargerRead || isInitialAndMissing {
 			return s.proveMissing(int32(n)), nil
 		}
 	}

@@ -84,9 +84,13 @@ func (s *sumSearch) addCostlierMoves(t *searchNode) {
 	s.minCost = t.cost
 	s.maxCost = t.cost + t.cost/3
 	s.more, s.until = false, s.steps+s.maxSteps()
+	// A counter that only rises must pass its reads in the order of their values.
 	lowest := noCall
 	for _, i := range t.waiting {
-		if s.rising && s.seen[i] != nil && (lowest == noCall || s.seen[i][0] < s.seen[lowest][0]) {
+		if !s.rising || s.seen[i] == nil {
+			continue
+		}
+		if lowest == noCall || s.seen[i][0] < s.seen[lowest][0] {
 			lowest = i
 		}
 	}
@@ -150,7 +154,8 @@ func (s *sumSearch) applyWaiting(from, to int, sign int64) (count int) {
 // canBeChosen reports whether a waiting call is an update that can still be chosen.
 func (s *sumSearch) canBeChosen(n, due int) bool {
 	i := s.from.waiting[n]
-	return s.marks[n] == undecided && s.changes[i].amount > 0 && (n >= due || s.mayBeEarly(i))
+	isOpenUpdate := s.marks[n] == undecided && s.changes[i].amount > 0
+	return isOpenUpdate && (n >= due || s.mayBeEarly(i))
 }
 
 // listMoves lists the moves that have the first due waiting updates and the chosen ones.
@@ -188,7 +193,9 @@ func (s *sumSearch) listMoves(due, cost int) {
 
 	var tried []int
 	for n, i := range s.from.waiting {
-		if c := s.changes[i]; s.canBeChosen(n, due) && (side < 0 || side == 2*c.to || side == 2*c.from+1) {
+		c := s.changes[i]
+		isOnSide := side < 0 || side == 2*c.to || side == 2*c.from+1 // see moveLister.paying
+		if s.canBeChosen(n, due) && isOnSide {
 			s.marks[n] = taken
 			s.chooseUpdate(i, due, cost+1)
 			s.marks[n] = barred
@@ -226,7 +233,11 @@ func (s *sumSearch) canUseClass(c *updateClass) bool {
 		return false
 	}
 	i := c.calls[c.used]
-	return s.calls[i].Invoked < s.from.limit && (!s.rising || s.anyMove || s.unknown+s.changes[i].amount <= s.spare[s.read])
+	if s.calls[i].Invoked >= s.from.limit {
+		return false
+	}
+	// A rising counter can never take back what goes beyond the spare amount.
+	return !s.rising || s.anyMove || s.unknown+s.changes[i].amount <= s.spare[s.read]
 }
 
 // mostConstrainedSide returns the side of an account, as in paying, that needs an update and has the fewest
@@ -277,7 +288,11 @@ func (s *sumSearch) chooseUpdate(i int32, due, cost int) {
 		if s.marks[n] != barred || s.mayBeEarly(other) {
 			continue
 		}
-		if n < then || (s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed && s.completedBefore(then, other) == then) {
+		if n < then { // the update needs this one
+			return
+		}
+		isEqualAndSooner := s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed
+		if isEqualAndSooner && s.completedBefore(then, other) == then {
 			return
 		}
 	}
@@ -308,11 +323,13 @@ func (s *sumSearch) recordMove(due int) {
 		return
 	}
 	slices.Sort(m.calls)
+	ignoresOverdrafts := !s.floor || s.level < 2
 	for _, other := range t.moves {
 		s.steps++
 		last := len(other.calls) - 1
 		lacks := func(i int32) bool { _, has := slices.BinarySearch(m.calls, i); return !has }
-		if (!s.floor || s.level < 2) && other.calls[last] != s.read && len(other.before) == 0 && !slices.ContainsFunc(other.calls[:last], lacks) {
+		endsAtOtherRead := other.calls[last] != s.read && len(other.before) == 0
+		if ignoresOverdrafts && endsAtOtherRead && !slices.ContainsFunc(other.calls[:last], lacks) {
 			return
 		}
 	}

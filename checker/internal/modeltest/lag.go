@@ -53,7 +53,9 @@ func (s *Sequence) Exists() bool {
 				open = true
 			}
 			blocked := slices.ContainsFunc(ops, func(j int32) bool {
-				return !placed[j] && j != i && s.History.Operations[j].Outcome == histories.Happened && s.Before(&s.History.Operations[j], op)
+				other := &s.History.Operations[j]
+				isStillRequired := !placed[j] && other.Outcome == histories.Happened
+				return j != i && isStillRequired && s.Before(other, op)
 			})
 			if blocked {
 				continue
@@ -113,14 +115,21 @@ func (s *Sequence) Exists() bool {
 // isVersionTaken reports whether an acknowledged write has a version.
 func (s *Sequence) isVersionTaken(key int32, version int64) bool {
 	return slices.ContainsFunc(s.History.Operations, func(op histories.Operation) bool {
-		return op.Key == key && op.F != histories.Read && op.Outcome == histories.Happened && op.Version == version
+		isAcknowledgedWrite := op.F != histories.Read && op.Outcome == histories.Happened
+		return isAcknowledgedWrite && op.Key == key && op.Version == version
 	})
 }
 
 // Lagging is the order that ordered lag asks for: whatever is over comes before
 // a write invoked later, and an observer's reads come in its order.
 func Lagging(a, b *histories.Operation) bool {
-	return a.Precedes(b) && (b.F != histories.Read || (a.F == histories.Read && sameObserver(a, b)))
+	if !a.Precedes(b) {
+		return false
+	}
+	if b.F != histories.Read {
+		return true
+	}
+	return a.F == histories.Read && sameObserver(a, b)
 }
 
 func RealTime(a, b *histories.Operation) bool { return a.Precedes(b) }
@@ -287,7 +296,9 @@ func EveryLaggingOrder(h *histories.History, p *model.Program) bool {
 			if taken[i] || !before.Known || before.Completed >= c.Invoked {
 				continue
 			}
-			if !c.IsRead() || c.Invoked > final || (before.IsRead() && sameObserver(&h.Operations[before.Op], &h.Operations[c.Op])) {
+			mustBeFresh := !c.IsRead() || c.Invoked > final
+			followsOwnRead := before.IsRead() && sameObserver(&h.Operations[before.Op], &h.Operations[c.Op])
+			if mustBeFresh || followsOwnRead {
 				return true
 			}
 		}
@@ -324,6 +335,10 @@ func EveryLaggingOrder(h *histories.History, p *model.Program) bool {
 	return try(p.Machine.Start(), known)
 }
 
+// sameObserver reports whether two reads used one path at one node. If they name no node, the client stands for it.
 func sameObserver(a, b *histories.Operation) bool {
-	return a.Path == b.Path && a.Node == b.Node && (a.Node > 0 || a.Process == b.Process)
+	if a.Path != b.Path || a.Node != b.Node {
+		return false
+	}
+	return a.Node > 0 || a.Process == b.Process
 }

@@ -198,5 +198,5 @@ var Basic = []*model.Model{
 
 // IsQueue reports whether a model is a basic queue or a stack.
 func IsQueue(m *model.Model) bool {
-	return m == model.Queue || m == model.UnorderedQueue || m == model.PriorityQueue || m == model.Stack
+	return slices.Contains([]*model.Model{model.Queue, model.UnorderedQueue, model.PriorityQueue, model.Stack}, m)
 }

@@ -101,8 +101,9 @@ func corruptOneResult(r *rand.Rand, h *histories.History) {
 		if a.Outcome != histories.Happened || b.Outcome == histories.Failed {
 			continue
 		}
+		areAnsweredReads := a.F == histories.Read && b.F == histories.Read && b.Outcome == histories.Happened
 		switch {
-		case a.F == histories.Read && b.F == histories.Read && a.Result != b.Result && b.Outcome == histories.Happened:
+		case areAnsweredReads && a.Result != b.Result:
 			a.Result = b.Result
 			a.Version = b.Version
 			return

@@ -63,7 +63,10 @@ func (a *access) lacks(write *access) bool { return a.isEvidenceAbout(write) && 
 // same key, and must not have failed. It must also be from another operation, because a transaction
 // sees its own writes before they take effect.
 func (a *access) isEvidenceAbout(write *access) bool {
-	return write != nil && write.key == a.key && write.Operation != a.Operation && write.Outcome != histories.Failed
+	if write == nil || write.Outcome == histories.Failed {
+		return false
+	}
+	return write.key == a.key && write.Operation != a.Operation
 }
 
 // observer identifies who served the access: its node, or else its client, together with its read path.

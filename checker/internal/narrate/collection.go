@@ -84,8 +84,8 @@ func (c *collection) firstLackedWrite(read *access, fits func(*access) bool) *ac
 	k := c.key
 	present := c.elementsOf(read)
 	for _, entry := range k.writes {
-		isAcknowledged := entry.Outcome == histories.Happened
-		if isAcknowledged && entry.Operation != read.Operation && !present[k.History.Data.Unpack(entry.Datum)] && fits(k.writeAccess(entry)) {
+		isOthersAcknowledgedWrite := entry.Outcome == histories.Happened && entry.Operation != read.Operation
+		if isOthersAcknowledgedWrite && !present[k.History.Data.Unpack(entry.Datum)] && fits(k.writeAccess(entry)) {
 			return k.writeAccess(entry)
 		}
 	}

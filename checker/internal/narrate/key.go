@@ -138,7 +138,8 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 	}
 	return slices.DeleteFunc(all, func(a *access) bool {
 		isAtOffset := part.Offset == nil || *part.Offset == a.version
-		isNamed := isAtOffset && a.isWrite == part.IsSend && a.value() == part.Message && n.History.KeyLabel(a.key.value) == part.Log
+		isSameMessage := a.value() == part.Message && n.History.KeyLabel(a.key.value) == part.Log
+		isNamed := isAtOffset && a.isWrite == part.IsSend && isSameMessage
 		return !isNamed
 	})
 }

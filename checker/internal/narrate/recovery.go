@@ -5,10 +5,10 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file writes the last step of a story, and sets its outcome. A copy is one node as seen through
@@ -114,7 +114,9 @@ func (sb *StoryBuilder) describeAgreement(a, b *access) {
 	first := a.key.lastReadOf(a.observer())
 	last := a.key.lastReadOf(b.observer())
 	// A read that overlaps the conflicting one may show an earlier state.
-	areLater := (first == a || a.Precedes(first.Operation)) && (last == b || b.Precedes(last.Operation))
+	firstIsLater := first == a || a.Precedes(first.Operation)
+	lastIsLater := last == b || b.Precedes(last.Operation)
+	areLater := firstIsLater && lastIsLater
 	if last.Completed < first.Completed {
 		first, last = last, first
 	}

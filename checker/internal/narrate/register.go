@@ -119,8 +119,11 @@ func (r register) covers(a, b *access) bool {
 
 // has reports whether a read returned the value of a write, or a later value that built on it.
 func (r register) has(read, write *access) bool {
+	if r.newestWriteIn(read) == write {
+		return true
+	}
 	// A later value includes a write only if that took effect at all.
-	return r.newestWriteIn(read) == write || (write.proofOfEffect() != nil && r.isOlder(write, read) && r.covers(read, write))
+	return write.proofOfEffect() != nil && r.isOlder(write, read) && r.covers(read, write)
 }
 
 // lacks reports whether a read returned a value from before a write.

@@ -69,7 +69,8 @@ func findSplit(write, victim *access) *Split {
 		// the other side (otherSideWasRead). No such read is needed in three cases: the write is known
 		// to be lost (victim is nil), the victim is itself on the other side, or the victim has the same
 		// version as the write.
-		victimIsEvidence := victim == nil || !fault.Hits(victim.node()) || (write.hasVersion() && victim.version == write.version)
+		sharesVersion := victim != nil && write.hasVersion() && victim.version == write.version
+		victimIsEvidence := victim == nil || !fault.Hits(victim.node()) || sharesVersion
 		otherSideWasRead, otherSideMayHaveWrite := write.searchOtherSide(fault, end)
 		if !otherSideMayHaveWrite && (otherSideWasRead || victimIsEvidence) {
 			return split

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has the story of a compare-and-set that should have failed:
@@ -29,7 +29,9 @@ func (s *storyFinder) findConflictingWrites() *StoryBuilder {
 			continue
 		}
 		for _, between := range s.writes {
-			if between.key != r.key || between == conditional || between.Outcome != histories.Happened || between.datum == conditional.Argument {
+			isOtherWriteOfKey := between.key == r.key && between != conditional
+			replacesExpected := between.Outcome == histories.Happened && between.datum != conditional.Argument
+			if !isOtherWriteOfKey || !replacesExpected {
 				continue
 			}
 			expectsSame := between.isSuccessfulCAS() && between.Argument == conditional.Argument && len(r.key.sourcesOf(between.Argument, between)) == 1

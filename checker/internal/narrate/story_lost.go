@@ -3,11 +3,11 @@ package narrate
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file explains to the user how an acknowledged write, or message, was lost. It changes no verdict.
@@ -148,7 +148,8 @@ func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *ac
 		// A read of another lost value does not show what the system went on with.
 		showsLoss := write.Precedes(read.Operation) && read.lacks(write) && !s.holdsLostValue(read)
 		// The later the read, the less lag can explain it.
-		if showsLoss && (readWithout == nil || read.isFinal() || read.Invoked > readWithout.Invoked) {
+		isBetter := readWithout == nil || read.isFinal() || read.Invoked > readWithout.Invoked
+		if showsLoss && isBetter {
 			readWithout = read
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has the stories of a copy that never caught up. A copy is one node as seen through one
@@ -80,7 +80,8 @@ func (sb *StoryBuilder) citeOtherStuckNodes(wrong *access, lacks func(*access) b
 	var others []string
 	for _, read := range wrong.key.finalReads() {
 		isOtherNamedNode := read.Node != wrong.Node && read.Node != 0
-		if isOtherNamedNode && read.Path == wrong.Path && lacks(read) && len(others) < maxOtherStuckNodes {
+		isStuckToo := isOtherNamedNode && read.Path == wrong.Path && lacks(read)
+		if isStuckToo && len(others) < maxOtherStuckNodes {
 			sb.cite(divergence.WrongRead, read, "lacks the change too")
 			others = append(others, read.node())
 		}

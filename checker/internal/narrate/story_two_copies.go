@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file explains to the user how two copies of the data contradict each other, where either may be
@@ -166,7 +166,10 @@ func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
 // findForkedLists looks for two reads of a list that have different elements at the same index.
 func (s *storyFinder) findForkedLists() *StoryBuilder {
 	for a, b := range s.readPairs {
-		if s.Data != Lists || a.key != b.key || a.value().Kind() != histories.ListKind || b.value().Kind() != histories.ListKind {
+		if s.Data != Lists || a.key != b.key {
+			continue
+		}
+		if a.value().Kind() != histories.ListKind || b.value().Kind() != histories.ListKind {
 			continue
 		}
 		ofA, _ := a.value().Elements()
@@ -333,7 +336,10 @@ func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
 func (s *storyFinder) findDifferentFinalValues() *StoryBuilder {
 	for a, b := range s.readPairs {
 		k := a.key
-		if !a.isFinal() || !b.isFinal() || !returnDifferentWrites(a, b) || k.isOlder(a, b) || k.isOlder(b, a) {
+		if !a.isFinal() || !b.isFinal() || !returnDifferentWrites(a, b) {
+			continue
+		}
+		if k.isOlder(a, b) || k.isOlder(b, a) {
 			continue
 		}
 		if max(k.newestWriteIn(a).knownAt(), k.newestWriteIn(b).knownAt()) > min(a.Invoked, b.Invoked) {

@@ -6,10 +6,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has the stories of a copy that returned a newer state and then an older one. A copy, also
@@ -140,7 +140,8 @@ func (n *Narrator) crashBetween(first, second *access) *recorded.Fault {
 	for i := range n.faults {
 		f := &n.faults[i]
 		killedAfterFirst := first.Invoked < f.Start || (f.Beginning > 0 && first.Call < f.From+f.Beginning)
-		if killedAfterFirst && f.Stop < second.Completed && f.Hits(second.node()) && stateCausedBy(f) == divergence.Dead {
+		isBetweenReads := killedAfterFirst && f.Stop < second.Completed
+		if isBetweenReads && f.Hits(second.node()) && stateCausedBy(f) == divergence.Dead {
 			return f
 		}
 	}
@@ -232,5 +233,6 @@ func returnDifferentWrites(a, b *access) bool { return haveKnownWrites(a, b) && 
 
 func haveKnownWrites(a, b *access) bool {
 	k := a.key
-	return k == b.key && k.holdsOneValue() && k.newestWriteIn(a) != nil && k.newestWriteIn(b) != nil
+	isSameRegister := k == b.key && k.holdsOneValue()
+	return isSameRegister && k.newestWriteIn(a) != nil && k.newestWriteIn(b) != nil
 }

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file fills in the rows of the table that illustrates an anomaly (see table.go). The rows are
@@ -62,7 +62,8 @@ func (b *tableBuilder) laneOfWrites(k *keyView) divergence.Lane {
 // isMissingFromLog reports whether an access is an acknowledged write, outside a transaction, that
 // the system's own log lacks.
 func (a *access) isMissingFromLog() bool {
-	return a.isWrite && !a.F.HasSteps() && a.key.Losses.ByLog && a.isListedAsLost()
+	isPlainWrite := a.isWrite && !a.F.HasSteps()
+	return isPlainWrite && a.key.Losses.ByLog && a.isListedAsLost()
 }
 
 // laneOfLosses returns the lane of the writes that the system's own log lacks. In the lane of the

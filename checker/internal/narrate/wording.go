@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has the phrases from which the stories build their steps. Most functions describe an
@@ -80,7 +80,8 @@ func (sb *StoryBuilder) valueText(a *access) string {
 	text := sb.History.Label(a.value())
 	_, isCollection := a.key.semantics.(*collection)
 	differsOnlyInVersion := func(b *access) bool {
-		return b.key == a.key && b.datum == a.datum && b.hasVersion() && b.version != a.version
+		hasSameValue := b.key == a.key && b.datum == a.datum
+		return hasSameValue && b.hasVersion() && b.version != a.version
 	}
 	switch {
 	case a.key.Data == Logs && a.hasVersion():

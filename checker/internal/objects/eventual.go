@@ -183,7 +183,11 @@ func (j *judgement) missedChange(read int32, changes []int32, position int32) []
 	j.History.Data.Unpack(op.Result).EachElement(func(v histories.Value) { has[v] = true })
 	for _, i := range changes {
 		change := &j.History.Operations[i]
-		if change.Completed < position && (isUnchanged || (j.Model.CollectsElements && !has[j.History.Data.Unpack(change.Argument)])) {
+		if change.Completed >= position {
+			continue
+		}
+		lacksElement := j.Model.CollectsElements && !has[j.History.Data.Unpack(change.Argument)]
+		if isUnchanged || lacksElement {
 			return []int32{i}
 		}
 	}

@@ -82,7 +82,8 @@ func (j *judgement) overtaken(write, position int32) bool {
 		if op.Invoked > position || count == lateAfter {
 			break
 		}
-		if order.Writes(op) && op.Outcome == histories.Happened && op.Completed < position && op.Invoked > since {
+		isAcknowledgedWrite := order.Writes(op) && op.Outcome == histories.Happened && op.Completed < position
+		if isAcknowledgedWrite && op.Invoked > since {
 			count, since = count+1, op.Completed
 		}
 	}

@@ -88,7 +88,12 @@ func (r *keyOrderBuilder) turnsAmong(ops iter.Seq[int32]) []recorded.Turn {
 
 // followsInClient reports whether only the order of their client puts b after a.
 func followsInClient(h *histories.History, a, b *histories.Operation) bool {
-	return h.ClientsOverlap && a.Process == b.Process && a.Outcome == histories.Happened && a.Invoked < b.Invoked && !a.Precedes(b)
+	if !h.ClientsOverlap || a.Process != b.Process {
+		return false
+	}
+	// An operation that timed out may take effect after its client's next one.
+	isEarlierInClient := a.Outcome == histories.Happened && a.Invoked < b.Invoked
+	return isEarlierInClient && !a.Precedes(b)
 }
 
 // relateClients adds the order of each client to a relation.

@@ -121,10 +121,11 @@ func (r *registerRules) strandedCall(state uint64, update int32) int32 {
 	return needing
 }
 
-// A write is harmless if nothing needs its value, and if only a read could need the value that it replaces.
+// isHarmless reports whether nothing needs the value of a write, and only a read could need the value that it replaces.
 func (r *registerRules) isHarmless(_ uint64, update int32) bool {
 	c := &r.s.calls[update]
-	return c.Known && r.versioned == nil && len(r.expects) == 0 && r.needs[c.Left()].first() == noCall
+	onlyReadsNeedValues := r.versioned == nil && len(r.expects) == 0
+	return c.Known && onlyReadsNeedValues && r.needs[c.Left()].first() == noCall
 }
 
 func (r *registerRules) mayBeSeen(update int32) bool {

@@ -441,7 +441,8 @@ func (s *commonSearch) possibleUpdates(k *searchedKey, nextReads []int32) iter.S
 				return
 			}
 			i := shape.updates.first()
-			if s.calls[i].Invoked < until && k.rules.mayBeSeenNext(i, nextReads, until) && s.isAllowed(k, i) && !yield(i) {
+			isPossible := s.calls[i].Invoked < until && k.rules.mayBeSeenNext(i, nextReads, until) && s.isAllowed(k, i)
+			if isPossible && !yield(i) {
 				return
 			}
 		}

@@ -27,7 +27,12 @@ import (
 // the given order, with the proof or with the reason why there is no proof.
 func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *keyOrder {
 	isFinal := func(s StaleRead) bool { return r.v.History.Operations[s.Op].Invoked > final }
-	if final == histories.Open || !reg.chosen || reg.Undecided != "" || len(reg.Flaws) > 0 || slices.ContainsFunc(reg.byRules().stale, isFinal) {
+	// Another order can only help if this one is valid, and was one of several.
+	hasChoice := reg.chosen && reg.Undecided == "" && len(reg.Flaws) == 0
+	if final == histories.Open || !hasChoice {
+		return reg
+	}
+	if slices.ContainsFunc(reg.byRules().stale, isFinal) { // it is stale in every order
 		return reg
 	}
 	stale := r.staleOnKey(reg)
@@ -71,8 +76,13 @@ func (r *keyOrderBuilder) stuckIn(proof []int32, otherwise StaleRead, final int3
 	h := r.v.History
 	slices.Sort(proof)
 	for _, read := range slices.Backward(proof) {
+		finalRead := &h.Operations[read]
+		if !r.isRead(read) || finalRead.Invoked <= final {
+			continue
+		}
 		for _, missed := range slices.Backward(proof) {
-			if a, b := &h.Operations[missed], &h.Operations[read]; r.isRead(read) && b.Invoked > final && a.Key == b.Key && a.Precedes(b) && WroteOrSaw(a) != b.Result {
+			earlier := &h.Operations[missed]
+			if earlier.Key == finalRead.Key && earlier.Precedes(finalRead) && WroteOrSaw(earlier) != finalRead.Result {
 				return &Stuck{StaleRead{Op: read, Missed: missed, Lag: Lag(h, missed, read)}, proof}
 			}
 		}

@@ -74,7 +74,11 @@ func (k *keySequence) hasOneOrder() bool {
 
 // overwrites reports whether a change leaves a state that does not depend on the state before.
 func (k *keySequence) overwrites(op *histories.Operation) bool {
-	return op.F == histories.Write || (op.F != histories.CAS && op.F != histories.Add && !recorded.IsAppend(k.h, op))
+	if op.F == histories.Write {
+		return true
+	}
+	buildsOnState := op.F == histories.CAS || op.F == histories.Add || recorded.IsAppend(k.h, op)
+	return !buildsOnState
 }
 
 // maxMove limits past how many writes an operation is moved.
@@ -134,7 +138,10 @@ func (k *keySequence) postponeReads() {
 		for p := limit; p > max(place, limit-maxMove); p-- {
 			write := &ops[writes[p-1]]
 			isSameVersion := op.Version == histories.UnknownVersion || op.Version == write.Version
-			if values[p-1] == op.Result && isSameVersion && (k.overwrites(write) || write.F == histories.CAS) {
+			if values[p-1] != op.Result || !isSameVersion {
+				continue
+			}
+			if k.overwrites(write) || write.F == histories.CAS {
 				places[i] = p
 				break
 			}
@@ -167,7 +174,10 @@ func (b *block) neededUntil() int32 { return max(b.begun, min(b.lastRead, b.know
 
 // mayFollow reports whether b may come after the next block instead of before it.
 func (k *keySequence) mayFollow(b, next *block) bool {
-	if b.known < next.begun || b.hasVersion || next.hasVersion || next.lastRead > k.final {
+	isFixedByTime := b.known < next.begun
+	isFixedByVersions := b.hasVersion || next.hasVersion
+	wouldMakeFinalReadStale := next.lastRead > k.final
+	if isFixedByTime || isFixedByVersions || wouldMakeFinalReadStale {
 		return false
 	}
 	firstEnd := map[Observer]int32{} // of the reads of each observer
@@ -182,7 +192,8 @@ func (k *keySequence) mayFollow(b, next *block) bool {
 	return !slices.ContainsFunc(next.ops, func(i int32) bool {
 		op := &k.h.Operations[i]
 		end, exists := firstEnd[ObserverOf(k.h, op)]
-		return hasTakenPart[op.Process] || (op.F == histories.Read && exists && end < op.Invoked)
+		observerWouldGoBack := op.F == histories.Read && exists && end < op.Invoked
+		return hasTakenPart[op.Process] || observerWouldGoBack
 	})
 }
 

@@ -235,7 +235,10 @@ func (g *oneOrderGraph) takesPart(i int32) bool {
 	op := &g.r.v.History.Operations[i]
 	reg := g.registers[op.Key]
 	s := g.r.seen[i]
-	return reg != nil && s != noState && (op.F == histories.Read || reg.states[s].Op == i)
+	if reg == nil || s == noState {
+		return false
+	}
+	return op.F == histories.Read || reg.states[s].Op == i
 }
 
 // releaseState removes a number of reasons to wait from a state of a key. Once the state waits

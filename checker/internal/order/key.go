@@ -40,10 +40,12 @@ func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 			continue
 		}
 		early := reg.known[s]
-		switch read := h.Operations[early].F == histories.Read; {
-		case read && made && r.seen[early] == s && h.Operations[early].Result != model.Written(op):
+		read := h.Operations[early].F == histories.Read
+		readSawThisState := read && made && r.seen[early] == s
+		switch {
+		case readSawThisState && h.Operations[early].Result != model.Written(op):
 			reg.addFlaw(kindConflict, "the read had seen this version before the write was invoked", early, i)
-		case read && made && r.seen[early] == s:
+		case readSawThisState:
 			reg.addFlaw(kindPhantom, readTooEarly, append(r.proofOfOnlyMaker(reg, s), i, early)...)
 		case read:
 			reg.addFlaw(kindConflict, "the read had seen a later version before this write was invoked", early, i)

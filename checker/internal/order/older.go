@@ -63,7 +63,8 @@ func (r *keyOrderBuilder) proofOfState(reg *keyOrder, i int32) []int32 {
 // writes of that value made earlier states, and the initial state was over.
 func (r *keyOrderBuilder) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
 	made := reg.states[s]
-	if reg.relation != nil || reg.before != nil || made.Op == noOp || made.Version == histories.UnknownVersion {
+	isOrderedByVersions := reg.relation == nil && reg.before == nil
+	if !isOrderedByVersions || made.Op == noOp || made.Version == histories.UnknownVersion {
 		return nil
 	}
 	if made.Value == reg.states[0].Value {
@@ -117,7 +118,8 @@ func (r *keyOrderBuilder) withProofOfEffect(proof []int32, i int32) []int32 {
 		return append(proof, all[n])
 	}
 	for _, j := range all {
-		if ops[j].F == histories.CAS && ops[j].Argument == model.Written(&ops[i]) && r.seen[j] != noState && !slices.Contains(proof, j) {
+		expectsValue := ops[j].F == histories.CAS && ops[j].Argument == model.Written(&ops[i])
+		if expectsValue && r.seen[j] != noState && !slices.Contains(proof, j) {
 			return r.withProofOfEffect(append(proof, j), j)
 		}
 	}

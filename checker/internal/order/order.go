@@ -9,8 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Result is the result of the one-order check, with what it found on the way.
@@ -177,7 +177,9 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 			return fmt.Sprintf("the order of writes is not decided: whether the write of event %d changed anything nothing shows, since %s may have been there%s",
 				a.Invoked, h.Data.Unpack(reg.states[from].Value), OnKey(h, a.Key))
 		}
-		if reg.before == nil && (!reg.chosen || from >= to || reg.relation.certainlyBefore(from, to)) {
+		// If a search found the order, no step is certain. If the rules chose it, the relation must force the step.
+		isSearched := reg.before != nil
+		if !isSearched && !reg.isChosenStep(from, to) {
 			continue
 		}
 		return fmt.Sprintf("the order of writes is not decided: %s, and whether %s was overwritten by %s or the other way round%s nothing shows%s",
@@ -185,6 +187,11 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 			cmp.Or(res.whoShowedUnacknowledged(reg, to), res.whoShowedUnacknowledged(reg, from)))
 	}
 	return ""
+}
+
+// isChosenStep reports whether one state comes before another only by choice, so that the opposite order may fit too.
+func (reg *keyOrder) isChosenStep(from, to int32) bool {
+	return reg.chosen && from < to && !reg.relation.certainlyBefore(from, to)
 }
 
 // whoShowedUnacknowledged names, in a clause, the only node that returned a state whose write has an unknown outcome. That node may
@@ -221,7 +228,8 @@ func (res *Result) Writer(i int32) int32 {
 // Identifies reports whether the rules, without a search, show which state a read returned.
 func (res *Result) Identifies(read int32) bool {
 	reg := res.Registers[res.resolver.v.History.Operations[read].Key]
-	return reg.before == nil && (reg.Undecided == "" || reg.relation != nil) && res.resolver.seen[read] != noState
+	isFoundByRules := reg.before == nil && (reg.Undecided == "" || reg.relation != nil)
+	return isFoundByRules && res.resolver.seen[read] != noState
 }
 
 // Proof returns the operations of a flaw, and the operations that show the places of the states that they

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // statePartialOrder is what is certain about the order of a key's states if the system gave no
@@ -513,7 +513,8 @@ func (rel *statePartialOrder) certainlyBefore(a, b int32) bool {
 				return true
 			}
 			// A state beyond b in the order cannot lead back to it.
-			if (int(e.to) >= rel.states || e.to < b) && len(visited) < maxForced && !slices.Contains(visited, e.to) {
+			mayLeadToB := int(e.to) >= rel.states || e.to < b
+			if mayLeadToB && len(visited) < maxForced && !slices.Contains(visited, e.to) {
 				visited = append(visited, e.to)
 			}
 		}

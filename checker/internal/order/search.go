@@ -143,7 +143,9 @@ func (s *Search) extendOrder(state uint64, over, next int, unseen bool) bool {
 		for _, i := range s.nextCalls(s.calls[s.returns[over]].Completed, next) {
 			c := &s.calls[i]
 			after, ok := s.machine.Step(state, c)
-			if !ok || (!c.Known && after == state) || (unseen && c.Action == model.ActWrite) {
+			isPointless := !c.Known && after == state // such an update may as well be left out
+			hidesUnseenState := unseen && c.Action == model.ActWrite
+			if !ok || isPointless || hidesUnseenState {
 				continue
 			}
 			here := len(s.order)
@@ -319,7 +321,7 @@ const (
 // searchOrder looks for an order of a key if the rules left something open. It returns what is
 // known afterwards.
 func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
-	if len(reg.Flaws) > 0 || (reg.Undecided == "" && reg.unplaced == "" && reg.doubt == "") {
+	if len(reg.Flaws) > 0 || !reg.leavesSomethingOpen() {
 		return reg
 	}
 	found := &keyOrder{key: reg.key, told: reg.told, chosen: true, before: reg}

@@ -85,8 +85,11 @@ func MeasureStaleness(res *Result) Staleness {
 // lacksOrder reports whether the writes of a key have no order, or a read has no place in it. An observer that goes back
 // takes away neither.
 func (reg *keyOrder) lacksOrder() bool {
+	if reg == nil {
+		return false
+	}
 	isAboutWrites := func(f Flaw) bool { return f.Kind != kindRegress }
-	return reg != nil && (reg.Undecided != "" || reg.unplaced != "" || slices.ContainsFunc(reg.Flaws, isAboutWrites))
+	return reg.Undecided != "" || reg.unplaced != "" || slices.ContainsFunc(reg.Flaws, isAboutWrites)
 }
 
 // staleReads checks every read of a key, if it is known which write each saw.
@@ -182,7 +185,11 @@ func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
 	for _, i := range r.v.Keys[reg.key] {
 		op := &h.Operations[i]
 		s := r.seen[i]
-		if op.F != histories.Read || s == noState || missed[s] == noOp || !h.Operations[missed[s]].Precedes(op) {
+		if op.F != histories.Read || s == noState {
+			continue
+		}
+		isStale := missed[s] != noOp && h.Operations[missed[s]].Precedes(op)
+		if !isStale {
 			continue
 		}
 		n := firstLater[s]

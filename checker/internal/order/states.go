@@ -184,7 +184,11 @@ func (r *keyOrderBuilder) findRetries(reg *keyOrder) map[int32]bool {
 	var retries map[int32]bool
 	for s := int32(1); int(s) < len(reg.states); s++ {
 		st := &reg.states[s]
-		if st.Op == noOp || !reg.knownBefore(h, s, h.Operations[st.Op].Invoked) || r.seen[reg.known[s]] != s || !r.otherMaker(reg, s) {
+		if st.Op == noOp {
+			continue
+		}
+		wasSeenBeforeWrite := reg.knownBefore(h, s, h.Operations[st.Op].Invoked) && r.seen[reg.known[s]] == s
+		if !wasSeenBeforeWrite || !r.otherMaker(reg, s) {
 			continue
 		}
 		if retries == nil {
@@ -217,7 +221,8 @@ func (r *keyOrderBuilder) otherMaker(reg *keyOrder, s int32) bool {
 // Writes reports whether an operation that did not fail changes a register: a write, a compare-and-set or a
 // delete. A delete is the only function of a register that has no fixed number.
 func Writes(op *histories.Operation) bool {
-	return op.Outcome != histories.Failed && (op.F == histories.Write || op.F == histories.CAS || op.F > histories.Batch)
+	isChange := op.F == histories.Write || op.F == histories.CAS || op.F > histories.Batch
+	return isChange && op.Outcome != histories.Failed
 }
 
 // WroteOrSaw returns the value that an operation wrote or saw.
@@ -233,10 +238,15 @@ func (r *keyOrderBuilder) isSeen(op *histories.Operation) bool {
 	return op.F == histories.Read && !model.SkipsRead(r.spec, op, model.ActRead)
 }
 
+// leavesSomethingOpen reports whether the order of the states, or the place of an operation in it, is not certain.
+func (reg *keyOrder) leavesSomethingOpen() bool {
+	return reg.Undecided != "" || reg.unplaced != "" || reg.doubt != ""
+}
+
 // isExact reports whether versions give the one order that the states can have, and
 // the place of every operation in it.
 func (reg *keyOrder) isExact(m *model.Model) bool {
-	if reg.relation != nil || reg.Undecided != "" || reg.unplaced != "" || reg.doubt != "" {
+	if reg.relation != nil || reg.leavesSomethingOpen() {
 		return false
 	}
 	for s := 1; s < len(reg.states) && m.CountsVersions; s++ {
@@ -485,8 +495,9 @@ func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State 
 		i := readers[version]
 		value := ops[i].Result
 		writers := unknown[value]
+		isOldestVersion := n == 0 && (len(reg.states) == 1 || version < reg.states[1].Version)
 		switch {
-		case n == 0 && value == reg.states[0].Value && (len(reg.states) == 1 || version < reg.states[1].Version):
+		case isOldestVersion && value == reg.states[0].Value:
 			reg.states[0].Version = version
 		case len(writers) > 0:
 			// Any of several writes of the value may have made it. The one invoked first
@@ -624,7 +635,9 @@ func (r *keyOrderBuilder) checkExpected(reg *keyOrder) {
 	for s := 1; s < len(reg.states); s++ {
 		i := reg.states[s].Op
 		before := &reg.states[s-1]
-		if i == noOp || ops[i].F != histories.CAS || ops[i].Argument == before.Value || (before.Op == noOp && s > 1) {
+		expectedOtherValue := i != noOp && ops[i].F == histories.CAS && ops[i].Argument != before.Value
+		followsStateWithoutWriter := before.Op == noOp && s > 1
+		if !expectedOtherValue || followsStateWithoutWriter {
 			continue
 		}
 		neighbours := before.Version != histories.UnknownVersion && before.Version+1 == reg.states[s].Version

@@ -30,7 +30,11 @@ const (
 
 // isObservedInOrder reports whether one observer made two reads one after the other.
 func isObservedInOrder(h *histories.History, a, b *histories.Operation) bool {
-	return a.F == histories.Read && b.F == histories.Read && (a.Precedes(b) || followsInClient(h, a, b)) && ObserverOf(h, a) == ObserverOf(h, b)
+	if a.F != histories.Read || b.F != histories.Read {
+		return false
+	}
+	areInOrder := a.Precedes(b) || followsInClient(h, a, b)
+	return areInOrder && ObserverOf(h, a) == ObserverOf(h, b)
 }
 
 // stepsAcrossKeys returns the steps of a cycle of the graph, from its earliest operation on.

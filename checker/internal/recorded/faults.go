@@ -188,7 +188,8 @@ func (f *Fault) OfMessage() bool { return !f.Lasts() && f.Traits == 0 && len(f.T
 // effect. A power loss that dropped no data has still killed them, and a partition that let some
 // traffic through has still cut some links.
 func (f *Fault) Acted() bool {
-	return f.NoEffect == "" || (!f.Failed && (f.Leaked || f.Traits.Any(histories.CutsPower)))
+	hadSomeEffect := f.Leaked || f.Traits.Any(histories.CutsPower)
+	return f.NoEffect == "" || (!f.Failed && hadSomeEffect)
 }
 
 // Hits reports whether a node is among the targets.

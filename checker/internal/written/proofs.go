@@ -144,7 +144,8 @@ func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Oper
 		}
 		for a := range Accesses(x.h, read.Operation) {
 			minLength, hasElement := minLengths[a.List]
-			if a.Key == key && a.Kind == histories.StepList && hasElement && a.Length >= minLength {
+			readsList := a.Key == key && a.Kind == histories.StepList
+			if readsList && hasElement && a.Length >= minLength {
 				first = FirstToComplete(first, read.Operation)
 			}
 		}

@@ -116,7 +116,8 @@ func resignationPosition(terms []histories.Term, node string, before int32) int3
 // it includes reads that waited in the client until the node had become a follower.
 func answeredLocalReadBetween(h *histories.History, node string, from, to int32) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		return op.Invoked > from && op.Completed < to && op.Outcome == histories.Happened && isLocalRead(h, &op, node)
+		isBetween := op.Invoked > from && op.Completed < to
+		return isBetween && op.Outcome == histories.Happened && isLocalRead(h, &op, node)
 	})
 }
 
@@ -134,12 +135,15 @@ func findBlockingWrite(h *histories.History, old string, fault *histories.FaultS
 			break
 		}
 		isWrite := h.Functions[op.F] != "read" || slices.Contains(zookeeperWritingPaths, h.Paths[op.Path])
+		if !isWrite || op.Outcome == histories.Happened {
+			continue
+		}
 		// A write reaches the old leader directly, or through a follower that forwards it. A
 		// follower can do that only until the fault is in force.
 		sentBeforeCut := op.Call <= fault.From+fault.Beginning // Beginning is how long the injection took
 		reachedOld := h.Nodes[op.Node] == old || sentBeforeCut
 		pendingDuringFault := op.Completed > fault.Start && op.Call > fault.From-int64(maxWriteTime)
-		if isWrite && reachedOld && pendingDuringFault && op.Outcome != histories.Happened {
+		if reachedOld && pendingDuringFault {
 			return op
 		}
 	}

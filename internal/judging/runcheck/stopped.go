@@ -174,7 +174,9 @@ func mayHaveRevived(faults []histories.FaultSpan, during int, node string) bool 
 func countAnswersBetween(h *histories.History, node string, from, to int64, isEvidence func(*histories.Operation) bool) (answers int) {
 	ops := h.Operations
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Call > from }); i < len(ops) && ops[i].Call < to; i++ {
-		if op := &ops[i]; op.Outcome == histories.Happened && op.Return < to && h.Nodes[op.Node] == node && isEvidence(op) {
+		op := &ops[i]
+		succeededInTime := op.Outcome == histories.Happened && op.Return < to
+		if succeededInTime && h.Nodes[op.Node] == node && isEvidence(op) {
 			answers++
 		}
 	}

@@ -56,10 +56,12 @@ func allAnomalies(v *checker.Verdict) (all []*checker.Anomaly) {
 // same if they have the same kind, key and witnessing operations.
 func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 	same := func(x, y checker.Witness) bool {
-		return x.Index == y.Index && x.Process == y.Process && x.Node == y.Node && x.Value == y.Value
+		isSameEvent := x.Index == y.Index && x.Process == y.Process && x.Node == y.Node
+		return isSameEvent && x.Value == y.Value // one event may send several messages
 	}
 	for _, b := range allAnomalies(v) {
-		if b.Cause != "" && a.Kind == b.Kind && a.Key == b.Key && slices.EqualFunc(a.Witness, b.Witness, same) {
+		isSameAnomaly := a.Kind == b.Kind && a.Key == b.Key && slices.EqualFunc(a.Witness, b.Witness, same)
+		if isSameAnomaly && b.Cause != "" {
 			return b.Cause
 		}
 	}

@@ -27,7 +27,8 @@ func describeFirstWipe(info *runs.Info, h *histories.History) string {
 	instances := h.Instances()
 	for _, f := range h.FaultSpans() {
 		f.Targets = slices.DeleteFunc(f.Targets, func(node string) bool { return slices.Contains(instances, node) })
-		if inPods && len(f.Targets) > 0 && f.Traits.Any(histories.Wipes) && !f.Failed {
+		erasedData := len(f.Targets) > 0 && f.Traits.Any(histories.Wipes) && !f.Failed
+		if inPods && erasedData {
 			return fmt.Sprintf("%s erased the data of %s", f.Name, strings.Join(f.Targets, " and "))
 		}
 		i := slices.IndexFunc(f.Targets, func(node string) bool { return info.Tmpfs[node] != nil })
@@ -44,9 +45,10 @@ const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pa
 // warning. Any other verdict is replaced by an undecided one, which names the wipe as the possible
 // reason.
 func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
-	lost := v.Lost != nil && v.Lost.Writes > 0
+	lostWrites := v.Lost != nil && v.Lost.Writes > 0
+	diverged := v.Verdict == checker.ClassDivergent || v.Metadata.Differs()
 	// A run can pass with these findings if no promise forbids them, but the wipe may have caused them.
-	hasFindings := v.Verdict == checker.ClassDivergent || lost || v.Metadata.Differs() || len(v.Tested.Crashes) > 0
+	hasFindings := lostWrites || diverged || len(v.Tested.Crashes) > 0
 	if v.Answer() == checker.Holds && !hasFindings {
 		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
 		return v
@@ -57,7 +59,7 @@ func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 		consequence = v.Tested.NotRestarted[0].Node + " did not come back"
 	case len(v.Tested.Crashes) > 0:
 		consequence = v.Tested.Crashes[0].Node + " ended"
-	case lost:
+	case lostWrites:
 		consequence = "writes were lost"
 	case v.Metadata.Differs():
 		consequence = "the metadata differs"

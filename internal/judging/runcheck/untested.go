@@ -44,7 +44,8 @@ func writesNeverResumed(s *checker.Stall) bool {
 // to say that they never resumed.
 func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	s := t.Stalled
-	if s == nil || s.Attempts < minStalledAttempts || s.HealthyMS < shortRecoveryMS || writesNeverResumed(s) {
+	isStalled := s != nil && s.Attempts >= minStalledAttempts && s.HealthyMS >= shortRecoveryMS
+	if !isStalled || writesNeverResumed(s) {
 		return nil
 	}
 	text := fmt.Sprintf("none of the last %d writes succeeded, from %s to %s, so the run does not show that the system recovers", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)))
