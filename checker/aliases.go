@@ -22,6 +22,7 @@ const AboutStaleLeader = verdicts.AboutStaleLeader
 const AboutStaleness = verdicts.AboutStaleness
 const AboutUntested = verdicts.AboutUntested
 
+type Additions = verdicts.Additions
 type Anomaly = verdicts.Anomaly
 type Answer = verdicts.Answer
 
@@ -200,6 +201,9 @@ var FewestFirst = verdicts.FewestFirst
 type Final = verdicts.Final
 
 const FitsNoOrder = verdicts.FitsNoOrder
+
+type HistoryResult = verdicts.HistoryResult
+
 const Holds = verdicts.Holds
 
 type Incident = verdicts.Incident
@@ -295,6 +299,7 @@ const LongestElection = verdicts.LongestElection
 
 type LongestOutage = verdicts.LongestOutage
 type LossDecision = verdicts.LossDecision
+type LossEvidence = verdicts.LossEvidence
 
 const LossNone = verdicts.LossNone
 const LossProven = verdicts.LossProven
@@ -313,6 +318,7 @@ const MajorityYes = verdicts.MajorityYes
 const MaxEpisodes = verdicts.MaxEpisodes
 const MaxUnseenOverlapMS = verdicts.MaxUnseenOverlapMS
 const MaybeFenced = verdicts.MaybeFenced
+const MinPlausibleElection = verdicts.MinPlausibleElection
 
 type Missing = verdicts.Missing
 
@@ -360,6 +366,8 @@ type OverlapBound = verdicts.OverlapBound
 var OverlapLength = verdicts.OverlapLength
 var ParseLevel = verdicts.ParseLevel
 var PathName = verdicts.PathName
+
+type PathResult = verdicts.PathResult
 
 const PrefixConsistent = verdicts.PrefixConsistent
 
@@ -410,6 +418,7 @@ type Share = verdicts.Share
 const SnapshotIsolation = verdicts.SnapshotIsolation
 
 type Spread = verdicts.Spread
+type Staleness = verdicts.Staleness
 type StalenessBounds = verdicts.StalenessBounds
 type Stall = verdicts.Stall
 type Status = verdicts.Status
@@ -438,6 +447,8 @@ type Subject = verdicts.Subject
 const SuffixOfProcess = verdicts.SuffixOfProcess
 const SuffixOfRealTime = verdicts.SuffixOfRealTime
 
+var SuspectedLoss = verdicts.SuspectedLoss
+
 type Takeover = verdicts.Takeover
 type Tenure = verdicts.Tenure
 type Term = verdicts.Term
@@ -445,15 +456,19 @@ type Tested = verdicts.Tested
 type TestedFault = verdicts.TestedFault
 type TestedTrouble = verdicts.TestedTrouble
 
+const TimeUnitAdvice = verdicts.TimeUnitAdvice
 const Together = verdicts.Together
+const UncheckedWorkText = verdicts.UncheckedWorkText
 const Undecided = verdicts.Undecided
 const Unfenced = verdicts.Unfenced
 
 type Unfinished = verdicts.Unfinished
+type Verdict = verdicts.Verdict
 type Verification = verdicts.Verification
 
 const Violated = verdicts.Violated
 
+type WithLog = verdicts.WithLog
 type Within = verdicts.Within
 type Witness = verdicts.Witness
 

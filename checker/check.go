@@ -41,10 +41,11 @@ func Check(h *histories.History, o Options) (*Verdict, error) {
 func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	if h.Instances() != nil {
 		v, err := checkElection(h, o)
-		if err == nil {
-			v.doubtMissingEvidence(h)
+		if err != nil {
+			return nil, err
 		}
-		return v, err
+		v.doubtMissingEvidence(h)
+		return v.verdict(), nil
 	}
 	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
 		return nil, errNoInstances
@@ -80,7 +81,9 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		}
 	}
 	v.takeCheckedReads() // the later steps are about the history as the clients saw it
-	v.CompletedByLog().takeCheckedReads()
+	if v.logged != nil {
+		v.logged.takeCheckedReads()
+	}
 	v.alignDoubts()
 	v.warnOfChangedType(h, o.forChecks())
 
@@ -121,12 +124,11 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	v.Facts.NothingTested = v.whyNothingTested(h, d, &o, state)
 	v.doubtUnansweredFinalReads(h, d)
 	v.doubtMissingEvidence(h)
-	v.setHolds()
-	return v, nil
+	return v.verdict(), nil
 }
 
 // checkSeen judges what clients saw, without any log.
-func checkSeen(ctx context.Context, h *histories.History, o Options, state prepare.State) (*Verdict, error) {
+func checkSeen(ctx context.Context, h *histories.History, o Options, state prepare.State) (*draft, error) {
 	v, err := checkOnce(ctx, h, o.forChecks(), state)
 	if err != nil {
 		return nil, err
@@ -138,12 +140,11 @@ func checkSeen(ctx context.Context, h *histories.History, o Options, state prepa
 		gatherEpisodes(h, v)
 		v.addHints(ctx, h, o, state)
 	}
-	v.setHolds()
 	return v, nil
 }
 
 // checkOnce judges a history with exactly the given options.
-func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, state prepare.State) (*Verdict, error) {
+func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, state prepare.State) (*draft, error) {
 	c, err := prepare.NewInput(h, o, state)
 	if err != nil {
 		return nil, err
@@ -168,12 +169,12 @@ func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, st
 }
 
 // finishVerdict completes the verdict of any model.
-func finishVerdict(c *prepare.Input, v *Verdict) (*Verdict, error) {
+func finishVerdict(c *prepare.Input, v *draft) (*draft, error) {
 	if err := reportIgnoredInput(c, v); err != nil {
 		return nil, err
 	}
 	warnOfMissingClientsAndNodes(c, v)
-	if len(v.Paths) == 0 {
+	if len(v.paths) == 0 {
 		v.ReadPaths = readpath.Answered(c)
 	}
 	return v, nil
@@ -181,7 +182,7 @@ func finishVerdict(c *prepare.Input, v *Verdict) (*Verdict, error) {
 
 // describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost,
 // and mayBeStale the positions of the reads that are stale in some orders of the writes.
-func (v *Verdict) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses, mayBeStale map[int32]bool) {
+func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses, mayBeStale map[int32]bool) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
 	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o), mayBeStale) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)

@@ -347,8 +347,8 @@ func TestWhatIsNotDecidedSaysWhy(t *testing.T) {
 		6ms 1: read x 1
 		8ms 1: read x 2
 `, checker.Options{Promise: checker.OrderedLag})
-	if v.Kept != checker.Holds || !strings.Contains(strings.Join(v.Warnings, " "), "value 1 was written by event 0 and written again by event 4") {
-		t.Errorf("%s, warnings %q; want it to hold, and that the staleness is open for the two writes of 1", v.Kept, v.Warnings)
+	if v.Kept != checker.Holds || !strings.Contains(strings.Join(v.Warnings(), " "), "value 1 was written by event 0 and written again by event 4") {
+		t.Errorf("%s, warnings %q; want it to hold, and that the staleness is open for the two writes of 1", v.Kept, v.Warnings())
 	}
 	if v.Levels[checker.MonotonicReads] != checker.Undecided {
 		t.Errorf("monotonic-reads %s; want it undecided like the order", v.Levels[checker.MonotonicReads])
@@ -377,8 +377,8 @@ func TestAReadWithoutPlaceHidesNothing(t *testing.T) {
 	v = check(t, twice+`
 		9ms 1: b ok read x 2 version=2
 `, checker.Options{Promise: checker.OrderedLag})
-	if v.StaleReads != 1 || v.Levels[checker.Linearizable] != checker.Violated || !slices.ContainsFunc(v.Warnings, func(w string) bool { return strings.Contains(w, "not measured of every read") }) {
-		t.Errorf("%d stale reads, linearizable %s, warnings %q; want the one stale read, and the one that could not be measured", v.StaleReads, v.Levels[checker.Linearizable], v.Warnings)
+	if v.StaleReads != 1 || v.Levels[checker.Linearizable] != checker.Violated || !slices.ContainsFunc(v.Warnings(), func(w string) bool { return strings.Contains(w, "not measured of every read") }) {
+		t.Errorf("%d stale reads, linearizable %s, warnings %q; want the one stale read, and the one that could not be measured", v.StaleReads, v.Levels[checker.Linearizable], v.Warnings())
 	}
 	v = check(t, twice+`
 		9ms 1: b ok read x 2 version=2
@@ -487,8 +487,8 @@ func TestStalenessIsNotMeasuredWhereTheOrderOfAKeyIsNotKnown(t *testing.T) {
 		12ms 1: read y 2
 `, checker.Options{})
 	v.Unwarn(checker.CodeNoNodes)
-	if v.Unwarn(checker.CodeTryInitial); v.Measured || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "key x") {
-		t.Errorf("measured: %v, warnings %q; want the reason of the first key", v.Measured, v.Warnings)
+	if v.Unwarn(checker.CodeTryInitial); v.Measured || len(v.Warnings()) != 1 || !strings.Contains(v.Warnings()[0], "key x") {
+		t.Errorf("measured: %v, warnings %q; want the reason of the first key", v.Measured, v.Warnings())
 	}
 }
 
@@ -515,8 +515,8 @@ func TestStalenessIsMeasuredWhereNoOrderFits(t *testing.T) {
 		if v.Verdict != checker.ClassDivergent || !v.Measured || v.StaleReads != 1 || v.StalenessMS.Max != 10 || v.Kept != c.want {
 			t.Errorf("%s, %d stale reads by %v ms, a bound of %v is %s; want divergent, one by 10 ms and %s", v.Verdict, v.StaleReads, v.StalenessMS.Max, c.bound, v.Kept, c.want)
 		}
-		if len(v.Warnings) == 0 || !strings.Contains(v.Warnings[0], "agrees with what was observed (key x); the real lags and numbers of versions may be higher") {
-			t.Errorf("warnings %q; want one that says what the numbers are worth", v.Warnings)
+		if len(v.Warnings()) == 0 || !strings.Contains(v.Warnings()[0], "agrees with what was observed (key x); the real lags and numbers of versions may be higher") {
+			t.Errorf("warnings %q; want one that says what the numbers are worth", v.Warnings())
 		}
 	}
 }

@@ -28,7 +28,7 @@ func summary(v *checker.Verdict) string {
 		}
 		b.WriteByte('\n')
 	}
-	for _, w := range v.Warnings {
+	for _, w := range v.Warnings() {
 		fmt.Fprintf(&b, "warning: %s\n", w)
 	}
 	return b.String()

@@ -25,7 +25,7 @@ const (
 
 // addDeadEnds explains the anomalies of a small history. A dead end rests on real time, so an anomaly gets one only if
 // linearizability was promised, or if it breaks nothing else.
-func (v *Verdict) addDeadEnds(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options) {
+func (v *draft) addDeadEnds(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options) {
 	if len(v.AnomalyCounts) == 0 {
 		return
 	}
@@ -42,9 +42,9 @@ func (v *Verdict) addDeadEnds(ctx context.Context, h *histories.History, d *cata
 			a.DeadEnd = deadEndOf(h, found)
 		}
 	}
-	paths := v.Paths
+	paths := v.paths
 	if len(paths) == 0 {
-		paths = map[string]*Verdict{"": v}
+		paths = map[string]*draft{"": v}
 	}
 	for _, path := range paths {
 		for i := range path.Anomalies {

@@ -55,8 +55,8 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 // decide completes v, which has the levels of each path, from the analysis of the whole history and the
 // requirements in o. A fact changes a level, and never directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does.
-func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
-	v.Facts = &Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+func (v *draft) decide(h *histories.History, a analysis, o *Options) {
+	v.Facts = Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
 	v.decideDualLeader(h, a.DualLeader, o)
 	v.decideLostAtNextLeader(h, a.Misses, o)
 	v.addProvenLosses(a.Proven)
@@ -64,7 +64,7 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 		v.addLossDecision(a.Evidence)
 	}
 	if a.WithConflicts != nil {
-		v.Facts.LossWithConflicts = new(lossDecisionOf(*a.WithConflicts))
+		v.Facts.LossWithConflicts = a.WithConflicts
 	}
 	for _, split := range a.Misses.Splits {
 		v.decideSplit(h, split, o)
@@ -75,12 +75,11 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 	for _, doubt := range a.doubts {
 		v.Doubt(doubt.Code, doubt.Text)
 	}
-	v.setHolds()
 }
 
 // decideDualLeader limits ordered lag on every path if two leaders of one epoch acknowledged writes. Nothing orders the
 // writes of such leaders, even if no read happens to show that.
-func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeader, o *Options) {
+func (v *draft) decideDualLeader(h *histories.History, dual *leaders.DualLeader, o *Options) {
 	if dual == nil || slices.Contains(o.Allowed, KindDualLeader) || slices.Contains(o.Allowed, KindConflict) {
 		return
 	}
@@ -92,14 +91,14 @@ func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeade
 		x := &explain.Explainer{History: h}
 		writes := xslices.ConvertAll(dual.Writes, func(write *histories.Operation) int32 { return recorded.IndexOf(h, write) })
 		proof = &Anomaly{
-			Kind: KindDualLeader, Key: dual.Key, Node: h.Nodes[first.Node], Witness: xslices.ConvertAll(x.Witness(writes...), witnessOf),
+			Kind: KindDualLeader, Key: dual.Key, Node: h.Nodes[first.Node], Witness: x.Witness(writes...),
 			Text: why.Text + ": " + strings.Join(xslices.ConvertAll(writes, x.Text), "; "),
 		}
 	} else {
 		why.Text += ", and nothing shows that the first stepped down; to tell, record a new epoch for every election, or when each leader resigns"
 	}
 	for _, path := range h.Paths {
-		hasVerdict := len(v.Paths) == 0 || v.Paths[verdicts.PathName(path)] != nil
+		hasVerdict := len(v.paths) == 0 || v.paths[verdicts.PathName(path)] != nil
 		if hasVerdict && o.selects(path) {
 			v.limitOrderedLag(path, why, proof)
 		}
@@ -107,7 +106,7 @@ func (v *Verdict) decideDualLeader(h *histories.History, dual *leaders.DualLeade
 }
 
 // addLastingLags keeps the lags on the paths that are checked. A lag without a read is of the whole node.
-func (v *Verdict) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
+func (v *draft) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
 	for _, lag := range lags {
 		kept := LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}
 		if lag.Read != nil {
@@ -121,8 +120,8 @@ func (v *Verdict) addLastingLags(h *histories.History, lags []loss.LastingLag, o
 
 // decideLostAtNextLeader breaks ordered lag on the paths whose reads prove that a leader went on without a
 // write. Such a leader never catches up.
-func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Account, o *Options) {
-	// Earlier releases found such a loss only as a fork, so a policy may allow it under that name.
+func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Account, o *Options) {
+	// Such a loss is one kind of fork, so a policy that allows forks allows it too.
 	if slices.Contains(o.Allowed, KindRolledBack) || slices.Contains(o.Allowed, KindFork) {
 		return
 	}
@@ -138,7 +137,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 		own := recorded.IndexOf(h, e.OwnWrite)
 		read := recorded.IndexOf(h, e.Read)
 		proof := Anomaly{
-			Kind: KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: xslices.ConvertAll(x.Witness(write, own, read), witnessOf),
+			Kind: KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.Witness(write, own, read),
 			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
 		}
 		v.limitOrderedLag(path, Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
@@ -146,7 +145,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 }
 
 // decideSplit withholds ordered lag if two nodes seem to have gone separate ways.
-func (v *Verdict) decideSplit(h *histories.History, split missed.Split, o *Options) {
+func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options) {
 	write := split.First.Write()
 	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
 		h.Nodes[write.Node], h.Nodes[split.First.Read.Node], words.Moment(write.Return, write.Completed), words.Moment(split.Last.Read.Return, split.Last.Read.Completed))
@@ -164,7 +163,7 @@ func (v *Verdict) decideSplit(h *histories.History, split missed.Split, o *Optio
 //
 // Nothing shows that n2 caught up. If it also looks stuck, and other nodes did get final reads, the history
 // does not show ordered lag. Many healthy histories have no final reads at all, and then get only a warning.
-func (v *Verdict) decideBehind(h *histories.History, behind []missed.Behind, o *Options) {
+func (v *draft) decideBehind(h *histories.History, behind []missed.Behind, o *Options) {
 	const text = "no final read shows whether %s caught up after %s"
 	hasFinalReads := recorded.FinalReads(h) != histories.Open
 	var names []string

@@ -55,7 +55,7 @@ var kindsWithStories = []Kind{
 // storyWriter adds the stories to one verdict.
 type storyWriter struct {
 	*narrate.Narrator
-	v *Verdict
+	v *draft
 	// allowsAnomalies is set if the user accepts some kinds of anomalies. Stories are then taken
 	// only from the verdict's proofs, because a search among other operations would find the
 	// accepted anomalies again.
@@ -89,8 +89,8 @@ func (s storyWriter) addAllStories() {
 	}
 	s.addStoryOfFirstLoss()
 	s.addStoryOfPath(cmp.Or(v.ReadPaths...), v)
-	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
-		s.addStoryOfPath(name, v.Paths[name])
+	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
+		s.addStoryOfPath(name, v.paths[name])
 	}
 	s.introduceNames()
 }
@@ -193,7 +193,7 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 		}
 	}
 	x := explain.Explainer{History: s.History}
-	proof := anomalyOf(verdicts.Anomaly{Node: story.Blamed, Text: story.Summary, Witness: x.Witness(builder.Evidence()...)})
+	proof := Anomaly{Node: story.Blamed, Text: story.Summary, Witness: x.Witness(builder.Evidence()...)}
 	if key := story.Facts[0].Key; !key.IsNil() {
 		proof.Key = s.History.KeyLabel(key)
 	}
@@ -213,7 +213,7 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 // proofOfRead returns a divergent anomaly of a path that includes the read invoked at position
 // index. If the verdict lists none, it returns an anomaly that consists only of that read.
 func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
-	for _, a := range cmp.Or(s.v.Paths[verdicts.PathName(path)], s.v).Anomalies {
+	for _, a := range cmp.Or(s.v.paths[verdicts.PathName(path)], s.v).Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == index }) {
 			return &a
 		}
@@ -307,7 +307,7 @@ func (s storyWriter) rollbackOf(write *histories.Operation) *Anomaly {
 //
 // It makes three attempts: a story from one of the path's anomalies, a story from the operations near
 // the main anomaly, and a table without a story.
-func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
+func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
 	if verdict.Verdict != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
 	}
@@ -361,7 +361,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 
 // addStoryOfConflict adds a story if the worst anomaly of a path is a conflict between writes. Such an
 // anomaly has no wrong read, so the stories of the path's episodes are about something else.
-func (s storyWriter) addStoryOfConflict(path string, verdict *Verdict) {
+func (s storyWriter) addStoryOfConflict(path string, verdict *draft) {
 	if len(verdict.Anomalies) == 0 || verdict.Anomalies[0].Kind != KindConflict {
 		return
 	}
@@ -373,7 +373,7 @@ func (s storyWriter) addStoryOfConflict(path string, verdict *Verdict) {
 
 // findStoryAmongAnomalies returns the first story that an anomaly of the path shows, and that
 // anomaly. Both are nil if there is none.
-func (s storyWriter) findStoryAmongAnomalies(path string, verdict *Verdict) (*narrate.StoryBuilder, *Anomaly) {
+func (s storyWriter) findStoryAmongAnomalies(path string, verdict *draft) (*narrate.StoryBuilder, *Anomaly) {
 	for _, a := range verdict.Anomalies {
 		if builder := s.findStory(path, &a); builder != nil {
 			return builder, &a
@@ -394,7 +394,7 @@ func (s storyWriter) findStoryAmongAnomalies(path string, verdict *Verdict) (*na
 
 // mainProof returns the anomaly that says most about why a verdict is divergent: the first of a
 // divergent kind, else the first violation of linearizability, else the first of all.
-func mainProof(verdict *Verdict) *Anomaly {
+func mainProof(verdict *draft) *Anomaly {
 	n := slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind.Divergent() })
 	if n < 0 {
 		n = slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind == KindNotLinearizable })
@@ -477,7 +477,7 @@ func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 // h. It does nothing if package narrate does not understand the data of the model d. For the model
 // Leadership, whose reads return who leads a Kafka partition, it also sets v.RecordsBehind: by how
 // many records of the metadata log the reads lagged.
-func (v *Verdict) addDivergenceStories(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
+func (v *draft) addDivergenceStories(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
 	data, hasStories := narratedData(d, h)
 	if !hasStories {
 		return
@@ -520,7 +520,7 @@ func narratedData(d *catalog.Descriptor, h *histories.History) (data narrate.Dat
 
 // setRecordsBehind sets v.RecordsBehind for each node and path whose responses have offsets. lag is
 // nil if no response has one.
-func (v *Verdict) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
+func (v *draft) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 	if lag == nil {
 		return
 	}

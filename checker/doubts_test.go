@@ -9,6 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // answeredAt returns the two events of a successful operation.
@@ -70,8 +73,14 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 }
 
 func TestADoubtReachesTheJudgementWithTheLog(t *testing.T) {
-	second := &checker.Verdict{Kept: checker.Holds, Verdict: checker.ClassLinearizable, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Holds}}
-	v := &checker.Verdict{Kept: checker.Undecided, Reason: "open", WithLog: &checker.WithLog{Kept: checker.Holds, Judgement: second}}
+	second := verdicttest.OfReads(verdicts.PathResult{
+		Kept: checker.Holds, Verdict: checker.ClassLinearizable,
+		Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Holds},
+	})
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{Kept: checker.Undecided, Reason: "open"},
+		WithLog:    &checker.WithLog{Kept: checker.Holds, Judgement: &second.HistoryResult},
+	})
 	v.Doubt(checker.CodeRunFailed, "it failed")
 	v.Doubt(checker.CodeRunFailed, "it failed")
 	want := []checker.Note{{Code: checker.CodeRunFailed, Text: "it failed"}}
@@ -85,7 +94,7 @@ func TestADoubtReachesTheJudgementWithTheLog(t *testing.T) {
 
 func TestAStoredVerdictGetsItsCodes(t *testing.T) {
 	const unsettled = "the system had not settled before the final reads"
-	v, err := checker.ParseVerdict([]byte(`{"format": 1, "holds": "undecided", "reason": "`+unsettled+`",
+	v, err := migrate.ParseVerdict([]byte(`{"format": 1, "holds": "undecided", "reason": "`+unsettled+`",
 		"warnings": ["the history has no write, so nothing could be stale", "`+unsettled+`"],
 		"paths": {"a": {"holds": "undecided", "reason": "`+unsettled+`"}, "b": {"holds": "undecided", "reason": "out of time"}, "c": {"holds": "violated"}}}`), "verdict.json")
 	if err != nil {
@@ -120,6 +129,6 @@ func TestVeryManyPathsOfTransactionsAreCheckedAsOneHistory(t *testing.T) {
 		}
 	}
 	if v := checktest.CheckJSONL(t, text.String(), nil, checker.Options{}); v.Kept != checker.Holds || !v.Warns(checker.CodeManyPaths) {
-		t.Errorf("%s with the warnings %q", v.Kept, v.Warnings)
+		t.Errorf("%s with the warnings %q", v.Kept, v.Warnings())
 	}
 }

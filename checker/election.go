@@ -25,17 +25,18 @@ import (
 const minListedVacancy = int64(100 * time.Millisecond)
 
 // checkElection judges a history in which instances elect a leader, and no client does anything.
-func checkElection(h *histories.History, o Options) (*Verdict, error) {
+func checkElection(h *histories.History, o Options) (*draft, error) {
 	if err := validateElection(h, o); err != nil {
 		return nil, err
 	}
 	measured := leaders.MeasureElection(h)
-	v := &Verdict{
-		Format: Format, Facts: &Facts{}, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
-		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},
-		MoreEpisodes:  max(0, len(measured.Overlaps)-verdicts.MaxEpisodes),
-		LongestOutage: &LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)},
-	}
+	v := newDraft(verdicts.PathResult{Promise: None, Levels: map[Level]Answer{None: Holds}, Anomalies: []Anomaly{}})
+	v.Election = &measured.Election
+	v.Leaders = clusterTerms(h)
+	v.Episodes = []Episode{}
+	v.MoreEpisodes = max(0, len(measured.Overlaps)-verdicts.MaxEpisodes)
+	v.Outages = []Outage{}
+	v.LongestOutage = &LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)}
 	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
@@ -51,13 +52,9 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	return v, nil
 }
 
-// minPlausibleElection is the length below which an election's times are probably not in
-// nanoseconds, as they are assumed to be.
-const minPlausibleElection = int64(10 * time.Millisecond)
-
 // warnOfElection adds a doubt if the election ended without a leader, and a warning if its times
 // seem to have the wrong unit.
-func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.MeasuredElection) {
+func (v *draft) warnOfElection(h *histories.History, measured *leaders.MeasuredElection) {
 	// A history may well end during a failover, or just after its instances were shut down. So a
 	// vacancy at the end counts only if it is the longest one, and too long for an ordinary
 	// election.
@@ -69,16 +66,11 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	} else if isLeftVacant {
 		v.Doubt(CodeUnsettled, "no instance led in the last "+verdicts.OutageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
 	}
-	if measured.Changes > 0 && measured.Length < minPlausibleElection {
+	if measured.Changes > 0 && measured.Length < verdicts.MinPlausibleElection {
 		v.Facts.IsBriefElection = true
-		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), timeUnitAdvice))
+		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), verdicts.TimeUnitAdvice))
 	}
 }
-
-const (
-	timeUnitAdvice    = "if its times are not nanoseconds, give their unit with --time-unit"
-	uncheckedWorkText = "the events works were not checked, since a history with operations is no election; check it once more without its operations"
-)
 
 func hasUncheckedWork(h *histories.History) bool { return len(h.Operations) > 0 && len(h.Work()) > 0 }
 
@@ -131,39 +123,4 @@ func outageOfVacancy(vacancy leaders.Vacancy) Outage {
 	}
 	o.Text = o.Describe()
 	return o
-}
-
-// JudgeWork is like JudgeLeaders, but in an election it counts only overlaps in which the old
-// leader still worked. An instance that keeps the role without working is not counted.
-func (v *Verdict) JudgeWork(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
-	if v.Election == nil {
-		return v.JudgeLeaders(about, limit)
-	}
-	answer := v.judgeElection(about, limit, true /* byWork */)
-	return answer.Answer, answer.Why, answer.Assumes
-}
-
-// judgeElection answers one requirement about an election. limit is used only for AboutOverlap, and
-// byWork is set for JudgeWork. Requirements that are not about leaders get the answer for
-// AboutOneLeader.
-func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) verdicts.ConditionResult {
-	found := verdicts.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder, ByWork: byWork}
-	switch about {
-	case AboutStaleLeader:
-		return found.NoOverlap()
-	case AboutUntested:
-		return found.Tested()
-	case AboutOverlap:
-		// If the times seem to have the wrong unit, every overlap looks far shorter than it was, and
-		// would pass any ordinary limit.
-		if v.KnownFacts().IsBriefElection && len(v.Episodes) > 0 && int64(limit) >= minPlausibleElection {
-			return verdicts.ConditionResult{Answer: Undecided, Why: "the limit is longer than the whole election; " + timeUnitAdvice}
-		}
-		return found.OverlapWithin(limit)
-	case AboutOneLeader:
-	case AboutLevel, AboutStaleness, AboutP99Staleness, AboutOutages, AboutDivergence, AboutLostWrites,
-		AboutMetadata, AboutLastingLag, AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
-		// These are not about leaders. They are listed so that the switch is exhaustive.
-	}
-	return found.OneLeader()
 }

@@ -45,7 +45,7 @@ func setCause(e *Episode, candidates []*recorded.Fault) {
 // gatherEpisodes moves the episodes of all paths up to v, sorts them with the worst first, and sets
 // v.Leaders.
 //
-// v.Paths[Together] is the check of all paths together, which mostly finds the same reads again. So
+// v.paths[Together] is the check of all paths together, which mostly finds the same reads again. So
 // an episode of that check is kept only in three cases:
 //
 //   - No single path has any episode.
@@ -53,14 +53,14 @@ func setCause(e *Episode, candidates []*recorded.Fault) {
 //   - The episode is the best evidence of a deposed leader so far (addsBlame). Either it proves a
 //     deposed leader and no other episode does, or it shows a possible one and no other episode shows
 //     any.
-func gatherEpisodes(h *histories.History, v *Verdict) {
+func gatherEpisodes(h *histories.History, v *draft) {
 	v.Leaders = clusterTerms(h)
 	if v.Episodes == nil {
 		v.Episodes = []Episode{}
 	}
 	var together []Episode
-	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
-		p := v.Paths[name]
+	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
+		p := v.paths[name]
 		if name == Together {
 			together = p.Episodes
 		} else {
@@ -70,7 +70,7 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 		v.omittedEpisodes = append(v.omittedEpisodes, p.omittedEpisodes...)
 		// Also move up the assumptions under which the path's nodes were cleared of being deposed
 		// leaders.
-		v.addClearingAssumptions(p.leaderBasis().Cleared)
+		v.addClearingAssumptions(p.BasisOfLeaders().Cleared)
 		p.LeaderBasis = nil
 		p.Episodes = nil
 		p.omittedEpisodes = nil
@@ -112,4 +112,15 @@ func addsBlame(e *Episode, others []Episode) bool {
 
 func faultOf(f *histories.FaultSpan) Fault {
 	return Fault{f.Name, f.Targets, words.KnownMS(f.From), words.KnownMS(f.To)}
+}
+
+// addClearingAssumptions records the assumptions that were needed to conclude that a node was not a
+// deposed leader. For example, a stale read at a restarted node counts as mere lag only if we assume
+// that a killed leader comes back as a follower. A pass must name such assumptions, so they are
+// collected in the bit set LeaderBasis.Cleared.
+func (v *draft) addClearingAssumptions(assumes Assumptions) {
+	if basis := v.BasisOfLeaders(); assumes&^basis.Cleared != 0 {
+		basis.Cleared |= assumes
+		v.LeaderBasis = &basis
+	}
 }

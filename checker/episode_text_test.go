@@ -53,7 +53,7 @@ func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v.Answer() != checker.Violated || v.Warns(checker.CodeTryInitial) != hinted {
-			t.Errorf("initial values %#v: %v, %q", o.Initial, v.Answer(), v.Warnings)
+			t.Errorf("initial values %#v: %v, %q", o.Initial, v.Answer(), v.Warnings())
 		}
 	}
 }

@@ -8,5 +8,7 @@ import (
 
 // MeasureOutages sets the outages of a verdict on a history of any model, in which no write is lost.
 func MeasureOutages(v *Verdict, h *histories.History) {
-	v.measureOutages(h, catalog.Unspecified, loss.CutOffWrites{})
+	measured := &draft{}
+	measured.measureOutages(h, catalog.Unspecified, loss.CutOffWrites{})
+	*v = *measured.verdict()
 }

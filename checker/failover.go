@@ -19,12 +19,12 @@ import (
 // setFailovers sets v.Failovers, and the fields that say what the measurement assumes or could not
 // see. timeline says which node acted as leader when. v.Episodes, the periods in which a node
 // served wrong reads, must already be set. It does nothing if the history names no leaders.
-func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline, mayBeStale map[int32]bool) {
+func (v *draft) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline, mayBeStale map[int32]bool) {
 	if !timeline.NamesLeaders() {
 		return
 	}
 	// measured says for each path whether all its stale reads are known.
-	measured := xslices.ConvertAll(h.Paths, func(path string) bool { return v.verdictOfPath(path).hasAllStaleReads(d) })
+	measured := xslices.ConvertAll(h.Paths, func(path string) bool { return hasAllStaleReads(v.OfPath(path), d) })
 	// wrongReads has the episodes of deposed leaders, by the position of their last read. It also has
 	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
 	// zero value, so that their stale reads are not counted against a deposed leader.
@@ -48,72 +48,15 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 	v.LateAnswer = overlaps.LateAnswer
 	v.Failovers = overlaps.Failovers
 	v.LeaderBasis = &LeaderBasis{
-		Cleared: v.leaderBasis().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
+		Cleared: v.BasisOfLeaders().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
 		Unmeasured: unmeasured, UnaskedMS: overlaps.UnaskedMS, UnknownNodes: timeline.HasUnknownNodes(),
 	}
 }
 
 // hasAllStaleReads reports whether the verdict is sure to know every stale read.
-func (v *Verdict) hasAllStaleReads(d *catalog.Descriptor) bool {
-	kinds := convertNames[verdicts.Kind](slices.Collect(maps.Keys(v.AnomalyCounts)))
+func hasAllStaleReads(v *verdicts.PathResult, d *catalog.Descriptor) bool {
+	kinds := slices.Collect(maps.Keys(v.AnomalyCounts))
 	return findings.HasAllStaleReads(d, v.Levels[Linearizable], v.Levels[OrderedLag], v.Measured, kinds)
-}
-
-// WorstFailover returns the failover with the longest overlap, or nil if none was measured.
-func (v *Verdict) WorstFailover() (worst *Failover) {
-	for i := range v.Failovers {
-		if f := &v.Failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
-			worst = f
-		}
-	}
-	return worst
-}
-
-// NamesLeaders reports whether the history says who led the cluster, or any key.
-func (v *Verdict) NamesLeaders() bool {
-	return len(v.Leaders) > 0 || v.KeysHaveLeaders || (v.Tested != nil && v.Tested.LeaderChanges != nil)
-}
-
-// WhyUntested says why a history could not have shown a stale read at a deposed leader, for example
-// because the leader never changed. A pass then says nothing about failovers. It returns "" if the
-// history could have shown such a read.
-func (v *Verdict) WhyUntested() string {
-	if e := v.Election; e != nil && e.Changes > 0 {
-		if e.Tests != nil && *e.Tests == 0 {
-			return "no living leader was replaced"
-		}
-		return ""
-	}
-	// Take the changes of leader from v.Tested, which knows more about them, or else from
-	// v.Failovers.
-	changes := len(v.Failovers)
-	wasOldLeaderRead := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
-	onlyClusterLeaderChanged := false
-	if t := v.Tested; t != nil {
-		changes = len(t.LeaderChanges)
-		wasOldLeaderRead = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
-		onlyClusterLeaderChanged = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
-	}
-	switch facts := v.KnownFacts(); {
-	// A deposed leader was caught, so the history was clearly able to show one.
-	case len(facts.DeposedLeaders) > 0:
-		return ""
-	case facts.LeaderWasSilenced:
-		return "the run's own write kept the old leader from answering any read"
-	case facts.ReadsOnlyUnchangedKeys:
-		return "reads reached an old leader, but only for keys that no later leader had changed"
-	case wasOldLeaderRead:
-		return ""
-	case v.MissingLeader != "":
-		return v.MissingLeader
-	case len(facts.OpenReads) > 0:
-		return "the history does not show whether a read reached a deposed leader"
-	case changes == 0:
-		return "the leader never changed"
-	case onlyClusterLeaderChanged:
-		return "the cluster's leader changed, but that of no partition or key did"
-	}
-	return "no read reached an old leader after its successor's first write"
 }
 
 // WithInferredTerms returns the history as a check with the same options sees it. If h has

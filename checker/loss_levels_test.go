@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
@@ -19,7 +20,7 @@ func checkAndStore(t *testing.T, o checker.Options, story ...string) *checker.Ve
 	if err != nil {
 		t.Fatal(err)
 	}
-	stored, err := checker.ParseVerdict(text, "verdict.json")
+	stored, err := migrate.ParseVerdict(text, "verdict.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,6 +92,6 @@ func TestAStaleCacheBesideALinearizablePathIsNoLoss(t *testing.T) {
 		"b read x 2 path=db; b read x 1 path=cache; b write x 3; b read x 3 path=cache",
 		"a read y 2 path=db; a read y 1 path=cache; a read y 2 path=cache; b read x 3 path=db; b read y 2 path=db")
 	if got := v.JudgeLoss(); got.Status == checker.LossSuspected || got.Status == checker.LossProven {
-		t.Errorf("got %+v with the warnings %q, want no suspicion", got, v.Warnings)
+		t.Errorf("got %+v with the warnings %q, want no suspicion", got, v.Warnings())
 	}
 }

@@ -47,16 +47,16 @@ func judgedEvents(t *testing.T, events []histories.Event, o checker.Options) (*c
 	if err != nil {
 		t.Fatalf("%v:\n%s", err, modeltest.Show(h))
 	}
-	if slices.ContainsFunc(v.Warnings, func(w string) bool { return strings.Contains(w, "internal error") }) {
-		t.Fatalf("%q:\n%s", v.Warnings, modeltest.Show(h))
+	if slices.ContainsFunc(v.Warnings(), func(w string) bool { return strings.Contains(w, "internal error") }) {
+		t.Fatalf("%q:\n%s", v.Warnings(), modeltest.Show(h))
 	}
 	return v, h
 }
 
 // byPath gives the verdict on each read path, by index into History.Paths; -1 stands
 // for all of them.
-func byPath(h *histories.History, v *checker.Verdict) map[int]*checker.Verdict {
-	all := map[int]*checker.Verdict{-1: v}
+func byPath(h *histories.History, v *checker.Verdict) map[int]*verdicts.PathResult {
+	all := map[int]*verdicts.PathResult{-1: &v.PathResult}
 	for p, name := range h.Paths {
 		if of := v.Paths[verdicts.PathName(name)]; of != nil {
 			all[p] = of
@@ -124,7 +124,7 @@ func TestABoundOnStalenessNeedsTimes(t *testing.T) {
 	}
 	v, _ := judgedEvents(t, events, checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Second})
 	if v.Kept != checker.Undecided || v.Untimed != 1 {
-		t.Errorf("%s with %d reads without times: %v", v.Kept, v.Untimed, v.Warnings)
+		t.Errorf("%s with %d reads without times: %v", v.Kept, v.Untimed, v.Warnings())
 	}
 }
 

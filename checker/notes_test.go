@@ -10,7 +10,7 @@ func TestUnwarnRemovesTheWarningsOfOneCode(t *testing.T) {
 	v.Warn(CodeTryInitial, "initial")
 	v.Warn(CodeTryMerge, "merge")
 	v.Unwarn(CodeTryInitial)
-	if v.Warns(CodeTryInitial) || !slices.Equal(v.Warnings, []string{"merge"}) {
-		t.Errorf("left %v and %q", v.Notes, v.Warnings)
+	if v.Warns(CodeTryInitial) || !slices.Equal(v.Warnings(), []string{"merge"}) {
+		t.Errorf("left %v and %q", v.Notes, v.Warnings())
 	}
 }

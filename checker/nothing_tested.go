@@ -11,7 +11,7 @@ import (
 )
 
 // whyNothingTested returns Facts.NothingTested for the history that v judges.
-func (v *Verdict) whyNothingTested(h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State) (why string) {
+func (v *draft) whyNothingTested(h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State) (why string) {
 	breaksLevel := slices.Contains(slices.Collect(maps.Values(v.Levels)), Violated)
 	if breaksLevel || v.Answer() == Violated {
 		return "" // it has failed, so it could

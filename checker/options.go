@@ -65,7 +65,7 @@ func (o *Options) withTimeLimit(ctx context.Context) (context.Context, context.C
 }
 
 // modelOf returns the model of a verdict that was made about a history with these options.
-func (o Options) modelOf(h *histories.History, v *Verdict) *catalog.Descriptor {
+func (o Options) modelOf(h *histories.History, v *draft) *catalog.Descriptor {
 	m := o.Model
 	if m == (Model{}) {
 		m, _ = ParseModel(v.Model)
@@ -80,13 +80,9 @@ func (o *Options) selects(path string) bool {
 
 // forChecks converts the options for the internal packages.
 func (o *Options) forChecks() *prepare.Options {
-	promises := map[string]verdicts.Level{}
-	for path, promise := range o.Promises {
-		promises[path] = promise
-	}
 	return &prepare.Options{
 		Model: o.Model.d, Initial: o.Initial, Default: o.Default,
-		Promise: o.Promise, Promises: promises, MaxStaleness: o.MaxStaleness, Paths: o.Paths, Allowed: convertNames[verdicts.Kind](o.Allowed),
+		Promise: o.Promise, Promises: o.Promises, MaxStaleness: o.MaxStaleness, Paths: o.Paths, Allowed: o.Allowed,
 		Names: o.Names, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB,
 	}
 }

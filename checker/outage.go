@@ -21,7 +21,7 @@ import (
 //
 // If few requests succeeded even without faults, the history shows little. v then gets the doubt
 // CodeStarved, which turns a pass into undecided.
-func (v *Verdict) measureOutages(h *histories.History, d *catalog.Descriptor, cutOff loss.CutOffWrites) {
+func (v *draft) measureOutages(h *histories.History, d *catalog.Descriptor, cutOff loss.CutOffWrites) {
 	cluster := outage.Cluster{History: h, Roles: d.RolesIn(h), ValuesAreLeaders: d.ValuesAreLeaders, HasBrokers: d.ValuesAreLeaders || d.Subject == verdicts.OfMessages}
 	found, timed := cluster.Measure(cutOff.Lost)
 	if !timed {
@@ -53,19 +53,4 @@ func outageOf(p *outage.Period) Outage {
 	}
 	o.Text = o.Describe()
 	return o
-}
-
-// DoubtMajorities changes every claim that a majority was connected during an outage to unknown. A
-// run calls it if it knows that more was broken than the faults in the history say.
-func (v *Verdict) DoubtMajorities() {
-	v.Outages = slices.Clone(v.Outages)
-	for i := range v.Outages {
-		o := &v.Outages[i]
-		o.Majority = o.Majority.AfterDoubt()
-		o.Faults = slices.Clone(o.Faults)
-		for k := range o.Faults {
-			o.Faults[k].Majority = o.Faults[k].Majority.AfterDoubt()
-		}
-		o.Text = o.Describe()
-	}
 }

@@ -186,7 +186,7 @@ func TestALimitOnOutagesHoldsOnlyIfThatIsShown(t *testing.T) {
 			t.Fatal(err)
 		}
 		v.OutageLimit = v.LimitOutages(test.limit)
-		if v.Answer() != test.want || v.PromiseAnswer() != checker.Holds {
+		if v.Answer() != test.want || v.HistoryResult.Answer() != checker.Holds {
 			t.Errorf("%s: %+v", name, v.OutageLimit)
 		}
 	}

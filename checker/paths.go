@@ -26,7 +26,7 @@ import (
 // reads and which promise belong to each of these checks.
 
 // judgePath checks the reads of one path of a history of objects against a level.
-func judgePath(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*Verdict, error) {
+func judgePath(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*draft, error) {
 	found, err := objects.Judge(ctx, c, path, promise)
 	if err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func judgePath(ctx context.Context, c *prepare.Input, path int16, promise verdic
 }
 
 // concludeVerified returns the verdict that follows from the findings of one check, as far as the verifier agrees.
-func concludeVerified(c *prepare.Input, path int16, found *findings.Path) *Verdict {
+func concludeVerified(c *prepare.Input, path int16, found *findings.Path) *draft {
 	checked := verifyPath(c, path, found)
 	v := conclude(found, c.Model)
 	v.checked = checked
@@ -43,7 +43,7 @@ func concludeVerified(c *prepare.Input, path int16, found *findings.Path) *Verdi
 }
 
 // checkObjects judges a history in which every key is a separate object.
-func checkObjects(ctx context.Context, c *prepare.Input) (*Verdict, error) {
+func checkObjects(ctx context.Context, c *prepare.Input) (*draft, error) {
 	if len(c.Options.Paths) > 0 {
 		c = readpath.OnlyObjectReadsOver(c, readpath.Selected(c), false)
 	}
@@ -60,7 +60,7 @@ func checkObjects(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 // withoutIgnored judges a history without the operations that its model ignores. If it is not
 // certain which these are, a violation counts only if the most lenient choice has one too.
 // It leaves the history that it checked last in c, so that the caller looks for evidence in the same operations.
-func withoutIgnored(ctx context.Context, c *prepare.Input) (*Verdict, error) {
+func withoutIgnored(ctx context.Context, c *prepare.Input) (*draft, error) {
 	ignored, whole := c.Spec.Model.Ignored, c.History
 	if ignored == nil {
 		return objectPaths(ctx, c)
@@ -83,7 +83,7 @@ func withoutIgnored(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 }
 
 // objectPaths judges each read path of a history of objects, and all of them together.
-func objectPaths(ctx context.Context, c *prepare.Input) (*Verdict, error) {
+func objectPaths(ctx context.Context, c *prepare.Input) (*draft, error) {
 	if len(c.Options.Paths) > 0 {
 		return judgePath(ctx, c, order.EveryPath, readpath.PromiseOfAll(c))
 	}
@@ -120,7 +120,7 @@ func objectPaths(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 // checkTogether judges the reads of several paths as one history: first the groups of paths that promise more than the
 // others, and last all paths, whatever they promise. worstGroup is the most serious of the verdicts that are worse than
 // each of their paths alone, or nil.
-func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone map[string]*Verdict) (worstGroup, allPaths *Verdict, _ error) {
+func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone map[string]*draft) (worstGroup, allPaths *draft, _ error) {
 	var judged []int16
 	for _, promise := range []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag, verdicts.Sequential, verdicts.CausalConvergent, verdicts.Causal, verdicts.Eventual, verdicts.None} {
 		var group []int16
@@ -153,24 +153,24 @@ func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone m
 }
 
 // isWorseThanItsPaths reports whether a verdict on several paths has a worse answer than each of them has alone.
-func (v *Verdict) isWorseThanItsPaths(alone map[string]*Verdict) bool {
-	isWorse := func(answer func(*Verdict) Answer) bool {
+func (v *draft) isWorseThanItsPaths(alone map[string]*draft) bool {
+	isWorse := func(answer func(*draft) Answer) bool {
 		isAsBad := func(name string) bool { return answer(alone[name]).Rank() >= answer(v).Rank() }
 		return answer(v) != Holds && !slices.ContainsFunc(v.ReadPaths, isAsBad)
 	}
-	breaks := func(l Level) bool { return isWorse(func(v *Verdict) Answer { return v.Levels[l] }) }
+	breaks := func(l Level) bool { return isWorse(func(v *draft) Answer { return v.Levels[l] }) }
 	// An allowed anomaly may break a level of a path that keeps its promise.
-	return breaks(Linearizable) || breaks(OrderedLag) || breaks(v.Promise) || isWorse(func(v *Verdict) Answer { return v.Kept })
+	return breaks(Linearizable) || breaks(OrderedLag) || breaks(v.Promise) || isWorse(func(v *draft) Answer { return v.Kept })
 }
 
 // seriousness ranks the verdicts on groups of paths. The promised level comes first, since no other verdict would show
 // that it is broken.
-func (v *Verdict) seriousness() []int {
+func (v *draft) seriousness() []int {
 	return []int{v.keptLevel().Rank(), v.Kept.Rank(), v.Levels[OrderedLag].Rank()}
 }
 
 // keptLevel is like Kept, but holds if only the limit on staleness is in question.
-func (v *Verdict) keptLevel() Answer {
+func (v *draft) keptLevel() Answer {
 	if v.Levels[v.Promise] == Holds {
 		return Holds
 	}
@@ -179,7 +179,7 @@ func (v *Verdict) keptLevel() Answer {
 
 // judgeAsWhole judges a history whose keys cannot be checked separately: one of transactions, messages or
 // coordination.
-func judgeAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
+func judgeAsWhole(ctx context.Context, c *prepare.Input) (*draft, error) {
 	if err := c.ValidateWholeHistory(); err != nil {
 		return nil, err
 	}
@@ -190,7 +190,7 @@ func judgeAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 }
 
 // checkWholeHistory checks all operations of a history against one level, without regard to their paths.
-func checkWholeHistory(ctx context.Context, c *prepare.Input, promise verdicts.Level) (*Verdict, error) {
+func checkWholeHistory(ctx context.Context, c *prepare.Input, promise verdicts.Level) (*draft, error) {
 	var found *findings.Path
 	var err error
 	switch c.Model.Subject {
@@ -209,7 +209,7 @@ func checkWholeHistory(ctx context.Context, c *prepare.Input, promise verdicts.L
 }
 
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
-func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
+func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*draft, error) {
 	paths := readpath.WithReads(c)
 	promiseOf := func(p int16) verdicts.Level { return c.PromiseOf(c.History.Paths[p]) }
 	hasOtherPromise := func(p int16) bool { return promiseOf(p) != promiseOf(paths[0]) }
@@ -231,7 +231,7 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 		v.warnOfManyPaths(paths)
 		return v, err
 	}
-	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, c *prepare.Input, p int16, promise verdicts.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, c *prepare.Input, p int16, promise verdicts.Level) (*draft, error) {
 		return checkWholeHistory(ctx, readpath.OnlyTransactionReadsOver(c, []int16{p}), promise)
 	})
 	if err != nil {
@@ -258,9 +258,9 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 // judgeEachPath calls judge for each read path with the level that the path promises, and returns
 // the verdicts by path name. A path may use half of the time that is left, so that a hard path does
 // not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
-func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, *prepare.Input, int16, verdicts.Level) (*Verdict, error)) (map[string]*Verdict, error) {
-	all := make(map[string]*Verdict, len(paths))
-	var last *Verdict
+func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, *prepare.Input, int16, verdicts.Level) (*draft, error)) (map[string]*draft, error) {
+	all := make(map[string]*draft, len(paths))
+	var last *draft
 	for _, p := range paths {
 		name := verdicts.PathName(c.History.Paths[p])
 		promise := c.PromiseOf(c.History.Paths[p])
@@ -290,16 +290,18 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 
 // worstOfPaths returns the verdict over several paths, with the sums of their numbers. allPaths is the verdict on all
 // their reads as one history.
-func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict) *Verdict {
+func worstOfPaths(c *prepare.Input, paths map[string]*draft, allPaths *draft) *draft {
 	names := slices.Sorted(maps.Keys(paths))
-	out := newVerdict(c.Model.Name)
+	out := newDraft(verdicts.PathResult{
+		Model: c.Model.Name, Levels: map[Level]Answer{None: Holds}, Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{},
+	})
 	out.Measured = true
-	out.Paths = paths
+	out.setPaths(paths)
 	out.checked = allPaths.takeCheckedReads()
 	if group := paths[Together]; group != nil && group != allPaths {
 		out.allPaths = allPaths
 	}
-	out.Within = xslices.ConvertAll(findings.ComparePathsOfNodes(c.History), withinOf)
+	out.Within = findings.ComparePathsOfNodes(c.History)
 	out.warnOfAll(warningsOfHistory(c.History))
 	engines := map[verdicts.Engine]bool{}
 	for _, name := range names {
@@ -329,7 +331,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict
 	}
 	out.Operations += out.Reads
 	out.Engine = linear.Joined(engines)
-	out.setStalenessBounds(allPaths.stalenessBounds())
+	out.SetBounds(allPaths.Bounds())
 	out.concludePaths()
 	return out
 }
@@ -340,7 +342,7 @@ func widen(s *Spread, t Spread) {
 }
 
 // warnOfManyPaths warns that the paths have no verdicts of their own. v may be nil.
-func (v *Verdict) warnOfManyPaths(paths []int16) {
+func (v *draft) warnOfManyPaths(paths []int16) {
 	if v != nil {
 		v.Warn(CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))
 	}

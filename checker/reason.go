@@ -19,7 +19,7 @@ import (
 // of each model, and for several paths.
 
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
-func (v *Verdict) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
+func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 	switch {
 	case d.Subject == verdicts.OfObjects:
 		return v.objectSentence(f, d.Object.Register)
@@ -35,20 +35,20 @@ func (v *Verdict) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 // all paths. decisive names the worst path, which determines the class of the verdict, such as
 // linearizable or divergent. The result is the reason of that path. Another path's reason is added
 // if the result would otherwise omit a violation, or not say why the whole is undecided.
-func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
-	differs := func(name string) bool { return v.Paths[name].Reason != v.Paths[decisive].Reason }
+func (v *draft) reasonOfPaths(names []string, decisive string) string {
+	differs := func(name string) bool { return v.paths[name].Reason != v.paths[decisive].Reason }
 	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
 		// The reason is true of all paths, so it need not name one.
-		return v.Paths[decisive].Reason
+		return v.paths[decisive].Reason
 	}
-	reasonOf := func(name string) string { return "path " + name + ": " + v.Paths[name].Reason }
+	reasonOf := func(name string) string { return "path " + name + ": " + v.paths[name].Reason }
 	reason := reasonOf(decisive)
 	// If the worst path is undecided but another is known not to be linearizable, say that first.
-	violated := func(name string) bool { return v.Paths[name].Levels[Linearizable] == Violated }
+	violated := func(name string) bool { return v.paths[name].Levels[Linearizable] == Violated }
 	if i := slices.IndexFunc(names, violated); i >= 0 && v.Verdict == ClassUndecided && !violated(decisive) {
 		reason = reasonOf(names[i]) + "; " + reason
 	}
-	undecided := func(name string) bool { return v.Paths[name].Kept == Undecided }
+	undecided := func(name string) bool { return v.paths[name].Kept == Undecided }
 	// Kept says whether the promised level holds. If that is undecided for the whole but not for
 	// the worst path, add the reason of a path for which it is undecided.
 	if v.Kept == Undecided && !undecided(decisive) {
@@ -62,7 +62,7 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 const undecidedClassSuffix = "; whether that is lag or divergence is not decided"
 
 // objectSentence explains the verdict on single objects in one sentence.
-func (v *Verdict) objectSentence(f *findings.Path, isRegister bool) string {
+func (v *draft) objectSentence(f *findings.Path, isRegister bool) string {
 	switch v.Verdict {
 	case ClassLinearizable:
 		if !isRegister || v.Reads == 0 {
@@ -102,7 +102,7 @@ func (v *Verdict) objectSentence(f *findings.Path, isRegister bool) string {
 }
 
 // lagSentence describes how stale the reads were.
-func lagSentence(v *Verdict) string {
+func lagSentence(v *draft) string {
 	lag := ""
 	if v.StalenessMS.Max > 0 {
 		bound := " by at most"
@@ -118,7 +118,7 @@ func lagSentence(v *Verdict) string {
 }
 
 // divergence describes the anomaly that a divergent verdict rests on.
-func (v *Verdict) divergence(f *findings.Path) string {
+func (v *draft) divergence(f *findings.Path) string {
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() {
 			title := a.Kind.Title()
@@ -131,7 +131,7 @@ func (v *Verdict) divergence(f *findings.Path) string {
 // describeWorstStaleEpisode returns a clause about the worst episode whose own node served stale
 // reads, which excludes EpisodeRolledBack. The clause also counts the stale reads of all other
 // episodes. It is "" if there is no such episode.
-func describeWorstStaleEpisode(v *Verdict) string {
+func describeWorstStaleEpisode(v *draft) string {
 	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
 	if i < 0 {
 		return ""
@@ -151,7 +151,7 @@ func describeWorstStaleEpisode(v *Verdict) string {
 }
 
 // isolationSentence explains the verdict in one sentence. The broken level comes first.
-func isolationSentence(v *Verdict, undecided string) string {
+func isolationSentence(v *draft, undecided string) string {
 	if v.Verdict == ClassLinearizable {
 		return "one order of all transactions agrees with real time and with what each read"
 	}
@@ -187,7 +187,7 @@ func strength(l Level) int {
 }
 
 // brokenLevelSentence names the anomaly that breaks the promise, or else the most serious one.
-func brokenLevelSentence(v *Verdict) string {
+func brokenLevelSentence(v *draft) string {
 	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
 	kind := v.Anomalies[max(n, 0)].Kind
 	title, times := kind.Title(), ""

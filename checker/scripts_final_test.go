@@ -11,6 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The weakest isolation level is broken only if every node shows that a committed write is gone.
@@ -136,9 +138,6 @@ func TestWhatALogDecides(t *testing.T) {
 			!slices.Equal(slices.Sorted(maps.Keys(w.AnomalyCounts)), c.kinds) || !slices.Equal(shown, c.kinds) {
 			t.Errorf("%s, with %+v:\n%s without the log, and with it %s: %+v", c.script, c.log, v.Kept, v.Answer(), w)
 		}
-		if d := v.Decided(); d.Kept != c.want || (d.Verdict == checker.ClassLinearizable) != (c.want == checker.Holds) {
-			t.Errorf("%s, with %+v:\nthe headline is %s, %s", c.script, c.log, d.Kept, d.Verdict)
-		}
 	}
 }
 
@@ -153,8 +152,8 @@ func TestALogDoesNotReplaceAViolation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if d := v.Decided(); d.Kept != checker.Violated || d.Verdict != checker.ClassOrderedLag || (v.WithLog == nil) != (log == nil) {
-				t.Errorf("%s, with %+v: %s, %s: %s", script, log, d.Kept, d.Verdict, d.Reason)
+			if v.Answer() != checker.Violated || v.Verdict != checker.ClassOrderedLag || (v.WithLog == nil) != (log == nil) {
+				t.Errorf("%s, with %+v: %s, %s: %s", script, log, v.Answer(), v.Verdict, v.Reason)
 			}
 		}
 	}
@@ -166,7 +165,7 @@ func TestAViolationWithOrWithoutTheLogWins(t *testing.T) {
 		{checker.Undecided, checker.Holds, checker.Holds}, {checker.Undecided, checker.Undecided, checker.Undecided}, {checker.Undecided, checker.Violated, checker.Violated},
 		{checker.Violated, checker.Holds, checker.Violated}, {checker.Violated, checker.Undecided, checker.Violated},
 	} {
-		if got := (&checker.Verdict{Kept: c[0], WithLog: &checker.WithLog{Kept: c[1]}}).Answer(); got != c[2] {
+		if got := (verdicttest.OfHistory(verdicts.HistoryResult{PathResult: verdicts.PathResult{Kept: c[0]}, WithLog: &checker.WithLog{Kept: c[1]}})).Answer(); got != c[2] {
 			t.Errorf("%s, and with the log %s: got %s, want %s", c[0], c[1], got, c[2])
 		}
 	}

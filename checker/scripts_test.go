@@ -2,7 +2,6 @@ package checker_test
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -280,15 +279,4 @@ func TestLevelsOfCoordination(t *testing.T) {
 		{created + created + fresh, checker.Options{}, "refused: created once"},
 		{created + fresh + " path=a; " + fresh + " path=b", checker.Options{Paths: []string{"a", "b"}}, "refused: one read path"},
 	})
-}
-
-func TestParseVerdictRefusesWhatItCannotKnow(t *testing.T) {
-	for text, ok := range map[string]bool{
-		fmt.Sprintf(`{"format":%d}`, checker.Format): true, fmt.Sprintf(`{"format":%d}`, checker.Format+1): false,
-		`{}`: false, fmt.Sprintf(`{"format":%d,"reads":"many"}`, checker.Format): false,
-	} {
-		if _, err := checker.ParseVerdict([]byte(text), "verdict.json"); (err == nil) != ok {
-			t.Errorf("%s: got the error %v, want none: %v", text, err, ok)
-		}
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
+	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -38,7 +39,7 @@ func TestOptionsAndOddHistories(t *testing.T) {
 	}
 	h := checktest.Scripted(t, "write 1; read 1")
 	h.Warnings = []string{"odd"}
-	if v, err := checker.Check(h, checker.Options{}); err != nil || !slices.Contains(v.Warnings, "odd") {
+	if v, err := checker.Check(h, checker.Options{}); err != nil || !slices.Contains(v.Warnings(), "odd") {
 		t.Errorf("the warning of the history is missing from %+v, %v", v, err)
 	}
 }
@@ -93,7 +94,7 @@ func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 
 // The append of 2 may have taken effect after the last lists were read.
 func TestLastListsAreUncertainOfWhatALongReadSaw(t *testing.T) {
-	log := checker.LastLists(checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:append 1 2]] info; 1: txn [[:r 1 [1 2]]] lasts=25ms; final-reads; txn [[:r 1 [1]]]"))
+	log := ownlog.LastLists(checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:append 1 2]] info; 1: txn [[:r 1 [1 2]]] lasts=25ms; final-reads; txn [[:r 1 [1]]]"))
 	if want := checktest.LoggedAs(t, true, "1 1", "1 2 uncertain"); !slices.Equal(log.Writes, want.Writes) {
 		t.Errorf("got %+v, want %+v", log.Writes, want.Writes)
 	}

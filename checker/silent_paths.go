@@ -22,7 +22,7 @@ const minFailedReadsOfBrokenPath = 10
 //
 // A silent path gets a warning. If it is broken, the promise is undecided, unless the options require
 // the level None of it and set no limit on staleness. silentReads is the result of ReadsOfSilentPaths.
-func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
+func (v *draft) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
 	for path, failed := range silentReads {
 		name := h.Paths[path]
 		if failed == 0 || !o.selects(name) {

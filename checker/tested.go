@@ -4,14 +4,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
-
-// NewTested returns what a history tested.
-func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 
 // Tested is like NewTested for a history of the model m. The model matters for user-defined
 // functions, and for Leadership, where a read at a broker does not count as a read at the leader,
@@ -21,8 +16,8 @@ func (m Model) Tested(h *histories.History) *Tested {
 	faults := recorded.Faults(h)
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
 	timeline := prepare.State{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &prepare.Options{})
-	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: writes.TimeAfterLastSuccess(faults)}
-	t.LeaderChanges = xslices.ConvertAll(timeline.Failovers.Changes(), func(c verdicts.LeaderChange) LeaderChange { return c })
+	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.TimeAfterLastSuccess(faults)}
+	t.LeaderChanges = timeline.Failovers.Changes()
 	t.LedKeys = timeline.Scopes.LedKeys()
 	for i := range faults {
 		f := &faults[i]
@@ -41,8 +36,4 @@ func (m Model) Tested(h *histories.History) *Tested {
 		})
 	}
 	return t
-}
-
-func outcomesOf(a *outage.Availability) Outcomes {
-	return Outcomes{OK: a.OK, Failed: a.Failed, Unknown: a.Unknown}
 }

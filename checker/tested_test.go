@@ -14,31 +14,31 @@ func TestWhichOperationsCountAsWrites(t *testing.T) {
 		`create {:name "a"} -> {:zxid 1}`: 1, "txn [[:append 1 1]]": 1, "txn [[:r 1 []]]": 0, "poll nil": 0,
 		"txn nil": 1, // nothing shows that it only read
 	} {
-		if got := checker.NewTested(checktest.Scripted(t, script)); got.Writes.OK != writes || got.Reads.OK != 1-writes {
+		if got := (checker.Model{}).Tested(checktest.Scripted(t, script)); got.Writes.OK != writes || got.Reads.OK != 1-writes {
 			t.Errorf("%s: writes %+v, reads %+v", script, got.Writes, got.Reads)
 		}
 	}
 }
 
 func TestWhenWritesHaveStalled(t *testing.T) {
-	if got := checker.NewTested(checktest.Scripted(t, "write 1 fail; write 2")).Stalled; got != nil {
+	if got := (checker.Model{}).Tested(checktest.Scripted(t, "write 1 fail; write 2")).Stalled; got != nil {
 		t.Errorf("writes that resumed: %+v", got)
 	}
 	never := checktest.Scripted(t, "read nil; write 1 fail; write 2 fail; write 3 info")
-	if got, want := checker.NewTested(never).Stalled, (checker.Stall{FromMS: 10, ToMS: 30, Attempts: 3, HealthyMS: 20}); got == nil || *got != want {
+	if got, want := (checker.Model{}).Tested(never).Stalled, (checker.Stall{FromMS: 10, ToMS: 30, Attempts: 3, HealthyMS: 20}); got == nil || *got != want {
 		t.Errorf("writes that never succeeded: %+v, want %+v", got, want)
 	}
 	for i := range never.Operations {
 		never.Operations[i].Call = histories.UnknownTime
 	}
-	if got := checker.NewTested(never).Stalled; got != nil {
+	if got := (checker.Model{}).Tested(never).Stalled; got != nil {
 		t.Errorf("without times: %+v", got)
 	}
 }
 
 // Clients pause before the final reads, so the time until those is no outage.
 func TestAFaultWithoutLeadersAndBeforeFinalReads(t *testing.T) {
-	f := checker.NewTested(checktest.Scripted(t, "read nil; start-kill a; read nil fail; stop-kill a; final-reads; read nil")).Faults[0]
+	f := checker.Model{}.Tested(checktest.Scripted(t, "read nil; start-kill a; read nil fail; stop-kill a; final-reads; read nil")).Faults[0]
 	if f.LeaderChanged != nil || f.ReadsUnavailableMS != 19 {
 		t.Errorf("got %+v, want no word of leaders, and no reads for 19 ms", f)
 	}
@@ -52,7 +52,7 @@ func TestAFaultOutsideTheLoadMakesNothingUnavailable(t *testing.T) {
 		"0s start-kill a; 2s stop-kill a; 2s..5s write 1":                     3000,
 		"2s..5s write 1; 3s start-kill a; 4s stop-kill a":                     3000,
 	} {
-		if got := checker.NewTested(checktest.Scripted(t, story)).Faults[0].WritesUnavailableMS; got != want {
+		if got := (checker.Model{}).Tested(checktest.Scripted(t, story)).Faults[0].WritesUnavailableMS; got != want {
 			t.Errorf("%s: %v ms, want %v", story, got, want)
 		}
 	}

@@ -58,7 +58,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	c, _ := prepare.NewInput(h, &prepare.Options{}, prepare.State{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, _ *prepare.Input, p int16, promise verdicts.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, _ *prepare.Input, p int16, promise verdicts.Level) (*draft, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
@@ -67,12 +67,12 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, *prepare.Input, int16, verdicts.Level) (*Verdict, error) {
+	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, *prepare.Input, int16, verdicts.Level) (*draft, error) {
 		return nil, ErrNothingChecked
 	}); err == nil {
 		t.Error("the error of a path is dropped")
 	}
-	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all, &Verdict{}).Kept != Violated ||
+	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all, &draft{}).Kept != Violated ||
 		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.Doubts[0].Code != CodeSearchLimit {
 		t.Errorf("%+v, %+v and %+v; want one that holds, a violation, and one that was not examined", all["p0"], all["p1"], last)
 	}
@@ -89,7 +89,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v.Kept != c.want || v.Warns(CodeManyPaths) != c.together || len(v.Paths)+len(v.ReadPaths) != c.paths || (c.stale > 0 && v.Episodes[0].Path != fmt.Sprint("p", c.stale)) {
-			t.Errorf("%+v: %s with %d paths, episodes %+v, warnings %q", c, v.Kept, len(v.Paths), v.Episodes, v.Warnings)
+			t.Errorf("%+v: %s with %d paths, episodes %+v, warnings %q", c, v.Kept, len(v.Paths), v.Episodes, v.Warnings())
 		}
 	}
 	h := overPaths(t, 1500, -1)

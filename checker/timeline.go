@@ -166,7 +166,7 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 // Describe returns an operation as a proof shows it. operation is an index into History.Operations.
 func Describe(h *histories.History, operation int32) Witness {
 	x := explain.Explainer{History: h}
-	return witnessOf(x.Witness(operation)[0])
+	return x.Witness(operation)[0]
 }
 
 // ErrTooLarge is returned by Visualize if there are too many operations to draw.

@@ -16,7 +16,7 @@ import (
 //
 // The write of 2 may be gone, which is what these reads were to find out. One answer for each key is enough, since
 // some nodes may be down for good. A history that announces no final reads is judged by the reads that it has.
-func (v *Verdict) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descriptor) {
+func (v *draft) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descriptor) {
 	final := recorded.FinalReads(h)
 	// Polls of leaders need an answer from every node, which analyze checks.
 	if final == histories.Open || d.ValuesAreLeaders {

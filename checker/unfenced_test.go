@@ -66,7 +66,7 @@ func TestTheWriteOfADeposedLeaderIsSuspectUntilItsSuccessorHasIt(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			v := checkAndStore(t, checker.Options{}, withRoles(c.story))
 			if got := v.JudgeLossUnder(checker.MonotonicReads); got.Status != c.want {
-				t.Errorf("got %+v, want %s; warnings: %q", got, c.want, v.Warnings)
+				t.Errorf("got %+v, want %s; warnings: %q", got, c.want, v.Warnings())
 			}
 		})
 	}

@@ -18,12 +18,12 @@ import (
 // them, and their violations do not depend on real time. All other levels become undecided.
 
 // withoutRealTime returns a new verdict with only the parts of v that do not depend on real time.
-func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
-	w := &Verdict{
-		Format: v.Format, Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
+func (v *draft) withoutRealTime(h *histories.History) *draft {
+	w := newDraft(verdicts.PathResult{
+		Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
 		Operations: v.Operations, Reads: v.Reads, Unknown: v.Unknown, MayHide: v.MayHide,
 		Levels: maps.Clone(v.Levels), Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{},
-	}
+	})
 	for l := range w.Levels {
 		if l.NeedsRealTime() {
 			w.Levels[l] = Undecided
@@ -49,11 +49,12 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 			w.Warn(n.Code, n.Text)
 		}
 	}
-	if v.Paths != nil {
-		w.Paths = map[string]*Verdict{}
+	paths := map[string]*draft{}
+	for name, path := range v.paths {
+		paths[name] = path.withoutRealTime(h)
 	}
-	for name, path := range v.Paths {
-		w.Paths[name] = path.withoutRealTime(h)
+	if len(paths) > 0 {
+		w.setPaths(paths)
 	}
 	w.concludeWithoutRealTime(v)
 	if hasNoClients {
@@ -65,36 +66,9 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 // warnOfUnwritten suggests initial values for a failing history without real time. The usual hints
 // of package hints do not work here, because they compare classes such as linearizable, which
 // need real time.
-func (v *Verdict) warnOfUnwritten(h *histories.History, o Options) {
+func (v *draft) warnOfUnwritten(h *histories.History, o Options) {
 	hasInitialValues := !o.Default.IsNil() || o.Initial != nil
 	if v.Kept == Violated && !hasInitialValues && len(FirstValues(h)) > 0 {
 		v.Warn(CodeTryInitial, "values were read that were never written; if the keys held them at first, try --initial first-read")
-	}
-}
-
-// Unclassify weakens v for a file that can be interpreted in two plausible ways. One interpretation
-// gave v, whose class is ordered lag: reads were only old. The other gave the argument divergent,
-// in which reads contradict each other.
-//
-// Afterwards v claims only what both interpretations support. A level that holds only in v becomes
-// undecided, and so does the class. What is violated stays violated, so a failure remains a
-// failure. why becomes part of the reason, and should say what the class depends on.
-func (v *Verdict) Unclassify(divergent *Verdict, why string) {
-	for level, answer := range v.Levels {
-		if answer == Holds && divergent.Levels[level] != Holds {
-			v.Levels[level] = Undecided
-		}
-	}
-	v.concludeUnclassified(why)
-	// An episode is a period in which one node served wrong reads. An episode of lag would claim
-	// that the node was only behind, so remove it. Keep the episodes of proven or possible (Open)
-	// deposed leaders, since requirements such as --fail-on stale-leader depend on them.
-	v.Episodes = slices.DeleteFunc(v.Episodes, func(e Episode) bool { return !e.DeposedLeader && e.Open == nil })
-	v.MoreEpisodes = 0
-	v.Incident = nil
-	for name, path := range v.Paths {
-		if other := divergent.Paths[name]; other != nil && other.Verdict != path.Verdict {
-			path.Unclassify(other, why)
-		}
 	}
 }

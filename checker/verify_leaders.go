@@ -24,7 +24,7 @@ const noLimit = time.Duration(math.MaxInt64)
 func hasUsualFunctions(d *catalog.Descriptor) bool { return !d.ValuesAreLeaders && !d.IsUserDefined }
 
 // verifyOutages confirms v.LongestOutage.MostMS.
-func (v *Verdict) verifyOutages(h *histories.History, d *catalog.Descriptor) {
+func (v *draft) verifyOutages(h *histories.History, d *catalog.Descriptor) {
 	if v.LongestOutage == nil || !hasUsualFunctions(d) {
 		return
 	}
@@ -35,7 +35,7 @@ func (v *Verdict) verifyOutages(h *histories.History, d *catalog.Descriptor) {
 
 // verifyLeaders confirms the conditions on leaders that hold, or would hold with some limit. stale-leader is
 // confirmed only if the verifier knows all stale reads, and each names its node. replay may be nil.
-func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, replay *verify.Replay) {
+func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, replay *verify.Replay) {
 	if !v.NamesLeaders() || v.LongestOutage == nil || v.Facts.HasInternalError || !hasUsualFunctions(d) {
 		return
 	}
@@ -44,7 +44,7 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 		return
 	}
 	timeline := state.TimelineOf(h, d, o)
-	found := v.leaderFindings()
+	found := v.LeaderFindings()
 
 	// A deposed leader that was caught shows by itself that the history could catch one.
 	if found.Tested().Answer == Holds && len(found.Deposed) == 0 {
@@ -80,6 +80,6 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 	}
 }
 
-func (v *Verdict) namesOf(set Assumptions) []string {
+func (v *draft) namesOf(set Assumptions) []string {
 	return xslices.ConvertAll(v.Explain(set), func(a Assumption) string { return a.Name })
 }

@@ -119,11 +119,11 @@ func verifyStaleness(c *prepare.Input, objects verify.Objects, found *findings.P
 }
 
 // takeCheckedReads removes what the checks have passed on from v and its paths, and returns it.
-func (v *Verdict) takeCheckedReads() checkedReads {
+func (v *draft) takeCheckedReads() checkedReads {
 	all := v.checked
 	v.checked = checkedReads{}
-	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
-		part := v.Paths[name].takeCheckedReads()
+	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
+		part := v.paths[name].takeCheckedReads()
 		all.stale = append(all.stale, part.stale...)
 		all.claims = append(all.claims, part.claims...)
 	}
@@ -167,7 +167,7 @@ func (c *checkedReads) staleOnlyInOrder(replay *verify.Replay) map[int32]bool {
 
 // addClaimsOfPaths records the verifier's answers about ordered lag and staleness. An answer counts for the whole
 // verdict only if it was given for every path.
-func (v *Verdict) addClaimsOfPaths(claims []claim) {
+func (v *draft) addClaimsOfPaths(claims []claim) {
 	for _, about := range []About{AboutLevel, AboutStaleness} {
 		all := claim{isCovered: slices.ContainsFunc(claims, func(c claim) bool { return c.about == about })}
 		for _, c := range claims {
@@ -192,7 +192,7 @@ type lossCertificate struct {
 }
 
 // verifyLosses has the claims verified that no write was lost, and that no node has diverged.
-func (v *Verdict) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
+func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
 	status := v.JudgeLoss().Status
 	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil // its linearization has been replayed
 	if hasCertificate || status == LossProven || status == LossSuspected || v.Facts.UnexplainedMisses > 0 {

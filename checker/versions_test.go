@@ -144,7 +144,7 @@ func TestAWriteOfWhatStandsHidesAnother(t *testing.T) {
 }
 
 // hinted gives the warnings of a verdict in one text.
-func hinted(v *checker.Verdict) string { return strings.Join(v.Warnings, "\n") }
+func hinted(v *checker.Verdict) string { return strings.Join(v.Warnings(), "\n") }
 
 func TestHints(t *testing.T) {
 	for _, c := range []struct {

@@ -19,7 +19,7 @@ import (
 // This file adds the warnings that need a whole verdict: hints on what to try, and what the check could not see.
 
 // addHints adds what a reader of the verdict should know or try.
-func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options, state prepare.State) {
+func (v *draft) addHints(ctx context.Context, h *histories.History, o Options, state prepare.State) {
 	if v.Verdict == ClassLinearizable && !hints.Overlaps(h) {
 		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so clients never raced; record several clients at once")
 	}
@@ -42,21 +42,20 @@ func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options,
 	}
 }
 
-func (v *Verdict) forHints() hints.Result {
+func (v *draft) forHints() hints.Result {
 	return hints.Result{
 		Class: v.Verdict, Kept: v.Kept, Linearizable: v.Levels[Linearizable],
-		Engine: v.Engine, HasPhantomValue: hasPhantomValue(v),
+		Engine: v.Engine, HasPhantomValue: slices.ContainsFunc(v.Parts(), hasPhantomValue),
 	}
 }
 
-// hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
-// client wrote.
-func hasPhantomValue(v *Verdict) bool {
-	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0 || v.hasPath(hasPhantomValue)
+// hasPhantomValue reports whether a result has a read of a value that no client wrote.
+func hasPhantomValue(v *verdicts.PathResult) bool {
+	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0
 }
 
 // warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
-func (v *Verdict) warnOfChangedType(h *histories.History, o *prepare.Options) {
+func (v *draft) warnOfChangedType(h *histories.History, o *prepare.Options) {
 	if v.Warns(CodeChangedType) {
 		return
 	}
@@ -69,7 +68,7 @@ func (v *Verdict) warnOfChangedType(h *histories.History, o *prepare.Options) {
 
 // collectProofPositions adds the positions of the operations in all anomalies of v and its paths.
 // It leaves out stale reads, since they return values that were written.
-func collectProofPositions(v *Verdict, positions map[int32]bool) {
+func collectProofPositions(v *draft, positions map[int32]bool) {
 	anomalies := v.Anomalies
 	if v.WithLog != nil {
 		anomalies = slices.Concat(anomalies, v.WithLog.Anomalies)
@@ -82,14 +81,14 @@ func collectProofPositions(v *Verdict, positions map[int32]bool) {
 			positions[int32(w.Index)] = true
 		}
 	}
-	for _, path := range v.Paths {
+	for _, path := range v.paths {
 		collectProofPositions(path, positions)
 	}
 }
 
 // reportIgnoredInput tells the user about versions and initial values that the model did not use.
 // Usually it adds a warning to v. It returns an error if v could be a false pass.
-func reportIgnoredInput(c *prepare.Input, v *Verdict) error {
+func reportIgnoredInput(c *prepare.Input, v *draft) error {
 	s := &c.Spec
 	if err := reportIgnoredVersions(c, v); err != nil {
 		return err
@@ -112,7 +111,7 @@ func reportIgnoredInput(c *prepare.Input, v *Verdict) error {
 }
 
 // warnOfNilReads counts the reads of nil that contradict the initial value, and were not taken for a violation.
-func warnOfNilReads(c *prepare.Input, v *Verdict) {
+func warnOfNilReads(c *prepare.Input, v *draft) {
 	empty := 0
 	for key, value := range c.Spec.Initial {
 		if _, isGiven := c.Options.Initial[c.History.Keys[key]]; !isGiven && value == model.NilDatum {
@@ -142,7 +141,7 @@ func warnOfNilReads(c *prepare.Input, v *Verdict) {
 //
 // The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
 // an error instead of a warning, unless v fails anyway.
-func reportIgnoredVersions(c *prepare.Input, v *Verdict) error {
+func reportIgnoredVersions(c *prepare.Input, v *draft) error {
 	s := &c.Spec
 	// First find out whether any version was ignored. That depends on the model:
 	//
@@ -167,7 +166,7 @@ func reportIgnoredVersions(c *prepare.Input, v *Verdict) error {
 			// The verdict fails anyway, but the versions may show a further violation. MayHide tells
 			// a policy so: allowing the known anomalies is then not enough for a pass.
 			v.MayHide = true
-			for _, path := range v.Paths {
+			for _, path := range v.paths {
 				path.MayHide = true
 			}
 		}
@@ -182,12 +181,12 @@ func reportIgnoredVersions(c *prepare.Input, v *Verdict) error {
 //
 // A linearizable history has no such anomalies. So most warnings are given only if some read path
 // lags: it keeps ordered lag, but is not known to be linearizable.
-func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
+func warnOfMissingClientsAndNodes(c *prepare.Input, v *draft) {
 	knowsClientOrder := c.Clients.IsShown // some client has two operations
-	isLagging := func(part *Verdict) bool {
+	isLagging := func(part *verdicts.PathResult) bool {
 		return part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds
 	}
-	lags := isLagging(v) || v.hasPath(isLagging)
+	lags := slices.ContainsFunc(v.Parts(), isLagging)
 	if c.Model.Subject == verdicts.OfMessages {
 		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
 		// of steps, such as sends and polls, whereas a queue's operations have none.
@@ -225,7 +224,7 @@ func hasReadWithoutNode(c *prepare.Input) bool {
 // warnOfUnknownNodes warns if faults and leaders seem to name nodes differently than operations do,
 // for example by address and not by host name. The check can then relate no wrong read to a fault
 // or to a change of leader.
-func (v *Verdict) warnOfUnknownNodes(h *histories.History) {
+func (v *draft) warnOfUnknownNodes(h *histories.History) {
 	hasWrongReads := len(v.Episodes) > 0
 	operationsNameNodes := len(h.Nodes) > 1 // History.Nodes always begins with the unnamed node
 	if !hasWrongReads || !operationsNameNodes {
@@ -254,7 +253,7 @@ func (v *Verdict) warnOfUnknownNodes(h *histories.History) {
 // The warning is needed because in the model Leadership brokers may answer all reads, so that no
 // read can expose a deposed controller. If some reads did reach an old controller, the failovers
 // already report on it, and there is no warning.
-func (v *Verdict) warnOfDeposedController(h *histories.History) {
+func (v *draft) warnOfDeposedController(h *histories.History) {
 	if slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Key == "" && f.Reads > 0 }) {
 		return
 	}

@@ -13,15 +13,20 @@ import (
 )
 
 func TestTheWorstPathGivesTheReason(t *testing.T) {
-	linearizable := &Verdict{Verdict: ClassLinearizable, Reason: "fine", Levels: map[Level]Answer{Linearizable: Holds}}
-	open := &Verdict{Verdict: ClassUndecided, Reason: "open", Levels: map[Level]Answer{Linearizable: Undecided}}
-	broken := func(class Class, lag float64, confirmed Engine) *Verdict {
-		return &Verdict{Verdict: class, Reason: "broken", Levels: map[Level]Answer{Linearizable: Violated}, StalenessMS: Spread{Max: lag}, ConfirmedBy: confirmed}
+	linearizable := newDraft(verdicts.PathResult{Verdict: ClassLinearizable, Reason: "fine", Levels: map[Level]Answer{Linearizable: Holds}})
+	open := newDraft(verdicts.PathResult{
+		Verdict: ClassUndecided, Reason: "open", Levels: map[Level]Answer{Linearizable: Undecided},
+	})
+	broken := func(class Class, lag float64, confirmed Engine) *draft {
+		return newDraft(verdicts.PathResult{
+			Staleness: verdicts.Staleness{StalenessMS: Spread{Max: lag}}, Verdict: class, Reason: "broken",
+			Levels: map[Level]Answer{Linearizable: Violated}, ConfirmedBy: confirmed,
+		})
 	}
-	lags := func(lag float64) *Verdict { return broken(ClassOrderedLag, lag, EnginePorcupine) }
+	lags := func(lag float64) *draft { return broken(ClassOrderedLag, lag, EnginePorcupine) }
 	c := &prepare.Input{History: script.History(t, "write 1"), Model: catalog.Register}
 	for n, test := range []struct {
-		a, b      *Verdict
+		a, b      *draft
 		reason    string
 		confirmed Engine
 	}{
@@ -34,31 +39,20 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		{open, lags(1), "path b: broken; path a: open", EnginePorcupine},
 		{linearizable, open, "path b: open", ""},
 	} {
-		if v := worstOfPaths(c, map[string]*Verdict{"a": test.a, "b": test.b}, test.a); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
+		if v := worstOfPaths(c, map[string]*draft{"a": test.a, "b": test.b}, test.a); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
 			t.Errorf("row %d: %q, confirmed by %q, want %q and %q", n, v.Reason, v.ConfirmedBy, test.reason, test.confirmed)
 		}
 	}
 }
 
-func TestReasonsAreTakenApart(t *testing.T) {
-	lost := &Lost{1, 2}
-	for _, c := range []struct {
-		v           Verdict
-		lost, found string
-	}{
-		{Verdict{Kept: Violated, Reason: "stale" + undecidedClassSuffix}, "", "stale"},
-		{Verdict{Kept: Holds, Reason: "stale" + undecidedClassSuffix}, "", "stale" + undecidedClassSuffix},
-		{Verdict{Kept: Violated, Lost: lost, Reason: lost.String() + "; stale"}, lost.String(), "stale"},
-	} {
-		if lost, found := c.v.ReasonParts(); lost != c.lost || found != c.found {
-			t.Errorf("%s, %q: got %q and %q", c.v.Kept, c.v.Reason, lost, found)
-		}
-	}
-}
-
 func TestDoubtsFollowTheAnswer(t *testing.T) {
-	limited := func(kept Answer) *Verdict { return &Verdict{Kept: kept, Doubts: []Note{{Code: CodeSearchLimit}}} }
-	v := &Verdict{Kept: Undecided, Paths: map[string]*Verdict{"a": limited(Undecided)}, WithLog: &WithLog{Judgement: limited(Violated)}}
+	limited := func(kept Answer) *draft {
+		return newDraft(verdicts.PathResult{Kept: kept, Doubts: []Note{{Code: CodeSearchLimit}}})
+	}
+	v := newDraft(verdicts.PathResult{Kept: Undecided})
+	v.setPaths(map[string]*draft{"a": limited(Undecided)})
+	v.WithLog = &WithLog{}
+	v.setLogged(limited(Violated))
 	if v.alignDoubts(); len(v.Doubts) != 1 || v.Doubts[0].Code != CodeSearchLimit || v.WithLog.Judgement.Doubts != nil {
 		t.Errorf("the doubts are %v, and with the log %v", v.Doubts, v.WithLog.Judgement.Doubts)
 	}
@@ -71,7 +65,7 @@ func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
 	f.ReportInternalError("a bug")
 	v := conclude(f, catalog.Counter)
 	if v.Kept != Violated || !v.Warns(CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
-		t.Errorf("got %s (%s) with the warnings %q", v.Kept, v.Reason, v.Warnings)
+		t.Errorf("got %s (%s) with the warnings %q", v.Kept, v.Reason, v.Warnings())
 	}
 }
 
@@ -83,7 +77,10 @@ func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
 		{[]Level{RepeatableRead, SnapshotIsolation}, "snapshot-isolation is broken"},
 		{[]Level{verdicts.StrongSessionReadUncommitted, RepeatableRead}, "serializable is broken"},
 	} {
-		v := &Verdict{Verdict: ClassOrderedLag, WeakestBroken: c.broken, Anomalies: []Anomaly{{Kind: verdicts.KindLostUpdate}}}
+		v := newDraft(verdicts.PathResult{
+			Verdict: ClassOrderedLag, WeakestBroken: c.broken,
+			Anomalies: []Anomaly{{Kind: verdicts.KindLostUpdate}},
+		})
 		if got := isolationSentence(v, ""); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%v: got %q, want %s", c.broken, got, c.want)
 		}
@@ -91,7 +88,7 @@ func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
 }
 
 func TestLostIsToldInWords(t *testing.T) {
-	for lost, want := range map[Lost]string{{1, 3}: "1 of 3 acknowledged writes is lost", {2, 3}: "2 of 3 acknowledged writes are lost"} {
+	for lost, want := range map[Lost]string{{Writes: 1, Acknowledged: 3}: "1 of 3 acknowledged writes is lost", {Writes: 2, Acknowledged: 3}: "2 of 3 acknowledged writes are lost"} {
 		if got := lost.String(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}

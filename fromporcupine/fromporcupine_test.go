@@ -58,7 +58,7 @@ func TestAgreesWithPorcupine(t *testing.T) {
 		seen[want]++
 		for _, o := range []Options{{}, {ReadOnly: reads}} {
 			got, err := Judge(t.Context(), lists, ops, o)
-			if err == nil && want && got.Verdict.KnownFacts().NothingTested != "" && got.Answer == checker.Undecided {
+			if err == nil && want && got.Verdict.Facts.NothingTested != "" && got.Answer == checker.Undecided {
 				untested++
 				continue
 			}

@@ -35,11 +35,10 @@ func explanations(v *checker.Verdict) (texts []string) {
 	for _, e := range v.Episodes {
 		texts = append(texts, e.Text)
 	}
-	for _, a := range v.Anomalies {
-		texts = append(texts, a.Text)
-	}
-	for _, path := range v.Paths {
-		texts = append(texts, explanations(path)...)
+	for _, part := range v.Parts() {
+		for _, a := range part.Anomalies {
+			texts = append(texts, a.Text)
+		}
 	}
 	return texts
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
@@ -141,7 +142,7 @@ func (r reportedResult) whatThePassHides(t *testing.T) string {
 	if final.Class == checker.ClassDivergent && !allowsSeveralOrders {
 		return "a divergence"
 	}
-	v, err := checker.ParseVerdict([]byte(fileIn(t, r.dir, "json")), r.command)
+	v, err := migrate.ParseVerdict([]byte(fileIn(t, r.dir, "json")), r.command)
 	if err != nil || v.Election != nil { // servers' logs and elections have no reads or writes
 		return ""
 	}
@@ -150,7 +151,7 @@ func (r reportedResult) whatThePassHides(t *testing.T) string {
 	case len(v.Doubts) > 0 && v.WithLog == nil:
 		return "a doubt"
 	case allowsSeveralOrders: // a concurrent write may have replaced the one that seems lost or missed
-	case len(v.KnownFacts().LastingLags) > 0:
+	case len(v.Facts.LastingLags) > 0:
 		return "lag that does not end"
 	case loss == checker.LossProven, loss == checker.LossSuspected:
 		return "a loss"

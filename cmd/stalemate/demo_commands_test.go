@@ -62,7 +62,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 		}
 		v := readVerdict(t, again)
 		if v.Warns(checker.CodeGuardsOff) != (len(run.Info.GuardsOff) > 0) {
-			t.Errorf("%s: warnings %q", line, v.Warnings)
+			t.Errorf("%s: warnings %q", line, v.Warnings())
 		}
 		caused := func(a checker.Anomaly) bool { return a.Kind.Divergent() && toys.CauseOf(&a) == causes[trouble.Name] }
 		// No guard prevents the race of reordered-push.

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -120,7 +121,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 		}
 		text, code := stalemate(t, "", args...)
 		codes[code]++
-		v, err := checker.ParseVerdict([]byte(fileIn(t, dir, "json")), "json")
+		v, err := migrate.ParseVerdict([]byte(fileIn(t, dir, "json")), "json")
 		if err != nil || v.Final == nil || v.Final.ExitCode != code || v.Final.Answer.ExitCode() != code || v.Final.Reason == "" {
 			t.Fatalf("seed %d: exit code %d, but JSON has %+v, %v\n%s", seed, code, v.Final, err, text)
 		}
@@ -189,7 +190,7 @@ func TestTheFolderOfARunHasTheAnswerOfItsPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.ParseVerdict(text, "verdict.json")
+	v, err := migrate.ParseVerdict(text, "verdict.json")
 	if err != nil || code != exitViolated || v.Final.ExitCode != code || v.Final.Policy == "" || v.Kept != checker.Holds {
 		t.Errorf("exit code %d, %+v, %v: %s", code, v.Final, err, out)
 	}

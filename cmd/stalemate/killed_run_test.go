@@ -103,10 +103,10 @@ func killAndCheck(t *testing.T, system, on string) {
 		t.Fatal(err)
 	}
 	if run.Info.Outcome != runs.Running || v.Answer() != checker.Undecided || v.Unfinished == nil || !v.Unfinished.Killed || v.Reads < 100 {
-		t.Errorf("outcome %s, promise %s, %d reads, %v", run.Info.Outcome, v.Answer(), v.Reads, v.Warnings)
+		t.Errorf("outcome %s, promise %s, %d reads, %v", run.Info.Outcome, v.Answer(), v.Reads, v.Warnings())
 	}
-	if !strings.Contains(strings.Join(v.Warnings, "\n"), "ended before its history was complete") {
-		t.Errorf("no warning: %q", v.Warnings)
+	if !strings.Contains(strings.Join(v.Warnings(), "\n"), "ended before its history was complete") {
+		t.Errorf("no warning: %q", v.Warnings())
 	}
 	h, err := run.History()
 	if err != nil {
@@ -225,8 +225,8 @@ func TestCausesThatCannotBeToldAnyMoreAreSaidToBeUnknown(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v.StaleReads != 1 || strings.Contains(strings.Join(v.Warnings, "\n"), "causes of anomalies are unknown") != test.want {
-				t.Errorf("%d stale reads, warnings %q", v.StaleReads, v.Warnings)
+			if v.StaleReads != 1 || strings.Contains(strings.Join(v.Warnings(), "\n"), "causes of anomalies are unknown") != test.want {
+				t.Errorf("%d stale reads, warnings %q", v.StaleReads, v.Warnings())
 			}
 		})
 	}

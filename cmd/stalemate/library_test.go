@@ -15,6 +15,7 @@ import (
 	rootpackage "github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -79,7 +80,7 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 			continue
 		}
 		out, code := stalemate(t, "", append([]string{"check", file, "--json"}, flags...)...)
-		command, _ := checker.ParseVerdict([]byte(out), file)
+		command, _ := migrate.ParseVerdict([]byte(out), file)
 		if command == nil && code <= exitUndecided { // logs of Kafka
 			continue
 		}
@@ -103,8 +104,8 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 // checkAsTheCommand is checker.Check with the one doubt that the checks only state as a fact.
 func checkAsTheCommand(h *histories.History, o checker.Options) (*checker.Verdict, error) {
 	v, err := checker.Check(h, o)
-	if err == nil && v.KnownFacts().NothingTested != "" {
-		v.Doubt(checker.CodeNothingTested, v.KnownFacts().NothingTested)
+	if err == nil && v.Facts.NothingTested != "" {
+		v.Doubt(checker.CodeNothingTested, v.Facts.NothingTested)
 	}
 	return v, err
 }

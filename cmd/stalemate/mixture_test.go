@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // TestTheProgramAgreesWithTheDefinitions gives random histories to the built program,
@@ -105,9 +106,9 @@ func written(t *testing.T, events []histories.Event, n int) []byte {
 // disagreement says where a verdict is not what trying every order says, on any of
 // the history's read paths.
 func disagreement(h *histories.History, v *checker.Verdict) string {
-	paths := map[int]*checker.Verdict{-1: v}
+	paths := map[int]*verdicts.PathResult{-1: &v.PathResult}
 	if len(v.Paths) > 0 {
-		paths = map[int]*checker.Verdict{}
+		paths = map[int]*verdicts.PathResult{}
 		for p, name := range h.Paths {
 			if name == "" {
 				name = "unnamed"

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -141,7 +143,7 @@ func readVerdict(t *testing.T, run string) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.ParseVerdict(text, name)
+	v, err := migrate.ParseVerdict(text, name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,15 +160,15 @@ func essence(v *checker.Verdict) any {
 		Staleness    checker.Spread
 	}
 	all := map[string]path{}
-	add := func(name string, v *checker.Verdict) {
+	add := func(name string, v *verdicts.PathResult) {
 		all[name] = path{v.Verdict, v.Levels, v.Reads, v.StaleReads, v.StalenessMS}
 	}
-	add("", v)
+	add("", &v.PathResult)
 	for name, p := range v.Paths {
 		add(name, p)
 	}
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
-		add("with its log", v.WithLog.Judgement)
+		add("with its log", &v.WithLog.Judgement.PathResult)
 	}
 	return all
 }

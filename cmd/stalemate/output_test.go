@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 // hostileName would be obeyed by a terminal or a CI runner, wherever it stands in a line.
@@ -113,7 +113,7 @@ func TestOutputForMachinesStaysIntact(t *testing.T) {
 	t.Parallel()
 	run := hostileRun(t)
 	out, _ := stalemate(t, "", "check", run.Dir, "--json")
-	if v, err := checker.ParseVerdict([]byte(out), "the output"); err != nil || v.Paths[hostileName] == nil {
+	if v, err := migrate.ParseVerdict([]byte(out), "the output"); err != nil || v.Paths[hostileName] == nil {
 		t.Errorf("check --json has lost the name of a path: %v", err)
 	}
 	converted, _, _ := outcome(t, program(t, "convert", run.Path(runs.HistoryFile)))

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 // A pipeline begins with a policy that its last run meets, and later runs are held to it.
@@ -63,7 +64,7 @@ func TestPolicyInitAgreesWithTheCommandThatItSuggests(t *testing.T) {
 		run := recorded(t, map[string]string{"get": "ordered-lag", "sync": "linearizable"})
 		t.Chdir(t.TempDir())
 		stalemate(t, "", "check", run.Dir)
-		v, err := checker.ParseVerdict([]byte(fileIn(t, run.Dir, runs.VerdictFile)), runs.VerdictFile)
+		v, err := migrate.ParseVerdict([]byte(fileIn(t, run.Dir, runs.VerdictFile)), runs.VerdictFile)
 		if err != nil {
 			t.Fatal(err)
 		}

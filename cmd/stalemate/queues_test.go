@@ -64,7 +64,7 @@ func TestTheProgramAgreesOnQueues(t *testing.T) {
 				holds++
 				class = checker.ClassLinearizable
 			}
-			if legal && v.KnownFacts().NothingTested != "" {
+			if legal && v.Facts.NothingTested != "" {
 				class = checker.ClassUndecided
 			}
 			if v.Verdict != class || v.Model != c.model.String() {

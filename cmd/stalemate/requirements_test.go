@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -94,7 +95,7 @@ func finalOf(t *testing.T, args ...string) checker.Final {
 	if code > exitUndecided {
 		t.Fatalf("%v: exit code %d: %s", args, code, out)
 	}
-	v, err := checker.ParseVerdict([]byte(fileIn(t, dir, "json")), "json")
+	v, err := migrate.ParseVerdict([]byte(fileIn(t, dir, "json")), "json")
 	if err != nil || v.Final.ExitCode != code {
 		t.Fatalf("%v: exit code %d, and %v", args, code, err)
 	}

@@ -71,8 +71,8 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 	if run.Info.Outcome != runs.Finished || run.Info.Deployment != "connect" || v.Answer() != checker.Holds || v.Reads <= finalReads {
 		t.Errorf("%+v: %s, promise %s, %d reads", run.Info, v.Verdict, v.Answer(), v.Reads)
 	}
-	if !strings.Contains(fmt.Sprint(v.Warnings), "what the system committed is not known") {
-		t.Errorf("it is not said what cannot be judged: %q", v.Warnings)
+	if !strings.Contains(fmt.Sprint(v.Warnings()), "what the system committed is not known") {
+		t.Errorf("it is not said what cannot be judged: %q", v.Warnings())
 	}
 	if err := cluster.Died(); err != nil { // it continues
 		t.Error(err)

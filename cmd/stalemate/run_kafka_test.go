@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
@@ -22,7 +23,7 @@ func expectDeposedBroker(t *testing.T, args ...string) {
 	if err != nil || code != exitHolds {
 		t.Fatalf("exit code %d, %v: %s", code, err, out)
 	}
-	v, err := checker.ParseVerdict(text, "verdict.json")
+	v, err := migrate.ParseVerdict(text, "verdict.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +67,7 @@ func TestKafkaOnRealServersChangesVotersAndIsUpgraded(t *testing.T) {
 	write(t, dir, "s.txt", "at 5s for 1s replace-controller-leader\nat 7s rolling-upgrade\nat 8s for 1s remove-leader\nat 10s for 45s await recovery\n")
 	const flags = "--server-version 3.9.2 --upgrade-to 4.3.1 --set metadata.log.max.record.bytes.between.snapshots=4096 --clients 6 --fail-on divergence,lost-writes"
 	out, said, code := outcome(t, in(t, dir, strings.Fields("run kafka-kraft --json --schedule s.txt "+flags)...))
-	v, err := checker.ParseVerdict([]byte(out), "output")
+	v, err := migrate.ParseVerdict([]byte(out), "output")
 	if err != nil || code != exitHolds {
 		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, said)
 	}

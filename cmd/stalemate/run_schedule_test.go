@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems/etcd"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
@@ -143,7 +143,7 @@ func TestRealMembersChange(t *testing.T) {
 			}
 			write(t, dir, "s.txt", "at 1s for 500ms replace-follower follower-2\nat 2s for 10ms "+last) // never the first node
 			out, said, code := outcome(t, in(t, dir, strings.Fields("run "+system+" --rate=40 --json --schedule=s.txt "+flags)...))
-			v, err := checker.ParseVerdict([]byte(out), "output")
+			v, err := migrate.ParseVerdict([]byte(out), "output")
 			if err != nil || code != exitHolds || v.WithLog == nil || len(v.Tested.Faults) != 2 || v.Tested.Activity["snapshot"] == 0 {
 				t.Fatalf("exit code %d, %v\n%s%s", code, err, out, said)
 			}

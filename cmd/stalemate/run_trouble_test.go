@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -25,7 +26,7 @@ func verdictOfRun(t *testing.T, line string, want int, more ...string) (v *check
 	if err != nil || code != want {
 		t.Fatalf("%s: exit code %d, want %d; %v\n%s%s", line, code, want, err, said, out)
 	}
-	if v, err = checker.ParseVerdict(text, runs.VerdictFile); err != nil {
+	if v, err = migrate.ParseVerdict(text, runs.VerdictFile); err != nil {
 		t.Fatal(err)
 	}
 	return v, dir
@@ -38,7 +39,7 @@ func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 	// With many partitions, clients do not repair all that the brokers have missed before they see some of it.
 	v, _ := verdictOfRun(t, "push --on local --trouble write-then-crash --partitions 24 --depose-within 2m", exitViolated)
 	if !v.Tested.Trouble.MomentCame || !v.Warns(checker.CodeGuardsOff) || v.Paths["broker"].Verdict != checker.ClassDivergent {
-		t.Errorf("the path broker is %s, with %+v and %q", v.Paths["broker"].Verdict, v.Tested.Trouble, v.Warnings)
+		t.Errorf("the path broker is %s, with %+v and %q", v.Paths["broker"].Verdict, v.Tested.Trouble, v.Warnings())
 	}
 }
 
@@ -53,7 +54,7 @@ func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
 	// That schedule kills nobody.
 	v, dir = verdictOfRun(t, kraft+"--trouble write-then-crash", exitUndecided, "--schedule", filepath.Join(dir, runs.ScheduleFile))
 	if v.Tested.Trouble.MomentCame || len(v.Tested.Faults) == 0 || !v.Warns(checker.CodeMomentMissed) {
-		t.Errorf("got %+v and %q", v.Tested.Trouble, v.Warnings)
+		t.Errorf("got %+v and %q", v.Tested.Trouble, v.Warnings())
 	}
 	if out, code := stalemate(t, "", "check", dir, "--require", "none"); code != exitUndecided {
 		t.Errorf("a later check has exit code %d: %s", code, out)
@@ -80,7 +81,7 @@ func TestASimulationPicksASeedThatTriggersItsRace(t *testing.T) {
 	t.Parallel()
 	missed, _ := verdictOfRun(t, "push --trouble zombie-controller --seed 1", exitUndecided)
 	if missed.Tested.Trouble.MomentCame || !missed.Warns(checker.CodeMomentMissed) {
-		t.Errorf("got %+v and %q", missed.Tested.Trouble, missed.Warnings)
+		t.Errorf("got %+v and %q", missed.Tested.Trouble, missed.Warnings())
 	}
 	if picked, _ := verdictOfRun(t, "push --trouble zombie-controller", exitViolated); !picked.Tested.Trouble.MomentCame {
 		t.Errorf("got %+v", picked.Tested.Trouble)
@@ -95,7 +96,7 @@ func TestToysTakeTheFlagsOfOtherSystems(t *testing.T) {
 	verdictOfRun(t, "kraft"+lost+"--max-staleness 1m", exitHolds)
 	v, dir := verdictOfRun(t, "kraft"+lost+"--read broker,quorum --max-staleness 100ms", exitViolated)
 	if v.Paths["leader"] != nil || v.Paths["quorum"] == nil || v.Warns(checker.CodeCausesUnchecked) {
-		t.Errorf("got the paths %v and %q", slices.Collect(maps.Keys(v.Paths)), v.Warnings)
+		t.Errorf("got the paths %v and %q", slices.Collect(maps.Keys(v.Paths)), v.Warnings())
 	}
 	if out, code := stalemate(t, "", "check", dir); code != exitViolated {
 		t.Errorf("the run has not kept its limit: %s", out)

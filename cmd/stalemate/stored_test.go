@@ -18,7 +18,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -100,7 +102,7 @@ func causesByProof(path string, v *checker.Verdict) map[string]string {
 		}
 	}
 	for name, p := range v.Paths {
-		maps.Copy(causes, causesByProof(name, p))
+		maps.Copy(causes, causesByProof(name, verdicttest.OfReads(*p)))
 	}
 	return causes
 }
@@ -286,7 +288,7 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 		run := copyOfRun(t, filepath.Join(filepath.Dir(name), "kraft"))
 		// The run's own flags apply too, and may fail it. So look only at the requirements of the policy.
 		out, _ := stalemate(t, "", "check", run, "--policy", name, "--json")
-		v, err := checker.ParseVerdict([]byte(firstJSON(t, out)), run)
+		v, err := migrate.ParseVerdict([]byte(firstJSON(t, out)), run)
 		if err != nil {
 			t.Fatal(name, err)
 		}
@@ -401,7 +403,7 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 		want := readVerdict(t, dir)
 		history, _ := filepath.Glob(filepath.Join(dir, "ops.*"))
 		out, code := stalemate(t, "", "check", history[0], "--mapping", filepath.Join(dir, "mapping.yaml"), "--require", string(want.Promise), "--json")
-		got, err := checker.ParseVerdict([]byte(out), dir)
+		got, err := migrate.ParseVerdict([]byte(out), dir)
 		if err != nil || code != want.Answer().ExitCode() {
 			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
 		}
@@ -530,7 +532,7 @@ func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
 	for _, name := range stored(t, "*/history.jsonl") {
 		want := readVerdict(t, filepath.Dir(name))
 		out, _ := stalemate(t, "", "check", name, "--json", "--model", want.Model)
-		got, err := checker.ParseVerdict([]byte(out), name)
+		got, err := migrate.ParseVerdict([]byte(out), name)
 		if err != nil {
 			t.Fatal(err, out)
 		}

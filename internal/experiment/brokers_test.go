@@ -203,8 +203,8 @@ func runSharded(t *testing.T, workload, schedule string) (*sharded, *checker.Ver
 	}
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if r.Verdict.Answer() != checker.Holds || len(r.Verdict.Warnings) > 0 {
-		t.Errorf("%s: %s, with the warnings %q", r.Verdict.Answer(), r.Verdict.Reason, r.Verdict.Warnings)
+	if r.Verdict.Answer() != checker.Holds || len(r.Verdict.Warnings()) > 0 {
+		t.Errorf("%s: %s, with the warnings %q", r.Verdict.Answer(), r.Verdict.Reason, r.Verdict.Warnings())
 	}
 	return s, r.Verdict
 }

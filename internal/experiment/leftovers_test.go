@@ -65,8 +65,8 @@ func TestWhatARunLeavesIsNamedAndCleaned(t *testing.T) {
 		t.Errorf("during the run: %q, %v", &said, err)
 	}
 	data := "the keys with the prefix stalemate-" + load.KeysName(r.Run) + ":"
-	if !strings.Contains(fmt.Sprint(r.Verdict.Warnings), data+" could not be removed") {
-		t.Errorf("warnings: %q", r.Verdict.Warnings)
+	if !strings.Contains(fmt.Sprint(r.Verdict.Warnings()), data+" could not be removed") {
+		t.Errorf("warnings: %q", r.Verdict.Warnings())
 	}
 	if err := Clean(t.Context(), x.Store, &said); err == nil || !strings.Contains(err.Error(), "NOPERM") {
 		t.Errorf("without the permission: %v", err)

@@ -87,8 +87,8 @@ func TestLogsAreHeldToTheirPromise(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}[forgets]
-		if v := r.Verdict; v.Promise != checker.AtLeastOnce || v.Kept != want || len(v.Warnings) > 0 {
-			t.Errorf("forgets %v: %s %s, %v, %q", forgets, v.Promise, v.Kept, v.AnomalyCounts, v.Warnings)
+		if v := r.Verdict; v.Promise != checker.AtLeastOnce || v.Kept != want || len(v.Warnings()) > 0 {
+			t.Errorf("forgets %v: %s %s, %v, %q", forgets, v.Promise, v.Kept, v.AnomalyCounts, v.Warnings())
 		}
 		x.Think = 0
 		if x.Check() == nil {

@@ -29,8 +29,8 @@ func TestAnExperimentLeavesARunThatSaysAllAboutIt(t *testing.T) {
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	i := r.Run.Info
-	if r.Verdict.Answer() != checker.Holds || r.Verdict.Verdict != checker.ClassLinearizable || len(r.Verdict.Warnings) > 0 {
-		t.Errorf("%s, %s, warnings %q", r.Verdict.Verdict, r.Verdict.Answer(), r.Verdict.Warnings)
+	if r.Verdict.Answer() != checker.Holds || r.Verdict.Verdict != checker.ClassLinearizable || len(r.Verdict.Warnings()) > 0 {
+		t.Errorf("%s, %s, warnings %q", r.Verdict.Verdict, r.Verdict.Answer(), r.Verdict.Warnings())
 	}
 	if i.System != "fake" || i.Deployment != "local" || i.Outcome != runs.Finished || i.Versions["fake"] != "1" ||
 		i.Settings["faults"] != "kill-node" || i.Settings["fault-for"] != "50ms" || i.Promises["get"] != "linearizable" {
@@ -87,8 +87,8 @@ func TestRunsThatAreNoPass(t *testing.T) {
 				if v.Answer() != test.answer || v.Levels[checker.Linearizable] == checker.Holds || v.Paths["get"].Kept == checker.Holds {
 					t.Errorf("%s, levels %v", v.Answer(), v.Levels)
 				}
-				if !strings.Contains(strings.Join(v.Warnings, "\n"), test.why) {
-					t.Errorf("warnings %q", v.Warnings)
+				if !strings.Contains(strings.Join(v.Warnings(), "\n"), test.why) {
+					t.Errorf("warnings %q", v.Warnings())
 				}
 			}
 		})
@@ -117,8 +117,8 @@ func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
 			again, err := Judge(t.Context(), r.Run, checker.Options{})
 			must(t, err)
 			for _, v := range []*checker.Verdict{r.Verdict, again} {
-				if !strings.Contains(strings.Join(v.Warnings, "\n"), test.want) || v.Answer() != test.answer {
-					t.Errorf("%s, warnings %q", v.Answer(), v.Warnings)
+				if !strings.Contains(strings.Join(v.Warnings(), "\n"), test.want) || v.Answer() != test.answer {
+					t.Errorf("%s, warnings %q", v.Answer(), v.Warnings())
 				}
 			}
 		})

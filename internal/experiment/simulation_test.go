@@ -67,7 +67,7 @@ func TestASimulationThatSettlesLateIsUndecided(t *testing.T) {
 		t.Errorf("%s, with the doubts %v and the warnings %v", v.Answer(), v.Doubts, v.Notes)
 	}
 	if v.Warns(checker.CodeCausesUnchecked) {
-		t.Errorf("the run cannot be repeated from its folder: %v", v.Warnings)
+		t.Errorf("the run cannot be repeated from its folder: %v", v.Warnings())
 	}
 	if got := r.Run.Info.Settings["settle"]; got != "0s" {
 		t.Errorf("run.json has the time to settle %s", got)

@@ -18,8 +18,8 @@ func TestARunStopsSoonAfterAViolation(t *testing.T) {
 	x.Load, x.StopOnViolation, x.Rate = time.Hour, true, 200
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if r.Verdict.Answer() != checker.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings, "\n"), "of 1h0m0s, because a promise was broken") {
-		t.Errorf("%s, warnings %q", r.Verdict.Answer(), r.Verdict.Warnings)
+	if r.Verdict.Answer() != checker.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings(), "\n"), "of 1h0m0s, because a promise was broken") {
+		t.Errorf("%s, warnings %q", r.Verdict.Answer(), r.Verdict.Warnings())
 	}
 	h, err := r.Run.History()
 	must(t, err)
@@ -39,8 +39,8 @@ func TestARunOnLeadersStopsToo(t *testing.T) {
 	x.Faults, x.FaultFor, x.FaultEvery, x.Think = "isolate-leader", 8*time.Second, 10*time.Second, 30*time.Millisecond
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if r.Verdict.Paths["quorum"].Kept != checker.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings, "\n"), "of 5m0s, because a promise was broken") {
-		t.Errorf("%s, warnings %q", r.Verdict.Paths["quorum"].Kept, r.Verdict.Warnings)
+	if r.Verdict.Paths["quorum"].Kept != checker.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings(), "\n"), "of 5m0s, because a promise was broken") {
+		t.Errorf("%s, warnings %q", r.Verdict.Paths["quorum"].Kept, r.Verdict.Warnings())
 	}
 }
 

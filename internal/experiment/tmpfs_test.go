@@ -47,7 +47,7 @@ func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
 		v, err := runcheck.JudgeHistory(t.Context(), info, h, nil, checker.Options{})
 		must(t, err)
 		if v.Answer() != test.want || v.Warns(checker.CodeTmpfsEmptied) != test.warned {
-			t.Errorf("%s: %s, with the warnings %q", test.name, v.Answer(), v.Warnings)
+			t.Errorf("%s: %s, with the warnings %q", test.name, v.Answer(), v.Warnings())
 		}
 		blamed := len(v.Anomalies) + len(v.Tested.Crashes) + len(v.Tested.NotRestarted) + len(v.WeakestBroken)
 		if test.want == checker.Undecided && (blamed > 0 || !strings.Contains(v.Reason, "tmpfs /data of n1")) {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestOneBugIsOneFindingAndHidesNoOther(t *testing.T) {
@@ -59,7 +61,9 @@ func TestOneBugIsOneFindingAndHidesNoOther(t *testing.T) {
 }
 
 func TestTheCulpritIsWhoAnsweredWrongly(t *testing.T) {
-	v := &checker.Verdict{Leaders: []checker.Term{{Node: "n1"}, {Node: "n2", EarliestMS: new(9000.0), FromMS: new(9100.0)}}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		Leaders: []checker.Term{{Node: "n1"}, {Node: "n2", EarliestMS: new(9000.0), FromMS: new(9100.0)}},
+	})
 	for _, c := range []struct {
 		node, path string
 		at         float64

@@ -2,7 +2,6 @@ package hunt
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -39,13 +38,14 @@ func firstProofTime(s Symptom, r *policy.Ruling) (first time.Duration) {
 		return 0
 	}
 	for _, f := range r.Findings {
-		if f.Counts() != checker.Violated || f.Verdict == nil || f.IsBrokenByMetadata() || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
+		if f.Counts() != checker.Violated || f.Reads == nil || f.IsBrokenByMetadata() || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
 			continue
 		}
-		if incident := f.Verdict.Incident; f.Added() && f.Outage == nil && incident != nil && !incident.IsOnlyStory() && incident.FromMS != nil && first == 0 {
-			first = millisToDuration(*incident.FromMS)
+		isAboutIncident := f.Verdict != nil && f.Added() && f.Outage == nil
+		if isAboutIncident && first == 0 {
+			first = startOfIncident(f.Verdict.Incident)
 		}
-		for _, a := range f.Verdict.Anomalies {
+		for _, a := range f.Reads.Anomalies {
 			last := proofEnd(a)
 			if slices.Contains(f.Kinds, a.Kind) && (s.Cause == "" || s.Cause == runcheck.CauseOfDivergence(&a)) && last > 0 && (first == 0 || last < first) {
 				first = last
@@ -84,7 +84,7 @@ func millisToDuration(ms float64) time.Duration { return time.Duration(ms * floa
 // proof, or with the first fault that may have caused an episode up to then.
 func troubleStartTime(moment time.Duration, v *checker.Verdict) time.Duration {
 	first := moment
-	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
+	for _, of := range v.Parts() {
 		for _, a := range of.Anomalies {
 			if f, ok := serverlog.FocusOnProof(a); ok && (f.To-moment).Abs() < time.Millisecond {
 				first = min(first, f.From)
@@ -126,4 +126,12 @@ func logsBetween(log serverlog.Log, from, to time.Duration) string {
 		return fmt.Sprintf("%.3f %s  %.*s", l.At.Seconds(), l.Node, width, l.Text)
 	})
 	return markdownSection(title, strings.Join(text, "\n"))
+}
+
+// startOfIncident returns when the first wrong read of an incident returned, or 0 if that is not known. incident may be nil.
+func startOfIncident(incident *checker.Incident) time.Duration {
+	if incident == nil || incident.IsOnlyStory() || incident.FromMS == nil {
+		return 0
+	}
+	return millisToDuration(*incident.FromMS)
 }

@@ -24,6 +24,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func init() {
@@ -233,7 +235,7 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 
 func TestSymptoms(t *testing.T) {
 	broken := func(path string, class checker.Class, kinds ...checker.Kind) policy.Finding {
-		return policy.Finding{Path: path, Asked: "linearizable", Level: checker.Linearizable, Answer: checker.Violated, Kinds: kinds, Verdict: &checker.Verdict{Verdict: class}}
+		return policy.Finding{Path: path, Asked: "linearizable", Level: checker.Linearizable, Answer: checker.Violated, Kinds: kinds, Basis: policy.WholeOf(verdicttest.OfReads(verdicts.PathResult{Verdict: class}))}
 	}
 	stale, fork, lost := broken("sync", checker.ClassOrderedLag), broken("get", checker.ClassDivergent), broken("", "", checker.KindLogLost)
 	excused := lost
@@ -252,7 +254,7 @@ func TestSymptoms(t *testing.T) {
 
 func TestASlowRestartIsNotAFailedOne(t *testing.T) {
 	for ended, want := range map[bool]string{false: noRecovery, true: notRestarted} {
-		v := &checker.Verdict{Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Ended: ended}}}}
+		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Ended: ended}}}})
 		if ended {
 			v.Tested.Crashes = []checker.Crash{{Fault: "kill"}}
 		}
@@ -265,7 +267,7 @@ func TestASlowRestartIsNotAFailedOne(t *testing.T) {
 func TestSymptomsOfLogsAreTheirAnomalies(t *testing.T) {
 	for _, kind := range []checker.Kind{"poll-skip", "nonmonotonic-poll"} {
 		r := &policy.Ruling{Findings: []policy.Finding{{Asked: "exactly-once", Answer: checker.Violated, Kinds: []checker.Kind{kind}}}}
-		if got := Symptoms("etcd", &checker.Verdict{Model: "log"}, r, false); len(got) != 1 || got[0].What != string(kind) {
+		if got := Symptoms("etcd", verdicttest.OfReads(verdicts.PathResult{Model: "log"}), r, false); len(got) != 1 || got[0].What != string(kind) {
 			t.Errorf("found %v, expected %s", got, kind)
 		}
 	}

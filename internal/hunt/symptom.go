@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Symptom is what tells one finding from another.
@@ -120,9 +121,9 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		}
 		if slices.Contains(byKind, v.Model) && len(f.Kinds) > 0 {
 			s.What = string(f.Kinds[0])
-		} else if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
+		} else if f.Level != "" && f.Reads != nil && f.Reads.Verdict == checker.ClassDivergent {
 			s.What = divergence
-			causes = causesOf(f.Verdict)
+			causes = causesOf(f.Reads)
 		} else if f.Level == checker.Linearizable && f.Path != "" {
 			// A stale read on one path is stale among all paths too.
 			isExplained := f.Path == checker.Together && slices.ContainsFunc(all, func(o Symptom) bool { return o.Known })
@@ -181,7 +182,7 @@ func withSymptom(all []Symptom, s Symptom, path string) []Symptom {
 }
 
 // causesOf returns the different causes of a divergence, or an empty one if none is known.
-func causesOf(v *checker.Verdict) (causes []string) {
+func causesOf(v *verdicts.PathResult) (causes []string) {
 	for i := range v.Anomalies {
 		a := &v.Anomalies[i]
 		if cause := runcheck.CauseOfDivergence(a); a.Kind.Breaks(checker.OrderedLag) && !slices.Contains(causes, cause) && cause != "" {

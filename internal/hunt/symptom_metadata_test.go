@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestALastingDifferenceIsASymptomUnlessNothingIsRequired(t *testing.T) {
@@ -15,8 +16,13 @@ func TestALastingDifferenceIsASymptomUnlessNothingIsRequired(t *testing.T) {
 	}
 	for level, want := range map[checker.Level]string{checker.None: "", checker.OrderedLag: "divergence: a lasting difference in topics"} {
 		v := &checker.Verdict{
-			Verdict: checker.ClassLinearizable, Promise: level, Kept: checker.Holds, Levels: map[checker.Level]checker.Answer{level: checker.Holds},
-			Metadata: &kafkameta.Settled{Differences: []kafkameta.Difference{difference}},
+			Additions: verdicts.Additions{Metadata: &kafkameta.Settled{Differences: []kafkameta.Difference{difference}}},
+			HistoryResult: verdicts.HistoryResult{
+				PathResult: verdicts.PathResult{
+					Verdict: checker.ClassLinearizable, Promise: level, Kept: checker.Holds,
+					Levels: map[checker.Level]checker.Answer{level: checker.Holds},
+				},
+			},
 		}
 		var byPromises *policy.Policy
 		got := ""

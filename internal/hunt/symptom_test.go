@@ -8,11 +8,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func crashSymptoms(all ...checker.Crash) []Symptom {
-	v := &checker.Verdict{Tested: &checker.Tested{Crashes: all}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{Crashes: all}})
 	v.Nodes = []checker.Share{{Name: "east"}, {Name: "west"}}
 	return Symptoms("etcd", v, &policy.Ruling{}, true)
 }
@@ -64,11 +66,14 @@ func TestAKnownStaleReadIsNoNewFindingOfThePathsTogether(t *testing.T) {
 
 // diverged returns the symptoms of a run whose path broker has a fork with each of the causes.
 func diverged(causes ...string) []Symptom {
-	v := &checker.Verdict{Verdict: checker.ClassDivergent, Anomalies: []checker.Anomaly{{Kind: checker.KindStale, Cause: toys.CauseIgnored}}}
+	v := verdicttest.OfReads(verdicts.PathResult{
+		Verdict:   checker.ClassDivergent,
+		Anomalies: []checker.Anomaly{{Kind: checker.KindStale, Cause: toys.CauseIgnored}},
+	})
 	for _, cause := range causes {
 		v.Anomalies = append(v.Anomalies, checker.Anomaly{Kind: checker.KindFork, Cause: cause})
 	}
-	broken := policy.Finding{Path: "broker", Level: checker.OrderedLag, Answer: checker.Violated, Verdict: v}
+	broken := policy.Finding{Path: "broker", Level: checker.OrderedLag, Answer: checker.Violated, Basis: policy.WholeOf(v)}
 	return Symptoms("push", v, &policy.Ruling{Findings: []policy.Finding{broken}}, false)
 }
 

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
@@ -14,7 +16,7 @@ func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
 		s.Covered.add(Coverage{Trials: counts{passed: 1}, Untested: gapsOf(v)})
 		return strings.Join(strings.Fields(s.Summary(reports.TextOptions{})), " ")
 	}
-	spared := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	spared := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
 	spared.Warn(checker.CodePowerLossMild, "a file was spared")
 	spared.Warn(checker.CodeRateMissed, "the rate was missed")
 	trial(spared)
@@ -24,7 +26,7 @@ func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
 			t.Errorf("want %q in %s", want, got)
 		}
 	}
-	got = trial(&checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 1}}}})
+	got = trial(verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 1}}}}))
 	if !strings.Contains(got, "In 2 of 3 trials: a file was spared.") || strings.Contains(got, "Stale-leader") {
 		t.Errorf("after a trial that tested all: %s", got)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file applies allowances. An Allowance accepts one kind of anomaly, for example a known
@@ -97,7 +98,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	allowed := j.allowedKinds(set.allowancePaths)
 	isAllowed := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
 	causes := j.narrowCauses(f, isAllowed)
-	mustRecheck := f.Verdict.MayHide
+	mustRecheck := f.Reads.MayHide
 	// A lost write shows as other anomalies too. Only a check without it tells whether it explains them.
 	if j.hasLostRegisters && isAllowed(checker.KindLost) && j.Recheck != nil {
 		causes = xslices.AppendNew(xslices.Filter(causes, isAllowed), checker.KindLost)
@@ -112,7 +113,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	// Find out whether the level holds apart from the allowed anomalies. remaining is the verdict
 	// that this answer rests on. If only some causes are allowed, the others still violate the
 	// level, and there is no need to check.
-	remaining, answer, why := f.Verdict, checker.Violated, ""
+	remaining, answer, why := f.Reads, checker.Violated, ""
 	if excuse != "" {
 		remaining, answer, why = j.checkLevelApartFrom(allowed, f, set, mustRecheck)
 	}
@@ -122,7 +123,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	}
 
 	// The finding is not excused. Give it a copy of the verdict that explains what remains.
-	reported := *f.Verdict
+	reported := *f.Reads
 	// forbidden has the kinds of anomalies that still break the level, and are not allowed.
 	forbidden := slices.DeleteFunc(Breaking(f.Level, remaining), isAllowed)
 	switch {
@@ -132,7 +133,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 		f.Kinds = forbidden
 		why = "not " + Names(forbidden, ", ")
 		reported.Anomalies = slices.DeleteFunc(slices.Clone(remaining.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(forbidden, a.Kind) })
-		reported.AnomalyCounts = maps.Clone(f.Verdict.AnomalyCounts)
+		reported.AnomalyCounts = maps.Clone(f.Reads.AnomalyCounts)
 		for _, k := range forbidden {
 			reported.AnomalyCounts[k] = remaining.AnomalyCounts[k]
 		}
@@ -142,15 +143,15 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	f.Answer = answer
 	f.AllowedKinds = allowedCauses
 	f.Why = reported.Reason
-	f.Verdict = &reported
+	f.Reads = &reported
 }
 
 // narrowCauses returns the kinds of anomalies that violated f, without duplicates. If a kind is not
 // allowed but one of its special cases is, the special case takes its place. That is only a guess,
 // so it is made only if checkLevelApartFrom can test it by checking the history again.
 func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (causes []checker.Kind) {
-	canRecheck := f.Verdict.MayHide && j.Recheck != nil
-	mayOnlyLag := f.Verdict.Levels[checker.OrderedLag] != checker.Violated
+	canRecheck := f.Reads.MayHide && j.Recheck != nil
+	mayOnlyLag := f.Reads.Levels[checker.OrderedLag] != checker.Violated
 	for _, k := range f.Kinds {
 		// If one order explains all reads, only stale ones can keep a history from being linearizable.
 		if k == checker.KindNotLinearizable && mayOnlyLag && !isAllowed(k) {
@@ -168,8 +169,8 @@ func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (cau
 // checkLevelApartFrom answers whether f's level holds if the allowed anomalies are ignored. All
 // known causes of f must be allowed. remaining is the verdict that the answer rests on. The history
 // is checked again only if mustRecheck is set, because the anomalies of f's verdict may hide others.
-func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *readSet, mustRecheck bool) (remaining *checker.Verdict, answer checker.Answer, why string) {
-	remaining = f.Verdict
+func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *readSet, mustRecheck bool) (remaining *verdicts.PathResult, answer checker.Answer, why string) {
+	remaining = f.Reads
 	answer = checker.Holds
 	if mustRecheck {
 		rechecked, err := j.recheckPaths(set.paths, f.Level, allowed)
@@ -178,9 +179,9 @@ func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *rea
 		}
 		// A set has a verdict on what the clients saw, and may have one that also uses the system's
 		// own log. Take the same one as f did.
-		remaining = rechecked.clientVerdict
-		if f.Verdict == set.logVerdict {
-			remaining = cmp.Or(rechecked.logVerdict, remaining)
+		remaining = rechecked.seen.Reads
+		if f.Basis == set.logged {
+			remaining = cmp.Or(rechecked.logged.Reads, remaining)
 		}
 		answer = remaining.Kept // the answer for the level that was checked
 		why = remaining.Reason
@@ -193,7 +194,7 @@ func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *rea
 
 // whyOtherAnomaliesPossible explains why a verdict that shows only allowed anomalies still does not
 // prove the level. It returns "" if nothing speaks against the level.
-func whyOtherAnomaliesPossible(v *checker.Verdict, level checker.Level, allowed []checker.Kind) string {
+func whyOtherAnomaliesPossible(v *verdicts.PathResult, level checker.Level, allowed []checker.Kind) string {
 	if v.IsInDoubt() {
 		return "the run did not go as it should; see the warnings"
 	}

@@ -1,6 +1,9 @@
 package policy
 
-import "github.com/stalemate-io/stalemate/checker"
+import (
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // This file checks the conditions about a history's data: divergence, lost writes and lasting lag.
 // Each check reads a finished verdict, and returns its answer with a reason for the user.
@@ -13,13 +16,13 @@ import "github.com/stalemate-io/stalemate/checker"
 // log. Each may have a separate verdict for every read path (way to read from the system).
 func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
 	withLog := v.CompletedByLog() // v itself if there is no log
-	for _, verdict := range []*checker.Verdict{v, withLog} {
+	for _, verdict := range []*verdicts.HistoryResult{&v.HistoryResult, withLog} {
 		for _, name := range paths(verdict) {
 			if path := verdict.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
 				return checker.Violated, "path " + name + ": " + path.Reason
 			}
 		}
-		if verdict.Verdict == checker.ClassDivergent || hasCountedLosses(verdict) {
+		if verdict.Verdict == checker.ClassDivergent || verdict.LostText() != "" {
 			return checker.Violated, verdict.Reason
 		}
 	}
@@ -45,7 +48,7 @@ func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
 
 // hasUnexplainedMiss reports whether a read lacked a write that is not known to have been kept.
 func hasUnexplainedMiss(v *checker.Verdict) bool {
-	return v.KnownFacts().UnexplainedMisses > 0 || v.JudgeLoss().Status == checker.LossSuspected
+	return v.Facts.UnexplainedMisses > 0 || v.JudgeLoss().Status == checker.LossSuspected
 }
 
 func hasCountedLosses(v *checker.Verdict) bool { return v.Lost != nil && v.Lost.Writes > 0 }
@@ -68,7 +71,7 @@ func checkNoLostWrites(v *checker.Verdict) (checker.Answer, string) {
 // checkLagEnds checks that no node was still behind, or deposed, long after it should have caught up.
 func checkLagEnds(v *checker.Verdict) (checker.Answer, string) {
 	answer, why := checker.Holds, "no node stayed behind"
-	for _, lag := range v.KnownFacts().LastingLags {
+	for _, lag := range v.Facts.LastingLags {
 		if Worse(answerFor(lag), answer) {
 			answer, why = answerFor(lag), lag.Text
 		}

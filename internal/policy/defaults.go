@@ -59,7 +59,7 @@ func (j *judge) requireOneOrder(set *readSet) {
 
 // newDefaultFinding returns the finding for a default that is not met.
 func newDefaultFinding(about checker.About, v *checker.Verdict, answer checker.Answer, why string) Finding {
-	return Finding{Asked: conditions[about].text, About: about, From: Default, Answer: answer, Why: why, Verdict: v}
+	return Finding{Asked: conditions[about].text, About: about, From: Default, Answer: answer, Why: why, Basis: WholeOf(v)}
 }
 
 // checkMetadata returns a finding if the copies of Kafka's metadata differ at the end of a run, or if a copy is missing.
@@ -103,7 +103,7 @@ func (j *judge) excuseForLoss(v *checker.Verdict) (excuse string) {
 	}
 	var sources []source
 	for _, set := range j.judged {
-		sources = append(sources, source{set.clientVerdict.AnomalyCounts, set.allowancePaths})
+		sources = append(sources, source{set.seen.Reads.AnomalyCounts, set.allowancePaths})
 	}
 	if v.WithLog != nil {
 		sources = append(sources, source{v.WithLog.AnomalyCounts, []string{""}})

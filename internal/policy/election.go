@@ -23,12 +23,12 @@ const noReadsReason = "an election has no reads or writes"
 // --fail-on untested replaces the second.
 func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
 	if !hasRequirement(given, checker.AboutOverlap) {
-		j.add(requirement{about: checker.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", v))
+		j.add(requirement{about: checker.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", WholeOf(v)))
 	}
 	if hasRequirement(given, checker.AboutUntested) {
 		return
 	}
-	leaderChange := requirement{about: checker.AboutUntested, source: Promise}.check("", v)
+	leaderChange := requirement{about: checker.AboutUntested, source: Promise}.check("", WholeOf(v))
 	if leaderChange.Answer == checker.Violated { // the run tested nothing, which is not the application's fault
 		leaderChange.Answer = checker.Undecided
 	}

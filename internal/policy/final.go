@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A Ruling has one Finding for each requirement that was checked. For example, a policy may require
@@ -23,9 +24,9 @@ import (
 // Final returns the overall result for v, which must be the verdict that r was made from. All
 // reports show this result, and the exit code follows from it.
 func (r *Ruling) Final(v *checker.Verdict) checker.Final {
-	basis := r.Basis(v)
+	basis := r.DecidedOn(v)
 	final := checker.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Verdict, Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
-	if basis != v {
+	if basis != &v.HistoryResult {
 		final.Reason = byLogPrefix + basis.Reason
 	}
 	// Each of the next three cases replaces the reason with a more relevant one. First, if the user
@@ -83,13 +84,13 @@ func (r *Ruling) Requirements() []checker.Requirement {
 // byLogPrefix begins a reason that holds only if the system's own log is trusted.
 const byLogPrefix = "with the system's own log: "
 
-// Basis returns the verdict that the ruling rests on. That is v, unless some requirement was
+// DecidedOn returns the result that the ruling rests on. That is v, unless some requirement was
 // decided with the help of the system's own log. Then it is v.CompletedByLog().
-func (r *Ruling) Basis(v *checker.Verdict) *checker.Verdict {
+func (r *Ruling) DecidedOn(v *checker.Verdict) *verdicts.HistoryResult {
 	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.byLog }) {
 		return v.CompletedByLog()
 	}
-	return v
+	return &v.HistoryResult
 }
 
 // Deciding returns the finding that determines the ruling's answer, or nil for a pass. If several
@@ -100,13 +101,13 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 		return nil
 	}
 	incident := v.IncidentBy(r.IncidentRank)
-	// Only a violated consistency level has weight. f.Verdict is the verdict on the reads that the level
+	// Only a violated consistency level has weight. f.Reads is the result for the reads that the level
 	// was checked on. A divergent path counts 2, so that it outweighs the incident's path.
 	weight := func(f *Finding) (weight int) {
 		if f.Answer != checker.Violated || f.Level == "" {
 			return 0
 		}
-		if cmp.Or(f.Verdict, v).Verdict == checker.ClassDivergent {
+		if cmp.Or(f.Reads, &v.PathResult).Verdict == checker.ClassDivergent {
 			weight += 2
 		}
 		if incident != nil && incident.Path == f.Path {
@@ -134,10 +135,10 @@ func (f *Finding) adjustClass(class checker.Class) checker.Class {
 		return class
 	}
 	// The policy may have had several paths checked together, which can show more than the whole
-	// history's verdict. So f.Verdict may have a worse class. Use that class in the two cases in which
-	// it cannot be an improvement: the history has the best class, or f.Verdict has the worst.
-	if class == checker.ClassLinearizable || f.Verdict.Verdict == checker.ClassDivergent {
-		return f.Verdict.Verdict
+	// history's verdict. So f.Reads may have a worse class. Use that class in the two cases in which
+	// it cannot be an improvement: the history has the best class, or f.Reads has the worst.
+	if class == checker.ClassLinearizable || f.Reads.Verdict == checker.ClassDivergent {
+		return f.Reads.Verdict
 	}
 	return class
 }
@@ -159,7 +160,7 @@ func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 		return f.Why
 	}
 	if f.About.IsStaleness() && f.Answer == checker.Violated {
-		return r.addContext(f.Verdict.Reason, f, v) // f.Why has only the measured staleness
+		return r.addContext(f.Reads.Reason, f, v) // f.Why has only the measured staleness
 	}
 	// Without a policy file, an undecided finding may just repeat that the whole verdict is undecided.
 	// The verdict's reason is then better, since it also says what the other paths proved.
@@ -176,7 +177,7 @@ func (r *Ruling) addContext(reason string, f *Finding, v *checker.Verdict) strin
 	if slices.ContainsFunc(r.Findings, func(other Finding) bool { return other.Level != "" && other.Path != f.Path }) {
 		reason = "path " + f.Path + ": " + reason
 	}
-	if lost := v.LostText(); lost != "" && f.Verdict.LostText() == "" {
+	if lost := v.LostText(); lost != "" && f.Reads.LostText() == "" {
 		reason = lost + "; " + reason
 	}
 	return reason
@@ -195,7 +196,7 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 		// paths that includes this one. The group of all paths, checker.Together, is an exception. It is
 		// ranked as a path of its own, so its findings do not count for the single paths.
 		involvesTogether := path == checker.Together || f.Path == checker.Together
-		isInGroup := !involvesTogether && f.Verdict != nil && slices.Contains(f.Verdict.ReadPaths, path)
+		isInGroup := !involvesTogether && f.Reads != nil && slices.Contains(f.Reads.ReadPaths, path)
 		covers := f.Path == "" || f.Path == path || isInGroup
 		if covers && Worse(f.Counts(), answer) {
 			answer = f.Counts()

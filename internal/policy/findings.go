@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file checks the requirements on one readSet: the reads over one path (a way to read from the
@@ -31,10 +32,10 @@ func (j *judge) judgeReadSet(set *readSet) {
 }
 
 // checkWithAndWithoutLog calls check for each of the set's verdicts, and merges the findings.
-func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, *checker.Verdict) []Finding) []Finding {
-	findings := check(set, set.clientVerdict)
-	if set.logVerdict != nil {
-		findings = mergeLogFindings(findings, check(set, set.logVerdict))
+func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, Basis) []Finding) []Finding {
+	findings := check(set, set.seen)
+	if set.hasLog() {
+		findings = mergeLogFindings(findings, check(set, set.logged))
 	}
 	return findings
 }
@@ -81,38 +82,38 @@ func logSaysMore(fromLog, fromClients *Finding) bool {
 	return showsNewViolation || settlesUndecided || addsAnomalies
 }
 
-// checkRequirements returns the findings on v, which is one of the set's verdicts. The finding for
+// checkRequirements returns the findings on a basis, which is one of the set's results. The finding for
 // the level comes first.
-func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
-	out := []Finding{j.checkLevel(set, v, set.required.level, cmp.Or(set.required.source, Promise))}
+func (j *judge) checkRequirements(set *readSet, basis Basis) []Finding {
+	out := []Finding{j.checkLevel(set, basis, set.required.level, cmp.Or(set.required.source, Promise))}
 	if req := set.required.extraLevel; req.level != "" {
-		out = append(out, j.checkLevel(set, v, req.level, req.source))
+		out = append(out, j.checkLevel(set, basis, req.level, req.source))
 	}
-	return slices.Concat(out, j.checkLimits(set, v), j.checkUnstatedLimit(set, v))
+	return slices.Concat(out, j.checkLimits(set, basis), j.checkUnstatedLimit(set, basis))
 }
 
 var sessionGuarantees = []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads}
 
-// checkLevel checks a consistency level on v, or v's promise (the level that the system claims) if
+// checkLevel checks a consistency level on a basis, or its promise (the level that the system claims) if
 // level is empty. from says where the requirement comes from. Some levels are computed only on
 // request, and the others get only a short search unless they are promised. So the history is checked
-// again if v has no answer for such a level.
-func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level, from string) Finding {
-	f := levelFinding(set.name, cmp.Or(level, v.Promise), from, v)
-	isMissing := level.IsOnRequest() && v.Levels[level] == ""
-	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && f.Answer == checker.Undecided && level != v.Promise
+// again if basis has no answer for such a level.
+func (j *judge) checkLevel(set *readSet, basis Basis, level checker.Level, from string) Finding {
+	f := levelFinding(set.name, cmp.Or(level, basis.Reads.Promise), from, basis)
+	isMissing := level.IsOnRequest() && basis.Reads.Levels[level] == ""
+	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && f.Answer == checker.Undecided && level != basis.Reads.Promise
 	if isMissing || wasSearchedBriefly {
 		switch found, err := j.recheckAsPromised(set, level); {
-		case err == nil && v == set.logVerdict:
-			f = levelFinding(set.name, level, from, cmp.Or(found.logVerdict, found.clientVerdict))
+		case err == nil && basis == set.logged:
+			f = levelFinding(set.name, level, from, cmp.Or(found.logged, found.seen))
 		case err == nil:
-			f = levelFinding(set.name, level, from, found.clientVerdict)
+			f = levelFinding(set.name, level, from, found.seen)
 		case isMissing:
 			f.Why = err.Error()
 		}
 	}
 	// A Go caller may have told the check itself to allow some anomalies. Only Kept takes these into account.
-	if f.Answer == checker.Violated && f.Level == v.Promise && v.Kept == checker.Holds {
+	if f.Answer == checker.Violated && f.Level == basis.Reads.Promise && basis.Reads.Kept == checker.Holds {
 		f.Excused = "the check allowed " + Names(f.Kinds, ", ")
 	}
 	j.applyAllowancesToLevel(&f, set)
@@ -120,14 +121,14 @@ func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level
 }
 
 // checkLimits checks the limits on staleness, whether they come from the policy or from a flag.
-func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
+func (j *judge) checkLimits(set *readSet, basis Basis) (out []Finding) {
 	for _, req := range set.required.limits {
-		f := req.check(set.name, v)
+		f := req.check(set.name, basis)
 		if f.Answer == checker.Undecided {
 			f = j.recheckLimit(f, req, set)
 		}
-		if n := v.AnomalyCounts[checker.KindTooStale]; n > 0 && f.Answer == checker.Violated && req == j.Flags.stalenessLimit() {
-			f.Why = tooStaleText(n, v)
+		if n := basis.Reads.AnomalyCounts[checker.KindTooStale]; n > 0 && f.Answer == checker.Violated && req == j.Flags.stalenessLimit() {
+			f.Why = tooStaleText(n, basis.Reads)
 		}
 		j.applyAllowances(&f, set.allowancePaths...)
 		out = append(out, f)
@@ -139,11 +140,11 @@ func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 // searches for an order that keeps the limit. It leaves out the allowed anomalies, which may be why there is no order.
 func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 	allowed := slices.DeleteFunc(j.allowedKinds(set.allowancePaths), func(k checker.Kind) bool { return k == checker.KindTooStale })
-	if f.Verdict.BoundUndecided && req.limit == j.Flags.MaxStaleness && len(allowed) == 0 {
+	if f.Reads.BoundUndecided && req.limit == j.Flags.MaxStaleness && len(allowed) == 0 {
 		return f // the verdict comes from just that check
 	}
 	if j.KeepsStaleness != nil && j.KeepsStaleness(set.paths, req.limit) {
-		f.setAnswer(checker.Holds, "it was at least "+ms(f.Verdict.StalenessMS.Max)+", and within the limit")
+		f.setAnswer(checker.Holds, "it was at least "+ms(f.Reads.StalenessMS.Max)+", and within the limit")
 		return f
 	}
 	if j.RecheckStaleness == nil {
@@ -153,29 +154,30 @@ func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 	if err != nil || v.IsInDoubt() {
 		return f
 	}
-	if f.Verdict == set.logVerdict {
-		v = v.CompletedByLog()
+	rechecked := WholeOf(v)
+	if f.Basis == set.logged && hasLogVerdict(v) {
+		rechecked = Basis{Reads: &v.WithLog.Judgement.PathResult}
 	}
-	again := req.check(set.name, v)
+	again := req.check(set.name, rechecked)
 	if again.Answer != checker.Violated {
-		again.Verdict = f.Verdict // only a violation needs the new verdict, for its proof
+		again.Basis = f.Basis // only a violation needs the new verdict, for its proof
 	}
 	return again
 }
 
 // checkUnstatedLimit reports the checker's answer to a limit on staleness whose value neither the flags nor the verdict
 // have, such as that of a canary. A limit that was kept gets no finding.
-func (j *judge) checkUnstatedLimit(set *readSet, v *checker.Verdict) []Finding {
-	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
+func (j *judge) checkUnstatedLimit(set *readSet, basis Basis) []Finding {
+	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Basis: basis}
 	// If the promised level holds and the verdict is still undecided, the limit is taken to be the
 	// cause, unless a path was not tested.
-	hasOtherCause := len(v.KnownFacts().UntestedPromises) > 0
-	isUndecided := v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds && !hasOtherCause)
-	switch n := v.AnomalyCounts[checker.KindTooStale]; {
+	hasOtherCause := basis.Verdict != nil && len(basis.Verdict.Facts.UntestedPromises) > 0
+	isUndecided := basis.Reads.BoundUndecided || (basis.Reads.Kept == checker.Undecided && basis.Reads.Levels[basis.Reads.Promise] == checker.Holds && !hasOtherCause)
+	switch n := basis.Reads.AnomalyCounts[checker.KindTooStale]; {
 	case j.Flags.MaxStaleness > 0:
 		return nil
 	case n > 0:
-		f.setAnswer(checker.Violated, tooStaleText(n, v))
+		f.setAnswer(checker.Violated, tooStaleText(n, basis.Reads))
 		f.Kinds = []checker.Kind{checker.KindTooStale}
 	case isUndecided:
 		f.setAnswer(checker.Undecided, "staleness could not be measured of every read")
@@ -186,7 +188,7 @@ func (j *judge) checkUnstatedLimit(set *readSet, v *checker.Verdict) []Finding {
 	return []Finding{f}
 }
 
-func tooStaleText(count int, v *checker.Verdict) string {
+func tooStaleText(count int, v *verdicts.PathResult) string {
 	longest := v.StalenessMS.Max
 	if b := v.StalenessBounds; b != nil {
 		longest = float64(b.AtLeast.Microseconds()) / 1000
@@ -195,17 +197,17 @@ func tooStaleText(count int, v *checker.Verdict) string {
 }
 
 // levelFinding turns the verdict's answer for a level into a finding.
-func levelFinding(path string, level checker.Level, from string, v *checker.Verdict) Finding {
-	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
-	if f.Answer == "" && level == v.Promise { // a verdict from another program may have only the answer to its promise
-		f.Answer = v.Kept
+func levelFinding(path string, level checker.Level, from string, basis Basis) Finding {
+	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: basis.Reads.Levels[level], Basis: basis, Why: strings.TrimSuffix(basis.Reads.Reason, ".")}
+	if f.Answer == "" && level == basis.Reads.Promise { // a verdict from another program may have only the answer to its promise
+		f.Answer = basis.Reads.Kept
 	}
 	switch f.Answer {
 	case checker.Violated:
-		f.Kinds = Breaking(level, v)
+		f.Kinds = Breaking(level, basis.Reads)
 	case checker.Holds, checker.Undecided: // nothing to add
 	default:
-		f.Answer = checker.Undecided // an older verdict may have no answer
+		f.Answer = checker.Undecided // the level was not checked
 	}
 	return f
 }

@@ -9,13 +9,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// First returns an initial policy based on what a run of a system showed: every read path
-// has to keep the level that it kept there.
-func First(v *checker.Verdict, system string) string { return FirstWithHistory(v, nil, system) }
-
-// FirstWithHistory is like First, and requires no level that the operations of the run could not have broken. h may be nil.
+// FirstWithHistory returns the text of a first policy for a system, under which each read path has to keep the level that it
+// kept in one run. It requires no level that the operations of the run could not have broken. h may be nil.
 func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Requirements of a CI pipeline, created from one run. Raise a level, limit the\n"+
@@ -27,7 +25,7 @@ func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) s
 	var entries strings.Builder
 	paths := v.Paths
 	if len(paths) == 0 {
-		paths = map[string]*checker.Verdict{Every: v}
+		paths = map[string]*verdicts.PathResult{Every: &v.PathResult}
 	}
 	for _, name := range slices.Sorted(maps.Keys(paths)) {
 		path := paths[name]
@@ -57,7 +55,7 @@ func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) s
 
 // strongest returns a level that a path satisfied and could have broken, such that it satisfied no stronger
 // one.
-func strongest(v *checker.Verdict, clients *accessPatterns) checker.Level {
+func strongest(v *verdicts.PathResult, clients *accessPatterns) checker.Level {
 	if i := slices.IndexFunc(v.StrongestHeld, clients.couldBreak); i >= 0 {
 		return v.StrongestHeld[i]
 	}

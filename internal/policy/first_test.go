@@ -6,19 +6,24 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // What a run showed meets the policy that is made from it, whatever its paths are called.
 func TestAFirstPolicyIsMetByItsRun(t *testing.T) {
-	broken := &checker.Verdict{
-		Promise: checker.Linearizable, Kept: checker.Violated, StrongestHeld: []checker.Level{checker.OrderedLag},
-		Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds},
-	}
-	v := &checker.Verdict{Kept: checker.Violated, Paths: map[string]*checker.Verdict{}}
+	broken := verdicttest.OfReads(verdicts.PathResult{
+		Promise: checker.Linearizable, Kept: checker.Violated,
+		StrongestHeld: []checker.Level{checker.OrderedLag},
+		Levels:        map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds},
+	})
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{Kept: checker.Violated}, Paths: map[string]*verdicts.PathResult{},
+	})
 	for _, name := range []string{"get", "*", "a: b", "yes", "7", "ü\"\n#", "-"} {
-		v.Paths[name] = broken
+		v.Paths[name] = &broken.PathResult
 	}
-	p, err := Parse(File, []byte(First(v, "on")))
+	p, err := Parse(File, []byte(FirstWithHistory(v, nil, "on")))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,29 +48,30 @@ func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
 	// A limit on one path's staleness needs that path's verdict, unless v is about that path alone.
 	isAboutOnePath := r.About.IsStaleness() && r.Path != "" && r.Path != checker.Together
+	basis := WholeOf(v)
 	if isAboutOnePath && !slices.Equal(v.ReadPaths, []string{r.Path}) {
-		v = v.Paths[r.Path]
+		basis = Basis{Reads: v.Paths[r.Path]}
 	}
 	isLimitOrCondition := req.text() != ""
 	isLimitUnknown := r.About.IsStaleness() && r.Limit == 0 // it was given to the checker, and not recorded
-	if v == nil || !isLimitOrCondition || isLimitUnknown {
+	if basis.Reads == nil || !isLimitOrCondition || isLimitUnknown {
 		return ""
 	}
-	return req.check("", v).Answer
+	return req.check("", basis).Answer
 }
 
-// check checks a limit or a condition on v. path is the read path that v is about, or "" for the
+// check checks a limit or a condition. path is the read path that the basis is about, or "" for the
 // whole history.
-func (req requirement) check(path string, v *checker.Verdict) Finding {
-	f := Finding{Path: path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Answer: checker.Holds, Verdict: v}
+func (req requirement) check(path string, basis Basis) Finding {
+	f := Finding{Path: path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Answer: checker.Holds, Basis: basis}
 	switch req.about {
 	case checker.AboutStaleness, checker.AboutP99Staleness:
-		f.setAnswer(v.JudgeStaleness(req.about, req.limit))
+		f.setAnswer(basis.Reads.JudgeStaleness(req.about, req.limit))
 		if f.Answer == checker.Violated {
 			f.Kinds = []checker.Kind{checker.KindTooStale}
 		}
 	case checker.AboutOutages:
-		f.Outage = v.LimitOutages(req.limit)
+		f.Outage = basis.Verdict.LimitOutages(req.limit)
 		f.setAnswer(f.Outage.Kept, f.Outage.Reason)
 	case checker.AboutOverlap, checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader,
 		checker.AboutMetadata, checker.AboutLastingLag:
@@ -86,6 +87,9 @@ func (req requirement) check(path string, v *checker.Verdict) Finding {
 
 // downgradeIfRefused makes a finding undecided if it holds, but the verifier did not confirm that.
 func (f *Finding) downgradeIfRefused() {
+	if f.Verdict == nil { // the verifier answers only for whole histories
+		return
+	}
 	if verification, _ := f.Verdict.Verification(f.About); f.Answer == checker.Holds && verification.Refusal != "" {
 		f.setAnswer(checker.Undecided, verification.Refusal)
 	}

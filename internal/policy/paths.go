@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file decides which sets of reads are checked, and against which consistency level.
@@ -34,10 +35,10 @@ type Recheck func(paths []string, level checker.Level, allowed []checker.Kind) (
 type readSet struct {
 	name  string   // for Finding.Path
 	paths []string // nil if the reads have no paths
-	// clientVerdict is the verdict on what the clients saw. logVerdict also uses the outcomes in
-	// the system's own log, and is nil if there is no such verdict.
-	clientVerdict, logVerdict *checker.Verdict
-	required                  readRequirements
+	// seen is the result for what the clients saw. logged also uses the outcomes in the system's own log, and is empty if
+	// there is no such result.
+	seen, logged Basis
+	required     readRequirements
 	// allowancePaths lists the paths whose allowances (accepted anomalies) apply to the set.
 	allowancePaths []string
 	// answer is the answer for the required level, once the set has been judged. excused is true if
@@ -48,8 +49,11 @@ type readSet struct {
 
 // level returns the level that the set must keep: the policy's, or else the system's own promise.
 func (set *readSet) level() checker.Level {
-	return cmp.Or(set.required.level, set.clientVerdict.Promise)
+	return cmp.Or(set.required.level, set.seen.Reads.Promise)
 }
+
+// hasLog reports whether the set has a second result, which uses the system's own log.
+func (set *readSet) hasLog() bool { return set.logged.Reads != nil }
 
 // covers reports whether the set has the reads of a path.
 func (set *readSet) covers(path string) bool {
@@ -65,20 +69,19 @@ func (set *readSet) covers(path string) bool {
 //     several paths.
 func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	// withLog is the verdict that also uses the system's own log. It is empty if there is none.
-	withLog := &checker.Verdict{}
+	withLog := &verdicts.HistoryResult{}
 	if hasLogVerdict(v) {
 		withLog = v.WithLog.Judgement
 	}
-	// paths(v) returns the names in v.Paths, or just "" if there are none, and of(v, name) returns
-	// the verdict for a name. The field ReadPaths lists the paths that a verdict covers.
+	// The field ReadPaths lists the paths that a result covers.
 	isOneHistory := len(v.Paths) < 2
-	for _, name := range paths(v) {
-		set := &readSet{name: name, clientVerdict: of(v, name), logVerdict: withLog.Paths[name]}
-		set.paths = set.clientVerdict.ReadPaths
+	for _, name := range paths(&v.HistoryResult) {
+		set := &readSet{name: name, seen: OfPath(v, name), logged: Basis{Reads: withLog.Paths[name]}}
+		set.paths = set.seen.Reads.ReadPaths
 		switch {
 		case isOneHistory:
 			if len(withLog.Paths) == 0 && withLog.Levels != nil { // with the log, it is one history too
-				set.logVerdict = withLog
+				set.logged = Basis{Reads: &withLog.PathResult}
 			}
 		case name == checker.Together:
 			together = set
@@ -91,7 +94,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	// The clients' verdict may have no result for the paths together, while the verdict with the
 	// system's log shows that they contradict each other. That violation must be judged too.
 	if t := withLog.Paths[checker.Together]; together == nil && t != nil && t.Kept == checker.Violated {
-		together = &readSet{name: checker.Together, paths: t.ReadPaths, clientVerdict: t, logVerdict: t}
+		together = &readSet{name: checker.Together, paths: t.ReadPaths, seen: Basis{Reads: t}, logged: Basis{Reads: t}}
 	}
 	if together != nil && together.paths == nil {
 		together.paths = pathsIn(alone)
@@ -138,7 +141,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		if len(set.paths) > 0 {
 			name = set.paths[0] // the policy treats all paths of the set alike
 		}
-		set.required = j.readRequirementsFor(set.clientVerdict.Promise, name, Every)
+		set.required = j.readRequirementsFor(set.seen.Reads.Promise, name, Every)
 		if j.Flags.MaxStaleness > 0 {
 			set.required.limits = append(set.required.limits, j.Flags.stalenessLimit())
 		}
@@ -187,13 +190,13 @@ func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 	}
 	bySignature := map[string]*readSet{}
 	for _, path := range whole.paths {
-		required := j.readRequirementsFor(whole.clientVerdict.Promise, path, Every)
-		signature := fmt.Sprint(cmp.Or(required.level, whole.clientVerdict.Promise), required.extraLevel.level, j.allowedKinds([]string{path}))
+		required := j.readRequirementsFor(whole.seen.Reads.Promise, path, Every)
+		signature := fmt.Sprint(cmp.Or(required.level, whole.seen.Reads.Promise), required.extraLevel.level, j.allowedKinds([]string{path}))
 		for _, req := range required.limits {
 			signature += " " + req.text()
 		}
 		if bySignature[signature] == nil {
-			bySignature[signature] = &readSet{clientVerdict: whole.clientVerdict, logVerdict: whole.logVerdict}
+			bySignature[signature] = &readSet{seen: whole.seen, logged: whole.logged}
 			groups = append(groups, bySignature[signature])
 		}
 		bySignature[signature].paths = append(bySignature[signature].paths, path)
@@ -203,8 +206,8 @@ func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 	}
 	for _, set := range groups {
 		set.name = strings.Join(set.paths, "+")
-		if found, err := j.recheckPaths(set.paths, whole.clientVerdict.Promise, nil); err == nil {
-			set.clientVerdict, set.logVerdict = found.clientVerdict, found.logVerdict
+		if found, err := j.recheckPaths(set.paths, whole.seen.Reads.Promise, nil); err == nil {
+			set.seen, set.logged = found.seen, found.logged
 		}
 	}
 	return groups

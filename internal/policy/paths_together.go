@@ -2,11 +2,11 @@ package policy
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Two read paths can each keep a level and still contradict each other. Suppose that x and y are
@@ -72,8 +72,8 @@ func (j *judge) findViolationOfUndecided(v *checker.Verdict, alone []*readSet, r
 
 // keepsLevel reports whether the level holds in each of the set's verdicts.
 func (set *readSet) keepsLevel(level checker.Level) bool {
-	holdsIn := func(v *checker.Verdict) bool { return v.Levels[level] == checker.Holds }
-	return holdsIn(set.clientVerdict) && (set.logVerdict == nil || holdsIn(set.logVerdict))
+	holdsIn := func(basis Basis) bool { return basis.Reads.Levels[level] == checker.Holds }
+	return holdsIn(set.seen) && (!set.hasLog() || holdsIn(set.logged))
 }
 
 // judgeTogetherLevel checks the level in the policy's entry "together" on the reads of all paths.
@@ -85,7 +85,7 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 		j.judgeGroup(v, alone, required)
 	} else if only := alone[0]; !only.keepsLevel(required.level) {
 		j.judgeReadSet(&readSet{
-			name: checker.Together, paths: only.paths, clientVerdict: only.clientVerdict, logVerdict: only.logVerdict,
+			name: checker.Together, paths: only.paths, seen: only.seen, logged: only.logged,
 			required: required, allowancePaths: groupAllowancePaths(alone),
 		})
 	}
@@ -94,7 +94,7 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 	if together == nil && len(j.ruling.Findings) == findingsBefore {
 		j.add(Finding{
 			Path: checker.Together, Asked: string(togetherEntry.level), About: checker.AboutLevel, From: togetherEntry.source, Answer: checker.Holds,
-			Why: "all reads keep it", Verdict: v,
+			Why: "all reads keep it", Basis: WholeOf(v),
 		})
 	}
 }
@@ -105,7 +105,7 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits []requirement) {
 	all, err := j.combinedReadSet(pathsIn(alone))
 	if err != nil {
-		all.clientVerdict = v // it can show a violation, but an earlier release's shows no pass
+		all.seen = WholeOf(v) // it can show a violation, but no pass
 	}
 	all.name = checker.Together
 	all.required = readRequirements{limits: limits}
@@ -168,7 +168,7 @@ func commonRequirement(members []*readSet) readRequirements {
 	// request, and these are candidates too if a member must keep exactly that level.
 	isCandidate := func(level checker.Level) bool {
 		isMembersLevel := func(set *readSet) bool { return set.level() == level }
-		return first.clientVerdict.Levels[level] != "" || (level.IsOnRequest() && slices.ContainsFunc(members, isMembersLevel))
+		return first.seen.Reads.Levels[level] != "" || (level.IsOnRequest() && slices.ContainsFunc(members, isMembersLevel))
 	}
 	isRequiredOfAll := func(level checker.Level) bool {
 		return !slices.ContainsFunc(members, func(set *readSet) bool { return !set.level().Implies(level) })
@@ -204,13 +204,14 @@ func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required read
 	if len(readPaths) < 2 || level == checker.None || slices.ContainsFunc(j.judged, coversGroup) {
 		return
 	}
-	showsLevel := func(v *checker.Verdict) bool { return showsLevelTogether(v, readPaths, level) }
-	if showsLevel(v) && (!hasLogVerdict(v) || showsLevel(v.WithLog.Judgement)) {
+	showsLevel := func(v *verdicts.HistoryResult) bool { return showsLevelTogether(v, readPaths, level) }
+	if showsLevel(&v.HistoryResult) && (!hasLogVerdict(v) || showsLevel(v.WithLog.Judgement)) {
 		return
 	}
 	set, err := j.recheckPaths(readPaths, level, nil)
 	if err != nil {
-		set = &readSet{clientVerdict: &checker.Verdict{Verdict: checker.ClassUndecided, Promise: level, Reason: notTogetherPrefix + err.Error()}}
+		undecided := &verdicts.PathResult{Verdict: checker.ClassUndecided, Promise: level, Reason: notTogetherPrefix + err.Error()}
+		set = &readSet{seen: Basis{Reads: undecided}}
 	}
 	set.name = strings.Join(readPaths, "+")
 	set.paths = readPaths
@@ -220,7 +221,7 @@ func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required read
 }
 
 // showsLevelTogether reports whether v already shows that the paths keep a level together.
-func showsLevelTogether(v *checker.Verdict, readPaths []string, level checker.Level) bool {
+func showsLevelTogether(v *verdicts.HistoryResult, readPaths []string, level checker.Level) bool {
 	if len(v.Paths) == 0 { // all reads were checked as one history
 		return v.Levels[level] == checker.Holds
 	}
@@ -236,8 +237,8 @@ func showsLevelTogether(v *checker.Verdict, readPaths []string, level checker.Le
 	// So the level holds if readPaths are all in one of these groups, and each path of that group keeps
 	// the level alone. This works only for the levels that the checker tests for every group:
 	// linearizability, ordered lag, and a level that all paths promise.
-	promisesAnother := func(p *checker.Verdict) bool { return p.Promise != level }
-	if level != checker.Linearizable && level != checker.OrderedLag && slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), promisesAnother) {
+	promisesAnother := func(p *verdicts.PathResult) bool { return p.Promise != level }
+	if level != checker.Linearizable && level != checker.OrderedLag && v.HasPath(promisesAnother) {
 		return false
 	}
 	for _, promise := range []checker.Level{checker.Linearizable, checker.OrderedLag, checker.None} {

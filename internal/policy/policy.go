@@ -1,11 +1,11 @@
 package policy
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // File is the name of the policy file that is used if it exists in the working directory.
@@ -40,21 +40,6 @@ type Policy struct {
 	StrictInput bool
 }
 
-// WithoutLevels returns the policy without the levels that it requires, so that verdicts
-// are judged by their own promises.
-func (p Policy) WithoutLevels() *Policy {
-	require := make(map[string]map[string]Requirement, len(p.Require))
-	for system, paths := range p.Require {
-		require[system] = maps.Clone(paths)
-		for path, r := range paths {
-			r.Level = ""
-			require[system][path] = r
-		}
-	}
-	p.Require = require
-	return &p
-}
-
 // Requirement is what is required of the reads over one path.
 type Requirement struct {
 	// Level is the level that must hold; empty if only staleness is limited.
@@ -74,6 +59,6 @@ func found(counts map[checker.Kind]int, wanted func(checker.Kind) bool) []checke
 // Breaking lists the kinds of anomalies in a verdict that may have caused a violation of
 // a level. If in doubt it includes a kind: a violation is excused only if all kinds
 // present are allowed.
-func Breaking(l checker.Level, v *checker.Verdict) []checker.Kind {
+func Breaking(l checker.Level, v *verdicts.PathResult) []checker.Kind {
 	return found(v.AnomalyCounts, func(k checker.Kind) bool { return k.Breaks(l) })
 }

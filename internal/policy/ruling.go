@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Ruling is the result of checking a verdict against a policy, or against its own
@@ -55,9 +56,8 @@ type Finding struct {
 	AllowedKinds []checker.Kind `json:"-"`
 	// Excused explains why a violation counts as held; empty if it does not.
 	Excused string `json:"excused,omitempty"`
-	// Verdict is the verdict that the finding is about: that of the path, or of the
-	// history as completed by the system's own log.
-	Verdict *checker.Verdict `json:"-"`
+	// Basis has the result that the finding is about. It is empty for a finding on Kafka's logs.
+	Basis `json:"-"`
 	// Outage is set if the requirement is a limit on outages.
 	Outage *checker.OutageLimit `json:"-"`
 
@@ -154,7 +154,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		j.hasLostRegisters = model.IsRegister() && hasCountedLosses(v)
 	}
 	if v.Tested != nil && v.Tested.BrokenInvariant != "" {
-		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
+		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Basis: WholeOf(v)})
 	}
 	ofWhole := slices.Concat(r.Flags.requirements(v), p.historyRequirements(r.System))
 	if v.Election != nil {
@@ -169,7 +169,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		j.log(v)
 	}
 	if v.Unfinished != nil {
-		j.add(Finding{Asked: "a complete run", About: checker.AboutRun, From: Promise, Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
+		j.add(Finding{Asked: "a complete run", About: checker.AboutRun, From: Promise, Answer: checker.Undecided, Why: v.Unfinished.String(), Basis: WholeOf(v)})
 	}
 	for _, a := range ofWhole {
 		switch {
@@ -179,7 +179,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 			j.addUnapplied(a, checker.StatusNotChecked, "it applies to all runs together")
 		default:
 			a.byWork = j.isByWork()
-			j.add(a.check("", v))
+			j.add(a.check("", WholeOf(v)))
 		}
 	}
 	j.accountForUnapplied(v)
@@ -244,19 +244,11 @@ var rank = map[checker.Answer]int{checker.Holds: 0, checker.Undecided: 1, checke
 func Worse(a, b checker.Answer) bool { return rank[a] > rank[b] }
 
 // paths returns the read paths of a verdict, or just the empty name if it has none.
-func paths(v *checker.Verdict) []string {
+func paths(v *verdicts.HistoryResult) []string {
 	if len(v.Paths) == 0 {
 		return []string{""}
 	}
 	return slices.Sorted(maps.Keys(v.Paths))
-}
-
-// of returns the verdict of a path.
-func of(v *checker.Verdict, path string) *checker.Verdict {
-	if path == "" && len(v.Paths) == 0 {
-		return v
-	}
-	return v.Paths[path]
 }
 
 type judge struct {
@@ -278,7 +270,7 @@ const logContradicts = "the system's own log contradicts what clients were told"
 
 // log judges whether the system's own log contradicts what clients were told.
 func (j *judge) log(v *checker.Verdict) {
-	f := Finding{Asked: "a log that agrees with the clients", About: checker.AboutLog, From: Promise, Answer: checker.Holds, Verdict: v, Why: "log and clients agree"}
+	f := Finding{Asked: "a log that agrees with the clients", About: checker.AboutLog, From: Promise, Answer: checker.Holds, Basis: WholeOf(v), Why: "log and clients agree"}
 	if kinds := found(v.WithLog.AnomalyCounts, checker.Kind.OfLog); len(kinds) > 0 || len(v.WithLog.Anomalies) > 0 {
 		f.Answer, f.Kinds = checker.Violated, kinds
 		f.Why = logContradicts + ": " + Names(kinds, ", ")

@@ -29,7 +29,7 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 	// First find the requirements that were applied. Besides real paths, a policy may name Every ("*"),
 	// which stands for each path, and checker.Together, which stands for all paths checked as one
 	// history.
-	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(v), pathsIn(j.judged)))))
+	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(&v.HistoryResult), pathsIn(j.judged)))))
 	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == checker.Together })
 	applied := j.appliedRequirements(readPaths)
 	unanswered := slices.Concat(v.SilentPaths, v.HardlyTriedPaths) // the paths on which no read succeeded
@@ -81,7 +81,7 @@ func (j *judge) addUnapplied(req requirement, status checker.Status, why string)
 // addUndecidedEntry adds an undecided finding for a requirement that was not checked, but may have
 // been meant for this history.
 func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why string) {
-	j.add(Finding{Path: req.path, Asked: req.text(), About: checker.AboutEntry, From: req.source, Answer: checker.Undecided, Why: why, Verdict: v})
+	j.add(Finding{Path: req.path, Asked: req.text(), About: checker.AboutEntry, From: req.source, Answer: checker.Undecided, Why: why, Basis: WholeOf(v)})
 	j.note(req.source + ": " + why)
 }
 
@@ -108,11 +108,11 @@ func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	}
 	isSilent := slices.Contains(v.SilentPaths, path)
 	isNamedInPolicy := req.system != "" && req.path == path
-	isPromised := slices.Contains(v.KnownFacts().UntestedPromises, path) && (!hasRequirement(own, checker.AboutLevel) || j.Flags.MaxStaleness > 0)
+	isPromised := slices.Contains(v.Facts.UntestedPromises, path) && (!hasRequirement(own, checker.AboutLevel) || j.Flags.MaxStaleness > 0)
 	isRequired := req.about != "" || isPromised
 	switch {
 	case isNamedInPolicy || (isSilent && isRequired):
-		j.add(Finding{Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Answer: checker.Undecided, Why: why, Verdict: v})
+		j.add(Finding{Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Answer: checker.Undecided, Why: why, Basis: WholeOf(v)})
 	case !isSilent:
 		j.ruling.Unapplied = append(j.ruling.Unapplied, checker.Requirement{
 			Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Status: checker.StatusNotChecked, Why: "too few reads were tried",

@@ -21,7 +21,7 @@ func TestAPathWithoutASuccessfulReadSaysWhyItIsUndecided(t *testing.T) {
 	} {
 		v := lagging(checker.OrderedLag)
 		v.SilentPaths = []string{"role"}
-		v.Facts = &checker.Facts{UntestedPromises: v.SilentPaths}
+		v.Facts = checker.Facts{UntestedPromises: v.SilentPaths}
 		v.Tested = &checker.Tested{LeaderChanges: test.changes}
 		r := new(Policy).Judge(v, test.system, time.Now())
 		if f := r.Deciding(v); r.Answer != checker.Undecided || f == nil || !strings.HasPrefix(f.Why, test.want) {

@@ -10,16 +10,18 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // paths are three read paths: one that broke its promise with a stale read, one
 // that promises nothing and diverged, and one that broke its promise by diverging.
 func paths() *checker.Verdict {
 	of := func(promise checker.Level, holds checker.Answer, class checker.Class, kinds ...checker.Kind) *checker.Verdict {
-		v := &checker.Verdict{
+		v := verdicttest.OfReads(verdicts.PathResult{
 			Verdict: class, Promise: promise, Kept: holds, Reads: 1, AnomalyCounts: map[checker.Kind]int{},
 			Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds, checker.None: checker.Holds},
-		}
+		})
 		if class == checker.ClassDivergent {
 			v.Levels[checker.OrderedLag] = checker.Violated
 		}
@@ -29,14 +31,14 @@ func paths() *checker.Verdict {
 		}
 		return v
 	}
-	return &checker.Verdict{
-		Verdict: checker.ClassDivergent, Kept: checker.Violated,
-		Paths: map[string]*checker.Verdict{
-			"a": of(checker.Linearizable, checker.Violated, checker.ClassOrderedLag, "monotonic-reads", "stale", "not-linearizable"),
-			"b": of(checker.None, checker.Holds, checker.ClassDivergent, "fork", "stale"),
-			"c": of(checker.OrderedLag, checker.Violated, checker.ClassDivergent, "conflict", "regress", "stuck", "stale"),
+	return verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{Verdict: checker.ClassDivergent, Kept: checker.Violated},
+		Paths: map[string]*verdicts.PathResult{
+			"a": &of(checker.Linearizable, checker.Violated, checker.ClassOrderedLag, "monotonic-reads", "stale", "not-linearizable").PathResult,
+			"b": &of(checker.None, checker.Holds, checker.ClassDivergent, "fork", "stale").PathResult,
+			"c": &of(checker.OrderedLag, checker.Violated, checker.ClassDivergent, "conflict", "regress", "stuck", "stale").PathResult,
 		},
-	}
+	})
 }
 
 func TestTheWorstAnomaliesComeFirst(t *testing.T) {
@@ -77,7 +79,7 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 
 func TestAPromiseIsNotColouredAsIfItWereKept(t *testing.T) {
 	v := paths()
-	v.Paths["d"] = &checker.Verdict{Verdict: checker.ClassLinearizable, Promise: checker.Linearizable, Kept: checker.Holds, Reads: 1}
+	v.Paths["d"] = &verdicts.PathResult{Verdict: checker.ClassLinearizable, Promise: checker.Linearizable, Kept: checker.Holds, Reads: 1}
 	var text strings.Builder
 	if err := Text(&text, "x", v, TextOptions{Color: true}); err != nil {
 		t.Fatal(err)

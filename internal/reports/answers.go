@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file reads from a ruling what the reports say about it. A report takes the answer, the class and
@@ -58,24 +59,24 @@ func (j *Judged) Paths() (all []PathAnswer) {
 		f := &j.Ruling.Findings[i]
 		answer := f.Counts()
 		// The checker's own answer to a promise also covers a limit on staleness that it was given.
-		isHeldPromise := f.Answer == checker.Holds && f.Level != "" && f.Level == f.Verdict.Promise
+		isHeldPromise := f.Answer == checker.Holds && f.Level != "" && f.Level == f.Reads.Promise
 		if j.Ruling.Policy == "" && isHeldPromise && !j.Ruling.HasExcuses() {
-			answer = cmp.Or(f.Verdict.Kept, answer)
+			answer = cmp.Or(f.Reads.Kept, answer)
 		}
 		n := slices.IndexFunc(all, func(p PathAnswer) bool { return p.Name == f.Path })
 		switch {
 		case f.Level != "" && n < 0:
-			all = append(all, PathAnswer{PathVerdict{f.Path, f.Verdict}, f.Level, answer})
+			all = append(all, PathAnswer{PathVerdict{f.Path, f.Reads}, f.Level, answer})
 		case n < 0 || !policy.Worse(answer, all[n].Answer):
 		case f.Level != "":
-			all[n] = PathAnswer{PathVerdict{f.Path, f.Verdict}, f.Level, answer}
+			all[n] = PathAnswer{PathVerdict{f.Path, f.Reads}, f.Level, answer}
 		case f.About.IsStaleness():
 			all[n].Answer = answer
-			all[n].Verdict = f.Verdict
+			all[n].Verdict = f.Reads
 		}
 	}
 	if len(all) == 0 {
-		return []PathAnswer{promisedBy(PathVerdict{"", j.Verdict})}
+		return []PathAnswer{promisedBy(PathVerdict{"", &j.Verdict.PathResult})}
 	}
 	slices.SortStableFunc(all, func(a, b PathAnswer) int { return cmp.Compare(a.Name, b.Name) })
 	return all
@@ -113,12 +114,12 @@ func (j *Judged) ClassWord() string {
 	if j.Verdict.Election != nil {
 		return ClassWord(j.Final().Class)
 	}
-	return classWord(j.Final().Class, j.Ruling.WithoutAdded().Answer, j.Ruling.Basis(j.Verdict))
+	return classWord(j.Final().Class, j.Ruling.WithoutAdded().Answer, &j.Ruling.DecidedOn(j.Verdict).PathResult)
 }
 
 // classWord returns a class in words. A history with an answer is not called undecided only because
 // its class is open.
-func classWord(class checker.Class, answer checker.Answer, v *checker.Verdict) string {
+func classWord(class checker.Class, answer checker.Answer, v *verdicts.PathResult) string {
 	switch {
 	case class != checker.ClassUndecided || answer == checker.Undecided:
 		return ClassWord(class)
@@ -163,9 +164,9 @@ func (j *Judged) decidingAdded() *policy.Finding {
 
 // firstDoubt returns the doubt that is the reason for an undecided answer, or nil.
 func (j *Judged) firstDoubt() *checker.Note {
-	v := j.Verdict
-	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Verdict != nil && v.Kept != checker.Undecided {
-		v = f.Verdict
+	v := &j.Verdict.PathResult
+	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Reads != nil && v.Kept != checker.Undecided {
+		v = f.Reads
 	}
 	if j.answer() != checker.Undecided || len(v.Doubts) == 0 {
 		return nil

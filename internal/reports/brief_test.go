@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // staleAtOldLeader is a run in which the paths get and sync are both stale, and nothing shows the
@@ -29,7 +31,8 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 		v.Tested.Faults = append(v.Tested.Faults, checker.TestedFault{Fault: checker.Fault{Name: "pause"}, Why: fmt.Sprint("reason ", i)})
 	}
 	v.Tested.Faults = append(v.Tested.Faults, checker.TestedFault{Fault: checker.Fault{Name: "halves"}, Leaked: true, Why: "a reached b"})
-	v.Warnings, v.Advice = append(v.Warnings, "some data was spared"), []string{"use sync", strings.Repeat("or wait ", 99), "or give up"}
+	v.Warn(checker.CodeOther, "some data was spared")
+	v.Advice = []string{"use sync", strings.Repeat("or wait ", 99), "or give up"}
 	text := briefText(t, v)
 	if lines := strings.Count(text, "\n"); lines > 35 {
 		t.Errorf("%d lines:\n%s", lines, text)
@@ -46,17 +49,20 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 }
 
 func TestTheHeadlineOfAViolationIsNotUndecided(t *testing.T) {
-	staleBound := &checker.Verdict{
-		Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual, Reason: "path open: the search was not decided",
-		Paths: map[string]*checker.Verdict{
+	staleBound := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{
+			Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual,
+			Reason: "path open: the search was not decided",
+		},
+		Paths: map[string]*verdicts.PathResult{
 			"open": {Verdict: checker.ClassUndecided, Kept: checker.Undecided, Promise: checker.Linearizable, Reason: "the search was not decided"},
 			"late": {Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual, Reason: "a read was too old",
 				AnomalyCounts: map[checker.Kind]int{checker.KindTooStale: 1}},
 		},
-	}
+	})
 	for _, v := range []*checker.Verdict{judgedSteps(t, staleAtOldLeader), staleBound} {
 		headline, _, _ := strings.Cut(briefText(t, v), "\n\n")
-		if all := headline + " " + VerdictWord(v) + " " + Reason(v); !strings.HasPrefix(all, "FAIL") || strings.Contains(all, "decided") {
+		if all := headline + " " + VerdictWord(&v.PathResult) + " " + Reason(v); !strings.HasPrefix(all, "FAIL") || strings.Contains(all, "decided") {
 			t.Error(all)
 		}
 	}
@@ -68,7 +74,10 @@ func TestPathsDoNotRepeatAWarning(t *testing.T) {
 	get.Warn(checker.CodeNotMeasured, "not measured: no order: key a")
 	sync.Warn(checker.CodeOpenClass, "no order: key b")
 	sync.Warn(checker.CodeLateWrite, "late")
-	v := &checker.Verdict{Warnings: []string{"run: one", "run: two"}, Paths: map[string]*checker.Verdict{"get": get, "sync": sync}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{Notes: []checker.Note{{Code: checker.CodeOther, Text: "run: one"}, {Code: checker.CodeOther, Text: "run: two"}}},
+		Paths:      map[string]*verdicts.PathResult{"get": &get.PathResult, "sync": &sync.PathResult},
+	})
 	if got := strings.Join(warnings(v), "|"); got != "run: one|run: two|not measured: no order: key a|late" {
 		t.Error(got)
 	}
@@ -79,7 +88,7 @@ func TestEveryReportSaysThatARunWasInterrupted(t *testing.T) {
 	v.Unfinished = &checker.Unfinished{RanMS: 4120, PlannedMS: 30000}
 	all := everyReport(t, v)
 	all["headline"], _, _ = strings.Cut(briefText(t, v), "\n\n")
-	all["ending"] = Ending(v, TextOptions{})
+	all["ending"] = ByPromises("", v).Ending(TextOptions{})
 	for name, text := range all {
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), "run was interrupted after 4.1 s of 30 s") {
 			t.Errorf("%s: %s", name, text)

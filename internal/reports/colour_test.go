@@ -6,10 +6,15 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheLabelIsColouredWhereverLinesBreak(t *testing.T) {
-	v := &checker.Verdict{Verdict: checker.ClassOrderedLag, Promise: checker.OrderedLag, Kept: checker.Holds, Reason: "1 read stale"}
+	v := verdicttest.OfReads(verdicts.PathResult{
+		Verdict: checker.ClassOrderedLag, Promise: checker.OrderedLag, Kept: checker.Holds,
+		Reason: "1 read stale",
+	})
 	const name = "what has ordered lag\u00a0\x1b"
 	colours := regexp.MustCompile("\x1b\\[\\d+m")
 	for width := 20; width < 70; width++ {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Comparison is the result of many runs of several systems.
@@ -67,7 +68,7 @@ type CompareRow struct {
 }
 
 // Add adds the result of one run for the path.
-func (r *CompareRow) Add(seed uint64, v *checker.Verdict) {
+func (r *CompareRow) Add(seed uint64, v *verdicts.PathResult) {
 	r.Runs++
 	switch v.Verdict {
 	case checker.ClassLinearizable:

@@ -11,7 +11,7 @@ import (
 
 // Confirmed says on which paths porcupine confirmed that the reads are not linearizable. It is
 // empty if it did so on none.
-func Confirmed(v *checker.Verdict) string { return confirmedAmong(v, Paths(v)) }
+func Confirmed(v *checker.Verdict) string { return confirmedAmong(v, Paths(&v.HistoryResult)) }
 
 // confirmedBroken is Confirmed for the paths that had to be linearizable. On other paths it would be no violation.
 func (j *Judged) confirmedBroken() string {
@@ -34,7 +34,7 @@ func confirmedAmong(v *checker.Verdict, paths []PathVerdict) string {
 	if len(names) == 0 {
 		return ""
 	}
-	if len(Paths(v)) == 1 && names[0] == "all" { // the reads have no path
+	if len(Paths(&v.HistoryResult)) == 1 && names[0] == "all" { // the reads have no path
 		names = nil
 	}
 	where := " on path "
@@ -50,12 +50,12 @@ func (j *Judged) introLines() []string {
 	v := j.Verdict
 	found := j.findings()
 	o := j.openingOf(found)
-	parts := slices.Concat([]string{o.FirstLine(), o.NextStep, o.Advice}, o.Reservations(), []string{fatalText(v)})
+	parts := slices.Concat([]string{o.FirstLine(), o.NextStep, o.Advice}, o.Reservations, []string{fatalText(v)})
 	if len(o.story()) > 0 {
 		parts = append(parts, o.Incident.Text)
 	}
 	parts = append(parts, o.Why, o.Assumed)
-	for _, other := range o.OtherFindings() {
+	for _, other := range o.OtherFindings {
 		parts = append(parts, "Also, "+sentenceEnd(other))
 	}
 	parts = append(parts, j.nameWithTrouble()+": "+sentenceEnd(j.verdictText()))

@@ -18,7 +18,7 @@ import (
 // FailoverCaption is the sentence above a FailoverTable.
 const FailoverCaption = "failovers, with the overlap of each old leader and its successor, in seconds"
 
-// FailoverTable returns a table of the first failovers of a verdict. For a run of an earlier release it
+// FailoverTable returns a table of the first failovers of a verdict. If none was measured, it
 // has the changes of leader, without paths and overlaps.
 func FailoverTable(v *checker.Verdict, limit int) *Table {
 	if v.Election != nil {

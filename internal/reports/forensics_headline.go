@@ -19,7 +19,7 @@ func finalOfLogs(r *forensics.Report) checker.Final {
 	return checker.Final{Answer: r.DefaultAnswer()}
 }
 
-// logsHeadline returns the sentence that follows the result, and the reservations. Reports of earlier releases have no Summary.
+// logsHeadline returns the sentence that follows the result, and the reservations.
 func logsHeadline(r *forensics.Report, final checker.Final) (summary string, reservations []string) {
 	summary = cmp.Or(r.Summary, r.Reason, r.Because, "the verdict is "+logsVerdict(r))
 	if final.Answer == checker.Undecided && r.Verdict == forensics.OneOrder && !hasConcern(r) {

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
-	"github.com/stalemate-io/stalemate/internal/stored/former"
 )
 
 // Opening is what every report for people begins with, in this order. All of it is about one finding: the worst that
@@ -37,37 +37,24 @@ type Opening struct {
 	// Result is PASS, FAIL, CRASHED or UNDECIDED. Reports write UNDECIDED for CRASHED, as the exit code has it.
 	Result string
 
-	// These repeat the above in the words of earlier releases. Judgement follows the name of what was judged, and
-	// Sentence has "It" as its subject. Besides has OtherFindings, and More has the fatal lines of crashed servers.
-	//
-	// Deprecated: Use the fields above, and the methods.
-	Judgement, Sentence, More, Besides, Allowed, Untested, Afterword string
-
-	// These have one sentence on each line. A slice would break programs that compare Openings.
-	reservations, others, moreAdvice string
+	// Reservations has sentences about what else the reader must know. Each gets a line of its own.
+	Reservations []string
+	// OtherFindings has a clause for each further thing that went wrong, the worst first.
+	OtherFindings []string
+	// MoreAdvice has the system's advice on further failures.
+	MoreAdvice []string
 }
 
 // FirstLine returns the label and the finding as a sentence.
 func (o Opening) FirstLine() string { return o.Label + ": " + sentenceEnd(o.Finding) }
 
-// Reservations returns sentences about what else the reader must know. Each gets a line of its own.
-func (o Opening) Reservations() []string { return withoutEmpty(strings.Split(o.reservations, "\n")...) }
-
-// OtherFindings returns a clause for each further thing that went wrong, the worst first.
-func (o Opening) OtherFindings() []string { return withoutEmpty(strings.Split(o.others, "\n")...) }
-
-// MoreAdvice returns the system's advice on further failures.
-func (o Opening) MoreAdvice() []string { return withoutEmpty(strings.Split(o.moreAdvice, "\n")...) }
-
-func oneOnEachLine(sentences []string) (lines string) {
-	for _, sentence := range sentences {
-		lines += strings.ReplaceAll(sentence, "\n", " ") + "\n"
-	}
-	return lines
+// asSingleLines returns the sentences that are not empty, each without line breaks.
+func asSingleLines(sentences []string) []string {
+	return xslices.ConvertAll(withoutEmpty(sentences...), func(sentence string) string { return strings.ReplaceAll(sentence, "\n", " ") })
 }
 
 // Opening returns what the reports begin with. There has to be a verdict.
-func (j *Judged) Opening() Opening { return j.withFormerFields(j.openingOf(j.findings())) }
+func (j *Judged) Opening() Opening { return j.openingOf(j.findings()) }
 
 // findings returns what the result is about.
 func (j *Judged) findings() finding.Result { return finding.Choose(j.Verdict, j.Ruling) }
@@ -91,9 +78,9 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 		Scope:    j.scope(),
 		Result:   ResultOf(j.answer(), v),
 
-		reservations: oneOnEachLine(j.reservations(f)),
-		others:       oneOnEachLine(others),
-		moreAdvice:   oneOnEachLine(advice.more),
+		Reservations:  asSingleLines(j.reservations(f)),
+		OtherFindings: asSingleLines(others),
+		MoreAdvice:    asSingleLines(advice.more),
 	}
 	if f.Incident != nil {
 		o.Why = cmp.Or(f.Incident.Why, causeBesideStory(j.Verdict, f))
@@ -148,7 +135,7 @@ func (j *Judged) reservations(f *finding.Finding) []string {
 	case final.Answer == checker.Violated && final.Class == checker.ClassUndecided && hasOwnClause(f):
 		all = append(all, reasonSentence(final.Reason, v)) // it says why lag and divergence cannot be told apart
 	}
-	for _, n := range former.Notes(v.Warnings, v.Notes) {
+	for _, n := range v.Notes {
 		if IsInOpening(n) && n.Code != checker.CodeAssumed {
 			add(n.Text)
 		}
@@ -182,13 +169,13 @@ func (p *printer) writeOpening(j *Judged, o Opening) {
 	if advice := joinSentences(o.NextStep, o.Advice); advice != "" {
 		p.wrap("", 0, advice)
 	}
-	p.writeReservations(o.Reservations())
+	p.writeReservations(o.Reservations)
 	p.fatalLines(j.Verdict)
 	p.writeStory(o.story())
 	p.printParagraphs(withoutEmpty(joinSentences(o.Why, o.Assumed)))
 	p.metadataDifferences(j.Verdict)
 	before := "\n"
-	for _, other := range o.OtherFindings() {
+	for _, other := range o.OtherFindings {
 		p.WriteString(before)
 		p.writeLabelled("also", other)
 		before = ""

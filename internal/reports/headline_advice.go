@@ -80,7 +80,7 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 	case f.Kind == finding.None, f.Kind >= finding.Conflict, hasTwoWriters(f.Story()):
 	case path != nil && len(path.Advice) > 0:
 		return path.Advice[0]
-	case len(v.Advice) > 0 && j.answer() == checker.Violated && !slices.ContainsFunc(Paths(v), hasAdvice): // as earlier releases stored it
+	case len(v.Advice) > 0 && j.answer() == checker.Violated && !slices.ContainsFunc(Paths(&v.HistoryResult), hasAdvice): // the advice is for all reads
 		return v.Advice[0]
 	}
 	return ""

@@ -55,7 +55,7 @@ func (j *Judged) requirementClause(r *policy.Finding) string {
 	case r != j.Ruling.Deciding(v):
 		return r.Why
 	case r.Answer == checker.Undecided && r.Level != "" && v.LostText() != "": // the final reason repeats the line on the loss
-		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + cmp.Or(WithoutLost(r.Verdict), r.Why)
+		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + cmp.Or(WithoutLost(r.Reads), r.Why)
 	}
 	return j.Final().Reason
 }
@@ -128,7 +128,7 @@ func (j *Judged) proofClause(f *finding.Finding) string {
 		return proof.DeadEnd.Summary
 	case proof.Kind == checker.KindNotLinearizable:
 		return "no order of the operations explains their results" + j.whereAndWhen(f)
-	case j.Ruling.Basis(j.Verdict) != j.Verdict:
+	case j.Ruling.DecidedOn(j.Verdict) != &j.Verdict.HistoryResult:
 		return titleInSentence(proof.Kind) + j.whereAndWhen(f) + ", according to the system's own log"
 	}
 	return titleInSentence(proof.Kind) + j.whereAndWhen(f)

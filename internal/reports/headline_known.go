@@ -68,7 +68,7 @@ func (j *Judged) showsOnlyStaleLeader(paths []string) bool {
 		if f.Level == "" {
 			return f.About == checker.AboutStaleLeader
 		}
-		return f.Level == checker.Linearizable && hasDeposedLeader[PathName(PathVerdict{f.Path, f.Verdict}, "")]
+		return f.Level == checker.Linearizable && hasDeposedLeader[PathName(PathVerdict{f.Path, f.Reads}, "")]
 	})
 }
 

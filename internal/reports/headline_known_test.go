@@ -49,7 +49,7 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			v.Tested = checker.NewTested(h)
+			v.Tested = checker.Model{}.Tested(h)
 			v.Tested.Faults[0].Traits |= test.faultTraits
 			j := Judged{System: test.system, Verdict: v, Ruling: (*policy.Policy)(nil).Rule(v, policy.Request{Flags: test.flags})}
 			o := j.Opening()
@@ -91,7 +91,7 @@ func TestAKnownBugIsNamedOnlyIfVersionAndSymptomFit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v.Tested = checker.NewTested(h)
+		v.Tested = checker.Model{}.Tested(h)
 		j := ByPromises("run", v)
 		j.System = "nats"
 		j.Run = &runs.Info{Versions: map[string]string{"nats": test.version}}

@@ -50,7 +50,7 @@ func (j *Judged) lowerPromiseAdvice() string {
 func (j *Judged) breaksDefault() bool {
 	v := j.Verdict
 	loss := v.JudgeLoss().Status
-	return loss == checker.LossProven || loss == checker.LossSuspected || len(v.KnownFacts().LastingLags) > 0
+	return loss == checker.LossProven || loss == checker.LossSuspected || len(v.Facts.LastingLags) > 0
 }
 
 // onlyLags reports whether all reads keep ordered lag, on each path and together, and also by the system's own log.
@@ -59,7 +59,7 @@ func (j *Judged) onlyLags() bool {
 	if j.Final().Class != checker.ClassOrderedLag || breaksStrongerLevel(v) {
 		return false
 	}
-	paths := Paths(v)
+	paths := Paths(&v.HistoryResult)
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
 		paths = append(paths, Paths(v.WithLog.Judgement)...)
 	}

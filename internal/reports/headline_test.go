@@ -19,7 +19,7 @@ func judgedSteps(t *testing.T, steps string) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.Tested = checker.NewTested(h)
+	v.Tested = checker.Model{}.Tested(h)
 	return v
 }
 
@@ -30,7 +30,7 @@ func everyReport(t *testing.T, v *checker.Verdict) map[string]string {
 	all := map[string]string{}
 	for name, write := range map[string]func(*strings.Builder) error{
 		"text":     func(b *strings.Builder) error { return Text(b, "run", v, TextOptions{}) },
-		"line":     func(b *strings.Builder) error { return Line(b, "run", v, v.Answer(), TextOptions{}) },
+		"line":     func(b *strings.Builder) error { return ByPromises("run", v).Line(b, TextOptions{}) },
 		"markdown": func(b *strings.Builder) error { return Markdown(b, one) },
 		"overview": func(b *strings.Builder) error { return Markdown(b, append(one, one...)) },
 		"junit":    func(b *strings.Builder) error { return JUnit(b, one) },
@@ -78,7 +78,7 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 				t.Errorf("%s of %s: %s", name, steps, text)
 			}
 		}
-		if got := Ending(v, TextOptions{Width: 1000}); strings.Contains(got, "stale-leader reads were not tested") != (want != "") {
+		if got := ByPromises("", v).Ending(TextOptions{Width: 1000}); strings.Contains(got, "stale-leader reads were not tested") != (want != "") {
 			t.Errorf("%s: %s", steps, got)
 		}
 		if reads, _ := v.Tested.OldLeaderReads(); reads > 0 && !strings.Contains(all["text"], "1 change of leader, with 1 read at an old leader after its successor's first write") {
@@ -156,7 +156,7 @@ func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.Tested = checker.NewTested(h)
+	v.Tested = checker.Model{}.Tested(h)
 	v.Tested.Topic = "stalemate-dnygnv0"
 	text := strings.Join(strings.Fields(briefText(t, v)), " ")
 	if strings.Count(text, v.Tested.Topic) != 1 {

@@ -16,7 +16,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // evil is a name that is markup in every format, breaks lines, tables and fences,
@@ -28,14 +30,18 @@ const evil = "<script>alert(1)</script>|]]>&\"'`````\n```\n# @team #1 http://x.y
 func hostile(t *testing.T) []Judged {
 	t.Helper()
 	ms, version := 1.5, int64(7)
-	v := &checker.Verdict{
-		Format: 1, Verdict: checker.ClassDivergent, Reason: "because of " + evil, Promise: checker.OrderedLag, Kept: checker.Violated,
+	v := verdicttest.OfReads(verdicts.PathResult{
+		Staleness: verdicts.Staleness{
+			StaleReads: 1, Measured: true, StalenessMS: checker.Spread{P50: 1, P99: 1, Max: 1},
+			Nodes: []checker.Share{{Name: evil, Reads: 2, StaleReads: 1}, {Name: "b", Reads: 1}},
+		},
+		Verdict: checker.ClassDivergent, Reason: "because of " + evil, Promise: checker.OrderedLag,
+		Kept: checker.Violated,
 		Levels: map[checker.Level]checker.Answer{
 			checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Violated, checker.MonotonicReads: checker.Undecided,
 			checker.ReadYourWrites: checker.Holds, checker.MonotonicWrites: checker.Undecided, checker.WritesFollowReads: checker.Holds, checker.None: checker.Holds,
 		},
-		Model: "register", Reads: 3, StaleReads: 1, Measured: true, StalenessMS: checker.Spread{P50: 1, P99: 1, Max: 1}, Warnings: []string{evil},
-		Nodes: []checker.Share{{Name: evil, Reads: 2, StaleReads: 1}, {Name: "b", Reads: 1}},
+		Model: "register", Reads: 3, Notes: []checker.Note{{Code: checker.CodeOther, Text: evil}},
 		Anomalies: []checker.Anomaly{{
 			Kind: "regress", Cause: evil, Key: evil, Node: evil, Text: "an observer went back at " + evil,
 			Witness: []checker.Witness{
@@ -44,7 +50,7 @@ func hostile(t *testing.T) []Judged {
 			},
 		}},
 		AnomalyCounts: map[checker.Kind]int{"regress": 2, "stale": 1},
-	}
+	})
 	p := &policy.Policy{Name: evil, Require: map[string]map[string]policy.Requirement{
 		"*": {"*": {Level: checker.OrderedLag, MaxStaleness: time.Microsecond, Line: 3}},
 	}}

@@ -76,7 +76,7 @@ func junitOf(j *Judged) junit.Suite {
 		facts = append(facts, others...)
 	}
 	s.Properties = junit.NewProperties(append(facts, unappliedProperties(j.Ruling)...))
-	s.Out = inert.Lines(strings.Join(slices.Concat(j.introLines(), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
+	s.Out = inert.Lines(strings.Join(slices.Concat(j.introLines(), v.Input, j.Ruling.Notes, v.Warnings()), "\n"))
 	return s
 }
 
@@ -130,7 +130,7 @@ func (j *Judged) levels(f *policy.Finding) (implied []junit.Case, others []junit
 		return nil, nil
 	}
 	for _, l := range checker.Levels() {
-		answer, checked := f.Verdict.Levels[l]
+		answer, checked := f.Reads.Levels[l]
 		if l == f.Level || l == checker.None || !checked {
 			continue
 		}
@@ -144,7 +144,7 @@ func (j *Judged) levels(f *policy.Finding) (implied []junit.Case, others []junit
 		if answer == checker.Undecided {
 			r.Text = clean(asSentence(f.Why) + " See " + f.Name() + ".")
 		}
-		implied = append(implied, answeredCase(j.title(), g.Name(), answer, "", policy.Names(policy.Breaking(l, f.Verdict), ","), r))
+		implied = append(implied, answeredCase(j.title(), g.Name(), answer, "", policy.Names(policy.Breaking(l, f.Reads), ","), r))
 	}
 	return implied, others
 }

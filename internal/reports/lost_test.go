@@ -5,15 +5,21 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Reads may all have been fine, and writes lost anyway.
 func TestALostWriteFailsAlthoughEveryPathHeld(t *testing.T) {
-	v := &checker.Verdict{
-		Verdict: checker.ClassLinearizable, Kept: checker.Holds, Reason: "1 of 9 acknowledged writes is lost; every read saw the newest acknowledged write",
-		Paths: map[string]*checker.Verdict{"get": {Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Linearizable}},
-		Lost:  &checker.Lost{Writes: 1, Acknowledged: 9},
-	}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{
+			Verdict: checker.ClassLinearizable, Kept: checker.Holds,
+			Reason: "1 of 9 acknowledged writes is lost; every read saw the newest acknowledged write",
+			Lost:   &checker.Lost{Writes: 1, Acknowledged: 9},
+		},
+		Paths: map[string]*verdicts.PathResult{"get": {Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Linearizable}},
+	})
 	var b strings.Builder
 	if err := Text(&b, "run", v, TextOptions{}); err != nil {
 		t.Fatal(err)
@@ -32,13 +38,13 @@ func TestALostWriteFailsAlthoughEveryPathHeld(t *testing.T) {
 
 // A client's cache may contradict others. The text says why that passes.
 func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
-	v := &checker.Verdict{
-		Verdict: checker.ClassDivergent, Kept: checker.Holds, Reason: "watch: two orders",
-		Paths: map[string]*checker.Verdict{
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{Verdict: checker.ClassDivergent, Kept: checker.Holds, Reason: "watch: two orders"},
+		Paths: map[string]*verdicts.PathResult{
 			"get":   {Verdict: checker.ClassOrderedLag, Kept: checker.Holds, Promise: checker.OrderedLag},
 			"watch": {Verdict: checker.ClassDivergent, Kept: checker.Holds, Promise: checker.MonotonicReads, Reason: "two orders"},
 		},
-	}
+	})
 	var b strings.Builder
 	want := "verdict divergent on path watch; required and held: ordered-lag on path get; monotonic-reads on path watch"
 	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.Contains(strings.Join(strings.Fields(b.String()), " "), want) {
@@ -50,11 +56,11 @@ func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 func TestAStoredVerdictKeepsItsReasonBesidesTheLoss(t *testing.T) {
 	const path = `"verdict": "divergent", "kept": "violated", "lost": {"writes": 1, "acknowledged": 9},
 		"reason": "1 of 9 acknowledged writes is lost; a read went back"`
-	v, err := checker.ParseVerdict([]byte(`{"format": 1, `+path+`, "paths": {"get": {`+path+`}}}`), "verdict.json")
+	v, err := migrate.ParseVerdict([]byte(`{"format": 1, `+path+`, "paths": {"get": {`+path+`}}}`), "verdict.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, of := range []*checker.Verdict{v, v.Paths["get"]} {
+	for _, of := range []*verdicts.PathResult{&v.PathResult, v.Paths["get"]} {
 		if got := WithoutLost(of); got != "a read went back" {
 			t.Errorf("got %q, want the rest of %q", got, of.Reason)
 		}

@@ -153,7 +153,7 @@ func (m *markdown) judged(j *Judged) {
 	m.anomalies(j, &found)
 	m.labelled("> input: ", briefInput(j.Verdict, TextOptions{}))
 	m.labelled("> warning: ", histories.Texts(j.WarningsAfterOpening()))
-	m.labelled("What to do: ", o.MoreAdvice())
+	m.labelled("What to do: ", o.MoreAdvice)
 	if j.Again != "" {
 		m.part("To check it again: " + code(j.Again) + "\n\n")
 	}
@@ -162,7 +162,7 @@ func (m *markdown) judged(j *Judged) {
 func (m *markdown) opening(j *Judged, o Opening) {
 	m.part("## " + inline(o.FirstLine()) + "\n\n")
 	m.paragraphs(joinSentences(o.NextStep, o.Advice))
-	m.labelled("- ", o.Reservations())
+	m.labelled("- ", o.Reservations)
 	m.paragraphs(fatalText(j.Verdict))
 	for _, step := range o.story() {
 		if step.When == "" {
@@ -176,7 +176,7 @@ func (m *markdown) opening(j *Judged, o Opening) {
 	}
 	m.paragraphs(o.Why, o.Assumed)
 	m.metadataDifferences(j.Verdict)
-	for _, other := range o.OtherFindings() {
+	for _, other := range o.OtherFindings {
 		m.paragraphs("Also, " + sentenceEnd(other))
 	}
 	m.paragraphs("Checked " + subject(j) + ". " + o.Scope)
@@ -200,7 +200,7 @@ func (m *markdown) paths(j *Judged) {
 	v := j.Verdict
 	m.table(j.PathTable())
 	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
-		m.table(NodeTable(v))
+		m.table(NodeTable(&v.PathResult))
 	}
 }
 

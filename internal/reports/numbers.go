@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // PathTable returns a table with a row for each read path of a verdict, and one for a
@@ -47,7 +48,7 @@ func keptWord(p PathAnswer) string {
 const mostNodes = 50
 
 // NodeTable returns the numbers of PathTable for each node, or for those with the most stale reads.
-func NodeTable(v *checker.Verdict) *Table {
+func NodeTable(v *verdicts.PathResult) *Table {
 	t := NewTable("node", "stale/reads", "p50 ms", "p99", "max", "versions")
 	nodes := v.Nodes
 	if len(nodes) > mostNodes {
@@ -63,7 +64,7 @@ func NodeTable(v *checker.Verdict) *Table {
 }
 
 // staleness returns the cells that PathTable and NodeTable share.
-func staleness(v *checker.Verdict, measured bool, stale, reads int, lag, behind checker.Spread) []string {
+func staleness(v *verdicts.PathResult, measured bool, stale, reads int, lag, behind checker.Spread) []string {
 	if !measured && stale == 0 {
 		return []string{fmt.Sprintf("?/%d", reads), "?", "?", "?", "?"}
 	}
@@ -76,7 +77,7 @@ func staleness(v *checker.Verdict, measured bool, stale, reads int, lag, behind 
 
 // Lag formats a verdict's staleness in milliseconds. A 0 may mean that stale reads have no
 // times; then it is unknown.
-func Lag(v *checker.Verdict, ms float64) string {
+func Lag(v *verdicts.PathResult, ms float64) string {
 	if ms == 0 && v.Untimed > 0 {
 		return "?"
 	}
@@ -98,7 +99,7 @@ func (p *printer) numbers(j *Judged) {
 	v := j.Verdict
 	tables := []*Table{p.pathTable(j)}
 	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
-		tables = append(tables, NodeTable(v))
+		tables = append(tables, NodeTable(&v.PathResult))
 	}
 	p.tables(j, tables...)
 }
@@ -133,7 +134,7 @@ func (p *printer) tables(j *Judged, tables ...*Table) {
 func (p *printer) within(v *checker.Verdict) {
 	t := NewTable("node", "behind", "ahead", "older/reads", "p50 ms", "p99", "max")
 	for _, w := range v.Within {
-		cells := staleness(v, true, w.OlderReads, w.Reads, w.LagMS, checker.Spread{})
+		cells := staleness(&v.PathResult, true, w.OlderReads, w.Reads, w.LagMS, checker.Spread{})
 		t.Row(append([]string{w.Node, w.Behind, w.Ahead}, cells...)...)
 	}
 	if t.Len() > 0 {
@@ -154,7 +155,7 @@ func (p *printer) convergence(v *checker.Verdict) {
 
 // ConvergenceTable has the time from each heal to the last stale read, in ms, for up to limit faults. It has no rows if no read stayed stale.
 func ConvergenceTable(v *checker.Verdict, limit int) *Table {
-	paths := Paths(v)
+	paths := Paths(&v.HistoryResult)
 	heads := []string{"healed fault"}
 	for _, path := range paths {
 		heads = append(heads, cmp.Or(path.Name, "ms"))
@@ -190,7 +191,7 @@ func convergedCell(of []checker.Convergence, n int) string {
 
 // elements writes what happened to the elements of sets.
 func (p *printer) elements(v *checker.Verdict) {
-	for _, path := range Paths(v) {
+	for _, path := range Paths(&v.HistoryResult) {
 		if e := path.Verdict.Elements; e != nil {
 			text := fmt.Sprintf("elements%s: %d added, %d stable (%d of them missed by a read meanwhile), %d lost, %d never read",
 				prefixed(" of ", path.Name), e.Attempted, e.Stable, e.Stale, e.Lost, e.NeverRead)

@@ -74,7 +74,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		}
 		found := ""
 		if i < len(r.Findings) && r.Findings[i].Level != "" {
-			found = VerdictWord(r.Findings[i].Verdict)
+			found = VerdictWord(r.Findings[i].Reads)
 		}
 		switch {
 		case i < len(r.Findings) && r.Findings[i].Excused != "":

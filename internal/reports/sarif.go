@@ -179,7 +179,7 @@ func (s *sarifMaker) add(j *Judged) {
 	v := j.Verdict
 	o := j.Opening()
 	s.notify("note", joinSentences(o.FirstLine(), o.NextStep, o.Advice, "Checked "+j.nameWithTrouble()+".", o.Scope))
-	for _, other := range o.OtherFindings() {
+	for _, other := range o.OtherFindings {
 		s.notify("note", j.Name+": also, "+sentenceEnd(other))
 	}
 	s.incident(j)
@@ -199,8 +199,8 @@ func (s *sarifMaker) add(j *Judged) {
 		if f.Level == "" && !f.About.IsStaleness() {
 			continue
 		}
-		for i := range f.Verdict.Anomalies {
-			a := &f.Verdict.Anomalies[i]
+		for i := range f.Reads.Anomalies {
+			a := &f.Reads.Anomalies[i]
 			if id := f.Path + " " + finding.ProofID(a); !added[id] {
 				added[id] = true
 				s.anomaly(j, f.Path, a)
@@ -318,8 +318,8 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 }
 
 func hasAnomalyOfItsKinds(f *policy.Finding) bool {
-	all := f.Verdict.Anomalies
-	if f.Verdict.WithLog != nil && f.Level == "" {
+	all := f.Reads.Anomalies
+	if f.Verdict != nil && f.Verdict.WithLog != nil && f.Level == "" {
 		all = slices.Concat(f.Verdict.WithLog.Anomalies, all)
 	}
 	return slices.ContainsFunc(all, func(a checker.Anomaly) bool { return slices.Contains(f.Kinds, a.Kind) })

@@ -74,7 +74,7 @@ func (j *Judged) onPaths(names []string) string {
 // sourceOf says who made a requirement, unless that is the system or the caller in Go.
 func (j *Judged) sourceOf(f *policy.Finding) string {
 	switch {
-	case f.Level != "" && f.Level == f.Verdict.OnlyExpected:
+	case f.Level != "" && f.Level == f.Reads.OnlyExpected:
 		return "which users expect, but the system does not promise"
 	case f.From == policy.Promise, f.From == policy.Default, j.InGo && j.Ruling.Policy == "":
 		return ""

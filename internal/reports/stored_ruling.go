@@ -1,14 +1,12 @@
 package reports
 
 import (
-	"cmp"
-
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 )
 
 // ByStoredAnswer returns a verdict as judged by the final answer that is stored in it, so that flags and policies
-// count too. Early releases stored no final answer, and their verdicts are judged by their own promises.
+// count too. A verdict without a final answer is judged by its own promises.
 func ByStoredAnswer(name string, v *checker.Verdict) *Judged {
 	if v.Final == nil {
 		return ByPromises(name, v)
@@ -32,8 +30,11 @@ func rulingIn(v *checker.Verdict) *policy.Ruling {
 // findingOf is the reverse of policy.Ruling.Requirements, for one requirement of a verdict.
 func findingOf(r checker.Requirement, v *checker.Verdict) policy.Finding {
 	f := policy.Finding{
-		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, From: r.From, Answer: r.Answer, Why: r.Why, Verdict: cmp.Or(v.Paths[r.Path], v),
+		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, From: r.From, Answer: r.Answer, Why: r.Why, Basis: policy.WholeOf(v),
 		Assumes: r.Assumes,
+	}
+	if r.About == checker.AboutLevel || r.About.IsStaleness() {
+		f.Basis = policy.OfPath(v, r.Path)
 	}
 	switch r.About {
 	case checker.AboutLevel:
@@ -57,7 +58,7 @@ func findingOf(r checker.Requirement, v *checker.Verdict) policy.Finding {
 		f.Excused = r.Why
 	}
 	if f.Level != "" {
-		f.Kinds = policy.Breaking(f.Level, f.Verdict)
+		f.Kinds = policy.Breaking(f.Level, f.Reads)
 	} else if r.About.IsStaleness() {
 		f.Kinds = []checker.Kind{checker.KindTooStale}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
-	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of
@@ -34,7 +34,7 @@ func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	default:
 		p.details(j, &found)
 	}
-	for _, text := range opening.MoreAdvice() {
+	for _, text := range opening.MoreAdvice {
 		p.WriteByte('\n')
 		p.wrap("what to do: ", len("what to do: "), text)
 	}
@@ -176,7 +176,7 @@ func (j *Judged) Ending(o TextOptions) string {
 // summary writes what the sentence leaves out.
 func (p *printer) summary(j *Judged) {
 	v := j.Verdict
-	basis := j.Ruling.Basis(v)
+	basis := &j.Ruling.DecidedOn(v).PathResult
 	if paths := j.Paths(); !j.hasPaths() {
 		basis = paths[0].Verdict
 	}
@@ -247,7 +247,7 @@ func levelNames(levels []checker.Level) string {
 // only one.
 type PathVerdict struct {
 	Name    string
-	Verdict *checker.Verdict
+	Verdict *verdicts.PathResult
 }
 
 // PathName returns the name of a path, also if it is the only one. If its reads have no name in
@@ -260,9 +260,9 @@ func PathName(p PathVerdict, unnamed string) string {
 }
 
 // Paths returns the verdicts of the paths by name, or the whole verdict alone.
-func Paths(v *checker.Verdict) []PathVerdict {
+func Paths(v *verdicts.HistoryResult) []PathVerdict {
 	if len(v.Paths) == 0 {
-		return []PathVerdict{{"", v}}
+		return []PathVerdict{{"", &v.PathResult}}
 	}
 	var out []PathVerdict
 	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
@@ -276,10 +276,10 @@ func Paths(v *checker.Verdict) []PathVerdict {
 func warnings(v *checker.Verdict) []string { return histories.Texts(warningNotes(v)) }
 
 func warningNotes(v *checker.Verdict) []checker.Note {
-	all := slices.Clone(former.Notes(v.Warnings, v.Notes))
+	all := slices.Clone(v.Notes)
 	topics := map[checker.Code]bool{}
-	for _, path := range Paths(v) {
-		for _, n := range former.Notes(path.Verdict.Warnings, path.Verdict.Notes) {
+	for _, path := range Paths(&v.HistoryResult) {
+		for _, n := range path.Verdict.Notes {
 			if !topics[n.Code] || n.Code == checker.CodeOther {
 				all = append(all, n)
 				topics[n.Code] = true

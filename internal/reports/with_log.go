@@ -11,7 +11,7 @@ func WithLogText(v *checker.Verdict) string {
 	w := v.WithLog
 	said := "the same verdict"
 	if differs(v) {
-		said = VerdictWord(w.Judgement) + prefixed(": ", Reason(w.Judgement))
+		said = VerdictWord(&w.Judgement.PathResult) + prefixed(": ", Reason(&checker.Verdict{HistoryResult: *w.Judgement}))
 	}
 	if len(w.Anomalies) > 0 {
 		said = "BROKEN: the log contradicts what clients were told; apart from that, " + said

@@ -54,11 +54,10 @@ func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []proto
 
 // setCauses sets the cause of each anomaly of a verdict and of its paths.
 func setCauses(v *checker.Verdict, causeOf func(*checker.Anomaly) string) {
-	for i := range v.Anomalies {
-		v.Anomalies[i].Cause = causeOf(&v.Anomalies[i])
-	}
-	for _, p := range v.Paths {
-		setCauses(p, causeOf)
+	for _, part := range v.Parts() {
+		for i := range part.Anomalies {
+			part.Anomalies[i].Cause = causeOf(&part.Anomalies[i])
+		}
 	}
 }
 

@@ -8,9 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // pushed is a message with the only method that Explain uses.
@@ -72,9 +74,11 @@ func TestExplain(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			call, version := 50.0, int64(1)
-			v := &checker.Verdict{Anomalies: []checker.Anomaly{{Kind: "stale", Witness: []checker.Witness{
-				{F: "read", Key: "t-0", Node: "b3", CallMS: &call, Version: &version},
-			}}}}
+			v := verdicttest.OfReads(verdicts.PathResult{
+				Anomalies: []checker.Anomaly{{Kind: "stale", Witness: []checker.Witness{
+					{F: "read", Key: "t-0", Node: "b3", CallMS: &call, Version: &version},
+				}}},
+			})
 			p := protocol.Partition{Topic: "t"}
 			Explain(tt.system, v, tt.trace, []protocol.Change{
 				{Partition: p, Leader: 1, Epoch: 1, At: time.Millisecond},
@@ -109,7 +113,9 @@ func TestExplainTopics(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			call := 50.0
-			v := &checker.Verdict{Anomalies: []checker.Anomaly{{Kind: "stuck", Witness: []checker.Witness{{F: "read", Key: "u", Node: "b3", CallMS: &call}}}}}
+			v := verdicttest.OfReads(verdicts.PathResult{
+				Anomalies: []checker.Anomaly{{Kind: "stuck", Witness: []checker.Witness{{F: "read", Key: "u", Node: "b3", CallMS: &call}}}},
+			})
 			ExplainTopics(tt.system, v, tt.trace)
 			if got := v.Anomalies[0].Cause; !strings.HasPrefix(got, tt.want) {
 				t.Errorf("cause is %q, want %q", got, tt.want)
@@ -136,7 +142,7 @@ func TestExplainFollowsWhatTheStoryIsAbout(t *testing.T) {
 	}
 
 	t.Run("the skipped change was lost, and the newest is still queued", func(t *testing.T) {
-		v := &checker.Verdict{Anomalies: []checker.Anomaly{{Kind: checker.KindFork, Witness: witness}}}
+		v := verdicttest.OfReads(verdicts.PathResult{Anomalies: []checker.Anomaly{{Kind: checker.KindFork, Witness: witness}}})
 		Explain("push", v, []sim.Entry{
 			note(12, "c1", node.Trace{What: "push-queued", Key: "t-0", Leader: 2, Epoch: 2, Peer: "b3", ID: 7, Why: um}),
 			note(13, "c1", node.Trace{What: "push-sent", Peer: "b3", ID: 7, Why: um}),

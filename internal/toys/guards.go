@@ -103,9 +103,9 @@ func (e VisibleGuard) breaks(ctx context.Context, seed uint64, guarded bool) (bo
 	if err != nil {
 		return false, err
 	}
-	v := o.Verdict
-	if len(v.Paths) > 0 {
-		v = v.Paths[e.Path]
+	v := &o.Verdict.PathResult
+	if len(o.Verdict.Paths) > 0 {
+		v = o.Verdict.Paths[e.Path]
 	}
 	return v != nil && v.Levels[e.Broken] == checker.Violated, nil
 }

@@ -35,7 +35,7 @@ func undecidedByCut(overlap string, by Cut, neededFaultMS float64) ConditionResu
 		}
 		return conditionUndecided(overlap+". The overlap was not seen to end before the history ended, so it may have lasted longer", remedy+", and watch the old leader until it stops")
 	}
-	return conditionUndecided(overlap+". That went on until the fault or the run ended", remedy) // old verdicts do not record the Cut
+	return conditionUndecided(overlap+". That went on until the fault or the run ended", remedy) // for CutByUnknown
 }
 
 // longerFaultRemedy advises a fault that lasts longer than neededMS, which is 0 if it is not known. The

@@ -24,8 +24,9 @@ type Election struct {
 	Changes int `json:"changes"`
 	Work    int `json:"work"`
 	// Tests counts the changes that replaced a living leader, since only these can show an overlap.
-	// It is nil in a verdict of a release that did not count them.
-	Tests *int `json:"tests,omitempty"`
+	// TestsUnknown is set if they were not counted.
+	Tests        int  `json:"tests"`
+	TestsUnknown bool `json:"tests_unknown,omitempty"`
 	// Tenures says when each instance surely acted as leader, in the order of the elections.
 	Tenures []Tenure `json:"tenures"`
 	// Takeovers has each change of leader, and any other two tenures that may have overlapped.
@@ -176,3 +177,13 @@ const LongestElection = int64(time.Second)
 // Reaction is about how many nanoseconds nodes take to notice that a fault has begun or ended. The
 // checks use it as their tolerance when they relate an operation to a fault or to a takeover.
 const Reaction = int64(100 * time.Millisecond)
+
+// MinPlausibleElection is the length below which an election's times are probably not in
+// nanoseconds, as they are assumed to be.
+const MinPlausibleElection = int64(10 * time.Millisecond)
+
+// TimeUnitAdvice is for an election that is shorter than MinPlausibleElection.
+const TimeUnitAdvice = "if its times are not nanoseconds, give their unit with --time-unit"
+
+// UncheckedWorkText explains Facts.HasUncheckedWork.
+const UncheckedWorkText = "the events works were not checked, since a history with operations is no election; check it once more without its operations"

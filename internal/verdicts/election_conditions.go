@@ -105,9 +105,10 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	return f.holdsOrUndecided(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }
 
-// isOpenEnded reports whether the overlap may have outlasted the history. Earlier releases did not
-// record CutBy.
-func (t Takeover) isOpenEnded() bool { return t.CutShort && (t.CutBy == CutByEnd || t.CutBy == "") }
+// isOpenEnded reports whether the overlap may have outlasted the history.
+func (t Takeover) isOpenEnded() bool {
+	return t.CutShort && (t.CutBy == CutByEnd || t.CutBy == CutByUnknown)
+}
 
 // mayExceed reports whether the overlap may have been longer than a limit, or could have become longer.
 func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostOverlapMS > limitMS }
@@ -150,12 +151,12 @@ func (f ElectionFindings) Tested() ConditionResult {
 		return ConditionViolated("no instance ever led, so nothing was tested", NoAssumptions)
 	case f.Changes == 0:
 		return ConditionViolated("the lead never moved, so nothing was tested", NoAssumptions)
-	case f.Tests == nil:
-		return conditionUndecided("the release that made this verdict did not tell living leaders from dead ones", "check its history again")
-	case *f.Tests == 0:
+	case f.TestsUnknown:
+		return conditionUndecided("this verdict does not tell living leaders from dead ones", "check its history again")
+	case f.Tests == 0:
 		return ConditionViolated("no living leader was replaced: the lead moved only when a leader or its store was dead, and a dead leader cannot overlap", NoAssumptions)
 	}
-	return conditionHolds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), NoAssumptions)
+	return conditionHolds(fmt.Sprintf("a living leader was replaced in %d of %s", f.Tests, words.Plural(f.Changes, "change")), NoAssumptions)
 }
 
 // holds returns the answer for a condition that holds. It only chooses the text, and the plain function

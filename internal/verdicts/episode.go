@@ -87,10 +87,10 @@ type Episode struct {
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Proof is an anomaly that consists of the episode's reads, or of the operations of its divergence if
 	// that is told. Only the worst episode and the worst deposed leader of each path have one, and each entry of
-	// Verdict.OtherDivergences.
+	// HistoryResult.OtherDivergences.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
-	// disagree. An episode with contradictory reads has one, except in verdicts of earlier releases. Beyond the worst
+	// disagree. An episode with contradictory reads has one if its data is of a kind that stories cover. Beyond the worst
 	// episode of each path, only the first 50 stories get another kind than "other".
 	Divergence *divergence.Story `json:"divergence,omitempty"`
 	// Copies is a table of what each node held meanwhile. Only an episode with a proof has one,
@@ -112,7 +112,7 @@ type Episode struct {
 func (e *Episode) Diverges() bool { return e.ContradictoryReads > 0 || e.Divergence != nil }
 
 // IsOnlyStory reports whether the episode exists only to carry a story in its field Divergence. Some
-// divergences, such as a lost write, belong to no period of wrong reads. Verdict.OtherDivergences
+// divergences, such as a lost write, belong to no period of wrong reads. HistoryResult.OtherDivergences
 // lists each of them as an episode without contradictory reads, whose times refer to a single
 // operation.
 func (e *Episode) IsOnlyStory() bool { return e.Divergence != nil && e.ContradictoryReads == 0 }

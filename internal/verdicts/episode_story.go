@@ -24,8 +24,8 @@ type Step struct {
 	Text  string   `json:"text"`  // What happened, in one sentence.
 }
 
-// Story returns the steps of an episode, which may be nil. An episode from a server's log or from an
-// earlier release has only a text, which then is the only step, and has no When.
+// Story returns the steps of an episode, which may be nil. If an episode has only a text, as one from a
+// server's log does, that text is the only step, and has no When.
 func (e *Episode) Story() []Step {
 	switch {
 	case e == nil || e.Text == "":

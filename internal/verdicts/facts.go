@@ -1,5 +1,11 @@
 package verdicts
 
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/words"
+)
+
 // Facts is what the conditions of a policy are decided from, besides the levels, the failovers and the
 // decision about lost writes. Warnings and the lists of a verdict are written for people, and may be
 // shortened. Facts covers everything that the check found.
@@ -19,8 +25,10 @@ type Facts struct {
 	LastingLags []LastingLag `json:"lasting_lags,omitempty"`
 	// NothingTested says why no operation of the history could have shown a violation. It is empty if one could.
 	NothingTested string `json:"nothing_tested,omitempty"`
-	// UntestedPromises has the paths in the verdict's Verdict.SilentPaths that have a promise.
+	// UntestedPromises has the paths in HistoryResult.SilentPaths that have a promise.
 	UntestedPromises []string `json:"untested_promises,omitempty"`
+	// IncompleteEpisodes says why DeposedLeaders and OpenReads may lack a stale read. It is empty if they have all.
+	IncompleteEpisodes string `json:"incomplete_episodes,omitempty"`
 	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
 	HasInternalError bool `json:"has_internal_error,omitempty"`
 	// HasUncheckedWork is set if the history has events "works" that were ignored.
@@ -62,4 +70,33 @@ type Verification struct {
 	About About `json:"about"`
 	// Refusal is empty if the claim is confirmed. Otherwise it says why not, and the requirement cannot hold.
 	Refusal string `json:"refusal,omitempty"`
+}
+
+// LastingLagsUnder returns the elements of Facts.LastingLags that count if only the given level is required. The proven
+// ones come first, and then the longest. JudgeLossUnder explains how the level matters.
+func (v *HistoryResult) LastingLagsUnder(level Level) []LastingLag {
+	isExplained := func(lag LastingLag) bool { return lag.MayBeConflict && !level.OrdersWritesByRealTime() }
+	return slices.DeleteFunc(slices.Clone(v.Facts.LastingLags), isExplained)
+}
+
+// Verification returns the verifier's answer about a requirement. wasAsked is false if there is none.
+func (v *HistoryResult) Verification(about About) (_ Verification, wasAsked bool) {
+	i := slices.IndexFunc(v.Facts.Verifications, func(answer Verification) bool { return answer.About == about })
+	if i < 0 {
+		return Verification{}, false
+	}
+	return v.Facts.Verifications[i], true
+}
+
+// AddEpisodes adds what some episodes show about deposed leaders.
+func (f *Facts) AddEpisodes(episodes []Episode) {
+	for _, e := range episodes {
+		assumesTheSame := func(d DeposedLeader) bool { return d.Assumes == e.Assumes }
+		switch {
+		case e.DeposedLeader && !slices.ContainsFunc(f.DeposedLeaders, assumesTheSame):
+			f.DeposedLeaders = append(f.DeposedLeaders, DeposedLeader{Text: e.Summary() + words.Prefixed(" on path ", e.Path), Assumes: e.Assumes})
+		case !e.DeposedLeader && e.Open != nil:
+			f.OpenReads = append(f.OpenReads, e.Open)
+		}
+	}
 }

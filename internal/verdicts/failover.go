@@ -1,5 +1,7 @@
 package verdicts
 
+import "slices"
+
 // Failover measures one change of leader, from the node Old to the node New. It shows whether Old
 // went on answering as leader after New had begun to accept writes:
 //
@@ -82,4 +84,63 @@ const (
 	CutByFault Cut = "fault"
 	// CutByEnd is the end of the history.
 	CutByEnd Cut = "end"
+	// CutByUnknown is the end of either a fault or the history. The verdict does not say which.
+	CutByUnknown Cut = "unknown"
 )
+
+// WorstFailover returns the failover with the longest overlap, or nil if none was measured.
+func (v *HistoryResult) WorstFailover() (worst *Failover) {
+	for i := range v.Failovers {
+		if f := &v.Failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
+			worst = f
+		}
+	}
+	return worst
+}
+
+// NamesLeaders reports whether the history says who led the cluster, or any key.
+func (v *HistoryResult) NamesLeaders() bool {
+	return len(v.Leaders) > 0 || v.KeysHaveLeaders || (v.Tested != nil && v.Tested.LeaderChanges != nil)
+}
+
+// WhyUntested says why a history could not have shown a stale read at a deposed leader, for example
+// because the leader never changed. A pass then says nothing about failovers. It returns "" if the
+// history could have shown such a read.
+func (v *HistoryResult) WhyUntested() string {
+	if e := v.Election; e != nil && e.Changes > 0 {
+		if e.Tests == 0 && !e.TestsUnknown {
+			return "no living leader was replaced"
+		}
+		return ""
+	}
+	// Take the changes of leader from v.Tested, which knows more about them, or else from
+	// v.Failovers.
+	changes := len(v.Failovers)
+	wasOldLeaderRead := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
+	onlyClusterLeaderChanged := false
+	if t := v.Tested; t != nil {
+		changes = len(t.LeaderChanges)
+		wasOldLeaderRead = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
+		onlyClusterLeaderChanged = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
+	}
+	switch facts := v.Facts; {
+	// A deposed leader was caught, so the history was clearly able to show one.
+	case len(facts.DeposedLeaders) > 0:
+		return ""
+	case facts.LeaderWasSilenced:
+		return "the run's own write kept the old leader from answering any read"
+	case facts.ReadsOnlyUnchangedKeys:
+		return "reads reached an old leader, but only for keys that no later leader had changed"
+	case wasOldLeaderRead:
+		return ""
+	case v.MissingLeader != "":
+		return v.MissingLeader
+	case len(facts.OpenReads) > 0:
+		return "the history does not show whether a read reached a deposed leader"
+	case changes == 0:
+		return "the leader never changed"
+	case onlyClusterLeaderChanged:
+		return "the cluster's leader changed, but that of no partition or key did"
+	}
+	return "no read reached an old leader after its successor's first write"
+}

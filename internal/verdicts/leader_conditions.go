@@ -1,7 +1,6 @@
 package verdicts
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -200,10 +199,9 @@ func (f *LeaderFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	// No overlap exceeds the limit. That is a pass only if every old leader stopped by itself.
 	for i := range f.Failovers {
 		failover := &f.Failovers[i]
-		wasCutShort := failover.CutBy != "" || failover.UntilHealed // old verdicts have only UntilHealed
-		if wasCutShort {
+		if failover.CutBy != "" {
 			neededFaultMS := faultLengthToExceed(limitMS, failover.FaultAgeMS)
-			answer := undecidedByCut(failover.overlapOrOpenText(), cmp.Or(failover.CutBy, CutByHeal), neededFaultMS)
+			answer := undecidedByCut(failover.overlapOrOpenText(), failover.CutBy, neededFaultMS)
 			// The old leader may have stopped long before the cut, and given its last answers as a follower.
 			if failover.Open != nil && f.Recorder != RecorderOfBuiltInSystem {
 				answer.Why += "; or " + failover.Open.Remedy
@@ -279,7 +277,7 @@ func (f *LeaderFindings) neededToExceed(limitMS float64) Assumptions {
 			proofs = append(proofs, b.Assumes)
 		}
 	}
-	if len(proofs) == 0 { // the verdict is from an earlier release, which did not record Reached
+	if len(proofs) == 0 { // no assumption is on record
 		return NoAssumptions
 	}
 	return slices.MinFunc(proofs, FewestFirst)

@@ -45,3 +45,40 @@ type LossDecision struct {
 	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
 	Remedy string `json:"remedy,omitempty"`
 }
+
+// LostText says how many acknowledged writes are proven to be lost. It is empty if none is.
+func (v *PathResult) LostText() string {
+	switch {
+	case v.Lost == nil || v.Lost.Writes == 0:
+		return ""
+	case v.LostAtLeast:
+		return "at least " + v.Lost.String()
+	}
+	return v.Lost.String()
+}
+
+// SetLost records how many writes are lost. If any are, the reason begins with that.
+func (v *PathResult) SetLost(lost Lost) {
+	v.Lost = &lost
+	if lost.Writes > 0 {
+		v.ReasonBesidesLoss = v.Reason
+		v.Reason = v.LostText() + "; " + v.Reason
+	}
+}
+
+// ProvenLosses returns how many acknowledged writes, messages or transactions are at least lost.
+func (v *PathResult) ProvenLosses() int {
+	most := max(v.AnomalyCounts[KindLostWrite], v.AnomalyCounts[KindOffsetReused], v.AnomalyCounts[KindLostCommit])
+	if v.Lost != nil {
+		most = max(most, v.Lost.Writes)
+	}
+	return most
+}
+
+// ProvenLosses is like PathResult.ProvenLosses, but also counts what only single paths show.
+func (v *HistoryResult) ProvenLosses() (most int) {
+	for _, part := range v.Parts() {
+		most = max(most, part.ProvenLosses())
+	}
+	return most
+}

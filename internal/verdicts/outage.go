@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -60,14 +59,6 @@ type LongestOutage struct {
 	IfWritesLost bool `json:"if_writes_lost,omitempty"`
 }
 
-// OutageLimit says whether the outages of a history stayed within a limit.
-type OutageLimit struct {
-	Limit time.Duration `json:"limit_ns"` // The longest outage that is allowed.
-	Kept  Answer        `json:"holds"`    // Whether all outages stayed within the limit.
-	// Reason explains the answer.
-	Reason string `json:"reason"`
-}
-
 // Service is what an outage denies to clients.
 type Service string
 
@@ -91,9 +82,9 @@ const (
 	MajorityUnknown Majority = "unknown" // The history shows neither.
 )
 
-// AfterDoubt returns what remains of m if more may have been broken than the history records. Only
+// afterDoubt returns what remains of m if more may have been broken than the history records. Only
 // MajorityNo stays certain.
-func (m Majority) AfterDoubt() Majority {
+func (m Majority) afterDoubt() Majority {
 	if m == MajorityNo {
 		return m
 	}
@@ -166,4 +157,19 @@ func (o *Outage) Describe() string {
 		majority = "For some or all of that time, no majority was connected."
 	}
 	return what + " " + majority
+}
+
+// DoubtMajorities changes every claim that a majority was connected during an outage to unknown. A
+// run calls it if it knows that more was broken than the faults in the history say.
+func (v *HistoryResult) DoubtMajorities() {
+	v.Outages = slices.Clone(v.Outages)
+	for i := range v.Outages {
+		o := &v.Outages[i]
+		o.Majority = o.Majority.afterDoubt()
+		o.Faults = slices.Clone(o.Faults)
+		for k := range o.Faults {
+			o.Faults[k].Majority = o.Faults[k].Majority.afterDoubt()
+		}
+		o.Text = o.Describe()
+	}
 }

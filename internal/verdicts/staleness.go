@@ -2,6 +2,35 @@ package verdicts
 
 import "time"
 
+// Staleness says how many reads missed a write, and how old their answers were.
+type Staleness struct {
+	// Measured reports whether staleness could be measured for every key. If the order of writes is not
+	// known for some keys, the numbers about stale reads cover only the other keys.
+	Measured       bool   `json:"measured"`
+	StaleReads     int    `json:"stale_reads"`     // The number of reads that missed a write.
+	StalenessMS    Spread `json:"staleness_ms"`    // For how long a newer value had been known when a stale read began.
+	VersionsBehind Spread `json:"versions_behind"` // How many writes a stale read missed.
+	// Untimed counts the stale reads whose staleness is unknown, as they have no times.
+	Untimed int `json:"untimed,omitempty"`
+	// LowerBounds is set if there are stale reads, and the real numbers may be higher because the
+	// order of some writes is not known.
+	LowerBounds bool `json:"lower_bounds,omitempty"`
+	// StalenessMostMS is set if StalenessMS has only lower bounds, as the order of some
+	// writes is open: it is the most that the staleness is in the order that was found.
+	StalenessMostMS *Spread `json:"staleness_most_ms,omitempty"`
+	// StalenessBounds is what a limit on staleness is decided from. It is left out if the fields above say the same. With
+	// several paths, it is about their reads as one history. In Go, read it through JudgeStaleness.
+	StalenessBounds *StalenessBounds `json:"staleness_bounds,omitempty"`
+	// BoundUndecided is set if it is not known whether the limit on staleness was kept.
+	BoundUndecided bool `json:"bound_undecided,omitempty"`
+	// Nodes counts the reads and the stale reads of each node. Keys does so for the keys that had stale
+	// reads, worst first, and for at most 32 of them.
+	Nodes       []Share       `json:"nodes,omitempty"`
+	Keys        []Share       `json:"keys,omitempty"`
+	Convergence []Convergence `json:"convergence,omitempty"` // For each healed fault, how long reads stayed stale afterwards.
+	Elements    *Elements     `json:"elements,omitempty"`    // For a set, what became of the elements that were added.
+}
+
 // Spread summarizes a distribution over the stale reads, by nearest rank.
 type Spread struct {
 	P50 float64 `json:"p50"` // The median.

@@ -68,8 +68,8 @@ type Crash struct {
 	Fault string `json:"fault,omitempty"`
 	// Exit is how it ended, such as "exit status 2".
 	Exit string `json:"exit,omitempty"`
-	// Line is its panic or fatal line, or else its signal or last line. Like Exit, it is empty for
-	// runs of earlier releases.
+	// Line is its panic or fatal line, or else its signal or last line. Like Exit, it is empty if the run
+	// did not record it.
 	Line string `json:"line,omitempty"`
 }
 

@@ -172,8 +172,8 @@ func TestAStandbyIsLateOrHasAnotherOrder(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if v.Verdict != test.class || test.kind != "" && v.AnomalyCounts[test.kind] == 0 || len(v.Warnings) > 0 {
-					t.Errorf("%s, %s, %v, %q", v.Verdict, v.Reason, v.AnomalyCounts, v.Warnings)
+				if v.Verdict != test.class || test.kind != "" && v.AnomalyCounts[test.kind] == 0 || len(v.Warnings()) > 0 {
+					t.Errorf("%s, %s, %v, %q", v.Verdict, v.Reason, v.AnomalyCounts, v.Warnings())
 				}
 			})
 		})

@@ -98,7 +98,7 @@ func TestEveryDefectIsFound(t *testing.T) {
 					s.alone, s.silent = lacks == "groups and transactions", lacks == "offsets"
 					v := judge(t, s)
 					if test.kind == "" && (v.Kept != checker.Holds || len(v.AnomalyCounts) > 0) || test.kind != "" && v.AnomalyCounts[test.kind] == 0 {
-						t.Errorf("%s, %s, %v, %q", v.Kept, v.Reason, v.AnomalyCounts, v.Warnings)
+						t.Errorf("%s, %s, %v, %q", v.Kept, v.Reason, v.AnomalyCounts, v.Warnings())
 						for _, a := range v.Anomalies {
 							t.Log(a.Text)
 						}

@@ -92,7 +92,7 @@ func CheckScripts(t *testing.T, cases []Case) {
 			t.Errorf("%s\ngot the error %v, want %s", c.Script, err, c.Want)
 			continue
 		}
-		facts, texts := factsOf(v), append([]string{v.Reason}, v.Warnings...)
+		facts, texts := factsOf(v), append([]string{v.Reason}, v.Warnings()...)
 		for _, a := range v.Anomalies {
 			texts = append(texts, a.Text)
 		}

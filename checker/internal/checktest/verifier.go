@@ -100,7 +100,7 @@ func (l *LeaderVerifier) allPairs() (pairs []verify.UpToDateAnswer) {
 
 // Refusals returns what the verifier said about the claims of a verdict that it did not confirm.
 func Refusals(v *checker.Verdict) (refusals []string) {
-	for _, verification := range v.KnownFacts().Verifications {
+	for _, verification := range v.Facts.Verifications {
 		if verification.Refusal != "" {
 			refusals = append(refusals, string(verification.About)+": "+verification.Refusal)
 		}

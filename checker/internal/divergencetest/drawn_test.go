@@ -47,7 +47,7 @@ func TestEachStatementOfAStoryIsTrue(t *testing.T) {
 					}
 				}
 				if v.Warns(checker.CodeInternalError) {
-					t.Fatalf("seed %d: %q\n%s", seed, v.Warnings, h)
+					t.Fatalf("seed %d: %q\n%s", seed, v.Warnings(), h)
 				}
 				if v.Verdict != checker.ClassDivergent {
 					continue

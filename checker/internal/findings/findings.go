@@ -14,19 +14,18 @@ import (
 
 // Path is what the checks of a model found about the reads of one read path. Checks do not set
 // the result of a verdict themselves. They hand their findings to package checker, so that the rules for
-// passing and failing are in one place. checker.Verdict explains the fields that it has too.
+// passing and failing are in one place.
 type Path struct {
-	// Promise is the level that the reads were checked against. Levels has the answer for each level.
-	Promise             verdicts.Level
-	Levels              map[verdicts.Level]verdicts.Answer
-	Engine, ConfirmedBy verdicts.Engine
+	// The checks fill in the promise, the levels, the counts, the anomalies, the staleness and the warnings. They leave the
+	// class, the answer and the reason to package checker.
+	verdicts.PathResult
 	// Order is the certificate of ordered lag for registers, appends and sets: all reads, and the writes that took
 	// effect, in one order. Registers also have it if only stale final reads break that level. It is nil if the
 	// reads are linearizable in the order of each client.
 	Order []int32
-	// OrdersOfKeys, unless it is nil, returns the certificate of StalenessBounds.AtMost: an order of each key.
+	// OrdersOfKeys, unless it is nil, returns the certificate of Bounds.AtMost: an order of each key.
 	OrdersOfKeys func() [][]int32
-	// MaxStaleness, if positive, is the limit that StalenessBounds has to keep. FindsOrderWithinLimit searches for an order
+	// MaxStaleness, if positive, is the limit that Bounds has to keep. FindsOrderWithinLimit searches for an order
 	// in which no read exceeds it. It is nil if the model has no such search.
 	MaxStaleness          time.Duration
 	Bounds                verdicts.StalenessBounds
@@ -40,20 +39,8 @@ type Path struct {
 	// operations then cannot be violated, so a pass would mean nothing.
 	HasNoClients bool
 
-	Operations, Reads, Unknown int
-	Anomalies                  []verdicts.Anomaly
-	AnomalyCounts              map[verdicts.Kind]int
-	MayHide                    bool
-
-	// Stale has the reads that are stale in every order, and the next fields say how stale they were.
-	Stale                       []order.StaleRead
-	Measured, LowerBounds       bool
-	StaleReads, Untimed         int
-	StalenessMS, VersionsBehind verdicts.Spread
-	StalenessMostMS             *verdicts.Spread
-	Nodes, Keys                 []verdicts.Share
-	Convergence                 []verdicts.Convergence
-	Elements                    *verdicts.Elements
+	// Stale has the reads that are stale in every order.
+	Stale []order.StaleRead
 
 	// Episodes has the worst periods of wrong reads, and OmittedPeriods the others. Cleared has the
 	// assumptions under which their nodes were not deposed leaders.
@@ -62,12 +49,10 @@ type Path struct {
 	Cleared        verdicts.Assumptions
 
 	// The verdict's reason is made from the next four texts, which may all be empty.
-	// Reason replaces the ordinary sentence. WhyUndecided says why some level is undecided. Summary says what was
+	// GivenReason replaces the ordinary sentence. WhyUndecided says why some level is undecided. Summary says what was
 	// checked, for a pass. Violation is the kind of the first violation of linearizability.
-	Reason, WhyUndecided, Summary, Violation string
+	GivenReason, WhyUndecided, Summary, Violation string
 
-	// Notes are the warnings.
-	Notes            []histories.Note
 	HasInternalError bool
 }
 
@@ -81,15 +66,10 @@ type IgnoringAllowed struct {
 
 // New returns the findings of a check that has found nothing yet.
 func New(promise verdicts.Level, engine verdicts.Engine) *Path {
-	return &Path{
+	return &Path{PathResult: verdicts.PathResult{
 		Promise: promise, Engine: engine, Levels: map[verdicts.Level]verdicts.Answer{verdicts.None: verdicts.Holds},
 		Anomalies: []verdicts.Anomaly{}, AnomalyCounts: map[verdicts.Kind]int{},
-	}
-}
-
-// Warn adds a warning.
-func (v *Path) Warn(code histories.Code, text string) {
-	v.Notes = append(v.Notes, histories.Note{Code: code, Text: text})
+	}}
 }
 
 // BreaksAnyLevel reports whether the findings show any level to be violated.

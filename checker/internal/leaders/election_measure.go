@@ -56,7 +56,7 @@ type MeasuredElection struct {
 
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
-	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances(), Tenures: []verdicts.Tenure{}, Takeovers: []verdicts.Takeover{}, Tests: new(0)}}
+	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances(), Tenures: []verdicts.Tenure{}, Takeovers: []verdicts.Takeover{}}}
 	historySpan := span{histories.OpenTime, 0}
 	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
@@ -162,7 +162,7 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 		}
 		// A dead leader cannot overlap with its successor, so replacing one tests nothing.
 		if pair.isChange && pair.replacesLivingLeader() {
-			*m.Tests++
+			m.Tests++
 		}
 		if t.Overlapped {
 			t.Crowd = pair.findCrowd()

@@ -155,8 +155,8 @@ func check(t *testing.T, h *histories.History) *checker.Verdict {
 		t.Fatal(err)
 	}
 	if v.Warns(checker.CodeInternalError) {
-		t.Fatal(v.Warnings)
+		t.Fatal(v.Warnings())
 	}
-	v.Tested = checker.NewTested(h)
+	v.Tested = checker.Model{}.Tested(h)
 	return v
 }

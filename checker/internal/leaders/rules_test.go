@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 const (
@@ -165,7 +166,7 @@ func TestAStoredVerdictKeepsItsAssumptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.ParseVerdict(text, "verdict.json")
+	v, err := migrate.ParseVerdict(text, "verdict.json")
 	if err != nil {
 		t.Fatal(err)
 	}

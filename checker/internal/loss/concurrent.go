@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The other files assume that writes take effect in the order of real time. Levels such as causal consistency do not
@@ -120,8 +121,8 @@ type lackingRead struct {
 //
 // These levels also let any client read an old state. So without the names of nodes, a read that is only briefly stale
 // raises no suspicion. Most of Jepsen's tests end the reads of some key like that.
-func (s Finder) decideWithConflicts(c *conflicts, found Found) *Decision {
-	if s.hasLeaders() || found.Evidence.Order.LostInAnomalies > 0 {
+func (s Finder) decideWithConflicts(c *conflicts, found Found) *verdicts.LossDecision {
+	if s.hasLeaders() || found.lostInAnomalies > 0 {
 		return nil
 	}
 	isProven := found.Proven.hasLoss()
@@ -134,10 +135,10 @@ func (s Finder) decideWithConflicts(c *conflicts, found Found) *Decision {
 	})
 	switch {
 	case isProven && isSuspected:
-		return new(suspectedLoss(found.Evidence.Remedy))
+		return new(verdicts.SuspectedLoss(found.Evidence.Remedy))
 	case isProven, found.Evidence.IsSuspected && !isSuspected:
 		const reason = "reads lack acknowledged writes, which concurrent writes or a brief lag may explain"
-		return &Decision{Status: StatusUnknown, Reason: reason, Remedy: found.Evidence.Remedy}
+		return &verdicts.LossDecision{Status: verdicts.LossUnknown, Reason: reason, Remedy: found.Evidence.Remedy}
 	}
 	return nil
 }

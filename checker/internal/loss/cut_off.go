@@ -60,7 +60,7 @@ func (s Finder) FindCutOffWrites(log *histories.Log, reported Reported, found Fo
 	var knownLost map[int32]bool
 	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
 	// has counted the lost writes, or has proved that every message was delivered.
-	knowsAllLosses := reported.AreCounted || found.Evidence.Order.Logged[verdicts.AtLeastOnce] == verdicts.Holds
+	knowsAllLosses := reported.AreCounted || found.Evidence.Levels[verdicts.AtLeastOnce] == verdicts.Holds
 	showsLoss := reported.AreProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
@@ -38,7 +39,7 @@ func lossOf(t *testing.T, o checker.Options, steps ...string) checker.LossDecisi
 		t.Fatal(err)
 	}
 	if loss := v.JudgeLoss(); loss.Status == checker.LossNone && v.Warns(checker.CodeMaybeLost) {
-		t.Errorf("nothing is lost, but it warns: %q", v.Warnings)
+		t.Errorf("nothing is lost, but it warns: %q", v.Warnings())
 	}
 	return v.JudgeLoss()
 }
@@ -174,7 +175,7 @@ func TestAStoredVerdictKeepsItsDecisionAboutLostWrites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stored, err := checker.ParseVerdict(text, "verdict.json")
+		stored, err := migrate.ParseVerdict(text, "verdict.json")
 		if err != nil || stored.JudgeLoss() != v.JudgeLoss() {
 			t.Fatalf("%s: got %+v, %v, want %+v", steps, stored, err, v.JudgeLoss())
 		}

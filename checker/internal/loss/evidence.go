@@ -79,44 +79,31 @@ func (s Finder) countAcknowledged() int {
 
 // Evidence is what a history shows about lost writes, short of a proof.
 type Evidence struct {
-	Order OrderFacts
-	// Sign describes a write that is unaccounted for. It is empty if there is none.
-	Sign string
-	// IsSuspected is set if more than a follower's lag points to a loss. IsOnlyAtEnd is set if all that does
-	// is the stale last read of a node.
-	IsSuspected, IsOnlyAtEnd bool
+	verdicts.LossEvidence
+	// IsOnlyAtEnd is set if all that points to a loss is the stale last read of a node.
+	IsOnlyAtEnd bool
+	// RestsOnLog is set if the system's own log has each write of registers for certain.
+	RestsOnLog bool
 	// apparent has the writes that a node went on without, or took back.
 	apparent map[*histories.Operation]bool
-	// Remedy says what the user can record to decide whether writes were lost. It may be empty.
-	Remedy string
-	// IsOpen is the result of leavesLossOpen.
-	IsOpen bool
-	// endsWithAllWrites is set if the final reads rule out a loss, although the history is divergent.
-	endsWithAllWrites bool
-	// isLogInconclusive is set if the system's own log may lack a write, although it lacks none for certain.
-	isLogInconclusive bool
-	// RestsOnLog is set if that log has each write of registers for certain.
-	RestsOnLog bool
-	// unread says why no read could have shown a loss. It is empty if one could.
-	unread string
 }
 
 func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
-	e := Evidence{Order: order, apparent: map[*histories.Operation]bool{}}
+	e := Evidence{LossEvidence: order.OfLevels, apparent: map[*histories.Operation]bool{}}
 	if s.model.Subject == verdicts.OfMessages {
 		return e
 	}
-	e.isLogInconclusive = len(s.record.unconfirmed) > 0
-	logConfirmsAllWrites := s.record.hasLog && !s.record.logShowsLoss && !e.isLogInconclusive
+	e.IsLogInconclusive = len(s.record.unconfirmed) > 0
+	logConfirmsAllWrites := s.record.hasLog && !s.record.logShowsLoss && !e.IsLogInconclusive
 	e.RestsOnLog = logConfirmsAllWrites && s.model.HasRegistersAsKeys()
-	e.unread = s.describeUnreadFailover()
+	e.Unread = s.describeUnreadFailover()
 	if order.Linearizable == verdicts.Holds && len(misses.Unexplained) == 0 {
 		return e
 	}
 	e.Remedy = s.lossRemedy()
-	if order.Logged[verdicts.OrderedLag] != verdicts.Holds {
+	if order.OfLevels.Levels[verdicts.OrderedLag] != verdicts.Holds {
 		e.IsOpen = slices.Contains(order.IsPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.IsPathLinearizable)
-		e.endsWithAllWrites = s.finalReadsRuleOutLoss(order)
+		e.EndsWithAllWrites = s.finalReadsRuleOutLoss(order)
 	}
 	// Choose the strongest sign. A node that shows changes of leader may be only a cache of the store.
 	scopes := leaders.ScopesOf(s.h, s.model.ValuesAreLeaders)

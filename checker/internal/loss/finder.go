@@ -51,14 +51,12 @@ func (s Finder) hasLeaders() bool { return s.model.ValuesAreLeaders || len(s.ter
 
 // OrderFacts is what the checks of the levels have found, without the answer to any promise.
 type OrderFacts struct {
-	// Linearizable and OrderedLag are the answers for what the clients saw. logged has the levels after the
-	// system's own log has resolved unknown outcomes.
+	// Linearizable and OrderedLag are the answers for what the clients saw.
 	Linearizable, OrderedLag verdicts.Answer
-	Logged                   map[verdicts.Level]verdicts.Answer
+	// OfLevels is the evidence that the levels give, after the system's own log has resolved unknown outcomes.
+	OfLevels verdicts.LossEvidence
 	// These have an element for each of History.Paths.
 	IsPathLinearizable, PathOnlyLags []bool
-	// HasLinearizablePath is set if the history, or any one of its paths, is linearizable.
-	HasLinearizablePath bool
 	// IsOnlyStuck is set if ordered lag is broken, but only by stale final reads.
 	IsOnlyStuck bool
 	// LostByLog is nil unless a complete log was compared with the history. LostInAnomalies counts the
@@ -75,7 +73,9 @@ type Found struct {
 	Proven   Proven
 	Evidence Evidence
 	// WithConflicts is the decision for the levels that allow several orders of the writes, if it is a milder one.
-	WithConflicts *Decision
+	WithConflicts *verdicts.LossDecision
+
+	lostInAnomalies int // as in OrderFacts
 	// LastingLags has the nodes that had been behind, or deposed, for too long when the history ended.
 	LastingLags []LastingLag
 	// DualLeader is an epoch in which two leaders acknowledged writes, so that either may lose the other's. It may be nil.
@@ -101,7 +101,7 @@ func (s Finder) UsesOrders() bool { return !s.model.ValuesAreLeaders || !s.h.Has
 // Find lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others. log is
 // the system's own log, or nil.
 func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log *histories.Log) Found {
-	found := Found{Misses: &missed.Account{}}
+	found := Found{Misses: &missed.Account{}, lostInAnomalies: order.LostInAnomalies}
 	if recorded.LacksRealTime(s.h) { // all steps compare the times of operations
 		return found
 	}

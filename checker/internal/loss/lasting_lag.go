@@ -10,10 +10,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A level may allow lag, but lag must end. This file finds the nodes that end a history far behind, or as deposed
@@ -93,7 +93,7 @@ func withoutProvenLosses(found Found) []missed.LastRead {
 	for _, proof := range found.Proven.proofs {
 		provesLoss[proof.read] = true
 	}
-	hasLoss := found.Evidence.Order.LostInAnomalies > 0 || found.Proven.hasLoss()
+	hasLoss := found.lostInAnomalies > 0 || found.Proven.hasLoss()
 	return slices.DeleteFunc(slices.Clone(found.Misses.LongStale), func(last missed.LastRead) bool {
 		return hasLoss && (provesLoss[last.Read] || !last.IsFreshElsewhere)
 	})

@@ -33,7 +33,7 @@ func TestWhenAChangeOfLeaderThatBrokersLackIsLost(t *testing.T) {
 				t.Fatal(err)
 			}
 			if v.ProvenLosses() != c.wantLost || v.Warns(checker.CodeMaybeLost) != c.wantMaybeLost {
-				t.Errorf("got %d lost writes and the warnings %q, want %d and maybe-lost: %v", v.ProvenLosses(), v.Warnings, c.wantLost, c.wantMaybeLost)
+				t.Errorf("got %d lost writes and the warnings %q, want %d and maybe-lost: %v", v.ProvenLosses(), v.Warnings(), c.wantLost, c.wantMaybeLost)
 			}
 		})
 	}

@@ -58,7 +58,7 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 	}
 	findings.SetEpisodes(j.Input, v, x)
 	j.warn(v)
-	v.Reason = reason
+	v.GivenReason = reason
 	v.WhyUndecided = j.reason
 	if len(j.linear.Failures) > 0 {
 		v.Violation = j.linear.Failures[0].Kind

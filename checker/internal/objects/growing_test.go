@@ -165,7 +165,7 @@ func TestAValueThatNoTransactionWroteIsDivergent(t *testing.T) {
 		t.Errorf("%v, %+v", err, v)
 	}
 	v, err = checker.Check(script.History(t, script.Untimed, `0s..2s txn [["r" 1 7] ["w" 2 5]]; 1s..3s txn [["r" 2 5] ["r" 3 0]]`), checker.Options{Model: checker.Registers})
-	if err != nil || !slices.ContainsFunc(v.Warnings, func(w string) bool { return strings.HasSuffix(w, "try --initial '{1 7, 3 0}'") }) {
-		t.Errorf("with values from before: %v, %q", err, v.Warnings)
+	if err != nil || !slices.ContainsFunc(v.Warnings(), func(w string) bool { return strings.HasSuffix(w, "try --initial '{1 7, 3 0}'") }) {
+		t.Errorf("with values from before: %v, %q", err, v.Warnings())
 	}
 }

@@ -383,7 +383,7 @@ func compareWithEveryOrder(t *testing.T, s *simulatedStore) (forks int) {
 	// A set is undecided as long as its last read lacks an element, whatever the order.
 	mayBeLost := v.Elements != nil && v.Elements.Lost > 0 && v.Levels[checker.OrderedLag] == checker.Undecided && want == checker.Holds
 	if (v.Levels[checker.OrderedLag] != want && !mayBeLost) || v.Warns(checker.CodeInternalError) {
-		t.Fatalf("ordered lag is %s, want %s: %s %q\n%s", v.Levels[checker.OrderedLag], want, v.Reason, v.Warnings, story)
+		t.Fatalf("ordered lag is %s, want %s: %s %q\n%s", v.Levels[checker.OrderedLag], want, v.Reason, v.Warnings(), story)
 	}
 	for _, a := range v.Anomalies {
 		if a.Kind != checker.KindFork {
@@ -416,7 +416,7 @@ func TestLongHistoriesGetLagOrDivergence(t *testing.T) {
 					t.Fatal(err)
 				}
 				if v.Verdict != want {
-					t.Errorf("got %s, want %s: %s %q", v.Verdict, want, v.Reason, v.Warnings)
+					t.Errorf("got %s, want %s: %s %q", v.Verdict, want, v.Reason, v.Warnings())
 				}
 			})
 		}

@@ -50,15 +50,15 @@ func TestAPathThatIsOrderedPerKey(t *testing.T) {
 			if v.Verdict != c.wantClass {
 				t.Errorf("got %s (%s), want %s", v.Verdict, v.Reason, c.wantClass)
 			}
-			role := v
+			role := &v.PathResult
 			if len(v.Paths) > 0 {
 				role = v.Paths["role"]
 			}
 			if role.Warns(checker.CodeSkew) != c.wantSkew {
-				t.Errorf("got the warnings %q, want a skew: %v", role.Warnings, c.wantSkew)
+				t.Errorf("got the warnings %q, want a skew: %v", role.Warnings(), c.wantSkew)
 			}
-			if c.wantSkew && !strings.Contains(strings.Join(role.Warnings, " "), "b1 had updated t-1 but not yet t-0 on path role") {
-				t.Errorf("the warnings %q do not describe the skew", role.Warnings)
+			if c.wantSkew && !strings.Contains(strings.Join(role.Warnings(), " "), "b1 had updated t-1 but not yet t-0 on path role") {
+				t.Errorf("the warnings %q do not describe the skew", role.Warnings())
 			}
 			if c.wantStory != "" && v.Incident.Divergence.Kind != c.wantStory {
 				t.Errorf("got the story %q, want one of the kind %s", v.Incident.Text, c.wantStory)

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -101,7 +102,7 @@ func TestTheLastListsTellWhatIsLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		log := checker.LastLists(h)
+		log := ownlog.LastLists(h)
 		if odd == "a node is silent" && !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 			return op.Outcome != histories.Failed && h.Nodes[op.Node] == "n3"
 		}) {

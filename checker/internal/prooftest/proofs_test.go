@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 )
 
 var generators = []struct {
@@ -129,7 +130,7 @@ func proofsOf(t *testing.T, in input) (proofs []*proof) {
 		add(v.WithLog.Anomalies, operationsOf(in.history))
 	}
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
-		add(anomaliesOf(t, v.WithLog.Judgement), in.settledByLog())
+		add(anomaliesOf(t, verdicttest.OfHistory(*v.WithLog.Judgement)), in.settledByLog())
 	}
 	return proofs
 }
@@ -146,11 +147,11 @@ func hasNote(v *checker.Verdict, code checker.Code) bool {
 
 func anomaliesOf(t *testing.T, v *checker.Verdict) []checker.Anomaly {
 	if hasNote(v, checker.CodeInternalError) {
-		t.Fatal(v.Warnings)
+		t.Fatal(v.Warnings())
 	}
 	all := slices.Clone(v.Anomalies)
 	for _, path := range slices.Sorted(maps.Keys(v.Paths)) {
-		all = append(all, anomaliesOf(t, v.Paths[path])...)
+		all = append(all, anomaliesOf(t, verdicttest.OfReads(*v.Paths[path]))...)
 	}
 	for _, episode := range v.Episodes {
 		if episode.Proof != nil && !isMadeFromStory(episode) && !some(all, func(a checker.Anomaly) bool { return a.Text == episode.Proof.Text }) {

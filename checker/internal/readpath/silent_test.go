@@ -69,7 +69,7 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			}
 			for _, code := range []checker.Code{checker.CodePromiseUntested, checker.CodePathUntested} {
 				if v.Answer() != test.want || v.Warns(code) != (code == test.code) {
-					t.Errorf("%s, %+v: %s, with the warnings %q", model, test, v.Answer(), v.Warnings)
+					t.Errorf("%s, %+v: %s, with the warnings %q", model, test, v.Answer(), v.Warnings())
 				}
 			}
 		}

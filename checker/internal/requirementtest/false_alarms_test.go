@@ -25,7 +25,7 @@ func alarmOf(v *checker.Verdict) string {
 		return "ordered lag is " + string(v.Answer())
 	case status == checker.LossProven, status == checker.LossSuspected:
 		return "a loss is " + string(status)
-	case len(v.KnownFacts().LastingLags) > 0:
+	case len(v.Facts.LastingLags) > 0:
 		return "a lag lasts"
 	}
 	return ""

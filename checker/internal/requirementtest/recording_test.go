@@ -55,7 +55,7 @@ func (r *recording) check(t *testing.T, further ...string) *checker.Verdict {
 		t.Fatalf("%v\n%s\n%s", err, strings.Join(further, "\n"), r)
 	}
 	if verdict.Warns(checker.CodeInternalError) {
-		t.Fatalf("%q\n%s\n%s", verdict.Warnings, strings.Join(further, "\n"), r)
+		t.Fatalf("%q\n%s\n%s", verdict.Warnings(), strings.Join(further, "\n"), r)
 	}
 	return verdict
 }

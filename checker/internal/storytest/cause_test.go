@@ -109,7 +109,7 @@ func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 			t.Fatalf("seed %d, mishap %d at %d: %s\n%s", seed, r.mishap, r.from, worst.Text, v.Anomalies[0].Text)
 		}
 		if hasHealed := worst.Divergence.IsTold() && worst.Divergence.Outcome == divergence.Healed; (r.mishap == replaysLog && !hasHealed) || v.Warns(checker.CodeMaybeLost) {
-			t.Fatalf("seed %d, mishap %d: %s\n%v", seed, r.mishap, worst.Text, v.Warnings)
+			t.Fatalf("seed %d, mishap %d: %s\n%v", seed, r.mishap, worst.Text, v.Warnings())
 		}
 		for _, e := range v.Episodes {
 			// A decoy that meets the usual lag cannot be told from its cause.
@@ -206,7 +206,7 @@ func TestAReplayIsNoLoss(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v.Warns(checker.CodeMaybeLost) != test.lost {
-			t.Errorf("%s: %s\n%v", test.name, v.Episodes[0].Text, v.Warnings)
+			t.Errorf("%s: %s\n%v", test.name, v.Episodes[0].Text, v.Warnings())
 		}
 	}
 }
@@ -270,7 +270,7 @@ func TestATakeoverOfItsShardMayHaveLostTheLastWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v.Warns(checker.CodeMaybeLost) != warns {
-			t.Errorf("%s: %v", takeover, v.Warnings)
+			t.Errorf("%s: %v", takeover, v.Warnings())
 		}
 	}
 }

@@ -90,7 +90,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 }
 
 func TestWhatAHistoryTested(t *testing.T) {
-	got, err := json.Marshal(checker.NewTested(script.History(t, script.Instant, "1s a leads; 2s a write x; 2s a read x; 3s start-kill a; 4s b write y fail; 4s b read x; 5s b leads; "+
+	got, err := json.Marshal(checker.Model{}.Tested(script.History(t, script.Instant, "1s a leads; 2s a write x; 2s a read x; 3s start-kill a; 4s b write y fail; 4s b read x; 5s b leads; "+
 		"6s b write z; 7s stop-kill a; 7s b read z; 8s b write u; 9s start-kill c; 10s b write v fail; 11s stop-kill c; 15s b write w fail; 15s b read u")))
 	want := `{"writes":{"ok":3,"failed":3,"unknown":0},"reads":{"ok":4,"failed":0,"unknown":0},"faults":[` +
 		`{"name":"kill","targets":["a"],"from_ms":3000,"to_ms":7000,"traits":["restarts","kills"],"took_effect":true,"aimed_at_leader":false,"leader_changed":true,"writes_unavailable_ms":4000,"reads_unavailable_ms":3000},` +
@@ -120,6 +120,6 @@ func TestStaleFinalReadsAmongDeletesHaveEpisodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v.Warns(checker.CodeInternalError) || len(v.Episodes) != 2 {
-		t.Errorf("%d episodes, with the warnings %v", len(v.Episodes), v.Warnings)
+		t.Errorf("%d episodes, with the warnings %v", len(v.Episodes), v.Warnings())
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A history breaks a requirement, and something is removed from its file. Then the violation is still found, or the
@@ -176,7 +177,7 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 	answer := cmp.Or(string(result.Answer()), "refused")
 	switch {
 	case result.Answer() != checker.Holds:
-	case slices.ContainsFunc(verdictAndPaths(result.Verdict), func(v *checker.Verdict) bool { return slices.ContainsFunc(r.namedBy, v.Warns) }):
+	case slices.ContainsFunc(result.Verdict.Parts(), func(v *verdicts.PathResult) bool { return slices.ContainsFunc(r.namedBy, v.Warns) }):
 		answer = "named"
 	case tookProof, r.takesFinalReads && !hasLag(result.Verdict):
 		t.counts["not counted, without "+r.name]++
@@ -184,7 +185,7 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 	default:
 		kind := fmt.Sprintf("silent pass without %s: %s, %s", r.name, full.Model, d.name)
 		if t.counts[kind]++; t.counts[kind] == 1 {
-			t.Errorf("seed %d: %s\nwas: %v\nis: %v %q\n%.8000s", seed, kind, full.Final.Requirements, result.Verdict.Final.Requirements, result.Verdict.Warnings, strings.Join(texts, "\n"))
+			t.Errorf("seed %d: %s\nwas: %v\nis: %v %q\n%.8000s", seed, kind, full.Final.Requirements, result.Verdict.Final.Requirements, result.Verdict.Warnings(), strings.Join(texts, "\n"))
 		}
 	}
 	for _, name := range []string{countedCases, "answer " + answer, "model " + full.Model, "requirement " + d.name, "without " + r.name} {
@@ -195,10 +196,6 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 // hasLag reports whether a history shows old reads. Consumers of messages are always behind, which is no such sign.
 func hasLag(v *checker.Verdict) bool { return v.Levels[checker.Linearizable] == checker.Violated }
 
-func verdictAndPaths(v *checker.Verdict) []*checker.Verdict {
-	return append(slices.Collect(maps.Values(v.Paths)), v)
-}
-
 // takesProof reports whether a removal takes away the answer of an operation that proves some anomaly.
 func (r removal) takesProof(full *checker.Verdict, file savedFile) bool {
 	if r.takes == nil {
@@ -207,8 +204,8 @@ func (r removal) takesProof(full *checker.Verdict, file savedFile) bool {
 	if slices.ContainsFunc(file, func(e savedRecord) bool { return e.text("type") == "fail" && r.takes(e) }) {
 		return true // any proof may rest on the absence of a failed operation, and none lists it
 	}
-	for _, v := range verdictAndPaths(full) {
-		ofLog := cmp.Or(v.WithLog, &checker.WithLog{}).Anomalies
+	ofLog := cmp.Or(full.WithLog, &checker.WithLog{}).Anomalies
+	for _, v := range full.Parts() {
 		for _, a := range slices.Concat(v.Anomalies, ofLog) {
 			for _, w := range a.Witness {
 				later := file[w.Index+1:]

@@ -11,6 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // untrue returns what is wrong about an episode, or "".
@@ -49,7 +51,7 @@ func TestEveryStoryIsTrue(t *testing.T) {
 		w, h := newWorld(t, seed)
 		v, err := checker.Check(h, checker.Options{Promise: checker.None})
 		if err != nil || v.Warns(checker.CodeInternalError) {
-			t.Fatalf("seed %d: %v, %q", seed, err, v.Warnings)
+			t.Fatalf("seed %d: %v, %q", seed, err, v.Warnings())
 		}
 		for _, e := range v.Episodes {
 			told[e.Kind]++
@@ -101,7 +103,7 @@ func checkLossesAtMost(t *testing.T, seed uint64, v *checker.Verdict, lost int) 
 	}
 	blames := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Kind == checker.EpisodeRolledBack })
 	if said > lost || (said == 0 && lost > 0 && blames && len(v.Episodes) == 1) {
-		t.Fatalf("seed %d: %d writes are lost, and it says %d: %q", seed, lost, said, v.Warnings)
+		t.Fatalf("seed %d: %d writes are lost, and it says %d: %q", seed, lost, said, v.Warnings())
 	}
 }
 
@@ -180,14 +182,14 @@ func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
 }
 
 func TestADeposedLeaderComesBeforeAContradictionThatIsAllowed(t *testing.T) {
-	v := &checker.Verdict{
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
 		Episodes: []checker.Episode{{Path: "role", Kind: checker.EpisodeContradiction}, {Path: "fetch", Kind: checker.EpisodeDeposedLeader, DeposedLeader: true}},
-		Paths:    map[string]*checker.Verdict{"role": {Promise: checker.None, Kept: checker.Holds}, "fetch": {Promise: checker.OrderedLag, Kept: checker.Holds}},
-	}
+		Paths:    map[string]*verdicts.PathResult{"role": {Promise: checker.None, Kept: checker.Holds}, "fetch": {Promise: checker.OrderedLag, Kept: checker.Holds}},
+	})
 	if first := v.IncidentBy(nil); first.Path != "fetch" {
 		t.Errorf("the incident of a pass is %+v", first)
 	}
-	v.Paths["role"] = &checker.Verdict{Promise: checker.OrderedLag, Kept: checker.Violated}
+	v.Paths["role"] = &verdicts.PathResult{Promise: checker.OrderedLag, Kept: checker.Violated}
 	if first := v.IncidentBy(nil); first.Path != "role" {
 		t.Errorf("the incident of a failure is %+v", first)
 	}
@@ -214,7 +216,7 @@ func TestNodesThatNoOperationNamesGiveAWarning(t *testing.T) {
 	for target, warns := range map[string]bool{"10.0.0.2": true, "b": false} {
 		v, err := checker.Check(script.History(t, script.Instant, "1s a write x; 2s start-isolate "+strconv.Quote(target)+"; 3s a write y; 4s b read x"), checker.Options{})
 		if err != nil || v.Warns(checker.CodeUnknownNodes) != warns {
-			t.Errorf("%s: %v, %q", target, err, v.Warnings)
+			t.Errorf("%s: %v, %q", target, err, v.Warnings())
 		}
 	}
 }

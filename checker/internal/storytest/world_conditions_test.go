@@ -81,7 +81,7 @@ func verdictOfWorld(t *testing.T, seed uint64, h *histories.History) *checker.Ve
 		t.Fatalf("seed %d: %v", seed, err)
 	}
 	if v.Warns(checker.CodeInternalError) {
-		t.Fatalf("seed %d: %q", seed, v.Warnings)
+		t.Fatalf("seed %d: %q", seed, v.Warnings())
 	}
 	return v
 }

@@ -112,7 +112,7 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise verdicts.L
 	if v.Reads == 0 && !v.BreaksAnyLevel() {
 		return nil, errNothingRead
 	}
-	v.Reason = reason
+	v.GivenReason = reason
 	v.WhyUndecided = found.Reason
 	v.HitSearchLimit = limited.Load() || isCausalLimited
 	v.HasNoClients = !c.Clients.IsShown

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
@@ -77,5 +78,5 @@ func decodeVerdict(r io.Reader, name string) (*checker.Verdict, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return checker.ParseVerdict(text, name)
+	return migrate.ParseVerdict(text, name)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
@@ -76,7 +77,7 @@ func (r *Reported) isOwnVerdict(f reportFormat) bool { return r.IsOwn && f.File 
 // hasSameStoredAnswer reports whether the run's verdict.json has the same answer as r.
 func (r *Reported) hasSameStoredAnswer() bool {
 	text, _ := os.ReadFile(r.Subject.Run.Path(runs.VerdictFile))
-	v, err := checker.ParseVerdict(text, runs.VerdictFile)
+	v, err := migrate.ParseVerdict(text, runs.VerdictFile)
 	return err == nil && v.Final != nil && v.Final.Answer == r.Answer()
 }
 

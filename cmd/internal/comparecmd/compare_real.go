@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -304,14 +305,14 @@ func addToRows(rows []reports.CompareRow, trouble string, paths []systems.Path, 
 // comparedVerdict returns the verdict on a path that counts, nil if there is none.
 // What is undecided from what clients saw may be decided by the system's own log. If
 // the path is the only one, the verdict has no separate entry for it.
-func comparedVerdict(v *checker.Verdict, path string, alone bool) *checker.Verdict {
-	of := func(v *checker.Verdict) *checker.Verdict {
+func comparedVerdict(v *checker.Verdict, path string, alone bool) *verdicts.PathResult {
+	of := func(v *verdicts.HistoryResult) *verdicts.PathResult {
 		if alone {
-			return v
+			return &v.PathResult
 		}
 		return v.Paths[path]
 	}
-	p := of(v)
+	p := of(&v.HistoryResult)
 	if p == nil || p.Verdict != checker.ClassUndecided || v.WithLog == nil || v.WithLog.Judgement == nil {
 		return p
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file builds the table of troubles that compare and demo print. It has a row for each trouble
@@ -139,7 +140,7 @@ func raceOccurred(t *checker.TestedTrouble) bool { return t != nil && t.MomentCa
 
 // verdictOnBrokerPath returns the part of v that is about BrokerPath, or nil. If the clients' reads
 // leave it undecided, the system's own log of commits may decide it.
-func verdictOnBrokerPath(v *checker.Verdict) *checker.Verdict {
+func verdictOnBrokerPath(v *checker.Verdict) *verdicts.PathResult {
 	const isOnlyPath = false // so look in v.Paths, and not at v itself
 	return comparedVerdict(v, BrokerPath, isOnlyPath)
 }

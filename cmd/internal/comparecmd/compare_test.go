@@ -15,8 +15,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestADivergenceThatTheTableLeavesOutGetsANote(t *testing.T) {
@@ -26,7 +29,7 @@ func TestADivergenceThatTheTableLeavesOutGetsANote(t *testing.T) {
 	if notes := notesOnOtherDivergentPaths(run, r); notes != nil {
 		t.Errorf("without a divergence, got %q", notes)
 	}
-	r.Verdict.Paths["role"] = &checker.Verdict{Verdict: checker.ClassDivergent}
+	r.Verdict.Paths["role"] = &verdicts.PathResult{Verdict: checker.ClassDivergent}
 	if notes := notesOnOtherDivergentPaths(run, r); len(notes) != 1 || !strings.HasSuffix(notes[0], "the path role diverged; see the-run") {
 		t.Errorf("got %q", notes)
 	}
@@ -47,19 +50,26 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	t.Parallel()
 	l := realComparison{on: "local", faults: "pause-leader,slow-link", store: "store", first: 7}
 	verdict := func(class checker.Class, promise checker.Level, holds checker.Answer, stale int, worst float64) *checker.Verdict {
-		return &checker.Verdict{
-			Verdict: class, Promise: promise, Kept: holds, Reads: 200, StaleReads: stale,
-			StalenessMS: checker.Spread{P99: worst, Max: worst}, VersionsBehind: checker.Spread{P99: 3, Max: 3},
-		}
+		return verdicttest.OfReads(verdicts.PathResult{
+			Staleness: verdicts.Staleness{
+				StaleReads: stale, StalenessMS: checker.Spread{P99: worst, Max: worst},
+				VersionsBehind: checker.Spread{P99: 3, Max: 3},
+			},
+			Verdict: class, Promise: promise, Kept: holds, Reads: 200,
+		})
 	}
-	one := &checker.Verdict{Paths: map[string]*checker.Verdict{
-		"quorum": verdict(checker.ClassLinearizable, checker.Linearizable, checker.Holds, 0, 0),
-		"broker": verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 20, 310),
-	}}
-	two := &checker.Verdict{Paths: map[string]*checker.Verdict{
-		"quorum": verdict(checker.ClassOrderedLag, checker.Linearizable, checker.Violated, 2, 40),
-		"broker": verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 0, 0),
-	}}
+	one := verdicttest.OfHistory(verdicts.HistoryResult{
+		Paths: map[string]*verdicts.PathResult{
+			"quorum": &verdict(checker.ClassLinearizable, checker.Linearizable, checker.Holds, 0, 0).PathResult,
+			"broker": &verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 20, 310).PathResult,
+		},
+	})
+	two := verdicttest.OfHistory(verdicts.HistoryResult{
+		Paths: map[string]*verdicts.PathResult{
+			"quorum": &verdict(checker.ClassOrderedLag, checker.Linearizable, checker.Violated, 2, 40).PathResult,
+			"broker": &verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 0, 0).PathResult,
+		},
+	})
 	kraft := troubleRun{Experiment: experiment.New(experiment.Named("kraft"))}
 	rows := l.add(nil, kraft, experiment.Result{Verdict: one, OffsetsBehind: map[string]int64{"broker": 5}})
 	rows = l.add(rows, kraft, experiment.Result{Verdict: two, OffsetsBehind: map[string]int64{"broker": 2}})
@@ -99,9 +109,9 @@ func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
 	for _, system := range experiment.Systems() {
 		d := system.Describe()
 		paths := d.Workloads[0].Paths
-		v := &checker.Verdict{Reads: 7}
+		v := verdicttest.OfReads(verdicts.PathResult{Reads: 7})
 		if len(paths) > 1 {
-			v.Paths = map[string]*checker.Verdict{paths[0].Name: {Reads: 7}}
+			v.Paths = map[string]*verdicts.PathResult{paths[0].Name: {Reads: 7}}
 		}
 		rows := (&realComparison{}).add(nil, troubleRun{Experiment: experiment.New(system)}, experiment.Result{Verdict: v})
 		if len(rows) != 1 || rows[0].Path != paths[0].Name || rows[0].Reads != 7 {
@@ -113,10 +123,10 @@ func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
 func TestTheSystemsOwnLogDecidesWhatClientsLeaveOpenAndNothingElse(t *testing.T) {
 	t.Parallel()
 	verdict := func(seen, logged checker.Class) *checker.Verdict {
-		return &checker.Verdict{
-			Paths:   map[string]*checker.Verdict{"get": {Verdict: seen}},
-			WithLog: &checker.WithLog{Judgement: &checker.Verdict{Paths: map[string]*checker.Verdict{"get": {Verdict: logged}}}},
-		}
+		return verdicttest.OfHistory(verdicts.HistoryResult{
+			Paths:   map[string]*verdicts.PathResult{"get": {Verdict: seen}},
+			WithLog: &checker.WithLog{Judgement: &verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{"get": {Verdict: logged}}}},
+		})
 	}
 	toldNothing := verdict(checker.ClassUndecided, "")
 	toldNothing.WithLog.Judgement = nil
@@ -129,7 +139,7 @@ func TestTheSystemsOwnLogDecidesWhatClientsLeaveOpenAndNothingElse(t *testing.T)
 		{"undecided without it and with it", verdict(checker.ClassUndecided, checker.ClassUndecided), checker.ClassUndecided},
 		{"a log that hides a divergence", verdict(checker.ClassDivergent, checker.ClassLinearizable), checker.ClassDivergent},
 		{"a log that tells no outcome", toldNothing, checker.ClassUndecided},
-		{"no log", &checker.Verdict{Paths: map[string]*checker.Verdict{"get": {Verdict: checker.ClassUndecided}}}, checker.ClassUndecided},
+		{"no log", verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{"get": {Verdict: checker.ClassUndecided}}}), checker.ClassUndecided},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			if got := comparedVerdict(test.of, "get", false).Verdict; got != test.want {
@@ -140,17 +150,17 @@ func TestTheSystemsOwnLogDecidesWhatClientsLeaveOpenAndNothingElse(t *testing.T)
 }
 
 func brokersSaw(class checker.Class, momentCame bool) *checker.Verdict {
-	return &checker.Verdict{
-		Paths:  map[string]*checker.Verdict{BrokerPath: {Verdict: class}},
+	return verdicttest.OfHistory(verdicts.HistoryResult{
+		Paths:  map[string]*verdicts.PathResult{BrokerPath: {Verdict: class}},
 		Tested: &checker.Tested{Trouble: &checker.TestedTrouble{MomentCame: momentCame}},
-	}
+	})
 }
 
 func TestAComparisonNeedsOneSeedThatTriggersTheRace(t *testing.T) {
 	t.Parallel()
 	resultOf := func(answer checker.Answer, doubts ...checker.Note) judge.Result {
 		ruling := &policy.Ruling{Answer: answer, Findings: []policy.Finding{{Asked: "ordered-lag", Answer: answer}}}
-		return judge.Result{Verdict: &checker.Verdict{Doubts: doubts}, Ruling: ruling}
+		return judge.Result{Verdict: verdicttest.OfReads(verdicts.PathResult{Doubts: doubts}), Ruling: ruling}
 	}
 	triggered := resultOf(checker.Holds)
 	missed := resultOf(checker.Undecided, checker.Note{Code: checker.CodeMomentMissed})
@@ -269,7 +279,7 @@ func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.ParseVerdict(stored, runs.VerdictFile)
+	v, err := migrate.ParseVerdict(stored, runs.VerdictFile)
 	if err != nil {
 		t.Fatal(err)
 	}

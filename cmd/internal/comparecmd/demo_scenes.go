@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems/postgres"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // scene is one part of the demo.
@@ -149,7 +150,7 @@ func indented(text string) string { return "  " + cli.HangingIndent(2, text) }
 
 // contradiction describes the first contradiction, step by step, and which client saw
 // what.
-func contradiction(v *checker.Verdict) string {
+func contradiction(v *verdicts.PathResult) string {
 	if v == nil {
 		return ""
 	}
@@ -173,7 +174,7 @@ func contradiction(v *checker.Verdict) string {
 }
 
 // worst returns the node with the most stale reads.
-func worst(v *checker.Verdict) checker.Share {
+func worst(v *verdicts.PathResult) checker.Share {
 	var most checker.Share
 	if v == nil {
 		return most

@@ -13,14 +13,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // seen is a verdict with so many stale reads of ten on each path.
 func seen(stale map[string]int) *checker.Verdict {
-	v := &checker.Verdict{Paths: map[string]*checker.Verdict{}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{}})
 	for _, path := range zookeeper.Paths() {
-		p := &checker.Verdict{Reads: 10, StaleReads: stale[path.Name], Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Level(path.Promise)}
+		p := verdicttest.OfReads(verdicts.PathResult{
+			Staleness: verdicts.Staleness{StaleReads: stale[path.Name]}, Reads: 10,
+			Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Level(path.Promise),
+		})
 		if p.StaleReads > 0 {
 			p.Verdict = checker.ClassOrderedLag
 			p.StalenessMS.Max, p.VersionsBehind.Max = 1503.7, 99
@@ -29,7 +34,7 @@ func seen(stale map[string]int) *checker.Verdict {
 				p.Kept = checker.Violated
 			}
 		}
-		v.Paths[path.Name] = p
+		v.Paths[path.Name] = &p.PathResult
 	}
 	return v
 }
@@ -99,9 +104,11 @@ func TestTheTableOfAScene(t *testing.T) {
 func TestTheSceneOfPostgresNeedsAContradiction(t *testing.T) {
 	t.Parallel()
 	s := scenes()[1]
-	v := &checker.Verdict{Paths: map[string]*checker.Verdict{
-		"primary": {Reads: 10}, "together": {Reads: 20, Verdict: checker.ClassOrderedLag},
-	}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		Paths: map[string]*verdicts.PathResult{
+			"primary": {Reads: 10}, "together": {Reads: 20, Verdict: checker.ClassOrderedLag},
+		},
+	})
 	if got := strings.Join(s.missing(v), "; "); got != "no contradiction" {
 		t.Errorf("missing %q", got)
 	}
@@ -148,10 +155,10 @@ func TestAnUndecidedRunShowsNothingAboutDivergence(t *testing.T) {
 func TestOnlyAViolationInAReplacedTryFailsTheDemo(t *testing.T) {
 	t.Parallel()
 	try := func(class checker.Class, linearizable checker.Answer, deposed bool) *checker.Verdict {
-		return &checker.Verdict{
+		return verdicttest.OfHistory(verdicts.HistoryResult{
 			Episodes: []checker.Episode{{Path: "sync", DeposedLeader: deposed}},
-			Paths:    map[string]*checker.Verdict{"check": {Verdict: class, Levels: map[checker.Level]checker.Answer{checker.Linearizable: linearizable}}},
-		}
+			Paths:    map[string]*verdicts.PathResult{"check": {Verdict: class, Levels: map[checker.Level]checker.Answer{checker.Linearizable: linearizable}}},
+		})
 	}
 	right := try(checker.ClassLinearizable, checker.Holds, true)
 	open := try(checker.ClassUndecided, checker.Undecided, true)

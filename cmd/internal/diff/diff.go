@@ -18,6 +18,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Tolerance says how much staleness may grow before it counts as worse: by a
@@ -101,13 +102,14 @@ func (d *Diff) Answer() checker.Answer {
 // verdictComparison collects the changes from one verdict to another.
 type verdictComparison struct {
 	Options
-	changes []Change
+	isElection bool
+	changes    []Change
 }
 
 // compareVerdicts compares an old verdict with a new one.
 func compareVerdicts(old, new *checker.Verdict, o Options) []Change {
-	d := &verdictComparison{Options: o}
-	olds, news := verdictsByPath(old), verdictsByPath(new)
+	d := &verdictComparison{Options: o, isElection: new.Election != nil}
+	olds, news := verdictsByPath(&old.HistoryResult), verdictsByPath(&new.HistoryResult)
 	if len(old.Paths) < 2 && len(new.Paths) < 2 && len(old.Paths) != len(new.Paths) {
 		olds, news = withoutSinglePathName(olds), withoutSinglePathName(news)
 	}
@@ -134,17 +136,17 @@ func (d *verdictComparison) compareOverlaps(old, new *checker.Verdict) {
 
 // verdictsByPath returns the verdicts of all read paths, or the whole under the empty
 // name.
-func verdictsByPath(v *checker.Verdict) map[string]*checker.Verdict {
+func verdictsByPath(v *verdicts.HistoryResult) map[string]*verdicts.PathResult {
 	if len(v.Paths) > 0 {
 		return v.Paths
 	}
-	return map[string]*checker.Verdict{"": v}
+	return map[string]*verdicts.PathResult{"": &v.PathResult}
 }
 
 // withoutSinglePathName drops the name of a single path, which a verdict has only if writes were lost.
-func withoutSinglePathName(paths map[string]*checker.Verdict) map[string]*checker.Verdict {
+func withoutSinglePathName(paths map[string]*verdicts.PathResult) map[string]*verdicts.PathResult {
 	for _, v := range paths {
-		return map[string]*checker.Verdict{"": v}
+		return map[string]*verdicts.PathResult{"": v}
 	}
 	return paths
 }
@@ -161,7 +163,7 @@ func (d *verdictComparison) trendIfCounted(trend Trend, counts bool) Trend {
 	return trend
 }
 
-func (d *verdictComparison) comparePath(name string, olds, news map[string]*checker.Verdict) {
+func (d *verdictComparison) comparePath(name string, olds, news map[string]*verdicts.PathResult) {
 	old, new := olds[name], news[name]
 	switch {
 	case name == checker.Together && (old == nil || new == nil) && len(olds) > 1 && len(news) > 1:
@@ -179,20 +181,20 @@ func (d *verdictComparison) comparePath(name string, olds, news map[string]*chec
 		d.add(name, "read path", "read", "not read", Open)
 	}
 	d.compareLevels(name, "", old, new)
-	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages && new.Election == nil { // where staleness means nothing
+	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages && !d.isElection { // where staleness means nothing
 		d.compareStaleness(name, old, new)
 	}
 	d.compareAnomalyKinds(name, old.AnomalyCounts, new.AnomalyCounts, sides{old, new})
 }
 
-func (d *verdictComparison) compareStaleness(name string, old, new *checker.Verdict) {
+func (d *verdictComparison) compareStaleness(name string, old, new *verdicts.PathResult) {
 	d.compareQuantile(name, "staleness p50", old, new, func(s checker.Spread) float64 { return s.P50 })
 	d.compareQuantile(name, "staleness p99", old, new, func(s checker.Spread) float64 { return s.P99 })
 	d.compareQuantile(name, "staleness max", old, new, func(s checker.Spread) float64 { return s.Max })
 }
 
 // compareLevels compares which levels held; how is added to their names.
-func (d *verdictComparison) compareLevels(path, how string, old, new *checker.Verdict) {
+func (d *verdictComparison) compareLevels(path, how string, old, new *verdicts.PathResult) {
 	for _, l := range checker.Levels() {
 		if l != checker.None && (old.Levels[l] != "" || new.Levels[l] != "") {
 			d.compareAnswers(path, string(l)+how, old.Levels[l], new.Levels[l], sides{old, new}.countsLevel(l))
@@ -202,7 +204,7 @@ func (d *verdictComparison) compareLevels(path, how string, old, new *checker.Ve
 
 // answerAcrossPaths returns whether a level holds for the reads of all paths. Without a verdict on
 // them the paths do not contradict each other, so that it holds if it holds on each.
-func answerAcrossPaths(paths map[string]*checker.Verdict, l checker.Level) checker.Answer {
+func answerAcrossPaths(paths map[string]*verdicts.PathResult, l checker.Level) checker.Answer {
 	if v := paths[checker.Together]; v != nil {
 		return v.Levels[l]
 	}
@@ -236,9 +238,9 @@ func answerWord(a checker.Answer) string { return cmp.Or(string(a), "not checked
 
 // compareQuantile compares one quantile of the staleness of reads. Only stale reads count toward a
 // quantile, so it is zero if no read was stale.
-func (d *verdictComparison) compareQuantile(path, what string, old, new *checker.Verdict, of func(checker.Spread) float64) {
+func (d *verdictComparison) compareQuantile(path, what string, old, new *verdicts.PathResult, of func(checker.Spread) float64) {
 	a, b := of(old.StalenessMS), of(new.StalenessMS)
-	shown := func(v *checker.Verdict, x float64) string {
+	shown := func(v *verdicts.PathResult, x float64) string {
 		switch {
 		case !v.Measured:
 			return "at least " + timetext.Exact(timetext.FromMS(x))
@@ -262,7 +264,7 @@ func (d *verdictComparison) compareQuantile(path, what string, old, new *checker
 }
 
 // isUntimed reports whether staleness is 0 only because the stale reads have no times.
-func isUntimed(v *checker.Verdict, ms float64) bool { return ms == 0 && v.Untimed > 0 }
+func isUntimed(v *verdicts.PathResult, ms float64) bool { return ms == 0 && v.Untimed > 0 }
 
 // maxTolerated is how much counts as no more than x.
 func (t Tolerance) maxTolerated(x float64) float64 {
@@ -320,7 +322,7 @@ func (d *verdictComparison) compareLostWrites(old, new *checker.Lost) {
 // the outcomes that it tells.
 func (d *verdictComparison) compareLogChecks(old, new *checker.Verdict) {
 	a, b := old.CompletedByLog(), new.CompletedByLog()
-	if a != old || b != new {
+	if a != &old.HistoryResult || b != &new.HistoryResult {
 		olds, news := verdictsByPath(a), verdictsByPath(b)
 		for _, name := range slices.Sorted(maps.Keys(olds)) {
 			if news[name] != nil {
@@ -334,10 +336,10 @@ func (d *verdictComparison) compareLogChecks(old, new *checker.Verdict) {
 		known := map[bool]string{true: "not known", false: "known"}
 		d.add("", "the system's own log", known[old.WithLog == nil], known[new.WithLog == nil], Open)
 		if new.WithLog != nil {
-			d.compareAnomalyKinds("", nil, new.WithLog.AnomalyCounts, sides{old, new})
+			d.compareAnomalyKinds("", nil, new.WithLog.AnomalyCounts, sides{&old.PathResult, &new.PathResult})
 		}
 	default:
-		d.compareAnomalyKinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts, sides{old, new})
+		d.compareAnomalyKinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts, sides{&old.PathResult, &new.PathResult})
 	}
 }
 

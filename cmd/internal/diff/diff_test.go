@@ -7,15 +7,18 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // verdict is one on lagging reads, changed by edits.
 func verdict(edits ...func(*checker.Verdict)) *checker.Verdict {
-	v := &checker.Verdict{
-		Measured: true, Reads: 100, StaleReads: 10, StalenessMS: checker.Spread{P50: 10, P99: 80, Max: 100},
+	v := verdicttest.OfReads(verdicts.PathResult{
+		Staleness:     verdicts.Staleness{Measured: true, StaleReads: 10, StalenessMS: checker.Spread{P50: 10, P99: 80, Max: 100}},
+		Reads:         100,
 		Levels:        map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds},
 		AnomalyCounts: map[checker.Kind]int{"stale": 10, "not-linearizable": 1},
-	}
+	})
 	for _, l := range checker.Levels() {
 		if _, ok := v.Levels[l]; !ok {
 			v.Levels[l] = checker.Holds
@@ -54,9 +57,9 @@ func log(counts map[checker.Kind]int) func(*checker.Verdict) {
 }
 
 func overPaths(names ...string) *checker.Verdict {
-	v := &checker.Verdict{Paths: map[string]*checker.Verdict{}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{}})
 	for _, name := range names {
-		v.Paths[name] = verdict()
+		v.Paths[name] = &verdict().PathResult
 	}
 	return v
 }
@@ -64,13 +67,13 @@ func overPaths(names ...string) *checker.Verdict {
 // contradicting returns a verdict whose paths contradict each other.
 func contradicting(names ...string) *checker.Verdict {
 	v := overPaths(names...)
-	v.Paths[checker.Together] = verdict(level(checker.OrderedLag, checker.Violated))
+	v.Paths[checker.Together] = &verdict(level(checker.OrderedLag, checker.Violated)).PathResult
 	return v
 }
 
 // completing adds what the system's own log tells about the writes of unknown outcome.
 func completing(edits ...func(*checker.Verdict)) func(*checker.Verdict) {
-	return func(v *checker.Verdict) { v.WithLog = &checker.WithLog{Judgement: verdict(edits...)} }
+	return func(v *checker.Verdict) { v.WithLog = &checker.WithLog{Judgement: &verdict(edits...).HistoryResult} }
 }
 
 func TestBetween(t *testing.T) {
@@ -78,43 +81,45 @@ func TestBetween(t *testing.T) {
 		old, new *checker.Verdict
 		trend    Trend
 	}{
-		"a verdict is the same as itself":                          {verdict(), verdict(), Same},
-		"a level that held is broken":                              {verdict(), verdict(level(checker.OrderedLag, checker.Violated)), Worse},
-		"a level that was broken holds":                            {verdict(level(checker.OrderedLag, checker.Violated)), verdict(), Better},
-		"what held is undecided":                                   {verdict(), verdict(level(checker.OrderedLag, checker.Undecided)), Open},
-		"what was undecided is broken":                             {verdict(level(checker.OrderedLag, checker.Undecided)), verdict(level(checker.OrderedLag, checker.Violated)), Open},
-		"what is undecided twice is not the same":                  {verdict(level(checker.OrderedLag, checker.Undecided)), verdict(level(checker.OrderedLag, checker.Undecided)), Open},
-		"staleness within the tolerance":                           {verdict(), verdict(worst(130)), Same},
-		"staleness beyond it":                                      {verdict(), verdict(worst(130.1)), Worse},
-		"staleness that shrank within the tolerance":               {verdict(), verdict(worst(80)), Same},
-		"staleness that shrank beyond it":                          {verdict(), verdict(worst(50)), Better},
-		"stale reads where none were":                              {verdict(fresh), verdict(), Worse},
-		"no stale reads where some were":                           {verdict(), verdict(fresh), Better},
-		"stale reads where none were, below the floor":             {verdict(fresh), verdict(func(v *checker.Verdict) { v.StalenessMS = checker.Spread{P50: 1, P99: 4, Max: 5} }), Same},
-		"staleness that could not be measured":                     {verdict(), verdict(unmeasured), Open},
-		"stale reads without times":                                {verdict(), verdict(untimedReads), Open},
-		"a new kind of anomaly":                                    {verdict(), verdict(kind("fork", 1)), Worse},
-		"a kind of anomaly that is gone":                           {verdict(kind("fork", 1)), verdict(), Better},
-		"a kind of anomaly that is there more often":               {verdict(kind("fork", 1)), verdict(kind("fork", 9)), Same},
-		"stale reads are told by their staleness":                  {verdict(), verdict(kind("stale", 0)), Same},
-		"worse wins over better":                                   {verdict(kind("fork", 1)), verdict(kind("regress", 1)), Worse},
-		"worse wins over open":                                     {verdict(), verdict(kind("regress", 1), unmeasured), Worse},
-		"open wins over better":                                    {verdict(kind("fork", 1)), verdict(unmeasured), Open},
-		"the same paths":                                           {overPaths("get", "sync"), overPaths("get", "sync"), Same},
-		"a path that is not read any more":                         {overPaths("get", "sync"), overPaths("get"), Open},
-		"a path that was not read before":                          {overPaths("get"), overPaths("get", "sync"), Open},
-		"paths that contradict each other anew":                    {overPaths("get", "sync"), contradicting("get", "sync"), Worse},
-		"paths that do not contradict each other any more":         {contradicting("get", "sync"), overPaths("get", "sync"), Better},
-		"a second path that contradicts the first":                 {overPaths("get"), contradicting("get", "sync"), Open},
-		"a level that is broken on the one path, which has a name": {verdict(), &checker.Verdict{Paths: map[string]*checker.Verdict{"get": verdict(level(checker.OrderedLag, checker.Violated))}}, Worse},
-		"a level that is broken only with the log":                 {verdict(log(nil)), verdict(completing(level(checker.OrderedLag, checker.Violated))), Worse},
-		"a log that tells outcomes and breaks nothing":             {verdict(log(nil)), verdict(completing()), Same},
-		"messages, which have no staleness":                        {verdict(ofLog), verdict(ofLog), Same},
-		"a log that contradicts the clients anew":                  {verdict(log(nil)), verdict(log(map[checker.Kind]int{"log-lost": 1})), Worse},
-		"a log that is known now and contradicts the clients":      {verdict(), verdict(log(map[checker.Kind]int{"log-lost": 1})), Worse},
-		"a log that is known now and agrees":                       {verdict(), verdict(log(nil)), Open},
-		"a log that is not known any more":                         {verdict(log(nil)), verdict(), Open},
-		"a verdict of an older format, which lacks some answers":   {verdict(), verdict(level(checker.OrderedLag, "")), Open},
+		"a verdict is the same as itself":                  {verdict(), verdict(), Same},
+		"a level that held is broken":                      {verdict(), verdict(level(checker.OrderedLag, checker.Violated)), Worse},
+		"a level that was broken holds":                    {verdict(level(checker.OrderedLag, checker.Violated)), verdict(), Better},
+		"what held is undecided":                           {verdict(), verdict(level(checker.OrderedLag, checker.Undecided)), Open},
+		"what was undecided is broken":                     {verdict(level(checker.OrderedLag, checker.Undecided)), verdict(level(checker.OrderedLag, checker.Violated)), Open},
+		"what is undecided twice is not the same":          {verdict(level(checker.OrderedLag, checker.Undecided)), verdict(level(checker.OrderedLag, checker.Undecided)), Open},
+		"staleness within the tolerance":                   {verdict(), verdict(worst(130)), Same},
+		"staleness beyond it":                              {verdict(), verdict(worst(130.1)), Worse},
+		"staleness that shrank within the tolerance":       {verdict(), verdict(worst(80)), Same},
+		"staleness that shrank beyond it":                  {verdict(), verdict(worst(50)), Better},
+		"stale reads where none were":                      {verdict(fresh), verdict(), Worse},
+		"no stale reads where some were":                   {verdict(), verdict(fresh), Better},
+		"stale reads where none were, below the floor":     {verdict(fresh), verdict(func(v *checker.Verdict) { v.StalenessMS = checker.Spread{P50: 1, P99: 4, Max: 5} }), Same},
+		"staleness that could not be measured":             {verdict(), verdict(unmeasured), Open},
+		"stale reads without times":                        {verdict(), verdict(untimedReads), Open},
+		"a new kind of anomaly":                            {verdict(), verdict(kind("fork", 1)), Worse},
+		"a kind of anomaly that is gone":                   {verdict(kind("fork", 1)), verdict(), Better},
+		"a kind of anomaly that is there more often":       {verdict(kind("fork", 1)), verdict(kind("fork", 9)), Same},
+		"stale reads are told by their staleness":          {verdict(), verdict(kind("stale", 0)), Same},
+		"worse wins over better":                           {verdict(kind("fork", 1)), verdict(kind("regress", 1)), Worse},
+		"worse wins over open":                             {verdict(), verdict(kind("regress", 1), unmeasured), Worse},
+		"open wins over better":                            {verdict(kind("fork", 1)), verdict(unmeasured), Open},
+		"the same paths":                                   {overPaths("get", "sync"), overPaths("get", "sync"), Same},
+		"a path that is not read any more":                 {overPaths("get", "sync"), overPaths("get"), Open},
+		"a path that was not read before":                  {overPaths("get"), overPaths("get", "sync"), Open},
+		"paths that contradict each other anew":            {overPaths("get", "sync"), contradicting("get", "sync"), Worse},
+		"paths that do not contradict each other any more": {contradicting("get", "sync"), overPaths("get", "sync"), Better},
+		"a second path that contradicts the first":         {overPaths("get"), contradicting("get", "sync"), Open},
+		"a level that is broken on the one path, which has a name": {verdict(), verdicttest.OfHistory(verdicts.HistoryResult{
+			Paths: map[string]*verdicts.PathResult{"get": &verdict(level(checker.OrderedLag, checker.Violated)).PathResult},
+		}), Worse},
+		"a level that is broken only with the log":               {verdict(log(nil)), verdict(completing(level(checker.OrderedLag, checker.Violated))), Worse},
+		"a log that tells outcomes and breaks nothing":           {verdict(log(nil)), verdict(completing()), Same},
+		"messages, which have no staleness":                      {verdict(ofLog), verdict(ofLog), Same},
+		"a log that contradicts the clients anew":                {verdict(log(nil)), verdict(log(map[checker.Kind]int{"log-lost": 1})), Worse},
+		"a log that is known now and contradicts the clients":    {verdict(), verdict(log(map[checker.Kind]int{"log-lost": 1})), Worse},
+		"a log that is known now and agrees":                     {verdict(), verdict(log(nil)), Open},
+		"a log that is not known any more":                       {verdict(log(nil)), verdict(), Open},
+		"a verdict of an older format, which lacks some answers": {verdict(), verdict(level(checker.OrderedLag, "")), Open},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := Against(of(test.old), test.new, Options{Tolerance: Tolerance{Share: 0.25, Floor: 5 * time.Millisecond}})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Whether a run shows a path breaking a level that the path does not promise is mostly chance: a
@@ -12,11 +13,11 @@ import (
 // that promises nothing.
 
 // sides are the verdicts on one read path. Either may be nil.
-type sides struct{ old, new *checker.Verdict }
+type sides struct{ old, new *verdicts.PathResult }
 
 // eitherPromiseHas reports whether the promise of either side has a property. So weakening a promise hides nothing.
 func (s sides) eitherPromiseHas(has func(checker.Level) bool) bool {
-	return slices.ContainsFunc([]*checker.Verdict{s.old, s.new}, func(v *checker.Verdict) bool { return v != nil && has(v.Promise) })
+	return slices.ContainsFunc([]*verdicts.PathResult{s.old, s.new}, func(v *verdicts.PathResult) bool { return v != nil && has(v.Promise) })
 }
 
 // countsLevel reports whether a change of a level counts with Options.LevelsOnly.
@@ -36,7 +37,7 @@ func (s sides) countsKind(k checker.Kind) bool {
 	return k.Divergent() && diverges(s.old) != diverges(s.new)
 }
 
-func diverges(v *checker.Verdict) bool {
+func diverges(v *verdicts.PathResult) bool {
 	if v == nil {
 		return false
 	}
@@ -48,7 +49,7 @@ func diverges(v *checker.Verdict) bool {
 	return false
 }
 
-func subjectOf(v *checker.Verdict) checker.Subject {
+func subjectOf(v *verdicts.PathResult) checker.Subject {
 	m, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
 	return m.Subject()
 }

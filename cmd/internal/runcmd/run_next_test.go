@@ -15,11 +15,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
 	t.Parallel()
-	v := &checker.Verdict{Tested: &checker.Tested{Faults: make([]checker.TestedFault, 1)}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{Faults: make([]checker.TestedFault, 1)}})
 	v.Tested.Faults[0].Name = "late-push"
 	v.Warn(checker.CodeSystemRemark, "a remark")
 	for timeout, want := range map[string]string{"30s": "stalemate run kafka-zk --push-timeout 3s", "3s": "", "": ""} {
@@ -44,7 +46,7 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 	x.Faults = "isolate-leader"
 	x.Trouble = ""
 	x.Load = 2 * time.Minute
-	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
 	if got := staleLeaderCommand(c, x, &runs.Info{Settings: map[string]string{"faults": x.Faults}}, untested); got != "stalemate run kraft --faults isolate-leader --time 4m0s" {
 		t.Errorf("got %q", got)
 	}
@@ -52,7 +54,7 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 
 func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
 	t.Parallel()
-	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
 	for _, s := range experiment.Systems() {
 		for _, place := range s.Describe().Places {
 			args := []string{"--on", string(place)}
@@ -90,7 +92,7 @@ func TestNextNamesAFaultForTheUsersContainers(t *testing.T) {
 	if err := errors.Join(c.ParseFlags(strings.Fields("--containers a,b,c --faults none")), cli.ValidateFlags(c.Flags())); err != nil {
 		t.Fatal(err)
 	}
-	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
 	if got := staleLeaderCommand(c, x, new(runs.Info), untested); !strings.HasPrefix(got, "stalemate run etcd --containers a,b,c --faults ") {
 		t.Errorf("got %q", got)
 	}

@@ -9,7 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestARefusedTroubleNamesCommandsThatWork(t *testing.T) {
@@ -41,7 +43,7 @@ func TestARefusedTroubleNamesCommandsThatWork(t *testing.T) {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
-	alone := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	alone := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
 	alone.Warn(checker.CodeSingleBroker, "")
 	if got := staleLeaderCommand(c, x, new(runs.Info), alone); got != "stalemate run kafka-zk" {
 		t.Errorf("after a run of a single broker, got %q", got)

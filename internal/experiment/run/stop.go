@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // errStopped ends the load of a run that has shown a violation.
@@ -45,7 +45,7 @@ func (r *activeRun) isPromiseBroken(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	return isFinal(v) || slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), isFinal)
+	return slices.ContainsFunc(v.Parts(), isFinal)
 }
 
 // judgeSoFar checks the part of the history that has been recorded.
@@ -59,7 +59,7 @@ func (r *activeRun) judgeSoFar(ctx context.Context) (*checker.Verdict, error) {
 
 // isFinal reports whether a verdict has a violation that nothing can explain that happens later.
 // What seems lost may still arrive.
-func isFinal(v *checker.Verdict) bool {
+func isFinal(v *verdicts.PathResult) bool {
 	later := []checker.Kind{checker.KindLost, checker.KindStuck, checker.KindLostWrite, checker.KindPartialWrite}
 	for kind := range v.AnomalyCounts {
 		if v.Kept == checker.Violated && kind.Breaks(v.Promise) && !slices.Contains(later, kind) {

@@ -18,8 +18,8 @@ func TestWhatMayStillArriveStopsNoRun(t *testing.T) {
 	for promise, want := range map[checker.Level]bool{checker.OrderedLag: false, checker.Linearizable: true} {
 		v, err := checker.Check(h, checker.Options{Model: checker.Set, Promise: promise})
 		must(t, err)
-		if isFinal(v) != want || v.AnomalyCounts[checker.KindLost] == 0 {
-			t.Errorf("%s: final: %v, %v", promise, isFinal(v), v.AnomalyCounts)
+		if isFinal(&v.PathResult) != want || v.AnomalyCounts[checker.KindLost] == 0 {
+			t.Errorf("%s: final: %v, %v", promise, isFinal(&v.PathResult), v.AnomalyCounts)
 		}
 	}
 }

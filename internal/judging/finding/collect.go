@@ -8,15 +8,16 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
 func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
-	verdicts := verdictsByPath(v, r)
-	episodes := ofEpisodes(v, r, verdicts)
+	byPath := verdictsByPath(v, r)
+	episodes := ofEpisodes(v, r, byPath)
 
 	all := slices.Clone(episodes)
-	addAnomalies := func(path string, of *checker.Verdict) {
+	addAnomalies := func(path string, of *verdicts.PathResult) {
 		for i := range of.Anomalies {
 			a := &of.Anomalies[i]
 			f := Finding{Kind: kindOfAnomaly(a.Kind, of), Path: path, Proof: a, Count: of.AnomalyCounts[a.Kind]}
@@ -27,11 +28,11 @@ func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
 			all = append(all, f.withIncidentAmong(episodes))
 		}
 	}
-	for _, path := range slices.Sorted(maps.Keys(verdicts)) {
-		addAnomalies(path, verdicts[path])
+	for _, path := range slices.Sorted(maps.Keys(byPath)) {
+		addAnomalies(path, byPath[path])
 	}
 	if log := v.WithLog; log != nil {
-		addAnomalies("", &checker.Verdict{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
+		addAnomalies("", &verdicts.PathResult{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
 	}
 	slices.SortStableFunc(all, worseFirst)
 
@@ -45,7 +46,7 @@ func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
 }
 
 // ofEpisodes returns a finding for each episode of a verdict, in the order in which the checker ranks them.
-func ofEpisodes(v *checker.Verdict, r *policy.Ruling, byPath map[string]*checker.Verdict) []Finding {
+func ofEpisodes(v *checker.Verdict, r *policy.Ruling, byPath map[string]*verdicts.PathResult) []Finding {
 	var findings []Finding
 	for n, e := range v.RankedEpisodes(r.IncidentRank) {
 		f := Finding{Kind: kindOfEpisode(v, &e), Incident: incidentOf(v, r, e, n), Proof: e.Proof, Episode: n}
@@ -53,7 +54,7 @@ func ofEpisodes(v *checker.Verdict, r *policy.Ruling, byPath map[string]*checker
 			f.Path = e.Path
 		}
 		if e.Proof != nil {
-			f.Count = cmp.Or(byPath[f.Path], v).AnomalyCounts[e.Proof.Kind]
+			f.Count = cmp.Or(byPath[f.Path], &v.PathResult).AnomalyCounts[e.Proof.Kind]
 		}
 		findings = append(findings, f)
 	}
@@ -73,21 +74,21 @@ func lossWithoutStory(all []Finding) Finding {
 // verdictsByPath returns the verdict whose anomalies are reported for each read path. It prefers the verdict that a
 // broken requirement rests on. That may come from a further check, for example of several paths together, or with the
 // help of the system's own log.
-func verdictsByPath(v *checker.Verdict, r *policy.Ruling) map[string]*checker.Verdict {
-	verdicts := map[string]*checker.Verdict{}
-	maps.Copy(verdicts, v.Paths)
+func verdictsByPath(v *checker.Verdict, r *policy.Ruling) map[string]*verdicts.PathResult {
+	byPath := map[string]*verdicts.PathResult{}
+	maps.Copy(byPath, v.Paths)
 	if len(v.Paths) == 0 || len(v.Anomalies) > 0 {
-		verdicts[""] = v
+		byPath[""] = &v.PathResult
 	}
 	// The loop runs backwards, so that the first broken requirement of a path wins.
 	for _, requirement := range slices.Backward(r.Findings) {
 		isBroken := requirement.Counts() == checker.Violated
 		isProvenByAnomalies := requirement.Level != "" || requirement.About.IsStaleness()
-		if isBroken && isProvenByAnomalies && requirement.Verdict != nil {
-			verdicts[requirement.Path] = requirement.Verdict
+		if isBroken && isProvenByAnomalies && requirement.Reads != nil {
+			byPath[requirement.Path] = requirement.Reads
 		}
 	}
-	return verdicts
+	return byPath
 }
 
 // incidentOf adds to the n-th of the ranked episodes what a run knows about it.
@@ -105,7 +106,7 @@ func kindOfEpisode(v *checker.Verdict, e *checker.Episode) Kind {
 	switch {
 	case e.Divergence != nil && e.Divergence.Kind == divergence.Lost:
 		return Loss
-	case e.Diverges() && e.Proof != nil && kindOfAnomaly(e.Proof.Kind, v) == Conflict:
+	case e.Diverges() && e.Proof != nil && kindOfAnomaly(e.Proof.Kind, &v.PathResult) == Conflict:
 		return Conflict
 	case e.Diverges():
 		return Divergence
@@ -115,7 +116,7 @@ func kindOfEpisode(v *checker.Verdict, e *checker.Episode) Kind {
 	return Lag
 }
 
-func kindOfAnomaly(kind checker.Kind, of *checker.Verdict) Kind {
+func kindOfAnomaly(kind checker.Kind, of *verdicts.PathResult) Kind {
 	switch {
 	case policy.ShowsLoss(kind):
 		return Loss

@@ -54,7 +54,7 @@ func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) boo
 		return false
 	}
 	isUnwritten := kind == checker.KindPhantom && level.Implies(checker.Causal) // such a read has no past
-	diverges := f.Kind >= Divergence || (f.Kind == Anomaly && requirement.Verdict.Verdict == checker.ClassDivergent)
+	diverges := f.Kind >= Divergence || (f.Kind == Anomaly && requirement.Reads.Verdict == checker.ClassDivergent)
 	return isUnwritten || (diverges && level.Implies(checker.OrderedLag))
 }
 
@@ -65,17 +65,17 @@ func (f *Finding) isOn(requirement *policy.Finding) bool {
 		return true
 	}
 	// The requirement may have been checked on the reads of several paths together.
-	return f.Path == requirement.Path || slices.Contains(requirement.Verdict.ReadPaths, f.Path)
+	return f.Path == requirement.Path || slices.Contains(requirement.Reads.ReadPaths, f.Path)
 }
 
 // isStalestRead reports whether the proof of a finding breaks a limit on staleness. For a limit on a percentile, the
 // checks keep no anomaly of its own.
 func (f *Finding) isStalestRead(requirement *policy.Finding) bool {
-	if requirement.Verdict.AnomalyCounts[checker.KindTooStale] > 0 {
+	if requirement.Reads.AnomalyCounts[checker.KindTooStale] > 0 {
 		return proofKind(*f) == checker.KindTooStale
 	}
 	if e := f.Incident; e != nil && !f.IsAboutProof {
-		return f.Kind <= StaleLeader && e.StalenessMS != nil && *e.StalenessMS >= requirement.Verdict.StalenessMS.Max
+		return f.Kind <= StaleLeader && e.StalenessMS != nil && *e.StalenessMS >= requirement.Reads.StalenessMS.Max
 	}
 	return proofKind(*f) == checker.KindStale // the anomalies begin with the stalest
 }

@@ -126,7 +126,7 @@ func (r *Result) checkHistory(ctx context.Context) error {
 // compares the verdict with the requirements. It returns r with the Ruling and the final answer.
 func (r Result) conclude(ctx context.Context) Result {
 	r.addSubjectNotes()
-	if why := r.Verdict.KnownFacts().NothingTested; why != "" {
+	if why := r.Verdict.Facts.NothingTested; why != "" {
 		r.Verdict.Doubt(checker.CodeNothingTested, why)
 	}
 	if r.Options.MaxOutage > 0 {
@@ -222,7 +222,7 @@ func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict,
 		if ruling.Answer == checker.Holds {
 			ruling.Answer = checker.Undecided
 		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
+		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Basis: policy.WholeOf(v)})
 	}
 }
 

@@ -101,7 +101,7 @@ func TestAResultAboutTheMetadataBlamesNoReads(t *testing.T) {
 	r := Judge(t.Context(), s, Options{})
 	judged := reports.Judged{Verdict: r.Verdict, Ruling: r.Ruling}
 	o := judged.Opening()
-	if r.Answer() != checker.Violated || o.Finding != "without faults, "+r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings()) > 0 {
+	if r.Answer() != checker.Violated || o.Finding != "without faults, "+r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings) > 0 {
 		t.Errorf("got %s, and %#v", r.Answer(), o)
 	}
 }

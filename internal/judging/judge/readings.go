@@ -63,7 +63,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		if r.Err != nil || divergent.Err != nil || ctx.Err() != nil { // both were checked before, so time has run out
 			return Failed(s.Name, errReadingsUnchecked)
 		}
-		r.Verdict.Unclassify(divergent.Verdict, d.Text)
+		r.Verdict.Unclassify(&divergent.Verdict.HistoryResult, d.Text)
 		r.applyRequirements(ctx)
 	}
 	// The reader may have better advice than the checker on how this file could record who leads.

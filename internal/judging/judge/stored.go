@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -43,7 +44,7 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
-	v, err := checker.ParseVerdict(text, s.Run.Path(runs.VerdictFile))
+	v, err := migrate.ParseVerdict(text, s.Run.Path(runs.VerdictFile))
 	isUnfinished := s.Run.Info.Outcome == runs.Interrupted || s.Run.Info.Outcome == runs.Running
 	if err != nil && isUnfinished {
 		return nil, nil

@@ -172,7 +172,7 @@ func readsAtLeaders(h *histories.History, model checker.Model) bool {
 // a run would show sync as linearizable, which it is known not to be.
 func whySyncWasUntested(info *runs.Info, h *histories.History, v *checker.Verdict) string {
 	readsSync := info.System == "zookeeper" && slices.Contains(h.Paths, "sync")
-	if !readsSync || len(v.KnownFacts().DeposedLeaders) > 0 {
+	if !readsSync || len(v.Facts.DeposedLeaders) > 0 {
 		return ""
 	}
 	terms := histories.Terms(h.Faults)

@@ -9,6 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func faultAtLeader(name string, traits histories.Traits, deposed bool) checker.TestedFault {
@@ -26,7 +28,7 @@ func cutWithReadAt(node string) *histories.History {
 func TestARunThatReadsOnlyFromReplicasNeedNotAskTheOldLeader(t *testing.T) {
 	info := &runs.Info{Settings: map[string]string{"faults": "isolate-leader"}}
 	faults := []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, true)}
-	v := &checker.Verdict{Tested: &checker.Tested{Faults: faults, LeaderChanges: []checker.LeaderChange{{}}}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{Faults: faults, LeaderChanges: []checker.LeaderChange{{}}}})
 	if got := missedAimNotes(info, cutWithReadAt("n2"), v); got != nil {
 		t.Errorf("got %v", got)
 	}
@@ -69,7 +71,9 @@ func TestFaultsThatMissedTheirAim(t *testing.T) {
 		{"a fault that aims at no failover", "isolate-node", []checker.TestedFault{{TookEffect: true, Traits: histories.Cuts, LeaderChanged: new(false)}}, 0, nil},
 	} {
 		info := &runs.Info{Settings: map[string]string{"faults": test.requested}}
-		v := &checker.Verdict{Tested: &checker.Tested{Faults: test.faults, LeaderChanges: []checker.LeaderChange{{Reads: test.oldLeaderReads}}}}
+		v := verdicttest.OfHistory(verdicts.HistoryResult{
+			Tested: &checker.Tested{Faults: test.faults, LeaderChanges: []checker.LeaderChange{{Reads: test.oldLeaderReads}}},
+		})
 		if got := codesOf(missedAimNotes(info, cutWithReadAt("n1"), v)); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
 		}
@@ -90,7 +94,9 @@ func TestAnElectionAfterTheRestartCountsForAKill(t *testing.T) {
 }
 
 func TestTheFaultsOfATroubleAimOnlyAtItsRace(t *testing.T) {
-	v := &checker.Verdict{Tested: &checker.Tested{Faults: []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, false)}}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		Tested: &checker.Tested{Faults: []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, false)}},
+	})
 	for _, info := range []*runs.Info{
 		{Trouble: &runs.Trouble{MomentCame: true}, Settings: map[string]string{"faults": "none"}},
 		{Deployment: string(systems.Simulator), Settings: map[string]string{"trouble": "storm"}},
@@ -115,7 +121,7 @@ func TestSyncIsTestedOnlyWhileTheOldLeaderAnswers(t *testing.T) {
 		h := &histories.History{Nodes: []string{"", "zk1"}, Paths: []string{"", test.path}}
 		h.Operations = []histories.Operation{{F: histories.Read, Node: 1, Path: 1, Invoked: firstWrite + 1, Completed: firstWrite + 2, Outcome: test.outcome}}
 		change := checker.LeaderChange{Old: "zk1", FirstWriteEvent: new(firstWrite), Reads: 1}
-		v := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{change}}}
+		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{change}}})
 		if why := whySyncWasUntested(&runs.Info{System: "zookeeper"}, h, v); (why == "") != test.isTested {
 			t.Errorf("%s: got %q", test.name, why)
 		}

@@ -91,7 +91,7 @@ func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
 		for _, path := range w.Paths {
 			pathVerdict := v.Paths[path.Name]
 			if slices.Equal(v.ReadPaths, []string{path.Name}) { // the only path has no entry in v.Paths
-				pathVerdict = v
+				pathVerdict = &v.PathResult
 			}
 			if pathVerdict != nil && path.KnownStale {
 				pathVerdict.OnlyExpected = checker.Linearizable

@@ -24,7 +24,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -122,7 +122,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	addHarmlessFailures(&v.Tested.Writes, info)
 	// recorded has the warnings that the run itself saved in run.json. Package former also
 	// understands the warnings of earlier releases, which had no codes.
-	recorded := former.Notes(info.Warnings, info.Notes)
+	recorded := migrate.NotesOf(info.Warnings, info.Notes)
 	addRunNotes(v, info, h, recorded)
 	// If a node came back late after a fault, more nodes were down than the history shows. So
 	// remove the verdict's claims that a majority was connected during an outage.
@@ -160,7 +160,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 // before their consequences. addServerDetails also updates v.Tested, which the later steps read.
 func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
 	silenced := silencedLeaderDoubts(info, h, v.Tested)
-	if len(silenced) > 0 && v.Facts != nil {
+	if len(silenced) > 0 {
 		v.Facts.LeaderWasSilenced = true
 	}
 	addNotes(v, slices.Concat(
@@ -275,7 +275,7 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 		// checker.Together stands for the check of all read paths together.
 		for _, path := range append(w.Paths, systems.Path{Name: checker.Together, Advice: w.Together}) {
 			p := v.Paths[path.Name]
-			if p == nil || p.Answer() != checker.Violated || path.Advice == "" {
+			if p == nil || p.Kept != checker.Violated || path.Advice == "" {
 				continue
 			}
 			p.Advice = []string{path.Advice}

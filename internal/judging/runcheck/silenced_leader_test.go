@@ -47,7 +47,7 @@ func TestALeaderThatOurWriteSilencedWasNotTested(t *testing.T) {
 		}
 		tested, why, _ := v.JudgeLeaders(checker.AboutUntested, 0)
 		if v.Warns(checker.CodeLeaderSilenced) != c.isSilenced || (tested == checker.Violated) != c.isSilenced {
-			t.Errorf("%s: the test of stale-leader reads is %s (%s), with the warnings %q", c.rule, tested, why, v.Warnings)
+			t.Errorf("%s: the test of stale-leader reads is %s (%s), with the warnings %q", c.rule, tested, why, v.Warnings())
 		}
 	}
 }

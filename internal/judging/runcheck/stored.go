@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"os"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 // A run can be checked again later, which replaces its stored verdict. This file keeps that from
@@ -41,10 +41,7 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 
 // allAnomalies returns the anomalies of a verdict and of its read paths.
 func allAnomalies(v *checker.Verdict) (all []*checker.Anomaly) {
-	for _, of := range slices.AppendSeq([]*checker.Verdict{v}, maps.Values(v.Paths)) {
-		if of == nil {
-			continue
-		}
+	for _, of := range v.Parts() {
 		for i := range of.Anomalies {
 			all = append(all, &of.Anomalies[i])
 		}
@@ -73,7 +70,7 @@ func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 // again is the remedy in both cases.
 func readStoredVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
 	if text, err := os.ReadFile(run.Path(file)); err == nil {
-		if v, err := checker.ParseVerdict(text, file); err == nil {
+		if v, err := migrate.ParseVerdict(text, file); err == nil {
 			return v, text
 		}
 	}

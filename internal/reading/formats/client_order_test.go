@@ -59,7 +59,7 @@ func (b blurredHistory) check(m checker.Model, promise checker.Level) (exact, bl
 		b.Fatalf("%v; %s", err, b.about)
 	}
 	if (exact.Kept == checker.Holds && blurred.Kept == checker.Violated) || blurred.Warns(checker.CodeInternalError) {
-		b.Fatalf("%s holds, but is %s: %s %q; %s", promise, blurred.Kept, blurred.Reason, blurred.Warnings, b.about)
+		b.Fatalf("%s holds, but is %s: %s %q; %s", promise, blurred.Kept, blurred.Reason, blurred.Warnings(), b.about)
 	}
 	return exact, blurred
 }
@@ -195,7 +195,7 @@ func TestRealTimeAndTheOrderOfAClientConnectKeys(t *testing.T) {
 	for lastCall, want := range map[int]checker.Answer{11: checker.Holds, 12: checker.Violated} {
 		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{fmt.Sprintf(log, lastCall)}})
 		if v.Kept != want || (want == checker.Holds && v.Warns(checker.CodeClientsOverlap)) {
-			t.Errorf("a last read from %d ms on is %s (%s) with the warnings %q, want %s", lastCall, v.Kept, v.Reason, v.Warnings, want)
+			t.Errorf("a last read from %d ms on is %s (%s) with the warnings %q, want %s", lastCall, v.Kept, v.Reason, v.Warnings(), want)
 		}
 	}
 }

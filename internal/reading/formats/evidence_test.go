@@ -48,7 +48,7 @@ func TestReadsOfNilBesideAnInitialValue(t *testing.T) {
 	} {
 		v := checkWith(t, checker.Options{Default: histories.Int(0)}, test.text)
 		if v.Kept != test.want || v.Warns(checker.CodeNilReads) != test.warns {
-			t.Errorf("%s: got %s with the warnings %q, want %s", test.name, v.Kept, v.Warnings, test.want)
+			t.Errorf("%s: got %s with the warnings %q, want %s", test.name, v.Kept, v.Warnings(), test.want)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func drawCopies(table cells.Table, e *checker.Episode, v *checker.Verdict) strin
 		title = e.Divergence.Summary
 	} else if e.Diverges() && e.Proof != nil {
 		remark = e.Proof.Kind.Text()
-	} else if cmp.Or(v.Paths[e.Path], v).Verdict == checker.ClassOrderedLag {
+	} else if cmp.Or(v.Paths[e.Path], &v.PathResult).Verdict == checker.ClassOrderedLag {
 		remark = "This is only lag: one order of the changes explains all answers on this path."
 	}
 	return atBothWidths(func(p *svg) string {

@@ -5,13 +5,16 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheHeadlineOfAViolationOfNoClass(t *testing.T) {
-	v := &checker.Verdict{
-		Verdict: checker.ClassUndecided, Kept: checker.Violated, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
+	v := verdicttest.OfReads(verdicts.PathResult{
+		Verdict: checker.ClassUndecided, Kept: checker.Violated,
+		Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
 		Reason: "n1 served 1 stale read",
-	}
+	})
 	p := Input{Verdict: v}.judged().Opening()
 	if !strings.Contains(p.Scope, "not linearizable") || !strings.Contains(p.Finding, v.Reason) {
 		t.Errorf("%s %s", p.Finding, p.Scope)

@@ -70,17 +70,17 @@ func (v *compareView) sentence() string {
 	right := resultOf(v.Sides[1].Info.System, b).Word
 	switch {
 	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b) && left != right:
-		return fmt.Sprintf("Both runs are judged %s, but the result is “%s” on the left and “%s” on the right.", reports.VerdictWord(a), left, right)
+		return fmt.Sprintf("Both runs are judged %s, but the result is “%s” on the left and “%s” on the right.", reports.VerdictWord(&a.PathResult), left, right)
 	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b):
-		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(a), fateOf(a).Clause())
+		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(&a.PathResult), fateOf(a).Clause())
 	case a.Verdict == b.Verdict:
-		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.VerdictWord(a), fateOf(a).Clause(), fateOf(b).Clause())
+		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.VerdictWord(&a.PathResult), fateOf(a).Clause(), fateOf(b).Clause())
 	case a.Verdict == checker.ClassUndecided || b.Verdict == checker.ClassUndecided:
-		return fmt.Sprintf("The left run is judged %s, the right run %s, so it is not known which is better.", reports.VerdictWord(a), reports.VerdictWord(b))
+		return fmt.Sprintf("The left run is judged %s, the right run %s, so it is not known which is better.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
 	case rank[b.Verdict] > rank[a.Verdict]:
-		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.VerdictWord(a), reports.VerdictWord(b))
+		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
 	}
-	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.VerdictWord(a), reports.VerdictWord(b))
+	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
 }
 
 // pairUp returns what either run has, in the order of the names.

@@ -22,7 +22,7 @@ const (
 
 // fateOf returns what happened to all promises of a run.
 func fateOf(v *checker.Verdict) fate {
-	promised := slices.ContainsFunc(reports.Paths(v), func(p reports.PathVerdict) bool { return p.Verdict.Promise != checker.None })
+	promised := slices.ContainsFunc(reports.Paths(&v.HistoryResult), func(p reports.PathVerdict) bool { return p.Verdict.Promise != checker.None })
 	return newFate(promised, v.Answer())
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheListOfRuns(t *testing.T) {
@@ -314,14 +315,22 @@ func TestAVerdictOfALaterVersionIsRefused(t *testing.T) {
 func TestTheListShowsWhichRunsHadADeposedLeader(t *testing.T) {
 	store := t.TempDir()
 	for minute, v := range []checker.Verdict{
-		{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}},
-		{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 7}}}},
 		{
-			Verdict: checker.ClassUndecided, Kept: checker.Violated, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
-			Episodes: []checker.Episode{{Node: "n3", DeposedLeader: true}, {Node: "n2"}, {Node: "n1", DeposedLeader: true}, {Node: "n3", DeposedLeader: true}},
+			HistoryResult: verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}},
+		},
+		{
+			HistoryResult: verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 7}}}},
+		},
+		{
+			HistoryResult: verdicts.HistoryResult{
+				PathResult: verdicts.PathResult{
+					Verdict: checker.ClassUndecided, Kept: checker.Violated,
+					Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
+				},
+				Episodes: []checker.Episode{{Node: "n3", DeposedLeader: true}, {Node: "n2"}, {Node: "n1", DeposedLeader: true}, {Node: "n3", DeposedLeader: true}},
+			},
 		},
 	} {
-		v.Format = checker.Format
 		text, err := json.Marshal(v)
 		if err == nil {
 			err = aRun(t, store, "raft", "raft", minute, len(lines), true).WriteFile(runs.VerdictFile, text)

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -203,7 +204,7 @@ func (x *run) paths() []reports.PathVerdict {
 	if x.Verdict == nil {
 		return nil
 	}
-	return reports.Paths(x.Verdict)
+	return reports.Paths(&x.Verdict.HistoryResult)
 }
 
 // open reads run.json and verdict.json. The error is errNotHere if the folder is not
@@ -224,7 +225,7 @@ func (s *store) open(id string) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Verdict, err = checker.ParseVerdict(text, path.Join(id, runs.VerdictFile)); err != nil {
+	if r.Verdict, err = migrate.ParseVerdict(text, path.Join(id, runs.VerdictFile)); err != nil {
 		return nil, fmt.Errorf("%w; run `stalemate check` to create it again", err)
 	}
 	return r, nil

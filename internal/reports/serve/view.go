@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 var errFrom = errors.New("expected from to be the number of a run, from 0")
@@ -38,8 +39,10 @@ func badgeOf(v *checker.Verdict) badge {
 	if reports.ResultOf(v.Answer(), v) == reports.Crashed {
 		return badge{v.Verdict, "crashed"}
 	}
-	return badge{v.Verdict, reports.VerdictWord(v)}
+	return badgeOfPath(&v.PathResult)
 }
+
+func badgeOfPath(v *verdicts.PathResult) badge { return badge{v.Verdict, reports.VerdictWord(v)} }
 
 // finalBadge is badgeOf for a whole run, which includes what the system's own log shows.
 func finalBadge(v *checker.Verdict) badge {
@@ -132,9 +135,9 @@ func pathRows(x *run) []pathRow {
 	return xslices.ConvertAll(x.paths(), func(p reports.PathVerdict) pathRow { return newPathRow(p.Name, p.Verdict) })
 }
 
-func newPathRow(name string, v *checker.Verdict) pathRow {
+func newPathRow(name string, v *verdicts.PathResult) pathRow {
 	r := pathRow{
-		Name: cmp.Or(name, "all reads"), Promise: v.Promise, Fate: newFate(v.Promise != checker.None, v.Kept), Badge: badgeOf(v),
+		Name: cmp.Or(name, "all reads"), Promise: v.Promise, Fate: newFate(v.Promise != checker.None, v.Kept), Badge: badgeOfPath(v),
 		Stale: fmt.Sprintf("%s / %s", count(v.StaleReads), count(v.Reads)),
 	}
 	if !v.Measured && v.StaleReads == 0 {

@@ -112,7 +112,7 @@ func failOver(t *testing.T, place systems.Place, fault string) {
 			x.Faults, x.FaultFor, x.Healthy = fault, 1500*time.Millisecond, 500*time.Millisecond
 		})
 		// A machine that is too slow for the timeouts shows something else.
-		unsettled := slices.ContainsFunc(v.Warnings, func(w string) bool { return strings.Contains(w, "had not settled") })
+		unsettled := slices.ContainsFunc(v.Warnings(), func(w string) bool { return strings.Contains(w, "had not settled") })
 		if !unsettled || round == 3 {
 			break
 		}

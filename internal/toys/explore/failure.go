@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Failure is what went wrong in a run. Failures of different runs are the same if they are
@@ -61,7 +62,7 @@ func (p *Plan) failures(v *checker.Verdict, events []histories.Event) []Failure 
 		out = append(out, p.failuresOver(path, over)...)
 	}
 	if len(v.Paths) == 0 {
-		out = p.failuresOver(pathOf(events), v)
+		out = p.failuresOver(pathOf(events), &v.PathResult)
 	}
 	return out
 }
@@ -76,7 +77,7 @@ func pathOf(events []histories.Event) string {
 	return ""
 }
 
-func (p *Plan) failuresOver(path string, v *checker.Verdict) []Failure {
+func (p *Plan) failuresOver(path string, v *verdicts.PathResult) []Failure {
 	if v.Kept != checker.Violated {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -56,7 +57,7 @@ func (p *player) checkExpectation(ctx context.Context, s Step) error {
 }
 
 // selectAnomaly returns an anomaly of the first kind that is named, or else the gravest. It is nil if there is none.
-func selectAnomaly(v *checker.Verdict, named []string) (gravest *checker.Anomaly) {
+func selectAnomaly(v *verdicts.PathResult, named []string) (gravest *checker.Anomaly) {
 	for i := range v.Anomalies {
 		switch a := &v.Anomalies[i]; {
 		case len(named) > 0 && a.Kind != checker.Kind(named[0]):
@@ -68,11 +69,11 @@ func selectAnomaly(v *checker.Verdict, named []string) (gravest *checker.Anomaly
 	return gravest
 }
 
-func (p *player) verdictsByPath() map[string]*checker.Verdict {
+func (p *player) verdictsByPath() map[string]*verdicts.PathResult {
 	if len(p.verdict.Paths) > 0 {
 		return p.verdict.Paths
 	}
-	return map[string]*checker.Verdict{p.path: p.verdict}
+	return map[string]*verdicts.PathResult{p.path: &p.verdict.PathResult}
 }
 
 func (p *player) checkHistory(ctx context.Context) error {

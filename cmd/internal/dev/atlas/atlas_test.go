@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheDocumentsShowTheResults(t *testing.T) {
@@ -40,7 +41,12 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 
 func TestTheOrderOfRunsDoesNotMatter(t *testing.T) {
 	verdict := func(class checker.Class, stale int, lost int) checker.Verdict {
-		v := checker.Verdict{Paths: map[string]*checker.Verdict{"get": {}}, AnomalyCounts: map[checker.Kind]int{"lost-write": lost}}
+		v := checker.Verdict{
+			HistoryResult: verdicts.HistoryResult{
+				PathResult: verdicts.PathResult{AnomalyCounts: map[checker.Kind]int{"lost-write": lost}},
+				Paths:      map[string]*verdicts.PathResult{"get": {}},
+			},
+		}
 		v.Paths["get"].Verdict, v.Paths["get"].Reads, v.Paths["get"].StaleReads = class, 100, stale
 		return v
 	}

@@ -153,14 +153,17 @@ func (s subject) formatRow(path string, verdicts []*checker.Verdict) string {
 	var fail, pass int
 	var stale, failovers, asked []int
 	for _, v := range verdicts {
-		of := v
+		of := &v.PathResult
 		if len(v.Paths) > 0 {
 			of = v.Paths[path]
 		}
 		if of == nil {
 			continue
 		}
-		answer := of.Answer()
+		answer := of.Kept
+		if len(v.Paths) == 0 {
+			answer = v.Answer() // which also considers the system's own log
+		}
 		if s.mayLag {
 			answer = of.Levels[checker.Linearizable]
 		}

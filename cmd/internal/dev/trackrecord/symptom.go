@@ -59,8 +59,8 @@ func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
 		for _, kind := range f.Kinds {
 			fmt.Fprintln(&wrong, kind)
 		}
-		if f.Verdict != nil {
-			for _, a := range f.Verdict.Anomalies {
+		if f.Reads != nil {
+			for _, a := range f.Reads.Anomalies {
 				fmt.Fprintln(&wrong, a.Text)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
@@ -23,18 +24,15 @@ func UnlessName(text string, v *checker.Verdict) string {
 
 // isName reports whether a verdict knows a word as the name of something.
 func isName(word string, v *checker.Verdict) bool {
-	if v.Levels[checker.Level(word)] != "" {
-		return true
+	var names []string
+	for _, part := range v.Parts() {
+		if part.Levels[checker.Level(word)] != "" {
+			return true
+		}
+		names = append(names, namesIn(part)...)
 	}
-	names := xslices.ConvertAll(v.Nodes, func(node checker.Share) string { return node.Name })
 	for _, e := range v.Episodes {
 		names = append(names, e.Node)
-	}
-	for _, a := range v.Anomalies {
-		names = append(names, a.Key, a.Node)
-		for _, w := range a.Witness {
-			names = append(names, w.Node)
-		}
 	}
 	if t := v.Tested; t != nil {
 		for _, f := range t.Faults {
@@ -47,13 +45,17 @@ func isName(word string, v *checker.Verdict) bool {
 			names = append(names, n.Node)
 		}
 	}
-	if slices.Contains(names, word) {
-		return true
-	}
-	for _, path := range v.Paths {
-		if isName(word, path) {
-			return true
+	return slices.Contains(names, word)
+}
+
+// namesIn returns the nodes and keys that the result of a path names.
+func namesIn(path *verdicts.PathResult) []string {
+	names := xslices.ConvertAll(path.Nodes, func(node checker.Share) string { return node.Name })
+	for _, a := range path.Anomalies {
+		names = append(names, a.Key, a.Node)
+		for _, w := range a.Witness {
+			names = append(names, w.Node)
 		}
 	}
-	return false
+	return names
 }

@@ -4,14 +4,16 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestNamesKeepTheirCase(t *testing.T) {
-	v := &checker.Verdict{
-		Levels: map[checker.Level]checker.Answer{checker.Serializable: checker.Violated},
-		Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Node: "one"}}},
-		Paths:  map[string]*checker.Verdict{"a": {Nodes: []checker.Share{{Name: "east-a"}}}},
-	}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{
+		PathResult: verdicts.PathResult{Levels: map[checker.Level]checker.Answer{checker.Serializable: checker.Violated}},
+		Tested:     &checker.Tested{NotRestarted: []checker.NotRestarted{{Node: "one"}}},
+		Paths:      map[string]*verdicts.PathResult{"a": {Staleness: verdicts.Staleness{Nodes: []checker.Share{{Name: "east-a"}}}}},
+	})
 	for text, want := range map[string]string{
 		"":                         "",
 		"staleness is unknown":     "Staleness is unknown",

@@ -4,10 +4,12 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAProofNamesPartitionsAsStoriesDo(t *testing.T) {
-	v := &checker.Verdict{KeyNames: map[string]string{"t-1": "the first", "t-12": "the twelfth"}}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{KeyNames: map[string]string{"t-1": "the first", "t-12": "the twelfth"}})
 	v.Warn(checker.CodeLeadersAsSeen, "")
 	a := &checker.Anomaly{
 		Text:    "t-12 after t-1",

@@ -5,7 +5,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
@@ -61,9 +60,10 @@ func NodesWithReads(v *checker.Verdict) (nodes []string) {
 	if v == nil {
 		return nil
 	}
-	nodes = xslices.ConvertAll(v.Nodes, func(node checker.Share) string { return node.Name })
-	for _, path := range v.Paths {
-		nodes = append(nodes, NodesWithReads(path)...)
+	for _, part := range v.Parts() {
+		for _, node := range part.Nodes {
+			nodes = append(nodes, node.Name)
+		}
 	}
 	return nodes
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 // Main calls run with a context that a signal cancels, and with a temporary folder that it removes afterwards.
@@ -94,7 +95,7 @@ func Verdict(ctx context.Context, c *exec.Cmd) (*checker.Verdict, error) {
 	if err := Run(ctx, c); err != nil {
 		return nil, err
 	}
-	return checker.ParseVerdict(out.Bytes(), c.String())
+	return migrate.ParseVerdict(out.Bytes(), c.String())
 }
 
 // Hunt runs a hunt in dir, and interrupts it once enough reports true.

@@ -1,17 +1,12 @@
-package checker
+package verdicts
 
-import (
-	"cmp"
-	"slices"
-
-	"github.com/stalemate-io/stalemate/internal/verdicts"
-)
+import "slices"
 
 // This file decides which episode a report begins with, and in which order the others follow. An
 // Episode is a period in which one node served wrong reads, such as "from 8 s to 10 s, n2 served 500
 // stale reads". Each episode is on one read path, which is a way to read, such as from a cache.
 //
-// A verdict has two lists of episodes. Verdict.Episodes has the ordinary ones. Verdict.OtherDivergences
+// A verdict has two lists of episodes. The field Episodes has the ordinary ones. OtherDivergences
 // has the explanations of how nodes came to disagree that belong to no ordinary episode. Its entries
 // have the type Episode too, so that they can be ranked with the others, but they count no reads.
 
@@ -29,9 +24,9 @@ import (
 //
 // answerOf gives the answer of a path. If answerOf is nil, the answer is whether the path kept the
 // level that it promises.
-func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
+func (v *HistoryResult) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	if answerOf == nil {
-		answerOf = func(path string) Answer { return v.verdictOfPath(path).Kept }
+		answerOf = func(path string) Answer { return v.OfPath(path).Kept }
 	}
 	all := v.episodesAndDivergences()
 	ranks := v.rankPaths(all, answerOf)
@@ -60,8 +55,8 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 }
 
 // rankPaths returns a number for the path of each episode. A higher number is shown earlier.
-func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answer) map[string]int {
-	// Answer.rank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
+func (v *HistoryResult) rankPaths(episodes []Episode, answerOf func(path string) Answer) map[string]int {
+	// Answer.Rank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
 	// just above Holds. That rank keeps a deposed leader ahead of a brief contradiction on another
 	// path, where contradictions are allowed.
 	rankOf := func(answer Answer) int { return 2 * answer.Rank() }
@@ -71,22 +66,17 @@ func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answe
 		if _, isRanked := ranks[e.Path]; !isRanked {
 			ranks[e.Path] = rankOf(answerOf(e.Path))
 		}
-		if e.DeposedLeader && v.verdictOfPath(e.Path).Promise != None {
+		if e.DeposedLeader && v.OfPath(e.Path).Promise != None {
 			ranks[e.Path] = max(ranks[e.Path], holdsWithDeposedLeader)
 		}
 	}
 	return ranks
 }
 
-// verdictOfPath returns the verdict on one path, or v if the path has none of its own.
-func (v *Verdict) verdictOfPath(path string) *Verdict {
-	return cmp.Or(v.Paths[verdicts.PathName(path)], v)
-}
-
 // episodesAndDivergences returns OtherDivergences followed by Episodes. A divergence goes to the
 // end instead if its path has an episode of a deposed leader (one with a Successor), which
 // explains more.
-func (v *Verdict) episodesAndDivergences() []Episode {
+func (v *HistoryResult) episodesAndDivergences() []Episode {
 	var before, after []Episode
 	for _, other := range v.OtherDivergences {
 		if slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.Path == other.Path && e.Successor != nil }) {
@@ -101,7 +91,7 @@ func (v *Verdict) episodesAndDivergences() []Episode {
 // IncidentBy returns the incident for the first of RankedEpisodes(answerOf), or nil if there are no
 // episodes. If that is the episode of v.Incident, it returns v.Incident itself, which keeps its
 // Quotes and Why.
-func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
+func (v *HistoryResult) IncidentBy(answerOf func(path string) Answer) *Incident {
 	ranked := v.RankedEpisodes(answerOf)
 	if len(ranked) == 0 {
 		return nil
@@ -115,7 +105,7 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 
 // withReadCounts completes an entry of OtherDivergences, which counts no reads itself, for programs that read these
 // fields of an incident. It takes them from an episode in which a step of the story happened. Reports do not show them.
-func (v *Verdict) withReadCounts(entry Episode) Episode {
+func (v *HistoryResult) withReadCounts(entry Episode) Episode {
 	n := slices.IndexFunc(v.Episodes, func(e Episode) bool {
 		isDuring := func(step Step) bool { return e.FirstEvent <= step.Event && step.Event <= e.LastEvent }
 		return e.Path == entry.Path && (entry.Node == "" || e.Node == entry.Node) && slices.ContainsFunc(entry.Story(), isDuring)

@@ -1,13 +1,15 @@
-// Package former gives codes to the warnings that were stored before warnings had any. It is the
-// only code that acts on the wording of a warning.
-package former
+package migrate
 
 import (
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
+
+// The first releases stored warnings without codes. This file gives them their codes, and is the only code that acts on
+// the wording of a warning.
 
 // wording is one way in which a release worded a warning. A * in it stands for any text.
 type wording struct {
@@ -81,12 +83,9 @@ var warnings = []wording{
 	{"*; each lag and number of versions is the least it can have been", "order-open"},
 }
 
-// Other is the code of a warning that has none, and whose wording is not known.
-const Other histories.Code = "other"
-
-// Notes returns a note for each of some warnings. It is taken from notes if one of them has the
+// NotesOf returns a note for each of some warnings. It is taken from notes if one of them has the
 // warning's text. Otherwise the code follows from the wording.
-func Notes(texts []string, notes []histories.Note) (all []histories.Note) {
+func NotesOf(texts []string, notes []histories.Note) (all []histories.Note) {
 	for _, text := range texts {
 		if i := slices.IndexFunc(notes, func(n histories.Note) bool { return n.Text == text }); i >= 0 {
 			all = append(all, notes[i])
@@ -97,19 +96,19 @@ func Notes(texts []string, notes []histories.Note) (all []histories.Note) {
 	return all
 }
 
-// IsDoubt reports whether a warning with this code kept a run of the earlier releases from passing.
-func IsDoubt(code histories.Code) bool {
+// wasDoubt reports whether a warning with this code kept a run of those releases from passing.
+func wasDoubt(code histories.Code) bool {
 	return slices.ContainsFunc(doubts, func(w wording) bool { return w.code == code })
 }
 
 func codeOf(text string) histories.Code {
-	code := Other
+	code := verdicts.CodeOther
 	for _, w := range slices.Concat(doubts, warnings) {
 		switch {
 		case !w.matches(text):
 		case w.text[0] != '*':
 			return w.code
-		case code == Other: // unless a wording with a fixed beginning quotes it
+		case code == verdicts.CodeOther: // unless a wording with a fixed beginning quotes it
 			code = w.code
 		}
 	}

@@ -1,0 +1,76 @@
+package checker
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// draft is the result of a check while that check is under way. Besides the result, it has what one step of the check
+// leaves for a later one.
+//
+// The check of a single path has a draft too. Only its PathResult becomes part of the final result, and gatherEpisodes
+// moves its episodes to the draft of the whole history.
+type draft struct {
+	verdicts.HistoryResult
+	// paths has the drafts whose results are in Paths, and logged the one whose result is WithLog.Judgement, or nil.
+	paths  map[string]*draft
+	logged *draft
+	// allPaths is the draft for the reads of all paths as one history, if paths has only a smaller group.
+	allPaths *draft
+	// omittedEpisodes has the episodes beyond MaxEpisodes whose node was or may have been a deposed leader. They count for
+	// the facts, although the result does not list them.
+	omittedEpisodes  []Episode
+	hasInternalError bool
+	checked          checkedReads
+}
+
+// newDraft returns a draft that begins with a result.
+func newDraft(result verdicts.PathResult) *draft {
+	return &draft{HistoryResult: verdicts.HistoryResult{PathResult: result}}
+}
+
+// draftOf returns a draft with the findings on one read path. It has no class, answer or reason yet.
+func draftOf(f *findings.Path, model string) *draft {
+	v := newDraft(f.PathResult)
+	v.Model = model
+	v.hasInternalError = f.HasInternalError
+	for _, found := range f.Episodes {
+		e := episodeOf(found.Period, found.Description)
+		e.KeyName = found.KeyName
+		if found.Proof != nil {
+			e.Proof = new(*found.Proof) // later steps add to it
+		}
+		if found.Story != nil {
+			e.Divergence = new(*found.Story)
+			e.Tell(e.KnownStory()) // which now also fills in the sentences of the divergence
+		}
+		v.Episodes = append(v.Episodes, e)
+	}
+	v.MoreEpisodes = len(f.OmittedPeriods)
+	for _, p := range f.OmittedPeriods {
+		if p.Kind == verdicts.EpisodeDeposedLeader || p.Open != nil {
+			v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
+		}
+	}
+	v.addClearingAssumptions(f.Cleared)
+	return v
+}
+
+// setPaths makes some drafts the paths of v.
+func (v *draft) setPaths(paths map[string]*draft) {
+	v.paths = paths
+	v.Paths = make(map[string]*verdicts.PathResult, len(paths))
+	for name, path := range paths {
+		v.Paths[name] = &path.PathResult
+	}
+}
+
+// setLogged records the check of the history with the outcomes from the system's own log. v.WithLog must be set.
+func (v *draft) setLogged(logged *draft) {
+	v.logged = logged
+	v.WithLog.Judgement = &logged.HistoryResult
+}
+
+// verdict returns the finished result.
+func (v *draft) verdict() *Verdict { return &Verdict{HistoryResult: v.HistoryResult} }

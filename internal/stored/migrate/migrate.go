@@ -1,0 +1,49 @@
+// Package migrate upgrades the files that earlier releases have stored. It is the only package that knows their formats.
+//
+// A file is upgraded in memory when it is opened, and is never rewritten. All other code sees only the current version of
+// each format. Each [Format] has a table with one step for each version, which turns that version into the next.
+//
+// To change the shape of a format, raise its version, and add a step for the version before. Never change a step that has
+// been released. Steps work on plain JSON, so that they stay right when the Go types change again.
+package migrate
+
+import (
+	"encoding/json"
+	"fmt"
+)
+
+// Format is a kind of JSON file that has a version.
+type Format struct {
+	// name is what errors call such a file.
+	name string
+	// versionField is the field of the file that has its version.
+	versionField string
+	// current is the version that this release writes.
+	current int
+	// steps has, for each earlier version, the function that upgrades a file from that version to the next.
+	steps map[int]func(file object) error
+}
+
+// Upgrade returns the JSON of a file in the current version of its format. It refuses a file of a later version.
+func (f Format) Upgrade(text []byte) ([]byte, error) {
+	var file object
+	if err := json.Unmarshal(text, &file); err != nil {
+		return nil, fmt.Errorf("expected the JSON of %s, found %w", f.name, err)
+	}
+	version := field[int](file, f.versionField)
+	switch {
+	case version < 1:
+		return nil, fmt.Errorf("expected the JSON of %s, found other JSON", f.name)
+	case version > f.current:
+		return nil, fmt.Errorf("expected %s of format %d or lower, found %d", f.name, f.current, version)
+	case version == f.current:
+		return text, nil
+	}
+	for ; version < f.current; version++ {
+		if err := f.steps[version](file); err != nil {
+			return nil, fmt.Errorf("expected the JSON of %s, found %w", f.name, err)
+		}
+	}
+	setField(file, f.versionField, f.current)
+	return json.Marshal(file)
+}

@@ -1,0 +1,74 @@
+package migrate
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// Conditions such as --fail-on stale-leader are decided from a verdict's facts. Verdicts of the first releases have none,
+// so this file derives them from the warnings and the episodes.
+
+// addFacts sets the field "facts" of a verdict whose warnings already have their codes.
+func addFacts(verdict object) error {
+	text, err := json.Marshal(verdict)
+	if err != nil {
+		return err
+	}
+	var v verdicts.Verdict
+	if err := json.Unmarshal(text, &v); err != nil {
+		return err
+	}
+	hasInternalError := func(part *verdicts.PathResult) bool { return part.Warns(verdicts.CodeInternalError) }
+	facts := verdicts.Facts{
+		HasInternalError:   slices.ContainsFunc(v.Parts(), hasInternalError),
+		HasUncheckedWork:   v.Warns(verdicts.CodeUncheckedWork),
+		IsBriefElection:    v.Warns(verdicts.CodeBriefElection),
+		LeaderWasSilenced:  v.Warns(verdicts.CodeLeaderSilenced),
+		IncompleteEpisodes: whyEpisodesAreIncomplete(&v),
+	}
+	if v.Warns(verdicts.CodePromiseUntested) {
+		facts.UntestedPromises = v.SilentPaths
+	}
+	facts.AddEpisodes(v.RankedEpisodes(nil))
+	if v.WithLog != nil && v.WithLog.Judgement != nil {
+		facts.AddEpisodes(v.WithLog.Judgement.Episodes)
+	}
+	setField(verdict, "facts", facts)
+	return nil
+}
+
+// maxEpisodesOfFormat1 is how many episodes of each path a verdict of format 1 lists.
+const maxEpisodesOfFormat1 = 200
+
+// whyEpisodesAreIncomplete says why the episodes of a verdict may lack a stale read of a deposed leader. It returns "" if
+// there is no such reason.
+func whyEpisodesAreIncomplete(v *verdicts.Verdict) string {
+	// The releases without a LeaderBasis could blame a deposed leader only if staleness was measured, and if the reads
+	// named their nodes as the events about leaders do.
+	namesNoNode := func(e verdicts.Episode) bool { return e.Node == "" }
+	knowsNodes := !v.Warns(verdicts.CodeUnknownNodes) && !slices.ContainsFunc(v.Episodes, namesNoNode)
+	couldBlameLeaders := v.Measured && knowsNodes
+	if v.LeaderBasis == nil && !couldBlameLeaders {
+		return "the release that made this verdict could not relate every stale read to the leaders"
+	}
+
+	// A verdict lists only the worst episodes of each path, and contradictions rank before deposed leaders. So a full list
+	// of contradictions may have displaced every deposed leader of its path.
+	contradictionsByPath := map[string]int{}
+	hasOnlyContradictions := true
+	for _, e := range v.Episodes {
+		if e.ContradictoryReads > 0 {
+			contradictionsByPath[e.Path]++
+		} else {
+			hasOnlyContradictions = false
+		}
+	}
+	hasFullPath := slices.Contains(slices.Collect(maps.Values(contradictionsByPath)), maxEpisodesOfFormat1)
+	if v.MoreEpisodes > 0 && (hasOnlyContradictions || hasFullPath) {
+		return "the verdict has no room for all episodes"
+	}
+	return ""
+}

@@ -1,0 +1,155 @@
+package verdicts
+
+import "slices"
+
+// This file has the only ways to change a result after the check. Each can take back what holds, but none can turn a
+// failure into a pass.
+
+// Doubt records a reason why a history shows less than it seems to, such as a run that did not reach its end. It adds a
+// warning, and turns all that holds into undecided: the promise and the levels, for each path, and with the system's own
+// log. What is violated stays violated.
+func (v *HistoryResult) Doubt(code Code, text string) {
+	if !slices.Contains(v.Warnings(), text) {
+		v.Warn(code, text)
+	}
+	if v.LossDecision != nil && v.LossDecision.Status == LossNone {
+		v.LossDecision = new(lossInDoubt)
+	}
+	v.markAllUndecided(Note{Code: code, Text: text})
+	if code == CodeRunFailed || code == CodeNotRestarted {
+		v.DoubtMajorities()
+	}
+}
+
+// Doubt is like HistoryResult.Doubt. It also removes the final answer, since the policy must be applied again.
+func (v *Verdict) Doubt(code Code, text string) {
+	v.Final = nil
+	v.HistoryResult.Doubt(code, text)
+}
+
+// IsInDoubt reports whether the history shows less than it seems to, so that nothing may pass. See Doubt.
+func (v *PathResult) IsInDoubt() bool {
+	return v.Levels[None] == Undecided // every history keeps that level, so only a doubt makes it undecided
+}
+
+// markAllUndecided calls markUndecided for every part of v, and of its result with the system's own log.
+func (v *HistoryResult) markAllUndecided(why Note) {
+	for _, part := range v.Parts() {
+		part.markUndecided(why)
+	}
+	withLog := v.WithLog
+	if withLog == nil {
+		return
+	}
+	if withLog.Kept == Holds {
+		withLog.Kept = Undecided
+		withLog.Reason = why.Text
+		withLog.Verdict = ClassUndecided
+	}
+	if withLog.Judgement != nil {
+		withLog.Judgement.markAllUndecided(why)
+	}
+}
+
+// markUndecided turns every answer that holds into undecided. why becomes the reason if the promise had held.
+func (v *PathResult) markUndecided(why Note) {
+	for level, answer := range v.Levels {
+		if answer == Holds {
+			v.Levels[level] = Undecided
+		}
+	}
+	v.StrongestHeld = []Level{}
+	// If v is undecided already, Reason keeps the earlier explanation. Record that explanation as a
+	// doubt before adding why, because the first doubt must match Reason.
+	if len(v.Doubts) == 0 {
+		v.SetDoubtIfUndecided(CodeNotDecided)
+	}
+	if v.Kept == Holds {
+		v.Kept = Undecided
+		v.Reason = why.Text
+		if v.Lost != nil {
+			v.SetLost(*v.Lost)
+		}
+		// A divergence, or two leaders at once, stays proven despite the doubt.
+		if v.Verdict != ClassDivergent && v.Verdict != ClassTwoLeaders {
+			v.Verdict = ClassUndecided
+		}
+	}
+	if v.Kept == Undecided && !slices.Contains(v.Doubts, why) {
+		// Clip first, because a path may share the slice with the result for all reads.
+		v.Doubts = append(slices.Clip(v.Doubts), why)
+	}
+}
+
+// SetDoubtIfUndecided makes v.Reason the only doubt of v, under the given code, if the promise is undecided.
+func (v *PathResult) SetDoubtIfUndecided(code Code) {
+	if v.Kept == Undecided {
+		v.Doubts = []Note{{Code: code, Text: v.Reason}}
+	}
+}
+
+// Withdrawn returns a new verdict in which everything is undecided, with text as its reason. It is for a history whose
+// violations the test itself may have caused. It keeps the counts of v and what was tested, but none of its findings or
+// warnings.
+func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
+	result := HistoryResult{PathResult: v.withdrawn(code, text), Leaders: v.Leaders, Tested: v.Tested, Facts: Facts{IncompleteEpisodes: text}}
+	if e := v.Election; e != nil {
+		result.Election = &Election{Instances: e.Instances, Changes: e.Changes, Tests: e.Tests, TestsUnknown: e.TestsUnknown, Work: e.Work, Tenures: e.Tenures, Takeovers: []Takeover{}}
+	}
+	for name, path := range v.Paths {
+		if result.Paths == nil {
+			result.Paths = map[string]*PathResult{}
+		}
+		result.Paths[name] = new(path.withdrawn(code, text))
+	}
+	return &Verdict{HistoryResult: result, Additions: Additions{Unfinished: v.Unfinished}}
+}
+
+func (v *PathResult) withdrawn(code Code, text string) PathResult {
+	result := PathResult{
+		Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
+		Operations: v.Operations, Reads: v.Reads, Unknown: v.Unknown,
+		Verdict: ClassUndecided, Kept: Undecided, Reason: text, Doubts: []Note{{Code: code, Text: text}},
+		Levels: map[Level]Answer{v.Promise: Undecided}, Anomalies: []Anomaly{},
+	}
+	for level := range v.Levels {
+		result.Levels[level] = Undecided
+	}
+	result.SummarizeLevels()
+	result.Warn(code, text)
+	return result
+}
+
+// Unclassify weakens v for a file that can be interpreted in two plausible ways. One interpretation gave v, whose class
+// is ordered lag: reads were only old. The other gave the argument divergent, in which reads contradict each other.
+//
+// Afterwards v claims only what both interpretations support. A level that holds only in v becomes undecided, and so does
+// the class. What is violated stays violated, so a failure remains a failure. why becomes part of the reason, and should
+// say what the class depends on.
+func (v *HistoryResult) Unclassify(divergent *HistoryResult, why string) {
+	v.unclassify(&divergent.PathResult, why)
+	// An episode of lag would claim that the node was only behind, so remove it. Keep the episodes of proven or possible
+	// (Open) deposed leaders, since requirements such as --fail-on stale-leader depend on them.
+	v.Episodes = slices.DeleteFunc(v.Episodes, func(e Episode) bool { return !e.DeposedLeader && e.Open == nil })
+	v.MoreEpisodes = 0
+	v.Incident = nil
+	for name, path := range v.Paths {
+		if other := divergent.Paths[name]; other != nil && other.Verdict != path.Verdict {
+			path.unclassify(other, why)
+		}
+	}
+}
+
+func (v *PathResult) unclassify(divergent *PathResult, why string) {
+	for level, answer := range v.Levels {
+		if answer == Holds && divergent.Levels[level] != Holds {
+			v.Levels[level] = Undecided
+		}
+	}
+	v.SummarizeLevels()
+	v.Verdict = ClassUndecided
+	v.Reason = "reads were stale, but it is not known whether that is lag or divergence. " + why
+	if v.Lost != nil {
+		v.SetLost(*v.Lost)
+	}
+}

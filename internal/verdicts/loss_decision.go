@@ -1,0 +1,130 @@
+package verdicts
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// This file decides whether acknowledged writes were lost. The checker searches a history for signs of a loss, and
+// DecideLoss combines these with what the checks of the levels have counted.
+
+// LossEvidence is what a history shows about lost writes, short of a proof.
+type LossEvidence struct {
+	// Levels has the answers for all reads, after the system's own log has resolved unknown outcomes.
+	// HasLinearizablePath is set if the history, or any one of its paths, is linearizable then.
+	Levels              map[Level]Answer
+	HasLinearizablePath bool
+	// Sign describes a write that is unaccounted for. It is empty if there is none.
+	Sign string
+	// IsSuspected is set if more than a follower's lag points to a loss.
+	IsSuspected bool
+	// IsOpen is set if some paths lack a write, and the linearizable ones did not read its key after that.
+	IsOpen bool
+	// EndsWithAllWrites is set if the final reads rule out a loss, although the history is divergent.
+	EndsWithAllWrites bool
+	// IsLogInconclusive is set if the system's own log may lack a write, although it lacks none for certain.
+	IsLogInconclusive bool
+	// Unread says why no read could have shown a loss. It is empty if one could.
+	Unread string
+	// Remedy says what the user can record to decide whether writes were lost. It may be empty.
+	Remedy string
+}
+
+// LossEvidenceOfLevels returns the evidence that the checks of the levels give by themselves.
+func (v *HistoryResult) LossEvidenceOfLevels() LossEvidence {
+	logged := v.CompletedByLog()
+	isLinearizable := func(part *PathResult) bool { return part.Levels[Linearizable] == Holds }
+	return LossEvidence{Levels: maps.Clone(logged.Levels), HasLinearizablePath: slices.ContainsFunc(logged.Parts(), isLinearizable)}
+}
+
+// LossesWithLog is like ProvenLosses, but also counts what the check with the system's own log proves.
+func (v *HistoryResult) LossesWithLog() int {
+	return max(v.ProvenLosses(), v.CompletedByLog().ProvenLosses())
+}
+
+// JudgeLoss returns whether any acknowledged write was lost. That is v.LossDecision, unless no search for losses was
+// made, or v has the proof of a loss, which a run may have added after the search.
+func (v *HistoryResult) JudgeLoss() LossDecision {
+	if v.LossDecision != nil && v.LossesWithLog() == 0 {
+		return *v.LossDecision
+	}
+	evidence := v.LossEvidenceOfLevels()
+	evidence.IsSuspected = slices.ContainsFunc(v.Parts(), func(part *PathResult) bool { return part.Warns(CodeMaybeLost) })
+	evidence.IsOpen = v.LossOpen
+	return v.DecideLoss(evidence)
+}
+
+// JudgeLossUnder is like JudgeLoss for a system of which only the given level is required. No level excuses a lost
+// write. But a level that does not keep the real-time order of writes, such as Causal or ReadCommitted, lets either of
+// two concurrent writes to a register win. The other one is then replaced, and not lost.
+//
+// Two writes are concurrent unless the client of the second had seen the first, directly or through other clients, or
+// the system has ordered them: by versions, by a leader, or because one node took them in turn.
+func (v *HistoryResult) JudgeLossUnder(level Level) LossDecision {
+	usual := v.JudgeLoss()
+	milder := v.Facts.LossWithConflicts
+	isAlarming := usual.Status == LossProven || usual.Status == LossSuspected
+	if milder == nil || !isAlarming || level.OrdersWritesByRealTime() {
+		return usual
+	}
+	return *milder
+}
+
+// DecideLoss turns evidence into a decision. That nothing was lost needs two things: every missed write is accounted for,
+// and no loss can have escaped that list.
+func (v *HistoryResult) DecideLoss(e LossEvidence) LossDecision {
+	// A complete record of the system's writes was compared with the history, and no read contradicts it.
+	agreesWithRecord := v.Lost != nil && e.Sign == ""
+	switch lost := v.LossesWithLog(); {
+	case v.LostText() != "":
+		return LossDecision{Status: LossProven, Reason: v.LostText()}
+	case lost == 1:
+		return LossDecision{Status: LossProven, Reason: "an acknowledged write is lost"}
+	case lost > 1:
+		return LossDecision{Status: LossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
+	case agreesWithRecord && v.WithLog == nil:
+		return v.decideNoLoss("the system's store has the writes, whatever its caches show")
+	case agreesWithRecord && !e.IsLogInconclusive:
+		return v.decideNoLoss("the system's own log has every acknowledged write")
+	case e.IsSuspected:
+		return SuspectedLoss(e.Remedy)
+	case e.Sign != "":
+		return LossDecision{Status: LossUnknown, Reason: e.Sign, Remedy: e.Remedy}
+	case e.Unread != "":
+		return LossDecision{Status: LossUnknown, Reason: e.Unread, Remedy: "to tell, read every key after the failover"}
+	case e.Levels[AtLeastOnce] == Holds:
+		return v.decideNoLoss("every acknowledged message was delivered")
+	case e.Levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
+		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
+	case e.Levels[OrderedLag] == Holds, e.HasLinearizablePath && !e.IsOpen:
+		// The writes have one order, so none has silently replaced another.
+		return v.decideNoLoss("no read shows a loss")
+	case e.EndsWithAllWrites:
+		return v.decideNoLoss("the final reads include every acknowledged write")
+	}
+	reason := "the history does not show whether any write is lost"
+	if e.Levels[OrderedLag] == Violated {
+		reason = "the history breaks the order of writes, and does not show whether any is lost"
+	}
+	if e.IsOpen {
+		return LossDecision{Status: LossUnknown, Reason: reason, Remedy: "to tell, read every key on a linearizable path at the end"}
+	}
+	return LossDecision{Status: LossUnknown, Reason: reason, Remedy: e.Remedy}
+}
+
+// SuspectedLoss returns the decision that writes appear to be lost. remedy says how to find out.
+func SuspectedLoss(remedy string) LossDecision {
+	return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: remedy}
+}
+
+// lossInDoubt replaces LossNone if the result has a doubt, such as a run that did not finish.
+var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
+
+// decideNoLoss returns the decision that nothing was lost, unless v has a doubt.
+func (v *HistoryResult) decideNoLoss(reason string) LossDecision {
+	if v.CompletedByLog().IsInDoubt() {
+		return lossInDoubt
+	}
+	return LossDecision{Status: LossNone, Reason: reason}
+}
