@@ -276,7 +276,7 @@ func TestTheStepsOfTheAction(t *testing.T) {
 			inputs: map[string]string{"command": "run own.yaml", "store": "my runs"}, runs: "my runs",
 			outputs: map[string]string{"exit-code": "0", "answer": "held"}, summary: "## PASS", kept: "stalemate-reports\nmy runs\n"},
 		{name: "a comparison has no lines to point at",
-			inputs:  map[string]string{"command": "compare --seeds 1 --load 5s --settle 5s"},
+			inputs:  map[string]string{"command": "compare --seeds 1 --time 5s --settle 5s"},
 			outputs: map[string]string{"exit-code": "0", "answer": "held", "sarif": ""}, summary: "every promise held", kept: "stalemate-reports\nstore\n"},
 		{name: "a diff has reports of its own",
 			inputs:  map[string]string{"command": "diff " + verdict + " " + verdict},

@@ -22,8 +22,8 @@ func TestComparisonsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"a trouble that is none", []string{"--on=local", "--trouble=lost-posh"}, "did you mean lost-push?"},
 		{"a trouble that no system can have", []string{"--on=local", "--trouble=lost-push", "--systems=etcd"}, "etcd: "},
 		{"a guard that is none", []string{"--guards-on=luck"}, `has a guard "luck"`},
-		{"storm is only a warning, as in releases", []string{"--on=local", "--trouble=storm", "--seeds=0"}, "warning: --trouble storm has no effect"},
-		{"so is a trouble beside faults", []string{"--on=local", "--trouble=lost-push", "--faults=none"}, "warning: --trouble has no effect"},
+		{"a trouble that only the simulator has", []string{"--on=local", "--trouble=storm"}, "--trouble storm works only with --on sim"},
+		{"a trouble beside faults", []string{"--on=local", "--trouble=lost-push", "--faults=none"}, "cannot be used together"},
 		{"no run at all", []string{"--on=local", "--seeds=0"}, "expected at least 1"},
 	}
 	for _, test := range tests {

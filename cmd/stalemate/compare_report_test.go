@@ -15,7 +15,7 @@ func TestAComparisonIsReported(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := func(name string) string { return filepath.Join(dir, name) }
-	out, code := stalemate(t, "", "compare", "--seeds", "1", "--trouble", "reordered-push", "--load", "2s", "--settle", "2s",
+	out, code := stalemate(t, "", "compare", "--seeds", "1", "--trouble", "reordered-push", "--time", "2s", "--settle", "2s",
 		"--report", "junit="+file("c.xml"), "--report", "markdown="+file("c.md"), "--report", "json="+file("c.json"))
 	if code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)

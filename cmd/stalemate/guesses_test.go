@@ -98,7 +98,7 @@ func TestUncertainGuessesGetTheCorrectedLine(t *testing.T) {
 		{"diff odd.csv good.csv", "check odd.csv --report json=verdict.json", exitUsage},
 		{"check good.csv -o a.png", "check good.csv --report svg=a.svg", exitUsage},
 		{"check good.csv --report a.pdf", "check good.csv --report svg=a.svg", exitUsage},
-		{"check store/latest --format json", "check store/latest --json", exitHolds},
+		{"check store/latest --format json", "check store/latest --json", exitUsage},
 	} {
 		out, code := runLineIn(t, dir, test.typed)
 		if code != test.code || !strings.Contains(out, "\n    stalemate "+test.offered+"\n") {

@@ -11,8 +11,8 @@ import (
 func TestHuntRefusesBadUsageBeforeItWritesAnything(t *testing.T) {
 	t.Chdir(runtest.Store(t))
 	for _, line := range []string{
-		"hunt", "hunt etdc", "hunt none.yaml", "hunt kraft --on sim", "hunt etcd --on connect", "hunt etcd --for 0s",
-		"hunt etcd --repeat -1", "hunt etcd --shard 2/2", "hunt etcd --faults none", "hunt etcd --faults kil", "hunt etcd --members 2",
+		"hunt", "hunt etdc", "hunt none.yaml", "hunt kraft --on sim", "hunt etcd --on connect", "hunt etcd --time 0s",
+		"hunt etcd --repeat -1", "hunt etcd --shard 2/2", "hunt etcd --faults none", "hunt etcd --faults kil", "hunt etcd --size 2",
 		"hunt merge nowhere", "hunt etcd --server-version latest", "run nats --server-version ../1.2.3",
 		"run etcd --server-version 3.5.8 --etcd etcd", "run redis --server-version 7.0.0",
 	} {

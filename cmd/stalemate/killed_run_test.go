@@ -56,7 +56,7 @@ func killAndCheck(t *testing.T, system, on string) {
 	}
 	var said bytes.Buffer
 	c := exec.CommandContext(t.Context(), program, "run", system, "--on="+on, "--store", store,
-		"--brokers=3", "--partitions=4", "--clients=9", "--faults=none", "--time=2m")
+		"--size=3", "--partitions=4", "--clients=9", "--faults=none", "--time=2m")
 	c.Env = append(os.Environ(), runAsCommand+"=1")
 	c.Stdout, c.Stderr = &said, &said
 	if err := c.Start(); err != nil {

@@ -71,7 +71,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		{"check untimed.jsonl --policy lax.yaml", exitUndecided, open},
 		{"check untimed.jsonl --max-outage 1m", exitUndecided, open},
 		{"check timed.jsonl untimed.jsonl --max-outage 5s", exitViolated, "although a majority was connected [timed.jsonl]"},
-		{"check timed.jsonl --max-outage -1s", exitUsage, "must not be negative"},
+		{"check timed.jsonl --max-outage -1s", exitUsage, "expected a duration"},
 		{"check timed.jsonl --policy zero.yaml", exitUsage, "zero.yaml:2:13: expected a duration above zero"},
 		{"check timed.jsonl --policy writes.yaml", exitUsage, "one limit applies to both"},
 		{"policy check others.yaml", exitHolds, "An outage may last 1s (system etcd)."},

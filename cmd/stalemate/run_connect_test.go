@@ -54,7 +54,7 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 		nodes = append(nodes, name+"="+cluster.ClientAddr(name))
 	}
 	store := runtest.Store(t)
-	err := runCommand(t, "kraft", "--on=connect", "--nodes", strings.Join(nodes, ","), "--store", store,
+	err := runCommand(t, "kraft", "--on=connect", "--addr", strings.Join(nodes, ","), "--store", store,
 		"--partitions=4", "--clients=9", "--time=2s", "--settle=1m")
 	if err != nil {
 		t.Fatal(err)
@@ -88,12 +88,12 @@ func TestConnectionsThatAreRefused(t *testing.T) {
 		want string
 	}{
 		{"no nodes", nil, exitUsage, "expected a name and an address"},
-		{"a name that is none", []string{"--nodes=broker1=localhost:1"}, exitUsage, `"broker1=localhost:1"`},
-		{"no port", []string{"--nodes=b1=localhost"}, exitUsage, `"b1=localhost"`},
-		{"a node twice", []string{"--nodes=b1=localhost:1,b1=localhost:2"}, exitUsage, "b1 is named twice"},
-		{"no controller", []string{"--nodes=b1=localhost:1"}, exitFailed, "one controller"},
-		{"faults", []string{"--nodes=c1=localhost:1,b1=localhost:1", "--faults=kill"}, exitUsage, "--faults works only with --on sim or --on local or --on docker, not with --on connect"},
-		{"nobody there", []string{"--nodes=c1=127.0.0.1:1,b1=127.0.0.1:1"}, exitFailed, "node b1: "},
+		{"a name that is none", []string{"--addr=broker1=localhost:1"}, exitUsage, `"broker1=localhost:1"`},
+		{"no port", []string{"--addr=b1=localhost"}, exitUsage, `"b1=localhost"`},
+		{"a node twice", []string{"--addr=b1=localhost:1,b1=localhost:2"}, exitUsage, "b1 is named twice"},
+		{"no controller", []string{"--addr=b1=localhost:1"}, exitFailed, "one controller"},
+		{"faults", []string{"--addr=c1=localhost:1,b1=localhost:1", "--faults=kill"}, exitUsage, "--faults works only with --on sim or --on local or --on docker, not with --on connect"},
+		{"nobody there", []string{"--addr=c1=127.0.0.1:1,b1=127.0.0.1:1"}, exitFailed, "node b1: "},
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {

@@ -58,7 +58,7 @@ func runForReal(t *testing.T, system, on string) {
 	store := runtest.Store(t)
 	c := runcmd.NewRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
-	c.SetArgs([]string{system, "--on=" + on, "--store", store, "--brokers=3", "--partitions=4", "--clients=9",
+	c.SetArgs([]string{system, "--on=" + on, "--store", store, "--size=3", "--partitions=4", "--clients=9",
 		"--faults=kill-leader", "--depose-within=1m", "--settle=1m", "--seed=3"})
 	c.SetOut(io.Discard)
 	c.SetErr(io.Discard)

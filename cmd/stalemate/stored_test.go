@@ -230,7 +230,7 @@ func TestStoredRunsStayMarkedAsRecovered(t *testing.T) {
 func TestStoredCasesReplayExactly(t *testing.T) {
 	t.Parallel()
 	for _, name := range append(stored(t, "explore/*.txt"), stored(t, "cases/*.txt")...) {
-		if out, code := stalemate(t, "", "replay", name, "--exact"); code != exitHolds {
+		if out, code := stalemate(t, "", "lab", "replay", name, "--exact"); code != exitHolds {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
 		}
 	}
@@ -240,7 +240,7 @@ func TestStoredSearchesAreMerged(t *testing.T) {
 	t.Parallel()
 	for _, dir := range stored(t, "explore") {
 		to := t.TempDir()
-		if out, code := stalemate(t, "", "merge", dir, "--out", to); code != exitViolated {
+		if out, code := stalemate(t, "", "lab", "merge", dir, "--out", to); code != exitViolated {
 			t.Fatalf("%s: exit code %d: %s", dir, code, out)
 		}
 		files, err := os.ReadDir(dir)

@@ -16,7 +16,6 @@ func TestARequirementThatWasNotCheckedIsNotMet(t *testing.T) {
 	}{
 		{"queue-lost.jsonl --model message-queue --require at-most-once", "fail-on: divergence", exitViolated, "message was lost"},
 		{"deposed.jsonl --max-staleness 0s", lag + "}", exitViolated, "staleness at most 1ns"},
-		{"deposed.jsonl --max-outage 0s", lag + "}", exitHolds, "0s means no limit"},
 		{"deposed.jsonl", lag + "}\nfail-on: {mystore: stale-leader}", exitUndecided, ownSystem},
 		{"deposed.jsonl", lag + "}\nmax-overlap: {mystore: 1s}", exitUndecided, ownSystem},
 		{"deposed.jsonl", lag + `, mystore: {"*": linearizable}}`, exitUndecided, ownSystem},

@@ -90,7 +90,7 @@ func prometheusReads(t *testing.T, bootstrap string) {
 		t.Skip("Prometheus is not installed; it is in the package prometheus")
 	}
 	metrics, address, dir := freeAddress(t), freeAddress(t), t.TempDir()
-	background(t, program(t, "watch", "kafka", "--interval=200ms", "--all-metadata", "--bootstrap", bootstrap, "--listen", metrics))
+	background(t, program(t, "watch", "kafka", "--interval=200ms", "--all-metadata", "--addr", bootstrap, "--listen", metrics))
 	rules, err := filepath.Abs(watchExamples + "alerts.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ func TestResultsOfWatchingTheToysBrokers(t *testing.T) {
 	t.Parallel()
 	// With short sessions, a busy machine would get brokers fenced.
 	cluster := launchKraftWithSessionTimeout(t, 20*time.Second)
-	command := []string{"watch", "kafka", "--interval=200ms", "--bootstrap-server", cluster.ClientAddr("b2")}
+	command := []string{"watch", "kafka", "--interval=200ms", "--addr", cluster.ClientAddr("b2")}
 	patience.Until(t, "all brokers to join the cluster", func() bool {
 		out, _ := stalemate(t, "", slices.Concat(command, []string{"--once", "--all-metadata"})...)
 		return strings.Contains(out, "4 brokers agree") // the toy lists its active controller too
@@ -41,7 +41,7 @@ func TestResultsOfWatchingTheToysBrokers(t *testing.T) {
 		}
 	}
 	watch("PASS: ", exitHolds, "--once")
-	watch("brokers agree\nPASS: ", exitHolds, "--for=1s", "--listen=127.0.0.1:0")
+	watch("brokers agree\nPASS: ", exitHolds, "--time=1s", "--listen=127.0.0.1:0")
 	watch(" brokers agree on topics, topic ids, ", exitHolds, "--once", "--all-metadata")
 	watch("not checked: the rest of what the brokers know, what they do, and their controller (--all-metadata)", exitHolds, "--once")
 	watch(`"answer": "holds"`, exitHolds, "--once", "--json")
@@ -61,11 +61,11 @@ func TestWatchesThatAreRefused(t *testing.T) {
 		want string
 	}{
 		{"no address", nil, exitUsage, "--addr is required"},
-		{"two ends", []string{"--bootstrap=127.0.0.1:1", "--once", "--for=1m"}, exitUsage, "once"},
-		{"no time between questions", []string{"--bootstrap=127.0.0.1:1", "--interval=0s"}, exitUsage, "--interval"},
-		{"no regular expression", []string{"--bootstrap=127.0.0.1:1", "--topics=("}, exitUsage, "--topics"},
-		{"a setting without a value", []string{"--bootstrap=127.0.0.1:1", "-X", "security.protocol"}, exitUsage, "key=value"},
-		{"no file", []string{"--bootstrap=127.0.0.1:1", "--command-config=missing"}, exitUsage, "missing"},
+		{"two ends", []string{"--addr=127.0.0.1:1", "--once", "--time=1m"}, exitUsage, "once"},
+		{"no time between questions", []string{"--addr=127.0.0.1:1", "--interval=0s"}, exitUsage, "--interval"},
+		{"no regular expression", []string{"--addr=127.0.0.1:1", "--topics=("}, exitUsage, "--topics"},
+		{"a setting without a value", []string{"--addr=127.0.0.1:1", "-X", "security.protocol"}, exitUsage, "key=value"},
+		{"no file", []string{"--addr=127.0.0.1:1", "--command-config=missing"}, exitUsage, "missing"},
 		{"a result without an end", []string{"--addr=127.0.0.1:1", "--json"}, exitUsage, "need --once or --time"},
 		{"a format for histories", []string{"--addr=127.0.0.1:1", "--once", "--report=svg=x"}, exitUsage, "expected html, json, junit or markdown"},
 		{"an unset variable for ZooKeeper", []string{"--addr=127.0.0.1:1", "--zookeeper="}, exitUsage, "--zookeeper"},
@@ -73,7 +73,7 @@ func TestWatchesThatAreRefused(t *testing.T) {
 		{"a controller without a port", []string{"--addr=127.0.0.1:1", "--controllers=localhost"}, exitUsage, "expected host:port"},
 		{"a login for ZooKeeper without it", []string{"--addr=127.0.0.1:1", "--user=alice"}, exitUsage, "--zookeeper"},
 		{"no rate", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--compare-rate=0"}, exitUsage, "at least 1"},
-		{"nobody there", []string{"--bootstrap=127.0.0.1:1", "--once"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
+		{"nobody there", []string{"--addr=127.0.0.1:1", "--once"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
 	} {
 		out, code := stalemate(t, "", append([]string{"watch", "kafka"}, test.args...)...)
 		if code != test.code || !strings.Contains(out, test.want) {
@@ -152,7 +152,7 @@ func separate(t *testing.T, how func(from, to string) error, node string, others
 
 // alarmIsToldAndRecorded cuts off a broker, and heals it.
 func alarmIsToldAndRecorded(t *testing.T, cluster *processes.Cluster) {
-	w := startWatch(t, "kafka", "--for=1h", "--interval=200ms", "--page-after=2s", "--bootstrap", cluster.ClientAddr("b1"))
+	w := startWatch(t, "kafka", "--time=1h", "--interval=200ms", "--page-after=2s", "--addr", cluster.ClientAddr("b1"))
 	w.code = exitViolated // though it is interrupted
 	separate(t, cluster.Links().Cut, "b3", cluster.Nodes())
 	w.await("alarm broker-3 " + w.store)

@@ -103,7 +103,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.BoolVar(&f.strict, "strict-input", false, "guess nothing: refuse fields, words and files that have no standard name and are not in the mapping")
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see \"stalemate help levels\" (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
-	flags.DurationVar(&f.maxOutage, "max-outage", 0, cli.MaxOutageUsage)
+	flags.Var((*cli.LimitValue)(&f.maxOutage), cli.MaxOutageFlag, cli.MaxOutageUsage)
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history or logs (default: 5m for the check of a history, else none)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
@@ -217,9 +217,6 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, convert.Option
 	}
 	if f.maxStaleness < 0 || f.timeout < 0 || f.memory < 0 {
 		return o, read, errors.New("--max-staleness, --timeout and --memory must not be negative")
-	}
-	if f.maxOutage < 0 {
-		return o, read, errors.New("--max-outage must not be negative")
 	}
 	if f.maxStaleness == 0 && f.asked.Changed("max-staleness") {
 		o.MaxStaleness = time.Nanosecond // in the options, 0 stands for no limit

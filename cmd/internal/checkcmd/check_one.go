@@ -125,7 +125,7 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse conve
 }
 
 // openRun opens the folder of a run. A run records how its history is to be read, so the flags for
-// reading a history are refused. Only --format and --keyed get a warning instead.
+// reading a history are refused.
 func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse convert.Options) (*runs.Run, error) {
 	if f.merge {
 		return nil, errMergedRun
@@ -139,7 +139,7 @@ func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse con
 	}
 	for _, flag := range []string{"format", "keyed"} {
 		if in.c.Flags().Changed(flag) {
-			cli.WarnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
+			return nil, fmt.Errorf("--%s applies to a history in a file; %s is a run, whose history is JSONL and names its keys", flag, name)
 		}
 	}
 	if parse.Unit != 0 || parse.Order != "" || parse.ClockError != 0 || parse.IsSet() {

@@ -64,7 +64,7 @@ func MissingCommand(c *cobra.Command, what string) error {
 func UnknownArgument(c *cobra.Command, kind, name string) error {
 	var names []string
 	for _, sub := range c.Commands() {
-		if !sub.Hidden && sub.Deprecated == "" {
+		if !sub.Hidden {
 			names = append(names, sub.Name())
 		}
 	}

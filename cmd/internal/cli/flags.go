@@ -37,7 +37,7 @@ func BindSettings(set *pflag.FlagSet, places []systems.Place, settings []systems
 			ListFirstInGroup(set, s.Name)
 		}
 		if stored.Name != s.Name {
-			AddFormerName(set, s.Name, stored.Name, stored)
+			addFormerName(set, s.Name, stored)
 		}
 		if beside := onIn(places, s.Places, s.Unless...); beside != "" {
 			OnlyWith(set, beside, s.Instead, s.Name)
@@ -232,8 +232,3 @@ func IsSet(set *pflag.FlagSet, flag string) bool {
 
 // RealDefaultAnnotation is the annotation of a flag whose default applies only to real nodes.
 const RealDefaultAnnotation = "real-default"
-
-// WarnIgnored prints a warning that a flag has no effect.
-func WarnIgnored(c *cobra.Command, flag, why string) {
-	_ = PrintMessage(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
-}

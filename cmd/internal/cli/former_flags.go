@@ -4,11 +4,13 @@ import (
 	"fmt"
 
 	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// This file keeps the old names of renamed flags working, such as --for for --time. The old name is
-// a hidden flag that sets the same variable as the current flag. Giving both names with different
-// values is an error.
+// This file lets the name under which runs store a setting work as a flag, such as --members for
+// --size. That old name is a hidden flag that sets the same variable as the current flag. Giving both
+// names with different values is an error.
 
 // formerName is the pflag.Value of a flag's old name.
 type formerName struct {
@@ -20,12 +22,10 @@ type formerName struct {
 	requestedValues []string
 }
 
-// AddFormerName adds old as a hidden second name of the flag called name. value must set the same
-// variable as that flag. It is usually the flag's own Value, but differs if that Value appends
-// instead of replacing, or if the old flag counted differently.
-func AddFormerName(set *pflag.FlagSet, name, old string, value pflag.Value) {
+// addFormerName adds the stored name of a setting as a hidden second name of the flag called name.
+func addFormerName(set *pflag.FlagSet, name string, stored systems.Setting) {
 	current := set.Lookup(name)
-	f := set.VarPF(&formerName{Value: value, current: current}, old, "", current.Usage)
+	f := set.VarPF(&formerName{Value: stored, current: current}, stored.Name, "", current.Usage)
 	f.Hidden = true
 	f.NoOptDefVal = current.NoOptDefVal
 }

@@ -50,8 +50,9 @@ var commandGuesses = []guess{
 	{commands: "stalemate", typed: "view open browse web ui", replacement: "serve"},
 	{commands: "stalemate", typed: "export", replacement: "report"},
 	{commands: "stalemate", typed: "fuzz", replacement: "hunt"},
-	{commands: "stalemate", typed: "rerun repeat reproduce", accepts: isAnything, replacement: RunWithSchedule, advice: AdviceOnRepeating},
+	{commands: "stalemate", typed: "rerun repeat replay reproduce", accepts: isAnything, replacement: RunWithSchedule, advice: AdviceOnRepeating},
 	{commands: "stalemate", typed: "shrink minimize", accepts: isAnything, replacement: RunWithSchedule, advice: adviceOnShrinking},
+	{commands: "stalemate", typed: "scenario explore", replacement: "lab {flag}", advice: "It is a command of lab:"},
 	{commands: "stalemate", typed: "monitor", replacement: "watch"},
 	{commands: "stalemate", typed: "systems", replacement: "help run"},
 	{commands: "stalemate", typed: "install get download", replacement: "doctor --get {value}", advice: "To download a server:"},
@@ -72,7 +73,7 @@ var commandGuesses = []guess{
 
 const adviceOnListing = `"stalemate check store/*/latest" prints a line for the latest run of each experiment. To list all runs in a browser:`
 
-// How to repeat a run. "stalemate replay" is a real command, and gives the same advice in its errors.
+// How to repeat a run. "stalemate lab replay" gives the same advice in its errors.
 const (
 	AdviceOnRepeating = "To repeat a simulated run, give its --seed again. On real nodes, add the run's faults to its command:"
 	RunWithSchedule   = "run SYSTEM --schedule RUN/schedule.txt"

@@ -116,7 +116,6 @@ not fit the terminal are left out. --json has them all.
 	f.StringSliceVar(&s.guardsOn, "guards-on", nil, `protections of push or kraft to switch on, whatever the trouble; see "stalemate lab guards"`)
 	f.StringSliceVar(&s.systems, "systems", nil, "systems to compare, separated by commas (default: all that can run)")
 	f.DurationVar(&s.load, "time", usual.Load, "how long clients run, with --on sim")
-	cli.AddFormerName(f, "time", "load", f.Lookup("time").Value)
 	f.DurationVar(&s.settle, "settle", usual.Settle, "how long nodes may take to agree again before the final reads, with --on sim")
 	f.IntVar(&s.workers, "workers", 0, "simulated runs at a time (default: one for each core)")
 	f.BoolVar(&asJSON, "json", false, "print the table as JSON")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -18,27 +17,27 @@ import (
 // trouble is a named schedule of faults that aims at one race in Kafka's control plane, such as
 // lost-push. A guard is a protection against such a race, which our models of Kafka can switch off.
 
-// chooseTroubles sets l.troubles from the values of --trouble. Earlier releases ignored that flag
-// with real nodes, so scripts may pass a trouble that only the simulator has, or pass --faults too.
-// Both cases get a warning instead of an error.
+// chooseTroubles sets l.troubles from the values of --trouble. There, "all" means all that real nodes can have.
 func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
 	if c.Flags().Changed("faults") {
-		cli.WarnIgnored(c, "trouble", "--faults takes its place")
-		return nil
+		return errors.New("--trouble and --faults cannot be used together, because a trouble has its own faults")
 	}
 	// A family is the simulator's definition of a trouble. Package troubles has the ones for real nodes.
 	families, err := familiesNamed(names)
+	if err != nil {
+		return err
+	}
 	for _, f := range families {
 		if _, isReal := troubles.Named(f.Name); isReal {
 			l.troubles = append(l.troubles, f.Name)
-		} else if slices.Contains(names, f.Name) { // warn only if the user named this very trouble
-			cli.WarnIgnored(c, "trouble "+f.Name, "it works only with --on sim")
+		} else if slices.Contains(names, f.Name) {
+			return fmt.Errorf("--trouble %s works only with --on sim", f.Name)
 		}
 	}
-	return err
+	return nil
 }
 
 // planTroubles returns the runs for each chosen trouble on each chosen system. If a system does not

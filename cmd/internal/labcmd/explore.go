@@ -67,7 +67,6 @@ stop at once.
 	fs.StringVar(&f.shard, "shard", "0/1", `share of the runs to make on this machine, as i/n; 0/4 is the first of four; "stalemate lab merge" joins the results`)
 	fs.IntVar(&s.Controllers, "controllers", explore.DefaultControllers, "number of controllers")
 	fs.IntVar(&s.Brokers, "size", explore.DefaultBrokers, "number of brokers")
-	cli.AddFormerName(fs, "size", "brokers", fs.Lookup("size").Value)
 	fs.IntVar(&s.Partitions, "partitions", explore.DefaultPartitions, "number of partitions of the topic")
 	fs.IntVar(&s.Clients, "clients", explore.DefaultClients, "number of clients")
 	fs.IntVar(&s.Workers, "workers", 0, "runs at a time (default: one for each core)")

@@ -2,11 +2,7 @@ package labcmd
 
 import "github.com/spf13/cobra"
 
-// labCommands returns the commands about the simulated control planes.
-func labCommands() []*cobra.Command {
-	return []*cobra.Command{newScenario(), newGuards(), newExplore(), newReplay(), newMerge(), newNode(), newStore()}
-}
-
+// NewLab returns the command lab, which groups the commands about the simulated control planes.
 func NewLab() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "lab",
@@ -15,16 +11,6 @@ func NewLab() *cobra.Command {
 sends changes to the brokers, as Kafka does with ZooKeeper. In kraft, the brokers
 follow a replicated metadata log.`,
 	}
-	c.AddCommand(labCommands()...)
+	c.AddCommand(newScenario(), newGuards(), newExplore(), newReplay(), newMerge(), newNode(), newStore())
 	return c
-}
-
-// FormerNames makes the commands of lab available without lab, as in earlier
-// versions.
-func FormerNames() []*cobra.Command {
-	commands := labCommands()
-	for _, c := range commands {
-		c.Hidden = true
-	}
-	return commands
 }

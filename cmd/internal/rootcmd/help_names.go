@@ -46,12 +46,6 @@ func addHelpTopics(root *cobra.Command) {
 			c.Long = page.text() // built on demand, so that other commands start quickly
 			root.HelpFunc()(c, args)
 		})
-		// If a command has the same name as the page, cobra finds the command first. That happens
-		// with "guards", the old name of "lab guards". Make the help of such a command show the
-		// page.
-		if namesake, _, err := root.Find([]string{page.name}); err == nil && namesake != root {
-			namesake.SetHelpFunc(func(_ *cobra.Command, args []string) { c.HelpFunc()(c, args) })
-		}
 		root.AddCommand(c)
 	}
 }

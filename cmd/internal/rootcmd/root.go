@@ -66,7 +66,7 @@ It fails if the system broke its promise, the consistency that it should keep.`,
 			if err := refuseMisplacedNames(c, args); err != nil {
 				return err
 			}
-			if err := runcmd.TolerateIneffectiveFlags(c); err != nil {
+			if err := runcmd.RestrictSimulatorOnlyTrouble(c); err != nil {
 				return err
 			}
 			if err := cli.CheckReportFiles(c); err != nil {
@@ -99,7 +99,6 @@ It fails if the system broke its promise, the consistency that it should keep.`,
 		newVersion(),
 		newFaultsHelp(systemsOf("faults")),
 	)
-	root.AddCommand(labcmd.FormerNames()...)
 	root.SetFlagErrorFunc(cli.FlagError)
 	cli.RequireSubcommands(root)
 	arrange(root)

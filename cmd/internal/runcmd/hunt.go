@@ -194,7 +194,6 @@ func addSearchFlags(c *cobra.Command, h *hunt.Hunt) (shard *string, asJSON *bool
 	f := c.Flags()
 	f.DurationVar(&h.For, "time", 10*time.Minute, "how long to search; shrinking and repeating take extra time")
 	cli.AddMaxOutageFlag(f)
-	cli.AddFormerName(f, "time", "for", f.Lookup("time").Value)
 	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each failure")
 	addCheckTimeoutFlag(c, &h.CheckTimeout)
 	f.IntVar(&h.Repeat, "repeat", 10, "how often to repeat each shrunk failure")

@@ -3,6 +3,7 @@ package runcmd
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -126,8 +127,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if err := applyServerVersion(c, x); err != nil {
 				return err
 			}
-			for _, name := range x.IgnoredByTrouble(c.Flags().Changed) {
-				cli.WarnIgnored(c, name, "a trouble has its own faults and times; edit the "+experiment.ScheduleFile+" of its run, and add --schedule")
+			if ignored := x.IgnoredByTrouble(c.Flags().Changed); len(ignored) > 0 {
+				return fmt.Errorf("--%s has no effect, because a trouble has its own faults and times; edit the %s of its run, and add --schedule",
+					ignored[0], experiment.ScheduleFile)
 			}
 			x.AdjustToGiven(c.Flags().Changed)
 			o, err := cli.JudgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})

@@ -42,10 +42,10 @@ func DropRealDefaults(set *pflag.FlagSet) (err error) {
 	return err
 }
 
-// restrictSimulatorOnlyTrouble handles "run --trouble storm" and "run --trouble none", which only
+// RestrictSimulatorOnlyTrouble handles "run --trouble storm" and "run --trouble none", which only
 // the simulator supports. For a system that cannot be simulated, it returns an error. Otherwise it
 // declares that the flag needs --on sim, so that the usual checks of flags report a wrong --on.
-func restrictSimulatorOnlyTrouble(c *cobra.Command) error {
+func RestrictSimulatorOnlyTrouble(c *cobra.Command) error {
 	f := c.Flags().Lookup("trouble")
 	if f == nil || !f.Changed || c.Parent().Name() != "run" {
 		return nil

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
@@ -93,15 +92,6 @@ supports Kafka 2.1 to 4.x.
 	}
 	fs := c.Flags()
 	fs.StringSliceVar(&f.options.Bootstrap, "addr", nil, "host:port of one or more brokers, separated by commas (default: bootstrap.servers of --command-config)")
-	former := pflag.NewFlagSet("", pflag.ContinueOnError) // for a list that does not add to that of --addr
-	former.StringSliceVar(&f.options.Bootstrap, "bootstrap", nil, "")
-	cli.AddFormerName(fs, "addr", "bootstrap", former.Lookup("bootstrap").Value)
-	fs.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "bootstrap-server" { // as in Kafka's own tools
-			name = "bootstrap"
-		}
-		return pflag.NormalizedName(name)
-	})
 	fs.StringVar(&f.commandConfig, "command-config", "", "`file` with the client's settings, as for Kafka's own tools")
 	fs.StringArrayVarP(&f.properties, "property", "X", nil, "client setting as `key=value`, as for kcat; repeatable")
 	fs.DurationVar(&f.options.Interval, "interval", time.Second, "time between two requests to a broker")

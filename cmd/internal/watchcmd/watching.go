@@ -73,7 +73,6 @@ const maxOvertime = 5 * time.Second
 func (f *watching) bind(c *cobra.Command) {
 	fs := c.Flags()
 	fs.DurationVar(&f.length, "time", 0, "watch for this long, then exit with a verdict (default: until interrupted)")
-	cli.AddFormerName(fs, "time", "for", fs.Lookup("time").Value)
 	fs.BoolVar(&f.once, "once", false, "check the cluster now, and exit with a verdict")
 	fs.StringVar(&f.listen, "listen", "", "`address` at which to serve metrics for Prometheus, such as :9404")
 	fs.StringVar(&f.notify, "notify", "", "shell `command` to run when an alarm begins or ends, or when the state is unknown; see docs/production.md")
