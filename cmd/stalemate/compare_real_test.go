@@ -21,7 +21,7 @@ func TestComparisonsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"no fault at all", []string{"--on=local", "--faults=none"}, "at least one fault"},
 		{"a trouble that is none", []string{"--on=local", "--trouble=lost-posh"}, "did you mean lost-push?"},
 		{"a trouble that no system can have", []string{"--on=local", "--trouble=lost-push", "--systems=etcd"}, "etcd: "},
-		{"a guard that is none", []string{"--guards-on=luck"}, `has a guard "luck"`},
+		{"a guard that is none", []string{"--on=local", "--guards-on=luck"}, `has a guard "luck"`},
 		{"a trouble that only the simulator has", []string{"--on=local", "--trouble=storm"}, "--trouble storm works only with --on sim"},
 		{"a trouble beside faults", []string{"--on=local", "--trouble=lost-push", "--faults=none"}, "cannot be used together"},
 		{"no run at all", []string{"--on=local", "--seeds=0"}, "expected at least 1"},

@@ -104,7 +104,9 @@ func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	settings := huntSettings(&x)
 	f := c.Flags()
 	cli.BindSettings(f, description.Places, settings)
-	addServerVersionFlag(c, experiment.Named(target)) // not for an experiment file, which names its own servers
+	if builtIn := experiment.Named(target); builtIn != nil { // an experiment file names its own servers
+		addServerVersionFlag(c, builtIn)
+	}
 	addYesFlag(f, x.System)
 	addDryRunFlag(f)
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
