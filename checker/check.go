@@ -25,20 +25,13 @@ import (
 // examine. A check that examined nothing is not a pass.
 var ErrNothingChecked = prepare.ErrNothingChecked
 
-// Check judges a history. It returns an error, and no verdict, if the options are
-// invalid, if the history has nothing to check or an operation that the model does not
-// have. It does not change the history, so
-// several histories can be judged at once, or the same one several times.
+// Check returns what a history shows. It returns an error, and no verdict, if the options are invalid, or if the history has
+// nothing to check or an operation that the model does not have. When ctx is done, it stops searching, and what is not
+// decided by then is Undecided. It does not change the history, so it may be called several times at once.
 //
 // The verdict says whether the promised level held. For a pass or a failure, which also considers lost writes and
 // whether the history could have failed, use [github.com/stalemate-io/stalemate.Check].
-func Check(h *histories.History, o Options) (*Verdict, error) {
-	return CheckContext(context.Background(), h, o)
-}
-
-// CheckContext is like Check, but stops searching when ctx is done; what is not decided by
-// then is Undecided.
-func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
+func Check(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	if h.Instances() != nil {
 		v, err := checkElection(h, o)
 		if err != nil {

@@ -21,7 +21,7 @@ import (
 
 func check(t *testing.T, text string, o checker.Options) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(script.History(t, text), o)
+	v, err := checker.Check(t.Context(), script.History(t, text), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -263,7 +263,7 @@ func TestWhatIsCancelledBeforeItBeginsDoesNotHold(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	withoutVersions := "0ms 0: a write x 1; 2ms 0: a read x 2; "
-	v, err := checker.CheckContext(ctx, script.History(t, withoutVersions), checker.Options{})
+	v, err := checker.Check(ctx, script.History(t, withoutVersions), checker.Options{})
 	if err != nil || v.Answer() == checker.Holds || v.Levels[checker.Linearizable] == checker.Holds {
 		t.Errorf("%+v, %v; want a read of what nobody wrote not to hold", v, err)
 	}
@@ -298,7 +298,7 @@ func TestNothingToCheckIsAnError(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			if v, err := checker.Check(script.History(t, c.history), checker.Options{}); !errors.Is(err, checker.ErrNothingChecked) {
+			if v, err := checker.Check(t.Context(), script.History(t, c.history), checker.Options{}); !errors.Is(err, checker.ErrNothingChecked) {
 				t.Errorf("%v, %v; want ErrNothingChecked", v, err)
 			}
 		})
@@ -306,7 +306,7 @@ func TestNothingToCheckIsAnError(t *testing.T) {
 }
 
 func TestWritesAreCheckedWhereTheyTellVersions(t *testing.T) {
-	v, err := checker.Check(script.History(t, "0ms 0: write x 1 version=1; 2ms 1: write x 2 version=1"), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, "0ms 0: write x 1 version=1; 2ms 1: write x 2 version=1"), checker.Options{})
 	if err != nil || v.Verdict != checker.ClassDivergent {
 		t.Errorf("%+v, %v; want two values of one version to be divergent", v, err)
 	}
@@ -323,7 +323,7 @@ func TestWhatCannotBeAskedIsAnError(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			if v, err := checker.Check(script.History(t, c.history), c.options); err == nil {
+			if v, err := checker.Check(t.Context(), script.History(t, c.history), c.options); err == nil {
 				t.Errorf("verdict %s, want an error", v.Verdict)
 			}
 		})

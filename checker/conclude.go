@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This is the only file that sets the result of a verdict. All other files collect evidence, so no
-// new check can turn a failure into a pass by mistake.
+// This is the only file of the checker that sets the class and the answer of a result. All other files collect
+// evidence, so no new check can turn a failure into a pass by mistake.
 //
 // Suppose that a system promises linearizability, and that some of its reads were stale but in order.
 // The result then has these parts:
@@ -28,13 +28,13 @@ import (
 // local or a quorum read. Further steps follow if they apply:
 //
 //	concludePaths    combines the verdicts of several read paths
-//	concludeLoss     adds the acknowledged writes that are lost
+//	SetLost          adds the acknowledged writes that are lost
 //	limitOrderedLag  adds what only the whole history shows: a node that will never catch up, or may not
 //	concludeLog      adds a second result, which trusts the system's own log of committed writes
 //	Doubt            turns a pass into undecided, for example because the run did not finish
 //
-// None of these steps improves Kept. Package policy finally compares the verdict with what the user
-// requires.
+// SetLost and Doubt are in package verdicts, since a run may call them later. None of these steps improves Kept.
+// Package policy finally compares the verdict with what the user requires.
 
 // conclude returns the verdict that follows from the findings on one read path of a model.
 func conclude(f *findings.Path, d *catalog.Descriptor) *draft {

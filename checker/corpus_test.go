@@ -1,6 +1,7 @@
 package checker_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -166,7 +167,7 @@ func corpusVerdict(path string, m corpusModel) (checker.Answer, error) {
 	if err != nil {
 		return "", err
 	}
-	v, err := checker.Check(h, checker.Options{Model: m.model, Default: m.initial, Timeout: 3 * time.Minute})
+	v, err := checker.Check(context.Background(), h, checker.Options{Model: m.model, Default: m.initial, Timeout: 3 * time.Minute})
 	if err != nil {
 		return "", err
 	}

@@ -42,7 +42,7 @@ func TestADeadEndSaysWhatTheOperationCouldHaveReturned(t *testing.T) {
 			"The longest valid order has 2 operations, and ends in the state 5. The operation could have returned 5.",
 		},
 	} {
-		v, err := checker.Check(script.History(t, test.history), checker.Options{Model: test.model})
+		v, err := checker.Check(t.Context(), script.History(t, test.history), checker.Options{Model: test.model})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestADeadEndSaysWhatTheOperationCouldHaveReturned(t *testing.T) {
 
 func TestAPanicWhileExplainingAUsersModelChangesNoAnswer(t *testing.T) {
 	panics := maximum(func(int64, checker.Op) []histories.Value { panic("not expected") })
-	v, err := checker.Check(script.History(t, "0: write x 5; 1: read x 3"), checker.Options{Model: panics})
+	v, err := checker.Check(t.Context(), script.History(t, "0: write x 5; 1: read x 3"), checker.Options{Model: panics})
 	if err != nil || v.Answer() != checker.Violated || v.Warns(checker.CodeInternalError) {
 		t.Errorf("got %+v, %v", v, err)
 	}

@@ -3,7 +3,8 @@
 // them all), divergent (no single order explains what was observed) or undecided (with
 // the reason).
 //
-// Most programs need only its types, such as [Verdict]. Start with [github.com/stalemate-io/stalemate.Check].
+// Most programs need only its types, such as [Verdict], and perhaps [NewModel] for a data type of their own. Start with
+// [github.com/stalemate-io/stalemate.Check].
 //
 // It is a library of pure functions: a History in, a Verdict out. It reads the clock only
 // to keep its time budget, writes nothing and logs nothing.
@@ -14,18 +15,16 @@
 //
 // # For those who change it
 //
-// This package has the public types, and the rules that turn findings into a verdict. The checks
-// themselves are in the packages below internal, each of which answers one question.
-// docs/architecture.md lists them.
+// This package has the steps of a check, and the rules that turn findings into a result. The checks themselves are in the
+// packages below internal, each of which answers one question. docs/architecture.md lists them. The types of the result
+// are in the module's package internal/verdicts, and aliases.go names those that users need.
 //
 //	check.go              the steps of a check, in the function checkInSteps
+//	draft.go              the result while the check is under way
 //	paths.go, with_log.go which checks are run: for each read path, and with the system's own log
-//	convert_findings.go   from the types of the internal packages to the public ones
-//	conclude.go           the only file that sets the class and the answer of a verdict
+//	conclude.go           the only file that sets the class and the answer of a result
 //	decide.go             applies the requirements to the facts about the whole history
 //	reason.go, warnings.go, divergences.go   put the result into words
-//
-// Each other file declares public types, with their methods.
 //
 // # Staleness without versions
 //
@@ -39,7 +38,7 @@
 // With the system's own log, reads are checked as if the lost writes had failed. A transaction is
 // lost if all of its writes are missing, or any element that it appended.
 //
-// Without a log, [Check] uses the final reads. For lists, [LastLists] makes a log from them.
+// Without a log, [Check] uses the final reads. For lists, it makes a log from them.
 // For registers with unique values, package internal/loss lists what proves that a write was rolled back.
 // An old answer alone is no proof, because the node may still be applying its log. The system must
 // have settled or gone on without the write.
@@ -85,7 +84,7 @@
 //
 // # Reads at an old leader
 //
-// [LeaderChange] counts reads until the old leader is seen to step down, or until 100 ms after its
+// A change of leader counts reads until the old leader is seen to step down, or until 100 ms after its
 // fault has ended, whichever is later. A read that waits at a paused leader counts. A killed leader
 // is not reached.
 package checker

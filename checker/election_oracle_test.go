@@ -22,7 +22,7 @@ func verdictOnDrawn(t *testing.T, e reference.Election, withTokens bool) *checke
 	t.Helper()
 	h := script.History(t, e.Story(withTokens))
 	h.ClockError = time.Duration(e.ClockError) * electionStep
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -52,7 +52,7 @@ func (r *electionRecorder) verdict(t *testing.T) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

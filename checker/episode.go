@@ -17,10 +17,10 @@ import (
 // it). So a verdict lists episodes, such as "n2 served 40 stale reads between 5 s and 8 s".
 //
 // Package incident groups the wrong reads into values of the type incident.Period, for one read path
-// (one way to read, such as a local read). episodeOf converts these to the public type Episode, and
+// (one way to read, such as a local read). episodeOf completes the Episode of each, and
 // gatherEpisodes merges the episodes of all paths into one list.
 
-// episodeOf converts a period and its description to an Episode, without a proof or a story.
+// episodeOf returns the episode of a period with its description, but without a proof or a story.
 func episodeOf(p *incident.Period, description incident.Description) Episode {
 	e := p.Episode
 	e.DeposedLeader = e.Kind == verdicts.EpisodeDeposedLeader

@@ -34,7 +34,7 @@ func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
 		"3100000000": "At 3.0 s a was killed.",
 		"5000000000": "Between 3.0 s and 5.0 s a was killed.",
 	} {
-		v, err := checker.Check(lostAfterKill(t, done), checker.Options{})
+		v, err := checker.Check(t.Context(), lostAfterKill(t, done), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +48,7 @@ func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
 	for hinted, o := range map[bool]checker.Options{true: {}, false: {Initial: map[histories.Value]histories.Value{}}} {
 		h := lostAfterKill(t, "3100000000")
 		h.NilMayBeUnknown = true
-		v, err := checker.Check(h, o)
+		v, err := checker.Check(t.Context(), h, o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestANodeAnswersAsLeaderOnlyIfItWasSeenToClaimThat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

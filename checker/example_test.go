@@ -1,6 +1,7 @@
 package checker_test
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -23,7 +24,7 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag})
+	v, err := checker.Check(context.Background(), h, checker.Options{Promise: checker.OrderedLag})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -62,7 +63,7 @@ func ExampleCheck_transactions() {
 		fmt.Println(err)
 		return
 	}
-	v, err := checker.Check(h, checker.Options{Promise: checker.Serializable})
+	v, err := checker.Check(context.Background(), h, checker.Options{Promise: checker.Serializable})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -10,7 +10,7 @@ import (
 // The story of these transactions is not among the episodes. Programs still expect the incident to count reads.
 func TestIncidentWithAStoryKeepsTheFieldsOfItsEpisode(t *testing.T) {
 	h := script.History(t, `txn [[:w x 1] [:w x 2]]; n2 txn [[:r x 1]]; txn [[:w y 3]]; n2 txn [[:r y 3]]; n2 txn [[:r y nil]]`)
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 // checkAndStore returns the verdict of a story as it is read back from verdict.json.
 func checkAndStore(t *testing.T, o checker.Options, story ...string) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(script.History(t, story...), o)
+	v, err := checker.Check(t.Context(), script.History(t, story...), o)
 	if err != nil {
 		t.Fatal(err)
 	}

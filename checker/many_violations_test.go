@@ -16,7 +16,7 @@ func TestEveryViolatedKeyIsCounted(t *testing.T) {
 	for key := range keys {
 		fmt.Fprintf(&story, "write k%[1]d 1; write k%[1]d 2; n2 read k%[1]d 1\n", key)
 	}
-	v, err := checker.Check(script.History(t, story.String()), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, story.String()), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func judgedEvents(t *testing.T, events []histories.Event, o checker.Options) (*c
 	if o.Model == (checker.Model{}) {
 		o.Model = checker.CASRegister
 	}
-	v, err := checker.Check(h, o)
+	v, err := checker.Check(t.Context(), h, o)
 	if errors.Is(err, checker.ErrNothingChecked) {
 		return nil, h
 	}

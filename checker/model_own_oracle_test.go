@@ -116,7 +116,7 @@ func TestModelsOfTheLibraryAgreeWithEveryOrder(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				v, err := checker.Check(h, checker.Options{Model: o.model})
+				v, err := checker.Check(t.Context(), h, checker.Options{Model: o.model})
 				if errors.Is(err, checker.ErrNothingChecked) {
 					continue
 				} else if err != nil {
@@ -169,7 +169,7 @@ func agreesOn(t *testing.T, m checker.Model, histories, undecided int, random fu
 	answers := map[checker.Answer]int{}
 	for seed := range histories {
 		h, text := random(rand.New(rand.NewPCG(uint64(seed), 53)))
-		v, err := checker.Check(h, checker.Options{Model: m})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: m})
 		if errors.Is(err, checker.ErrNothingChecked) {
 			continue
 		} else if err != nil {
@@ -206,7 +206,7 @@ func TestRepeatedAcksAgreeWithEveryOrder(t *testing.T) {
 
 	// A second ack needs a dequeue of unknown outcome, and so does an empty dequeue in some orders.
 	h, text := random(rand.New(rand.NewPCG(9316, 53)))
-	if v, err := checker.Check(h, checker.Options{Model: checker.AckQueue}); err != nil || v.Kept == checker.Violated || !objects[0].explained(h) {
+	if v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.AckQueue}); err != nil || v.Kept == checker.Violated || !objects[0].explained(h) {
 		t.Errorf("got %+v, %v; want no violation in\n%s", v, err, text)
 	}
 }

@@ -1,6 +1,7 @@
 package checker_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -39,7 +40,7 @@ func ExampleNewModel() {
 		fmt.Println(err)
 		return
 	}
-	v, err := checker.Check(h, checker.Options{Model: account})
+	v, err := checker.Check(context.Background(), h, checker.Options{Model: account})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -69,7 +70,7 @@ func TestWhatAModelRefuses(t *testing.T) {
 		{`append 1; ack 1`, `no model has all of the operations ["append" "ack"]; see "stalemate help models"`, checker.Model{}},
 		{`append 1`, `model fenced-lock has no operation "append"`, checker.FencedLock},
 	} {
-		if _, err := checker.Check(script.History(t, script.Untimed, c.history), checker.Options{Model: c.model}); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := checker.Check(t.Context(), script.History(t, script.Untimed, c.history), checker.Options{Model: c.model}); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v; want %q", c.history, err, c.want)
 		}
 	}
@@ -157,7 +158,7 @@ func TestTheModelsOfTheLibrary(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EnginePorcupine} {
-				v, err := checker.Check(script.History(t, script.Untimed, c.history), checker.Options{Model: c.model, Default: initial, Engine: engine})
+				v, err := checker.Check(t.Context(), script.History(t, script.Untimed, c.history), checker.Options{Model: c.model, Default: initial, Engine: engine})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -98,7 +98,7 @@ func TestWhetherAHistoryCouldHaveFailed(t *testing.T) {
 
 		{story: "b1 read t-0 b2/1 version=1; b2 read t-0 b2/1 version=1", options: checker.Options{Model: checker.Leadership, Default: histories.String("b2/1")}},
 	} {
-		v, err := checker.Check(script.History(t, c.story), c.options)
+		v, err := checker.Check(t.Context(), script.History(t, c.story), c.options)
 		if err != nil {
 			t.Errorf("%s: %v", c.story, err)
 			continue
@@ -118,7 +118,7 @@ func TestWithoutRealTimeAnyOtherClientsWriteMayHaveComeFirst(t *testing.T) {
 	} {
 		h := checktest.Scripted(t, story)
 		h.Notes = []histories.Note{{Code: histories.CodeNoRealTime, Text: "no real time"}}
-		v, err := checker.Check(h, checker.Options{Promise: checker.Sequential})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.Sequential})
 		if err != nil {
 			t.Fatal(story, err)
 		}

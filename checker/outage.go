@@ -12,10 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// Package outage measures when a system did not serve its clients. This file has the public types for
-// its results, and puts them into words. A node is cut off while a network partition separates it
-// from the other nodes.
-
 // measureOutages sets v.Outages and v.LongestOutage, if all operations of h have times. cutOff has
 // the writes that a cut-off node acknowledged. Such a write does not end an outage if it was lost.
 //

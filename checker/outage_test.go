@@ -60,7 +60,7 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		"a node has left": {append(fault("isolate", "n1"), three,
 			"0.5s start-remove n2", "1s stop-remove n2"), checker.MajorityUnknown, false},
 	} {
-		v, err := checker.Check(withOutage(t, "fail", test.events...), checker.Options{})
+		v, err := checker.Check(t.Context(), withOutage(t, "fail", test.events...), checker.Options{})
 		if err != nil || len(v.Outages) != 1 {
 			t.Fatalf("%s: %+v, %v", name, v, err)
 		}
@@ -77,7 +77,7 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 func TestAWriteOfUnknownOutcomeEndsNoOutage(t *testing.T) {
 	h := withOutage(t, "info")
 	h.Operations[30].Result = h.Operations[10].Argument // the read shows that one took effect
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil || len(v.Outages) != 1 || v.Outages[0].LengthMS != 10000 {
 		t.Fatalf("%+v, %v", v, err)
 	}
@@ -181,7 +181,7 @@ func TestALimitOnOutagesHoldsOnlyIfThatIsShown(t *testing.T) {
 		"a time is missing":       {untimed, time.Hour, checker.Undecided},
 		"nobody tried in between": {seldom, time.Second, checker.Undecided},
 	} {
-		v, err := checker.Check(test.h, checker.Options{})
+		v, err := checker.Check(t.Context(), test.h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

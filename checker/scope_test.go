@@ -39,7 +39,7 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 		},
 	} {
 		h := partitioned(t, begun+test.steps)
-		v, err := checker.Check(h, checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
 		if err != nil {
 			t.Fatalf("%s: %v", test.name, err)
 		}
@@ -69,7 +69,7 @@ func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
 		"a read m 1 path=broker; b read m 1 path=broker; " +
 		"nemesis: b leads key=x; final-reads; b read x 1 path=fetch; b read m 1 path=broker"
 	for more, want := range map[string]checker.Answer{"; a read m 1 path=broker": checker.Holds, "": checker.Undecided} {
-		v, err := checker.Check(partitioned(t, steps+more), checker.Options{Model: checker.Leadership})
+		v, err := checker.Check(t.Context(), partitioned(t, steps+more), checker.Options{Model: checker.Leadership})
 		if err != nil || v.Answer() != want {
 			t.Errorf("with %q: got %+v, %v; want %s", more, v, err, want)
 		}
@@ -80,7 +80,7 @@ func TestTwoValuesAtOneOffsetAreNoDualLeader(t *testing.T) {
 	for key, want := range map[string]checker.Kind{"x": checker.KindConflict, "m": checker.KindDualLeader} {
 		h := partitioned(t, strings.ReplaceAll("a leads key=x; a write KEY 1; a write KEY 2; a read KEY 2 path=fetch", "KEY", key))
 		h.Operations[1].Version, h.Operations[2].Version = 1, 1
-		v, err := checker.Check(h, checker.Options{Model: checker.Leadership})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership})
 		if err != nil || v.AnomalyCounts[want] == 0 {
 			t.Errorf("%s: got %v, %v; want %s", key, v.AnomalyCounts, err, want)
 		}

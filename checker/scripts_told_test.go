@@ -34,12 +34,12 @@ func TestOptionsAndOddHistories(t *testing.T) {
 		{"add 9223372036854775807 key=1; add 1 key=1; read 7 key=1; add 1 key=2; read 0 key=2", checker.Options{Promise: checker.OrderedLag}, "undecided"},
 		{"enqueue 1; enqueue 2; enqueue 3; dequeue 1; dequeue 3; dequeue 2; drain []", checker.Options{}, "holds, 1 overtaken"},
 	})
-	if _, err := checker.Check(checktest.Scripted(t, "read nil fail"), checker.Options{Model: checker.Register}); err == nil || err.Error() != checker.ErrNothingChecked.Error() {
+	if _, err := checker.Check(t.Context(), checktest.Scripted(t, "read nil fail"), checker.Options{Model: checker.Register}); err == nil || err.Error() != checker.ErrNothingChecked.Error() {
 		t.Errorf("without any answer, got the error %v", err)
 	}
 	h := checktest.Scripted(t, "write 1; read 1")
 	h.Warnings = []string{"odd"}
-	if v, err := checker.Check(h, checker.Options{}); err != nil || !slices.Contains(v.Warnings(), "odd") {
+	if v, err := checker.Check(t.Context(), h, checker.Options{}); err != nil || !slices.Contains(v.Warnings(), "odd") {
 		t.Errorf("the warning of the history is missing from %+v, %v", v, err)
 	}
 }
@@ -86,7 +86,7 @@ func TestWhatIsToldOfTransactions(t *testing.T) {
 func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	v, err := checker.CheckContext(ctx, checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), checker.Options{})
+	v, err := checker.Check(ctx, checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), checker.Options{})
 	if err != nil || v.Kept != checker.Undecided || v.Doubts[0].Code != checker.CodeSearchLimit {
 		t.Errorf("got %+v, %v", v, err)
 	}

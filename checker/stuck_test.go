@@ -76,7 +76,7 @@ func TestFinalReadsOfTransactionsWithoutVersions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.OrderedLag})
 		if err != nil || v.Kept != c.want {
 			t.Errorf("%s, and %s at the end: %+v, %v", c.second, c.final, v, err)
 		}
@@ -88,9 +88,9 @@ func TestUndecidedVerdictsSayWhy(t *testing.T) {
 	cancel()
 	h := script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a read y")
 	for want, check := range map[checker.Code]func() (*checker.Verdict, error){
-		checker.CodeSearchLimit: func() (*checker.Verdict, error) { return checker.CheckContext(ended, h, checker.Options{}) },
+		checker.CodeSearchLimit: func() (*checker.Verdict, error) { return checker.Check(ended, h, checker.Options{}) },
 		checker.CodeNotDecided: func() (*checker.Verdict, error) {
-			return checker.Check(script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), checker.Options{Promise: checker.Eventual})
+			return checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), checker.Options{Promise: checker.Eventual})
 		},
 	} {
 		if v, err := check(); err != nil || v.Kept != checker.Undecided || !slices.Equal(v.Doubts, []checker.Note{{Code: want, Text: v.Reason}}) {

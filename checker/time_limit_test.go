@@ -84,7 +84,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 		want         Answer
 		together     bool
 	}{{1500, -1, Holds, true}, {1500, 700, Violated, true}, {70, 30, Violated, false}} {
-		v, err := Check(overPaths(t, c.paths, c.stale), Options{})
+		v, err := Check(t.Context(), overPaths(t, c.paths, c.stale), Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +108,7 @@ func TestLongProofsAreToldInAFewLines(t *testing.T) {
 		{"stack", modeltest.InTurn(8, "push 1; push 2; pop 2; pop 1", "push 1; push 2; pop 1"), "every order is in the state [2 1] (top first); from there, no order of this operation"},
 	} {
 		m, _ := ParseModel(c.model)
-		v, err := Check(script.History(t, script.Untimed, c.history), Options{Model: m})
+		v, err := Check(t.Context(), script.History(t, script.Untimed, c.history), Options{Model: m})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -142,11 +142,11 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 	found := order.Find(&v, s, histories.Open)
 	for _, f := range found.Flaws {
 		broken := f.Ops
-		if Kind(f.Kind) != KindFork {
+		if f.Kind != KindFork {
 			broken = f.Ops[len(f.Ops)-1:]
 		}
 		for _, i := range broken {
-			t.Broken[i] = Kind(f.Kind)
+			t.Broken[i] = f.Kind
 		}
 	}
 	for key := range v.Keys {
@@ -168,9 +168,6 @@ func Describe(h *histories.History, operation int32) Witness {
 	x := explain.Explainer{History: h}
 	return x.Witness(operation)[0]
 }
-
-// ErrTooLarge is returned by Visualize if there are too many operations to draw.
-var ErrTooLarge = drawing.ErrTooLarge
 
 // Visualize returns porcupine's drawing of a few operations, with each key separate: an
 // HTML page with the orders that the search tried and where each of them ended.

@@ -36,7 +36,7 @@ func readLagging(t *testing.T) *histories.History {
 
 func TestTimelineAgreesWithTheVerdict(t *testing.T) {
 	h := readLagging(t)
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestVisualizeRefusesWhatIsTooMuchToDraw(t *testing.T) {
 		h.Operations = append(h.Operations, histories.Operation{F: histories.Write, Invoked: 2 * i, Completed: 2*i + 1, Outcome: histories.Happened, Argument: h.Data.Pack(histories.Int(int64(i)))})
 		all = append(all, i)
 	}
-	if _, err := checker.Visualize(h, checker.Options{}, all); err != checker.ErrTooLarge {
+	if _, err := checker.Visualize(h, checker.Options{}, all); err != drawing.ErrTooLarge {
 		t.Errorf("got %v, expected ErrTooLarge", err)
 	}
 }

@@ -42,7 +42,7 @@ func eachLagHistory(t *testing.T, do func(t *testing.T, r *rand.Rand, h *histori
 // judged is Check's verdict; nil where the history holds nothing to check.
 func judged(t *testing.T, h *histories.History) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{Model: checker.CASRegister})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.CASRegister})
 	if errors.Is(err, checker.ErrNothingChecked) {
 		return nil
 	}

@@ -86,7 +86,7 @@ func TestARefusedBoundOnOutagesIsUndecided(t *testing.T) {
 // verdictWithoutPromise also fails the test if the verifier refuses any claim.
 func verdictWithoutPromise(t *testing.T, h *histories.History) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{Promise: checker.None})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestTheVerifierOfLeadersAndOutagesOnRecordedHistories(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		v, err := checker.Check(file.History, checker.Options{Promise: checker.None, Timeout: 5 * time.Second})
+		v, err := checker.Check(t.Context(), file.History, checker.Options{Promise: checker.None, Timeout: 5 * time.Second})
 		if err != nil || v.Election != nil {
 			continue
 		}

@@ -12,13 +12,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// CheckWithLog is like CheckContext, but judges the history a second time with the
+// CheckWithLog is like Check, but judges the history a second time with the
 // outcomes found in the system's own log, which never changes an outcome that a client knows. The verdict
 // returned is the one without the log; its WithLog holds the other. For both, reads are
 // judged by the writes that were not lost. The log may be nil.
 func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
 	if log == nil {
-		return CheckContext(ctx, h, o)
+		return Check(ctx, h, o)
 	}
 	return checkInSteps(ctx, h, log, o)
 }

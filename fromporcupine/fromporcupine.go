@@ -28,29 +28,11 @@ type Options struct {
 	// ReadOnly reports whether an operation changes nothing. Without it, a history that is not
 	// linearizable cannot be told to have ordered lag or to be divergent.
 	ReadOnly func(porcupine.Operation) bool
-	// Promise and Timeout are as in checker.Options.
-	Promise checker.Level
-	Timeout time.Duration
-	// Require is another name for Promise, as in stalemate.Options, and takes precedence.
+	// Require and Timeout are as in stalemate.Options.
 	Require checker.Level
+	Timeout time.Duration
 	// Page receives the report as HTML.
 	Page io.Writer
-}
-
-// Result is a verdict with its report.
-type Result struct {
-	Verdict *checker.Verdict
-	// Text is what the command check would print.
-	Text string
-}
-
-// Check is like [Judge], but returns only the verdict and its text. [stalemate.Require] needs the result of Judge.
-func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operation, o Options) (*Result, error) {
-	r, err := Judge(ctx, m, operations, o)
-	if r == nil {
-		return nil, err
-	}
-	return &Result{r.Verdict, r.String()}, err
 }
 
 // Judge judges operations as porcupine.CheckOperations does. Each part of the model's
@@ -76,7 +58,7 @@ func Judge(ctx context.Context, m porcupine.Model, operations []porcupine.Operat
 	if o.ReadOnly != nil {
 		d.Reads = []string{"read"}
 	}
-	r, err := stalemate.Check(ctx, h, stalemate.Options{Model: checker.NewModel(d), Require: cmp.Or(o.Require, o.Promise), Timeout: o.Timeout, Policy: "none"})
+	r, err := stalemate.Check(ctx, h, stalemate.Options{Model: checker.NewModel(d), Require: o.Require, Timeout: o.Timeout, Policy: "none"})
 	if err == nil && o.Page != nil {
 		err = r.WriteReport(o.Page)
 	}

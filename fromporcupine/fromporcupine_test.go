@@ -77,15 +77,15 @@ func TestAgreesWithPorcupine(t *testing.T) {
 
 func TestAStaleReadIsReported(t *testing.T) {
 	var page strings.Builder
-	got, err := Check(t.Context(), lists, []porcupine.Operation{
+	got, err := Judge(t.Context(), lists, []porcupine.Operation{
 		{ClientId: 0, Input: request{0, 7}, Call: 0, Return: 1e6},
 		{ClientId: 1, Input: request{0, 0}, Output: 0, Call: 2e6, Return: 3e6},
 	}, Options{ReadOnly: reads, Page: &page})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Log(got.Text)
-	if got.Verdict.Verdict != checker.ClassOrderedLag || !strings.Contains(got.Text, "ask(7)") || !strings.Contains(page.String(), "ask(7)") {
+	t.Log(got.String())
+	if got.Verdict.Verdict != checker.ClassOrderedLag || !strings.Contains(got.String(), "ask(7)") || !strings.Contains(page.String(), "ask(7)") {
 		t.Errorf("%s, or a report lacks the write", got.Verdict.Verdict)
 	}
 }
@@ -116,18 +116,18 @@ var withStaleRead = []porcupine.Operation{
 func TestTheWrongOperationIsNamedInTheModelsWords(t *testing.T) {
 	for _, readOnly := range []func(porcupine.Operation) bool{nil, func(op porcupine.Operation) bool { return op.Input == nil }} {
 		var page strings.Builder
-		got, err := Check(t.Context(), register, withStaleRead, Options{ReadOnly: readOnly, Page: &page})
+		got, err := Judge(t.Context(), register, withStaleRead, Options{ReadOnly: readOnly, Page: &page})
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := strings.Join(strings.Fields(got.Text), " ")
+		text := strings.Join(strings.Fields(got.String()), " ")
 		for _, want := range []string{"FAIL: get() -> 1 by client 2 missed put(2) by client 0.", "ends in the state 2. The operation could have been get() -> 2."} {
 			if !strings.Contains(text, want) {
-				t.Errorf("no %q in\n%s", want, got.Text)
+				t.Errorf("no %q in\n%s", want, got.String())
 			}
 		}
 		if strings.Contains(text, "#") || !strings.Contains(page.String(), ">get() -&gt; 1</text>") || strings.Contains(page.String(), "0 stale reads") {
-			t.Errorf("an operation has a number, or the page lacks its bar or counts what it did not measure:\n%s", got.Text)
+			t.Errorf("an operation has a number, or the page lacks its bar or counts what it did not measure:\n%s", got.String())
 		}
 	}
 }

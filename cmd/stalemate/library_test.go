@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -103,7 +104,7 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 
 // checkAsTheCommand is checker.Check with the one doubt that the checks only state as a fact.
 func checkAsTheCommand(h *histories.History, o checker.Options) (*checker.Verdict, error) {
-	v, err := checker.Check(h, o)
+	v, err := checker.Check(context.Background(), h, o)
 	if err == nil && v.Facts.NothingTested != "" {
 		v.Doubt(checker.CodeNothingTested, v.Facts.NothingTested)
 	}

@@ -72,7 +72,7 @@ func checkableHistory(t *testing.T, events []histories.Event) (h *histories.Hist
 		t.Fatal(err)
 	}
 	valued := slices.ContainsFunc(events, func(e histories.Event) bool { return e.F != "read" && !e.Value.IsNil() })
-	_, err = checker.Check(h, checker.Options{Model: checker.CASRegister})
+	_, err = checker.Check(t.Context(), h, checker.Options{Model: checker.CASRegister})
 	return h, err == nil && valued
 }
 

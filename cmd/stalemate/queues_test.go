@@ -43,7 +43,7 @@ func TestTheProgramAgreesOnQueues(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := checker.Check(h, checker.Options{Model: c.model}); err != nil {
+			if _, err := checker.Check(t.Context(), h, checker.Options{Model: c.model}); err != nil {
 				continue // nothing came back that could be checked
 			}
 			file := filepath.Join(dir, strconv.Itoa(seed))

@@ -21,7 +21,7 @@ func TestAResultNeverContradictsItself(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{Promise: checker.None})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -58,8 +58,8 @@ func (j *judge) requireOneOrder(set *readSet) {
 }
 
 // newDefaultFinding returns the finding for a default that is not met.
-func newDefaultFinding(about checker.About, v *checker.Verdict, answer checker.Answer, why string) Finding {
-	return Finding{Asked: conditions[about].text, About: about, From: Default, Answer: answer, Why: why, Basis: WholeOf(v)}
+func newDefaultFinding(about checker.About, basis Basis, answer checker.Answer, why string) Finding {
+	return Finding{Asked: conditions[about].text, About: about, From: Default, Answer: answer, Why: why, Basis: basis}
 }
 
 // checkMetadata returns a finding if the copies of Kafka's metadata differ at the end of a run, or if a copy is missing.
@@ -68,7 +68,7 @@ func (j *judge) checkMetadata(v *checker.Verdict) []Finding {
 	if v.Metadata == nil || answer == checker.Holds {
 		return nil
 	}
-	f := newDefaultFinding(checker.AboutMetadata, v, answer, why)
+	f := newDefaultFinding(checker.AboutMetadata, WholeOf(v), answer, why)
 	f.Excused = j.allowanceReasons([]checker.Kind{Divergence}, []string{f.Path})
 	return []Finding{f}
 }
@@ -83,7 +83,7 @@ func (j *judge) checkLosses(v *checker.Verdict) []Finding {
 	if worst.Status == "" {
 		return nil
 	}
-	f := newDefaultFinding(checker.AboutLostWrites, v, checker.Undecided, worst.Reason)
+	f := newDefaultFinding(checker.AboutLostWrites, WholeOf(v), checker.Undecided, worst.Reason)
 	if worst.Status == checker.LossProven {
 		f.Answer = checker.Violated
 	}
@@ -123,7 +123,7 @@ func (j *judge) excuseForLoss(v *checker.Verdict) (excuse string) {
 // checkLastingLags returns a finding for each node that was still behind, or deposed, long after it should have caught up.
 func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
 	for _, lag := range j.lastingLagsThatCount(v) {
-		f := newDefaultFinding(checker.AboutLastingLag, v, answerFor(lag), lag.Text)
+		f := newDefaultFinding(checker.AboutLastingLag, WholeOf(v), answerFor(lag), lag.Text)
 		f.Excused = j.allowanceReasons([]checker.Kind{checker.KindStuck}, []string{lag.Path})
 		isRepeated := func(other Finding) bool { return other.Answer == f.Answer && other.Excused == f.Excused }
 		if !slices.ContainsFunc(findings, isRepeated) {

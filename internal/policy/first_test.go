@@ -45,7 +45,7 @@ func TestAFirstPolicyRequiresOnlyWhatItsRunCouldHaveBroken(t *testing.T) {
 		goesBack + "; 0: a read 2 version=2": checker.ReadYourWrites,
 	} {
 		h := script.History(t, story)
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -92,7 +92,7 @@ func (j *judge) defaultsOnLogs(r *forensics.Report) (findings []Finding) {
 		if found == nil || isImplied {
 			continue
 		}
-		f := newDefaultFinding(concernRules[c].about, nil, c.Answer(), found.Summary)
+		f := newDefaultFinding(concernRules[c].about, Basis{}, c.Answer(), found.Summary)
 		f.Excused = j.allowanceReasons([]checker.Kind{NameToAllow(c)}, []string{""})
 		findings = append(findings, f)
 	}

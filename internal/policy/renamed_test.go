@@ -27,7 +27,7 @@ func TestAllowanceOfDualLeaderCoversConflictsAmongLeaders(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := script.History(t, c.story)
 			check := func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
-				return checker.Check(h, checker.Options{Model: c.model, Paths: paths, Promise: level, Allowed: allowed})
+				return checker.Check(t.Context(), h, checker.Options{Model: c.model, Paths: paths, Promise: level, Allowed: allowed})
 			}
 			v, err := check(nil, checker.OrderedLag, nil)
 			if err != nil {

@@ -24,7 +24,7 @@ func TestNoDivergenceDoesNotHoldBesideANodeThatLooksStuck(t *testing.T) {
 		"1s n1 add 1; 2s n1 add 1; 59s n1 add 1; 60s n2 read 2; 70s final-reads; 71s n1 read 3": checker.Holds,
 	} {
 		for _, promise := range []checker.Level{checker.None, checker.Eventual, checker.OrderedLag} {
-			v, err := checker.Check(script.History(t, story), checker.Options{Promise: promise})
+			v, err := checker.Check(t.Context(), script.History(t, story), checker.Options{Promise: promise})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -91,21 +91,6 @@ func (p PathAnswer) breaksLevel() bool { return p.Verdict.Levels[p.Required] == 
 // ClassWord returns the class of the path in words.
 func (p PathAnswer) ClassWord() string { return classWord(p.Verdict.Verdict, p.Answer, p.Verdict) }
 
-// Promised returns what the path promised: path get promised linearizable.
-func (p PathAnswer) Promised() string {
-	promise := string(p.Required)
-	if p.Required == checker.None {
-		promise = "nothing"
-	}
-	if p.Verdict != nil && p.Required != "" && p.Required == p.Verdict.OnlyExpected {
-		return "users expect path " + PathName(p.PathVerdict, "") + " to be " + promise
-	}
-	if p.Name == "" {
-		return promise + " was promised"
-	}
-	return "path " + p.Name + " promised " + promise
-}
-
 // hasPaths reports whether the reads were judged by path.
 func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
 

@@ -81,7 +81,10 @@ func TestAComparisonHeldAgainstAPolicy(t *testing.T) {
 	})
 	t.Run("ends its text with them", func(t *testing.T) {
 		var out strings.Builder
-		if err := ComparePolicy(&out, askedOf(), TextOptions{}); err != nil {
+		p, ruling := newPrinter(TextOptions{}), askedOf()
+		p.policyHead(ruling.Policy, ruling.Answer)
+		p.compareRequirements(&Comparison{Ruling: ruling})
+		if err := p.flush(&out); err != nil {
 			t.Fatal(err)
 		}
 		for _, want := range []string{": BROKEN\n", "2 violated of 3\n", "push under storm, broker: ordered-lag: seed 4: an observer went back", "allowed    3 allowed of 3\n"} {

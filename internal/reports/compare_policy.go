@@ -3,7 +3,6 @@ package reports
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -109,14 +108,6 @@ func (r *CompareRuling) table() *Table {
 		t.Row(a.Trouble, a.column(), a.name(), from(a.From), a.word(), a.tally())
 	}
 	return t
-}
-
-// ComparePolicy writes how many runs had which answer to the requests of a policy.
-func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
-	p := newPrinter(o)
-	p.policyHead(r.Policy, r.Answer)
-	p.compareRequirements(&Comparison{Ruling: r})
-	return p.flush(w)
 }
 
 // compareRequirements prints the table of a comparison's requirements, and why any did not hold.

@@ -11,7 +11,7 @@ import (
 
 func judgedScript(t *testing.T, steps string, o checker.Options) *Judged {
 	t.Helper()
-	v, err := checker.Check(script.History(t, "default every=1s", steps), o)
+	v, err := checker.Check(t.Context(), script.History(t, "default every=1s", steps), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			h := script.History(t, test.steps)
-			v, err := checker.Check(h, checker.Options{Promise: test.promise})
+			v, err := checker.Check(t.Context(), h, checker.Options{Promise: test.promise})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -63,7 +63,7 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 
 func TestAPassDoesNotAdviseFailingOnKnownBehaviour(t *testing.T) {
 	h := script.History(t, "default every=1s; a leads; 0: a write x 1; start-isolate a; b leads; 0: b write x 2; 1: a read x 1 path=fetch; a claims")
-	v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.OrderedLag})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestAKnownBugIsNamedOnlyIfVersionAndSymptomFit(t *testing.T) {
 		isNamed        bool
 	}{{twoWinners, "2.9.10", true}, {twoWinners, "2.9.21", false}, {twoWinners, "", false}, {wentBack, "2.9.10", false}} {
 		h := script.History(t, test.steps)
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

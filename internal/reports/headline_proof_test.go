@@ -71,7 +71,7 @@ func checkRandomTransactions(t *testing.T, seed uint64, promise checker.Level) (
 	if transactions.OnLists {
 		o.Model = checker.ListAppend
 	}
-	return checker.Check(h, o)
+	return checker.Check(t.Context(), h, o)
 }
 
 func asTitle(clause string) string { return strings.TrimSuffix(asSentence(clause), ".") }

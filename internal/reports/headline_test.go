@@ -15,7 +15,7 @@ import (
 func judgedSteps(t *testing.T, steps string) *checker.Verdict {
 	t.Helper()
 	h := script.History(t, "default every=100ms", steps)
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
 	const key = "stalemate-dnygnv0-11"
 	h := script.History(t, "default every=1s key="+key, "a leads key="+key, "1: a write 1 version=1; start-isolate a; b leads key="+key,
 		"1: b write 2 version=2; 2: a read 1 version=1; a claims key="+key, "3: c read 2 version=2; 3: c read 1 version=1; 3: c read 2 version=2")
-	v, err := checker.Check(h, checker.Options{Names: divergence.Names{Keys: map[string]string{key: "partition 11"}}})
+	v, err := checker.Check(t.Context(), h, checker.Options{Names: divergence.Names{Keys: map[string]string{key: "partition 11"}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -157,7 +157,7 @@ func TestExplainFollowsWhatTheStoryIsAbout(t *testing.T) {
 	t.Run("the broker had caught up unseen", func(t *testing.T) {
 		h := script.History(t, `1ms write t-0 b1/1 version=1; 40ms write t-0 b3/3 version=3; 48ms final-reads
 			50ms b3 read t-0 b1/1 version=1 path=broker; 60ms b2 read t-0 b3/3 version=3 path=broker`)
-		v, err := checker.Check(h, checker.Options{Model: checker.Leadership})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +173,7 @@ func TestExplainFollowsWhatTheStoryIsAbout(t *testing.T) {
 	t.Run("the broker went back in two stages", func(t *testing.T) {
 		h := script.History(t, `1ms write t-0 b1/1 version=1; 10ms write t-0 b2/2 version=2; 40ms write t-0 b3/3 version=3
 			43ms b3 read t-0 b3/3 version=3 path=broker; 50ms b3 read t-0 b1/1 version=1 path=broker`)
-		v, err := checker.Check(h, checker.Options{Model: checker.Leadership})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership})
 		if err != nil {
 			t.Fatal(err)
 		}

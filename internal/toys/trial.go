@@ -148,5 +148,5 @@ func judge(ctx context.Context, events []histories.Event, o checker.Options) (*c
 	if err != nil {
 		return nil, err
 	}
-	return checker.CheckContext(ctx, h, o)
+	return checker.Check(ctx, h, o)
 }

@@ -14,7 +14,7 @@ import (
 // something for granted, and then names it.
 type Assumptions uint16
 
-// assumptionTexts states each of these in words, and the comment of package leaders gives an example of each.
+// The assumptions. assumptionTexts states each in words, and the comment of package leaders has an example of each.
 const (
 	AssumeAllTakeovers Assumptions = 1 << iota
 	AssumeTimelyResignation

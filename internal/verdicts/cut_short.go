@@ -7,6 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
+// An overlap of two leaders is cut short if the test ended it, for example by healing the partition. It might otherwise
+// have gone on, so it cannot show that a limit holds. This file words that answer, and says how to get a better one.
+
 // faultLengthToExceed returns how long a fault has to last for an overlap to exceed a limit.
 // faultAgeMS is for how long the fault had lasted when the overlap began. The result is 0 if that is
 // not known.

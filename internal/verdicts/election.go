@@ -10,7 +10,7 @@ import (
 // This file has the result of checking the leader election of an application, as verdicts store it. The
 // processes of the application are called instances. They record when they take and give up the leader's
 // role. They may also record work, which is anything that only the leader should do. One piece of work
-// is a job, and may carry a fencing token. MeasureElection fills in these types, and ElectionFindings
+// is a job, and may carry a fencing token. leaders.MeasureElection fills in these types, and ElectionFindings
 // decides from them whether requirements such as "one leader at a time" are met.
 //
 // An overlap is a time in which two instances both act as leader. Events are noticed late, so an overlap

@@ -39,7 +39,7 @@ type Requirement struct {
 	// Limit is the time that the requirement allows, if it limits a duration.
 	Limit time.Duration `json:"limit_ns,omitempty"`
 	// ByWork is for an application's leader election. If it is set, two leaders overlap only for as
-	// long as the old one still does a leader's work. In Go, see Verdict.JudgeWork.
+	// long as the old one still does a leader's work. In Go, see HistoryResult.JudgeWork.
 	ByWork bool `json:"by_work,omitempty"`
 	// From says where the requirement came from: the file and line of a policy, a flag,
 	// "promise", or "default" for what is required of every history.

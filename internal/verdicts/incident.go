@@ -4,10 +4,10 @@ package verdicts
 // every episode, it explains a verdict and never changes it.
 type Incident struct {
 	Episode
-	// Quotes are the lines that the servers logged about the incident. Only a run has them. In Go, Check
+	// Quotes are the lines that the servers logged about the incident. Only a run has them. In Go, checker.Check
 	// leaves them empty.
 	Quotes []Quote `json:"quotes,omitempty"`
-	// Why says why the system behaves this way, and what a client can do about it. In Go, Check leaves it
+	// Why says why the system behaves this way, and what a client can do about it. In Go, checker.Check leaves it
 	// empty too.
 	Why string `json:"why,omitempty"`
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // This file answers the requirements about leaders, such as --fail-on stale-leader and --max-overlap. It uses only the
-// fields of a result, so it also works on stored  leader_conditions.go and election_conditions.go have the rules.
+// fields of a result, so it also works on stored verdicts. leader_conditions.go and election_conditions.go have the rules.
 // A history rarely shows exactly who led when, so each answer comes with the assumptions that it needs.
 
 // JudgeLeaders answers one requirement about leaders: AboutStaleLeader, AboutUntested or

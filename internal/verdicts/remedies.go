@@ -7,7 +7,7 @@ package verdicts
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
 
-// The exported values appear in  The unexported values only select a remedy.
+// What a history may lack. The last three never appear in a verdict, and only select a remedy.
 const (
 	MissingRole      Missing = "role"      // whether the node still took itself for the leader
 	MissingTakeover  Missing = "takeover"  // when the successor took over

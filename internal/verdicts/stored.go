@@ -6,7 +6,7 @@ import (
 )
 
 // This file has the JSON form of a verdict, which is verdict.json. docs/reference/verdict.schema.json is generated from
-// these types and their comments. The form differs from the types in memory in three ways:
+// these types and their comments. The form differs from the types in memory in these ways:
 //
 //   - Every result says which format it has.
 //   - Every result has the texts of its warnings once more, without their codes.
@@ -36,6 +36,8 @@ type StoredHistory struct {
 	// PromiseKept is set if the promise held, and "holds" has the final answer instead, because that is no pass.
 	PromiseKept bool     `json:"promise_kept,omitempty"`
 	Warnings    []string `json:"warnings"` // What to know before you use the numbers.
+	// Facts is what conditions are decided from. Only the outermost result has it.
+	Facts *Facts `json:"facts,omitempty"`
 	// WithLog is what the system's own log adds, if that log is available.
 	WithLog *StoredLog `json:"with_log,omitempty"`
 	// Paths has the result of each read path by its name, if the history has several. It may also have one under
@@ -67,10 +69,13 @@ func (v Verdict) MarshalJSON() ([]byte, error) {
 	if v.Final != nil {
 		final = v.Final.Answer
 	}
+	stored := StoredVerdict{Final: v.Final, StoredHistory: storeHistory(v.HistoryResult, final), Additions: v.Additions}
+	stored.Facts = &v.Facts
+
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false) // the caller's encoder decides that
-	err := encoder.Encode(StoredVerdict{Final: v.Final, StoredHistory: storeHistory(v.HistoryResult, final), Additions: v.Additions})
+	err := encoder.Encode(stored)
 	return text.Bytes(), err
 }
 
@@ -81,6 +86,9 @@ func (v *Verdict) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	*v = Verdict{Final: stored.Final, HistoryResult: stored.restore(), Additions: stored.Additions}
+	if stored.Facts != nil {
+		v.Facts = *stored.Facts
+	}
 	return nil
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // Tested summarizes what a history put to the test: its operations, faults and changes of leader.
-// That shows how much a pass is worth. In Go, [NewTested] fills in what the history shows, and a run adds
+// That shows how much a pass is worth. In Go, checker.NewTested fills in what the history shows, and a run adds
 // what only it knows, such as crashes.
 type Tested struct {
 	// Writes counts the operations that only change something, and the transactions that write.

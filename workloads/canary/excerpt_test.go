@@ -22,7 +22,7 @@ func checked(t *testing.T, events []histories.Event, o checker.Options) *checker
 		t.Fatalf("%v\n%s", err, text.String())
 	}
 	o.Model = checker.Register
-	v, err := checker.Check(h, o)
+	v, err := checker.Check(t.Context(), h, o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -182,7 +182,7 @@ func (w *world) play(t *testing.T, steps int) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.Register, Promise: checker.Linearizable})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: checker.Linearizable})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -92,7 +92,7 @@ func (l *logRun) verdict(t *testing.T, wall func(time.Duration) time.Duration, t
 	}
 	h, err := b.History()
 	must(t, err)
-	v, err := checker.Check(h, checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
 	must(t, err)
 	return v.Verdict
 }

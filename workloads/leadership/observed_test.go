@@ -119,7 +119,7 @@ func TestARequestInProgressIsNotAcknowledgedYet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{Model: checker.Leadership, Promise: checker.Linearizable})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.Linearizable})
 		if err != nil {
 			t.Fatal(err)
 		}

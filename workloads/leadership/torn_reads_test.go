@@ -38,7 +38,7 @@ func checkMerged(t *testing.T, events []histories.Event, truth []protocol.Change
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.Leadership, Promise: checker.None})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.None})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -168,7 +168,7 @@ func TestAStandbyIsLateOrHasAnotherOrder(t *testing.T) {
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				v, err := checker.Check(run(t, &store{delay: test.delay}, options()), checker.Options{})
+				v, err := checker.Check(t.Context(), run(t, &store{delay: test.delay}, options()), checker.Options{})
 				if err != nil {
 					t.Fatal(err)
 				}

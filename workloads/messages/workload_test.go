@@ -43,7 +43,7 @@ func judge(t *testing.T, s *store) *checker.Verdict {
 	if err != nil {
 		t.Error(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.Log})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Log})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,13 +24,13 @@ func TestRulesOfTheLibraryGiveTheLevelsOfTheSearches(t *testing.T) {
 				g.Values = 4
 			}
 			h, _ := g.Play(t, r)
-			got, err := checker.Check(h, checker.Options{Model: m})
+			got, err := checker.Check(t.Context(), h, checker.Options{Model: m})
 			if errors.Is(err, checker.ErrNothingChecked) {
 				continue
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			want, err := checker.Check(h, checker.Options{Model: m, Engine: checker.EngineWindowed})
+			want, err := checker.Check(t.Context(), h, checker.Options{Model: m, Engine: checker.EngineWindowed})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -62,7 +62,7 @@ func TestMemoryCountsTheTextOfStates(t *testing.T) {
 			return s, true
 		},
 	})
-	v, err := checker.Check(h, checker.Options{Model: growing, MemoryMB: 1})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: growing, MemoryMB: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestTheNameOfAUsersModelChangesNothing(t *testing.T) {
 	const start = "0s..1s add 8; 2s..3s 1: read 8; 4s..5s add 1; 6s..7s 1: read 5; "
 	for history, want := range map[string]checker.Class{start + "8s..9s read 5": checker.ClassLinearizable, start + "8s..9s read 8": checker.ClassOrderedLag, start + "8s..9s read 9": checker.ClassDivergent} {
 		for _, m := range checker.Models() {
-			v, err := checker.Check(script.History(t, script.Untimed, history), checker.Options{Model: halving(m.String())})
+			v, err := checker.Check(t.Context(), script.History(t, script.Untimed, history), checker.Options{Model: halving(m.String())})
 			if err != nil || v.Verdict != want || v.Model != m.String() || v.Levels[checker.MonotonicReads] == checker.Violated {
 				t.Errorf("called %s, %s: %v, %+v", m, history, err, v)
 			}

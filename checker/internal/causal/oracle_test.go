@@ -1,6 +1,7 @@
 package causal_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -35,7 +36,7 @@ func (c levelComparison) compare(seed int, h *histories.History, m checker.Model
 	}
 	answers := map[checker.Level]checker.Answer{}
 	for _, promise := range slices.Sorted(maps.Keys(want)) {
-		v, err := checker.Check(h, checker.Options{Model: m, Promise: promise})
+		v, err := checker.Check(context.Background(), h, checker.Options{Model: m, Promise: promise})
 		if errors.Is(err, checker.ErrNothingChecked) {
 			return
 		} else if err != nil {

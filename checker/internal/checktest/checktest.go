@@ -78,7 +78,7 @@ func factsOf(v *checker.Verdict) []string {
 func CheckScripts(t *testing.T, cases []Case) {
 	t.Helper()
 	for _, c := range cases {
-		v, err := checker.Check(Scripted(t, c.Script), c.Options)
+		v, err := checker.Check(t.Context(), Scripted(t, c.Script), c.Options)
 		want := strings.Split(c.Want, ", ")
 		c.Script = c.Script[max(len(c.Script)-500, 0):] // to show
 		if text, refused := strings.CutPrefix(c.Want, "refused: "); refused || c.Want == "nothing" {
@@ -128,7 +128,7 @@ func CheckJSONL(t *testing.T, text string, log *histories.Log, o checker.Options
 	}
 	var v *checker.Verdict
 	if log == nil {
-		v, err = checker.Check(h, o)
+		v, err = checker.Check(t.Context(), h, o)
 	} else {
 		v, err = checker.CheckWithLog(context.Background(), h, log, o)
 	}
@@ -162,7 +162,7 @@ func LoggedAs(t *testing.T, complete bool, entries ...string) *histories.Log {
 
 func VerdictOf(t *testing.T, script string, o checker.Options) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(Scripted(t, script), o)
+	v, err := checker.Check(t.Context(), Scripted(t, script), o)
 	if err != nil {
 		t.Fatalf("%s: %v", script, err)
 	}

@@ -9,28 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// Kind is the kind of an anomaly, as named in verdicts.
-type Kind = verdicts.Kind
-
-// The kinds of anomalies that this package finds.
-const (
-	Conflict    = verdicts.KindConflict
-	DualLeader  = verdicts.KindDualLeader
-	Phantom     = verdicts.KindPhantom
-	Regress     = verdicts.KindRegress
-	Stuck       = verdicts.KindStuck
-	Lost        = verdicts.KindLost
-	Stale       = verdicts.KindStale
-	TwoLeaders  = verdicts.KindTwoLeaders
-	Unfenced    = verdicts.KindUnfenced
-	Orphan      = verdicts.KindOrphan
-	Undeleted   = verdicts.KindUndeleted
-	MissedWatch = verdicts.KindMissedWatch
-)
-
 // Anomaly is one violation.
 type Anomaly struct {
-	Kind Kind
+	Kind verdicts.Kind
 	// Why says what is wrong with Ops, the indexes of the operations that prove it. The last
 	// one shows the anomaly.
 	Why string
@@ -137,9 +118,9 @@ func Check(h *histories.History, final int32) (*Result, error) {
 	return &c.Result, nil
 }
 
-func (c *historyCheck) reportAnomaly(kind Kind, why string, ops ...*op) {
+func (c *historyCheck) reportAnomaly(kind verdicts.Kind, why string, ops ...*op) {
 	a := Anomaly{Kind: kind, Why: why}
-	if kind == DualLeader || kind == Unfenced { // a read alone shows no epoch
+	if kind == verdicts.KindDualLeader || kind == verdicts.KindUnfenced { // a read alone shows no epoch
 		for _, o := range ops[:len(ops)-1] {
 			ops = slices.Concat(o.succession, ops)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checkLines checks the steps of a story.
@@ -42,92 +43,92 @@ func TestRules(t *testing.T) {
 	)
 	for _, c := range []struct {
 		rule  string
-		want  []Kind
+		want  []verdicts.Kind
 		lines []string
 	}{
 		{"an unknown create may take effect late", nil, []string{"create k {:name :a} info", read("k", 0, ""), read("k", 1, ":a")}},
-		{"but not before it was requested", []Kind{Phantom}, []string{read("j", 1, ""), "create k {:name :a} info", read("k", 1, ":a")}},
-		{"nor may a node come from nowhere", []Kind{Phantom}, []string{read("k", 1, ":a")}},
-		{"or exist before its zxid", []Kind{Phantom}, []string{read("k", 0, ":a"), create}},
+		{"but not before it was requested", []verdicts.Kind{verdicts.KindPhantom}, []string{read("j", 1, ""), "create k {:name :a} info", read("k", 1, ":a")}},
+		{"nor may a node come from nowhere", []verdicts.Kind{verdicts.KindPhantom}, []string{read("k", 1, ":a")}},
+		{"or exist before its zxid", []verdicts.Kind{verdicts.KindPhantom}, []string{read("k", 0, ":a"), create}},
 		{"a failed create may be repeated", nil, []string{"create k {:name :a} fail", create, read("k", 1, ":a")}},
 		{"an unknown delete explains an absence", nil, []string{create, "delete k {:name :a} info", read("k", 1, ":a"), read("k", 2, "")}},
-		{"unless it was requested later", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k {:name :a} info"}},
-		{"or failed", []Kind{Lost}, []string{create, "delete k {:name :a} fail", read("k", 2, "")}},
-		{"a node does not return", []Kind{Undeleted}, []string{create, "delete k {:name :a} info", read("k", 2, ""), read("k", 3, ":a")}},
-		{"is deleted only once", []Kind{Undeleted}, []string{create, "delete k {:name :a} -> {:zxid 2}", "delete k {:name :a} -> {:zxid 3}"}},
-		{"and exists until then", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k {:name :a} -> {:zxid 3}"}},
-		{"zxids follow real time", []Kind{Conflict}, []string{read("j", 2, ""), create}},
+		{"unless it was requested later", []verdicts.Kind{verdicts.KindLost}, []string{create, read("k", 2, ""), "delete k {:name :a} info"}},
+		{"or failed", []verdicts.Kind{verdicts.KindLost}, []string{create, "delete k {:name :a} fail", read("k", 2, "")}},
+		{"a node does not return", []verdicts.Kind{verdicts.KindUndeleted}, []string{create, "delete k {:name :a} info", read("k", 2, ""), read("k", 3, ":a")}},
+		{"is deleted only once", []verdicts.Kind{verdicts.KindUndeleted}, []string{create, "delete k {:name :a} -> {:zxid 2}", "delete k {:name :a} -> {:zxid 3}"}},
+		{"and exists until then", []verdicts.Kind{verdicts.KindLost}, []string{create, read("k", 2, ""), "delete k {:name :a} -> {:zxid 3}"}},
+		{"zxids follow real time", []verdicts.Kind{verdicts.KindConflict}, []string{read("j", 2, ""), create}},
 		{"a session may end at any time", nil, []string{ephemeral, read("k", 2, "")}},
-		{"but makes no change afterwards", []Kind{Lost}, []string{ephemeral, sibling, read("k", 2, "")}},
-		{"a server that lags may still show its nodes", []Kind{Stale}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 2, ":b")}},
-		{"one that has seen its end may not", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b")}},
+		{"but makes no change afterwards", []verdicts.Kind{verdicts.KindLost}, []string{ephemeral, sibling, read("k", 2, "")}},
+		{"a server that lags may still show its nodes", []verdicts.Kind{verdicts.KindStale}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 2, ":b")}},
+		{"one that has seen its end may not", []verdicts.Kind{verdicts.KindOrphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b")}},
 		{"a closed session needs time to expire", nil, []string{ephemeral, closed, read("k", 1, ":a")}},
-		{"until the final reads", []Kind{Orphan}, []string{ephemeral, closed, "final-reads", read("k", 1, ":a")}},
+		{"until the final reads", []verdicts.Kind{verdicts.KindOrphan}, []string{ephemeral, closed, "final-reads", read("k", 1, ":a")}},
 		{"unless they come too early for that", nil, []string{ephemeral, closed, "final-reads expired=false", read("k", 1, ":a")}},
-		{"its earliest end counts", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b"), read("j", 4, "")}},
+		{"its earliest end counts", []verdicts.Kind{verdicts.KindOrphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b"), read("j", 4, "")}},
 		{"an open one keeps its nodes", nil, []string{ephemeral, "final-reads", read("k", 1, ":a")}},
 		{"a leader may believe that it still leads", nil, []string{elected, successor, "create k {:name :a :session :u :epoch 1} fail"}},
-		{"but its session is over", []Kind{TwoLeaders}, []string{elected, successor, "create k {:name :a :session :s} -> {:zxid 6}"}},
-		{"with its nodes", []Kind{Orphan}, []string{elected, sibling, successor, read("j", 5, ":b")}},
-		{"and so is its epoch", []Kind{Unfenced}, []string{elected, successor, "create k {:name :a :session :u :epoch 1} -> {:zxid 6}"}},
-		{"a living leader keeps its node", []Kind{Lost}, []string{elected, read("e", 1, "")}},
+		{"but its session is over", []verdicts.Kind{verdicts.KindTwoLeaders}, []string{elected, successor, "create k {:name :a :session :s} -> {:zxid 6}"}},
+		{"with its nodes", []verdicts.Kind{verdicts.KindOrphan}, []string{elected, sibling, successor, read("j", 5, ":b")}},
+		{"and so is its epoch", []verdicts.Kind{verdicts.KindUnfenced}, []string{elected, successor, "create k {:name :a :session :u :epoch 1} -> {:zxid 6}"}},
+		{"a living leader keeps its node", []verdicts.Kind{verdicts.KindLost}, []string{elected, read("e", 1, "")}},
 		{"an unknown election may have been won", nil, []string{elected, closed, "elect e {:name :l :session :t} info", "final-reads", read("e", 3, ":l")}},
 		{"a watch need not fire without a change", nil, []string{watch, "read k {:zxid 0 :session :w :notified false}"}},
-		{"it fires before a change is seen", []Kind{MissedWatch}, []string{watch, "read k {:zxid 2 :session :w :notified false}"}},
-		{"a session sees all folders move forward", []Kind{Regress, Stale}, []string{create, "read j {:zxid 2 :session :w}", watch}},
-		{"it remembers its highest zxid", []Kind{Regress, Stale}, []string{"read i {:zxid 0 :session :w}", create, "read j {:zxid 1 :session :w}", watch}},
-		{"also that of its own change", []Kind{Regress, Stale}, []string{"create k {:name :a :session :w} -> {:zxid 1}", watch}},
+		{"it fires before a change is seen", []verdicts.Kind{verdicts.KindMissedWatch}, []string{watch, "read k {:zxid 2 :session :w :notified false}"}},
+		{"a session sees all folders move forward", []verdicts.Kind{verdicts.KindRegress, verdicts.KindStale}, []string{create, "read j {:zxid 2 :session :w}", watch}},
+		{"it remembers its highest zxid", []verdicts.Kind{verdicts.KindRegress, verdicts.KindStale}, []string{"read i {:zxid 0 :session :w}", create, "read j {:zxid 1 :session :w}", watch}},
+		{"also that of its own change", []verdicts.Kind{verdicts.KindRegress, verdicts.KindStale}, []string{"create k {:name :a :session :w} -> {:zxid 1}", watch}},
 		{"a read that failed shows nothing", nil, []string{create, "read k {} fail"}},
-		{"a change ends no watch", []Kind{MissedWatch}, []string{watch, "create k {:name :a :session :w} -> {:zxid 1}", "read k {:zxid 1 :children [:a] :session :w :notified false}"}},
-		{"a final read may not lag", []Kind{Stuck}, []string{create, "final-reads", read("k", 0, "")}},
-		{"two reads of one zxid have the same nodes", []Kind{Conflict, Lost}, []string{create, read("k", 1, ":a"), read("k", 1, ""), read("k", 1, "")}},
-		{"and the same stats", []Kind{Conflict}, []string{read("k", 0, ""), stats("{:a 1}"), stats("{:a 1}"), stats("{:a 2}")}},
-		{"of the same nodes", []Kind{Conflict}, []string{stats("{:a 1}"), stats("{:a 1 :b 1}")}},
+		{"a change ends no watch", []verdicts.Kind{verdicts.KindMissedWatch}, []string{watch, "create k {:name :a :session :w} -> {:zxid 1}", "read k {:zxid 1 :children [:a] :session :w :notified false}"}},
+		{"a final read may not lag", []verdicts.Kind{verdicts.KindStuck}, []string{create, "final-reads", read("k", 0, "")}},
+		{"two reads of one zxid have the same nodes", []verdicts.Kind{verdicts.KindConflict, verdicts.KindLost}, []string{create, read("k", 1, ":a"), read("k", 1, ""), read("k", 1, "")}},
+		{"and the same stats", []verdicts.Kind{verdicts.KindConflict}, []string{read("k", 0, ""), stats("{:a 1}"), stats("{:a 1}"), stats("{:a 2}")}},
+		{"of the same nodes", []verdicts.Kind{verdicts.KindConflict}, []string{stats("{:a 1}"), stats("{:a 1 :b 1}")}},
 		{"if they have any", nil, []string{stats("{:a 1}"), read("k", 0, ""), stats("{:a 1}")}},
-		{"an epoch has one leader", []Kind{DualLeader}, []string{elected, "elect e {:name :l :session :t} -> {:zxid 5 :epoch 1}"}},
+		{"an epoch has one leader", []verdicts.Kind{verdicts.KindDualLeader}, []string{elected, "elect e {:name :l :session :t} -> {:zxid 5 :epoch 1}"}},
 		{"whose changes are accepted", nil, []string{elected, "create k {:name :a :session :s :epoch 1} -> {:zxid 2}"}},
-		{"nobody leads after all have left", []Kind{Orphan}, []string{elected, "elect e {:name :l :session :t} fail", closed, "final-reads", read("e", 1, ":l")}},
+		{"nobody leads after all have left", []verdicts.Kind{verdicts.KindOrphan}, []string{elected, "elect e {:name :l :session :t} fail", closed, "final-reads", read("e", 1, ":l")}},
 		{"but before the final reads somebody may", nil, []string{elected, closed, read("e", 1, ":l"), "final-reads", read("e", 2, "")}},
-		{"the node of the election needs a winner", []Kind{Phantom}, []string{"elect e {:name :l :session :s} fail", read("e", 2, ":l")}},
-		{"who was a candidate by then", []Kind{Phantom}, []string{read("e", 2, ":l"), candidate}},
-		{"it goes with its session", []Kind{Orphan}, []string{elected, sibling, read("j", 3, ""), read("e", 3, ":l")}},
-		{"and does not come back", []Kind{Orphan}, []string{elected, read("e", 2, ""), read("e", 3, ":l")}},
+		{"the node of the election needs a winner", []verdicts.Kind{verdicts.KindPhantom}, []string{"elect e {:name :l :session :s} fail", read("e", 2, ":l")}},
+		{"who was a candidate by then", []verdicts.Kind{verdicts.KindPhantom}, []string{read("e", 2, ":l"), candidate}},
+		{"it goes with its session", []verdicts.Kind{verdicts.KindOrphan}, []string{elected, sibling, read("j", 3, ""), read("e", 3, ":l")}},
+		{"and does not come back", []verdicts.Kind{verdicts.KindOrphan}, []string{elected, read("e", 2, ""), read("e", 3, ":l")}},
 		{"unless somebody may have won", nil, []string{elected, read("e", 2, ""), candidate, read("e", 3, ":l")}},
-		{"which explains it once", []Kind{Orphan}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), read("e", 3, ":l")}},
-		{"and ends that session", []Kind{Lost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k {:name :a :session :t} -> {:zxid 3}"}},
-		{"and the epoch before", []Kind{Unfenced}, []string{elected, read("e", 2, ""), candidate, read("e", 3, ":l"), "create k {:name :a :epoch 1} -> {:zxid 4}"}},
-		{"a final read knows that a leader has gone", []Kind{Stuck}, []string{elected, sibling, read("j", 3, ""), "final-reads", read("e", 1, ":l")}},
-		{"or any other session", []Kind{Stuck}, []string{ephemeral, sibling, read("k", 3, ""), "final-reads", read("j", 2, ":b")}},
-		{"so does a session that saw it", []Kind{Regress, Stale}, []string{ephemeral, sibling, read("k", 3, "", " :session :w"), read("j", 2, ":b", " :session :w")}},
-		{"an epoch must have been won", []Kind{Unfenced}, []string{elected, "create k {:name :a :epoch 2} -> {:zxid 2}"}},
-		{"changes show epochs too", []Kind{Unfenced}, []string{"create k {:name :a :epoch 2} -> {:zxid 1}", "create k {:name :b :epoch 1} -> {:zxid 2}"}},
-		{"a timeout does not pass the fence", []Kind{Unfenced}, []string{elected, successor, "create k {:name :a :epoch 1} info", read("k", 6, ":a")}},
+		{"which explains it once", []verdicts.Kind{verdicts.KindOrphan}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), read("e", 3, ":l")}},
+		{"and ends that session", []verdicts.Kind{verdicts.KindLost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k {:name :a :session :t} -> {:zxid 3}"}},
+		{"and the epoch before", []verdicts.Kind{verdicts.KindUnfenced}, []string{elected, read("e", 2, ""), candidate, read("e", 3, ":l"), "create k {:name :a :epoch 1} -> {:zxid 4}"}},
+		{"a final read knows that a leader has gone", []verdicts.Kind{verdicts.KindStuck}, []string{elected, sibling, read("j", 3, ""), "final-reads", read("e", 1, ":l")}},
+		{"or any other session", []verdicts.Kind{verdicts.KindStuck}, []string{ephemeral, sibling, read("k", 3, ""), "final-reads", read("j", 2, ":b")}},
+		{"so does a session that saw it", []verdicts.Kind{verdicts.KindRegress, verdicts.KindStale}, []string{ephemeral, sibling, read("k", 3, "", " :session :w"), read("j", 2, ":b", " :session :w")}},
+		{"an epoch must have been won", []verdicts.Kind{verdicts.KindUnfenced}, []string{elected, "create k {:name :a :epoch 2} -> {:zxid 2}"}},
+		{"changes show epochs too", []verdicts.Kind{verdicts.KindUnfenced}, []string{"create k {:name :a :epoch 2} -> {:zxid 1}", "create k {:name :b :epoch 1} -> {:zxid 2}"}},
+		{"a timeout does not pass the fence", []verdicts.Kind{verdicts.KindUnfenced}, []string{elected, successor, "create k {:name :a :epoch 1} info", read("k", 6, ":a")}},
 		{"unless it may have come first", nil, []string{elected, "create k {:name :a :epoch 1} info", successor, read("k", 6, ":a")}},
-		{"nor does it revive a session", []Kind{Phantom}, []string{ephemeral, "create k {:name :b :session :s} info", read("k", 2, ""), read("k", 3, ":b")}},
-		{"a name is listed once", []Kind{Phantom}, []string{create, read("k", 1, ":a :a")}},
-		{"the request may name the session", []Kind{Regress, Stale}, []string{create, "read j {:session :w} -> {:zxid 2}", "read k {:session :w} -> {:zxid 0}"}},
-		{"a read is stale once any folder is past the change that it lacks", []Kind{Stale}, []string{"create k {:name :a} info", read("j", 2, ""), read("k", 0, ""), read("k", 1, ":a")}},
-		{"a closed leader is gone at the final reads, not only when its end is seen", []Kind{Orphan}, []string{elected, closed, "final-reads", read("e", 1, ":l"), read("e", 2, "")}},
-		{"so is a closed candidate", []Kind{Orphan}, []string{candidate, "close t {:session :t} -> {}", "final-reads", read("e", 1, ":l")}},
+		{"nor does it revive a session", []verdicts.Kind{verdicts.KindPhantom}, []string{ephemeral, "create k {:name :b :session :s} info", read("k", 2, ""), read("k", 3, ":b")}},
+		{"a name is listed once", []verdicts.Kind{verdicts.KindPhantom}, []string{create, read("k", 1, ":a :a")}},
+		{"the request may name the session", []verdicts.Kind{verdicts.KindRegress, verdicts.KindStale}, []string{create, "read j {:session :w} -> {:zxid 2}", "read k {:session :w} -> {:zxid 0}"}},
+		{"a read is stale once any folder is past the change that it lacks", []verdicts.Kind{verdicts.KindStale}, []string{"create k {:name :a} info", read("j", 2, ""), read("k", 0, ""), read("k", 1, ":a")}},
+		{"a closed leader is gone at the final reads, not only when its end is seen", []verdicts.Kind{verdicts.KindOrphan}, []string{elected, closed, "final-reads", read("e", 1, ":l"), read("e", 2, "")}},
+		{"so is a closed candidate", []verdicts.Kind{verdicts.KindOrphan}, []string{candidate, "close t {:session :t} -> {}", "final-reads", read("e", 1, ":l")}},
 		{"but not before", nil, []string{candidate, "close t {:session :t} -> {}", read("e", 1, ":l"), "final-reads", read("e", 2, "")}},
 		{"the node of the election may be that of a successor", nil, []string{elected, sibling, candidate, read("j", 5, ""), read("e", 4, ":l")}},
-		{"unless it has the zxid of the leader's own election", []Kind{Stale}, []string{candidate, elected, sibling, read("j", 5, ""), read("e", 1, ":l")}},
-		{"a successor that shows at the zxid of a change came before it", []Kind{Unfenced}, []string{elected, read("e", 2, ""), candidate, "create e {:name :a :epoch 1} -> {:zxid 4}", read("e", 4, ":a :l")}},
+		{"unless it has the zxid of the leader's own election", []verdicts.Kind{verdicts.KindStale}, []string{candidate, elected, sibling, read("j", 5, ""), read("e", 1, ":l")}},
+		{"a successor that shows at the zxid of a change came before it", []verdicts.Kind{verdicts.KindUnfenced}, []string{elected, read("e", 2, ""), candidate, "create e {:name :a :epoch 1} -> {:zxid 4}", read("e", 4, ":a :l")}},
 		{"an unknown election may have begun an epoch", nil, []string{elected, candidate, "create k {:name :a :epoch 2} -> {:zxid 5}"}},
-		{"but not before it was requested", []Kind{Unfenced}, []string{elected, "create k {:name :a :epoch 2} -> {:zxid 5}", candidate}},
-		{"an unknown create that took effect shows that its session lived", []Kind{Lost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k {:name :a :session :t} info", read("k", 3, ":a")}},
-		{"so does a node at the very zxid of its supposed end", []Kind{Lost}, []string{candidate, "create j {:name :b :ephemeral true :session :t} -> {:zxid 1}", read("e", 2, ":l"), read("j", 3, ":b"), read("e", 3, "")}},
-		{"of two sessions in a read, the first to end counts", []Kind{Stale}, []string{
+		{"but not before it was requested", []verdicts.Kind{verdicts.KindUnfenced}, []string{elected, "create k {:name :a :epoch 2} -> {:zxid 5}", candidate}},
+		{"an unknown create that took effect shows that its session lived", []verdicts.Kind{verdicts.KindLost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k {:name :a :session :t} info", read("k", 3, ":a")}},
+		{"so does a node at the very zxid of its supposed end", []verdicts.Kind{verdicts.KindLost}, []string{candidate, "create j {:name :b :ephemeral true :session :t} -> {:zxid 1}", read("e", 2, ":l"), read("j", 3, ":b"), read("e", 3, "")}},
+		{"of two sessions in a read, the first to end counts", []verdicts.Kind{verdicts.KindStale}, []string{
 			ephemeral, sibling, "create k {:name :c :ephemeral true :session :t} -> {:zxid 3}", "create i {:name :d :ephemeral true :session :t} -> {:zxid 4}",
 			read("j", 5, ""), read("k", 3, ":a :c"), read("i", 6, ""),
 		}},
-		{"another may lag", []Kind{Stale}, []string{create, "read j {:zxid 2 :session :v}", watch}},
+		{"another may lag", []verdicts.Kind{verdicts.KindStale}, []string{create, "read j {:zxid 2 :session :v}", watch}},
 	} {
 		r, err := checkLines(t, c.lines...)
 		if err != nil {
 			t.Fatalf("%s: %v", c.rule, err)
 		}
-		var found []Kind
+		var found []verdicts.Kind
 		for _, a := range r.Anomalies {
 			found = append(found, a.Kind)
 		}
@@ -198,11 +199,11 @@ func TestOperationsAreDescribed(t *testing.T) {
 }
 
 func TestReadsWithoutASessionMoveForward(t *testing.T) {
-	for observers, want := range map[[2]string]Kind{
-		{":process 1", ":process 1"}:                   Regress,
-		{":process 1", ":process 2"}:                   Stale,
-		{":process 1 :node :n", ":process 2 :node :n"}: Regress,
-		{":process 1 :node :n", ":process 1 :node :m"}: Stale,
+	for observers, want := range map[[2]string]verdicts.Kind{
+		{":process 1", ":process 1"}:                   verdicts.KindRegress,
+		{":process 1", ":process 2"}:                   verdicts.KindStale,
+		{":process 1 :node :n", ":process 2 :node :n"}: verdicts.KindRegress,
+		{":process 1 :node :n", ":process 1 :node :m"}: verdicts.KindStale,
 	} {
 		const op = "{%[1]s :type :invoke :f :read} {%[1]s :type :ok :f :read :value {:zxid %d}}\n"
 		h, err := histories.ReadHistory(strings.NewReader(fmt.Sprintf(op, observers[0], 2)+fmt.Sprintf(op, observers[1], 1)), histories.ReadOptions{})
@@ -211,7 +212,7 @@ func TestReadsWithoutASessionMoveForward(t *testing.T) {
 		}
 		if r, err := Check(h, histories.Open); err != nil || len(r.Anomalies) == 0 || r.Anomalies[0].Kind != want {
 			t.Errorf("%q: found %+v, %v; want %s", observers, r, err, want)
-		} else if why := r.Anomalies[0].Why; want == Regress && !strings.Contains(why, "its node or client had seen") {
+		} else if why := r.Anomalies[0].Why; want == verdicts.KindRegress && !strings.Contains(why, "its node or client had seen") {
 			t.Errorf("%q: %s", observers, why)
 		}
 	}

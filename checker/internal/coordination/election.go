@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"sort"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checkElection checks the election for the node name. Its winner leads for as long as its
@@ -18,9 +20,9 @@ func (c *historyCheck) checkElection(name string, folder answersByZxid) {
 			case !s.aliveAt(o.zxid):
 				s.endedBy(name, leader, o)
 			case o.f == Elect:
-				c.reportAnomaly(TwoLeaders, "a leader was elected while the session of the one before was alive", leader, s.alive, o)
+				c.reportAnomaly(verdicts.KindTwoLeaders, "a leader was elected while the session of the one before was alive", leader, s.alive, o)
 			default:
-				c.reportAnomaly(Lost, name+" is missing while the leader's session is alive", leader, s.alive, o)
+				c.reportAnomaly(verdicts.KindLost, name+" is missing while the leader's session is alive", leader, s.alive, o)
 				continue
 			}
 			leader = nil
@@ -156,18 +158,18 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 func (s *holderSearch) reportUnheld(read, end *op) {
 	elect := cmp.Or(s.holder, s.longestLived)
 	if elect == nil {
-		s.reportAnomaly(Phantom, s.name+" exists, but no election can have made it", read)
+		s.reportAnomaly(verdicts.KindPhantom, s.name+" exists, but no election can have made it", read)
 		return
 	}
 	switch session, over := s.sessionByID(elect.session), s.candidateEnd(elect); {
 	case zxidOf(over) > read.zxid && s.holder == nil:
-		s.reportAnomaly(Lost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, end, read)
+		s.reportAnomaly(verdicts.KindLost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, end, read)
 	case zxidOf(over) > read.zxid:
-		s.reportAnomaly(Orphan, s.name+" exists again, and no further election can have made it", elect, s.listed, s.vacated, read)
+		s.reportAnomaly(verdicts.KindOrphan, s.name+" exists again, and no further election can have made it", elect, s.listed, s.vacated, read)
 	case over == session.ended:
-		s.reportAnomaly(Orphan, s.name+" exists after the leader's session had ended, as the absence of "+session.gone+" shows, and no further election can have made it", elect, session.had, over, read)
+		s.reportAnomaly(verdicts.KindOrphan, s.name+" exists after the leader's session had ended, as the absence of "+session.gone+" shows, and no further election can have made it", elect, session.had, over, read)
 	default:
-		s.reportAnomaly(Orphan, s.name+" exists after all candidates had closed their sessions and the system had settled", elect, session.closed, cmp.Or(s.firstFinal([]*op{read}), over), read)
+		s.reportAnomaly(verdicts.KindOrphan, s.name+" exists after all candidates had closed their sessions and the system had settled", elect, session.closed, cmp.Or(s.firstFinal([]*op{read}), over), read)
 	}
 }
 
@@ -199,7 +201,7 @@ func (c *historyCheck) checkEpochs(hasElections bool) {
 		if o.f == Elect {
 			c.Elections++
 			if o.epoch <= newest.epoch {
-				c.reportAnomaly(DualLeader, "an election did not begin a new epoch", newest.by, o)
+				c.reportAnomaly(verdicts.KindDualLeader, "an election did not begin a new epoch", newest.by, o)
 			}
 		}
 		epoch := o.epoch
@@ -218,9 +220,9 @@ func (c *historyCheck) checkEpochs(hasElections bool) {
 			won = max(won, o.epoch)
 		case fence != nil && fence.zxid <= o.zxid:
 			o.unfenced = true
-			c.reportAnomaly(Unfenced, "a leader's change was accepted after its successor had been elected", fence, o)
+			c.reportAnomaly(verdicts.KindUnfenced, "a leader's change was accepted after its successor had been elected", fence, o)
 		case hasElections && o.epoch > won && !c.mayFollowUnknownElection(o):
-			c.reportAnomaly(Unfenced, "a change was accepted in an epoch that nobody had won", o)
+			c.reportAnomaly(verdicts.KindUnfenced, "a change was accepted in an epoch that nobody had won", o)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // folderEntry is what a history says about one name in a folder.
@@ -83,7 +84,7 @@ func (c *historyCheck) followNodes(ops []*op, folder answersByZxid) error {
 		case Read:
 			for i, name := range o.children {
 				if i > 0 && name == o.children[i-1] {
-					c.reportAnomaly(Phantom, name+" is listed twice", o)
+					c.reportAnomaly(verdicts.KindPhantom, name+" is listed twice", o)
 				}
 				see(name, o)
 			}
@@ -117,13 +118,13 @@ func (c *historyCheck) followNodes(ops []*op, folder answersByZxid) error {
 func (c *historyCheck) checkCreation(n *folderEntry) bool {
 	switch {
 	case n.create == nil:
-		c.reportAnomaly(Phantom, n.name+" exists, but nobody created it", n.first)
+		c.reportAnomaly(verdicts.KindPhantom, n.name+" exists, but nobody created it", n.first)
 	case n.create.Outcome == histories.Failed:
-		c.reportAnomaly(Phantom, n.name+" exists, but its creation failed", n.create, n.first)
+		c.reportAnomaly(verdicts.KindPhantom, n.name+" exists, but its creation failed", n.create, n.first)
 	case n.create.happened() && n.first != n.create:
-		c.reportAnomaly(Phantom, n.name+" exists before the zxid of its creation", n.create, n.first)
+		c.reportAnomaly(verdicts.KindPhantom, n.name+" exists before the zxid of its creation", n.create, n.first)
 	case !n.create.happened() && c.reachedBeforeRequest(n.create, n.first) != nil:
-		c.reportAnomaly(Phantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.reachedBeforeRequest(n.create, n.first), n.create, n.first)
+		c.reportAnomaly(verdicts.KindPhantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.reachedBeforeRequest(n.create, n.first), n.create, n.first)
 	default:
 		return true
 	}
@@ -151,13 +152,13 @@ func (c *historyCheck) checkRemoval(n *folderEntry) {
 		s.shown = append(s.shown, observedChange{n.create, n.absent})
 	}
 	if n.deleted != nil && n.existsAt(n.deleted.zxid) {
-		c.reportAnomaly(Undeleted, n.name+" exists after it was deleted", n.deleted, n.last)
+		c.reportAnomaly(verdicts.KindUndeleted, n.name+" exists after it was deleted", n.deleted, n.last)
 	}
 	switch {
 	case n.missing == nil:
 	case c.mayBeDeleted(n):
 		if n.existsAt(n.missing.zxid) {
-			c.reportAnomaly(Undeleted, n.name+" exists after a read had found it deleted", n.first, n.attempts[0], n.missing, n.last)
+			c.reportAnomaly(verdicts.KindUndeleted, n.name+" exists after a read had found it deleted", n.first, n.attempts[0], n.missing, n.last)
 		}
 	case n.deleted != nil:
 		c.reportLost(n, " is missing before it was deleted", n.first, n.deleted, n.missing)
@@ -172,7 +173,7 @@ func (c *historyCheck) checkRemoval(n *folderEntry) {
 
 func (c *historyCheck) reportLost(n *folderEntry, why string, ops ...*op) {
 	n.lost = true
-	c.reportAnomaly(Lost, n.name+why, ops...)
+	c.reportAnomaly(verdicts.KindLost, n.name+why, ops...)
 }
 
 // mayBeDeleted reports whether a delete of unknown outcome was requested in time to explain why a

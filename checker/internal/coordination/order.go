@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // answersByZxid holds answers by zxid. A change comes before the reads that have its zxid.
@@ -97,9 +98,9 @@ func (c *historyCheck) checkChanges() {
 		}
 		c.Changes++
 		if last != nil && last.zxid == o.zxid {
-			c.reportAnomaly(Conflict, "two changes have one zxid", last, o)
+			c.reportAnomaly(verdicts.KindConflict, "two changes have one zxid", last, o)
 		} else if earlier := c.reachedBeforeRequest(o, o); earlier != nil {
-			c.reportAnomaly(Conflict, "a change has a zxid that had been reached before it was requested", earlier, o)
+			c.reportAnomaly(verdicts.KindConflict, "a change has a zxid that had been reached before it was requested", earlier, o)
 		}
 		last = o
 	}
@@ -125,7 +126,7 @@ func (c *historyCheck) compareReads(folder answersByZxid) {
 			why = differentStats(detailed.stats, o.stats)
 		}
 		if why != "" {
-			c.reportAnomaly(Conflict, "two reads of one zxid differ: "+why, other, o)
+			c.reportAnomaly(verdicts.KindConflict, "two reads of one zxid differ: "+why, other, o)
 			reported = o.zxid
 		}
 	}

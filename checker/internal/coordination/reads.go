@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A read shows its folder as it is from the read's zxid until the folder's next change. That change
@@ -84,7 +86,7 @@ func (c *historyCheck) followReads(folders []answersByZxid) (ordered, current sn
 			if o.session == "" {
 				who = "its node or client"
 			}
-			c.reportAnomaly(Regress, "a read lacks a change, although "+who+" had seen that zxid or a higher one", next, seen, o)
+			c.reportAnomaly(verdicts.KindRegress, "a read lacks a change, although "+who+" had seen that zxid or a higher one", next, seen, o)
 		} else {
 			ordered.extendTo(o, seen)
 			current.extendTo(o, seen)
@@ -100,7 +102,7 @@ func (c *historyCheck) followReads(folders []answersByZxid) (ordered, current sn
 		if set := watches[w]; set != nil && o.watched && set.zxid < o.zxid {
 			c.Watches++
 			if !o.notified {
-				c.reportAnomaly(MissedWatch, "the first read set a watch, and the second saw a change before the watch had fired", set, o)
+				c.reportAnomaly(verdicts.KindMissedWatch, "the first read set a watch, and the second saw a change before the watch had fired", set, o)
 			}
 		}
 		watches[w] = o
@@ -171,9 +173,9 @@ func (c *historyCheck) checkFreshness(read, next *op, folder *answersByZxid) boo
 	}
 	c.Stale = append(c.Stale, StaleRead{read.index, known.index, int32(behind)})
 	if read.Invoked > c.final {
-		c.reportAnomaly(Stuck, "a read lacks "+what+" after the system had settled", missed, known, read)
+		c.reportAnomaly(verdicts.KindStuck, "a read lacks "+what+" after the system had settled", missed, known, read)
 	} else {
-		c.reportAnomaly(Stale, "a read lacks "+what+" that was known before it began", missed, known, read)
+		c.reportAnomaly(verdicts.KindStale, "a read lacks "+what+" that was known before it began", missed, known, read)
 	}
 	return false
 }

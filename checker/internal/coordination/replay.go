@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"sort"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The rules prove violations, but they can miss one that only a chain of unknown outcomes shows. So
@@ -80,7 +82,7 @@ type orderSearch struct {
 // explainAll replays the history with reads that are current, and if that fails with reads that lag
 // in order.
 func (c *historyCheck) explainAll(election *op, ordered, current snapshotLifetimes) {
-	if !slices.ContainsFunc(c.Anomalies, func(a Anomaly) bool { return a.Kind == Stale }) {
+	if !slices.ContainsFunc(c.Anomalies, func(a Anomaly) bool { return a.Kind == verdicts.KindStale }) {
 		o := c.firstUnexplainedAnswer(election, current)
 		if o == nil {
 			return

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // session is what a history says about one session.
@@ -93,10 +95,10 @@ func (c *historyCheck) findOrphans(folders []answersByZxid) {
 			}
 			switch {
 			case n.final != nil && c.mustHaveExpired(s):
-				c.reportAnomaly(Orphan, n.name+" exists after its session was closed and the system had settled", n.create, s.closed, n.final)
+				c.reportAnomaly(verdicts.KindOrphan, n.name+" exists after its session was closed and the system had settled", n.create, s.closed, n.final)
 			case s.ended != nil && n.last.zxid >= s.ended.zxid:
 				n.orphan = true
-				c.reportAnomaly(Orphan, fmt.Sprintf("%s exists after its session had ended, as the absence of %s shows", n.name, s.gone), n.create, s.had, s.ended, n.last)
+				c.reportAnomaly(verdicts.KindOrphan, fmt.Sprintf("%s exists after its session had ended, as the absence of %s shows", n.name, s.gone), n.create, s.had, s.ended, n.last)
 			}
 		}
 	}

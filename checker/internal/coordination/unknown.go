@@ -1,6 +1,10 @@
 package coordination
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // A change of unknown outcome may explain why a node appears or goes. But it took effect after it
 // was requested, and after the last answer that shows the node as it was before. If its session or
@@ -86,9 +90,9 @@ func (c *historyCheck) checkUnknownChanges(n *folderEntry) {
 	if !n.create.happened() {
 		switch o, found := c.obstacleTo(n.create, n.absent); {
 		case o.fenced:
-			c.reportAnomaly(Unfenced, n.name+" was created by a leader after its successor had been elected", n.create, o.over, o.since, n.first)
+			c.reportAnomaly(verdicts.KindUnfenced, n.name+" was created by a leader after its successor had been elected", n.create, o.over, o.since, n.first)
 		case found && !n.create.ephemeral: // which is an orphan
-			c.reportAnomaly(Phantom, n.name+" was created after the session that asked for it had ended", c.sessionByID(n.create.session).had, n.create, o.over, o.since, n.first)
+			c.reportAnomaly(verdicts.KindPhantom, n.name+" was created after the session that asked for it had ended", c.sessionByID(n.create.session).had, n.create, o.over, o.since, n.first)
 		}
 	}
 	needsUnknownDelete := c.mayBeDeleted(n) && !n.existsAt(n.missing.zxid) && !c.mayHaveExpired(n)
@@ -96,7 +100,7 @@ func (c *historyCheck) checkUnknownChanges(n *folderEntry) {
 		return
 	}
 	if o, _ := c.obstacleTo(n.attempts[0], n.last); o.fenced {
-		c.reportAnomaly(Unfenced, n.name+" was deleted by a leader after its successor had been elected", n.attempts[0], o.over, o.since, n.missing)
+		c.reportAnomaly(verdicts.KindUnfenced, n.name+" was deleted by a leader after its successor had been elected", n.attempts[0], o.over, o.since, n.missing)
 	} else {
 		c.reportLost(n, " is missing, and the session that asked to delete it had ended before",
 			n.first, c.sessionByID(n.attempts[0].session).had, n.attempts[0], o.over, o.since, n.missing)

@@ -169,7 +169,7 @@ func TestStatementsThatAreEasyToGetWrong(t *testing.T) {
 		want:  "n3 acknowledged the change of x to 3, on the condition that it was still 1",
 	}} {
 		t.Run(c.name, func(t *testing.T) {
-			v, err := checker.Check(script.History(t, c.story), checker.Options{})
+			v, err := checker.Check(t.Context(), script.History(t, c.story), checker.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

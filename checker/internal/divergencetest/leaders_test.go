@@ -63,7 +63,7 @@ func TestStoriesAboutLeaders(t *testing.T) {
 		want:  "written t-0: b1 leads (epoch 10)",
 	}} {
 		t.Run(c.name, func(t *testing.T) {
-			v, err := checker.Check(script.History(t, c.story), checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
+			v, err := checker.Check(t.Context(), script.History(t, c.story), checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -85,7 +85,7 @@ func TestStoriesOfSplitBrains(t *testing.T) {
 		want:   "b3 never caught up with the move of partition t-0 to broker b2",
 	}} {
 		t.Run(c.name, func(t *testing.T) {
-			v, err := checker.Check(script.History(t, c.story), checker.Options{Model: c.model, Promise: checker.OrderedLag})
+			v, err := checker.Check(t.Context(), script.History(t, c.story), checker.Options{Model: c.model, Promise: checker.OrderedLag})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -190,7 +190,7 @@ func TestNoHealthyNodeIsBlamedForASplitBrain(t *testing.T) {
 	failures := 0
 	for seed := range scale.Count(t, 2000) {
 		story, model := drawSplitBrain(seed)
-		v, err := checker.Check(script.History(t, story), checker.Options{Model: model, Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), script.History(t, story), checker.Options{Model: model, Promise: checker.OrderedLag})
 		if err != nil {
 			continue // it has no reads
 		}

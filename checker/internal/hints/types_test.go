@@ -79,7 +79,7 @@ func TestStoriesShowWhereLongValuesDiffer(t *testing.T) {
 
 func check(t *testing.T, text string, o checker.Options) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(script.History(t, text), o)
+	v, err := checker.Check(t.Context(), script.History(t, text), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -239,7 +239,7 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 		return
 	}
 
-	// recorded.Reaction is 100 ms. r.Lag is -1 if it is unknown.
+	// verdicts.Reaction is 100 ms. r.Lag is -1 if it is unknown.
 	maxSlightLag := max(verdicts.Reaction, slightLagFactor*node.usualLag)
 	isSlight := !r.contradictory && r.Lag >= 0 && r.Lag <= maxSlightLag
 	sameWrongValue := last.origin != nil && last.Result == read.Result

@@ -30,7 +30,7 @@ import (
 //   - The old side acknowledged or returned the write during a partition. The write was also sent
 //     during that partition, which lasted until the leader was replaced.
 //   - The successor still returned an older value when both the write and the takeover were 100 ms
-//     (recorded.Reaction) in the past. Before that, the successor may still be applying its log. This
+//     (verdicts.Reaction) in the past. Before that, the successor may still be applying its log. This
 //     evidence is not used if the history has versions, because a real loss then shows up as two
 //     values with one version.
 //

@@ -7,7 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -26,14 +25,6 @@ type Result struct {
 	// Stale lists the transactions that read something old, if Measured.
 	Stale    []Stale
 	Measured bool
-}
-
-// Check judges a history of transactions that append to lists and read them. If stop ends
-// the check, the levels not answered by then are undecided; a nil stop never ends it. The
-// error names an operation that is not such a transaction, or an element that was
-// appended twice.
-func Check(of *histories.History, stop Stop) (r *Result, err error) {
-	return Apart{}.Check(of, stop)
 }
 
 func newResult() *Result {
@@ -101,17 +92,6 @@ func (r *Result) record(l verdicts.Level, a verdicts.Answer) {
 	}
 	r.Levels[l] = a
 	implication.Apply(r.Levels, verdicts.Level.Implies)
-}
-
-// Decide sets the answer to whether the history is strict serializable, found by other
-// means.
-func (r *Result) Decide(a verdicts.Answer) {
-	if a != verdicts.Undecided {
-		r.record(verdicts.StrictSerializable, a)
-	}
-	if a == verdicts.Holds {
-		r.Lag, r.Measured = verdicts.Holds, true // nothing is stale
-	}
 }
 
 // judgement judges the transactions that could not be sorted.

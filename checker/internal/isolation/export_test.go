@@ -55,3 +55,29 @@ func Look(steps int, stop Stop) {
 		b.look()
 	}
 }
+
+// Check judges a history of transactions that append to lists and read them. If stop ends
+// the check, the levels not answered by then are undecided; a nil stop never ends it. The
+// error names an operation that is not such a transaction, or an element that was
+// appended twice.
+func Check(of *histories.History, stop Stop) (r *Result, err error) {
+	return Apart{}.Check(of, stop)
+}
+
+// CheckRegisters judges a history of transactions that read and write registers, as Check
+// does for lists. The error names an operation that is not such a transaction, or a value
+// that was written twice.
+func CheckRegisters(of *histories.History, stop Stop) (r *Result, err error) {
+	return Apart{}.CheckRegisters(of, stop)
+}
+
+// Decide sets the answer to whether the history is strict serializable, found by other
+// means.
+func (r *Result) Decide(a verdicts.Answer) {
+	if a != verdicts.Undecided {
+		r.record(verdicts.StrictSerializable, a)
+	}
+	if a == verdicts.Holds {
+		r.Lag, r.Measured = verdicts.Holds, true // nothing is stale
+	}
+}

@@ -76,13 +76,6 @@ func (r *registers) inOrder(h *history) []int32 {
 
 func (h *history) isPartial() bool { return h.registers != nil && h.registers.partial }
 
-// CheckRegisters judges a history of transactions that read and write registers, as Check
-// does for lists. The error names an operation that is not such a transaction, or a value
-// that was written twice.
-func CheckRegisters(of *histories.History, stop Stop) (r *Result, err error) {
-	return Apart{}.CheckRegisters(of, stop)
-}
-
 func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	first, err := joinRegisters(of, b, false, nil)
 	if err != nil {

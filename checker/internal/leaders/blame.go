@@ -21,7 +21,7 @@ import (
 // named prove... does not return a bool. It returns the set of Assumptions under which its statement is
 // true, and that set is called a proof:
 //
-//	noAssumptions         the statement is a fact
+//	NoAssumptions         the statement is a fact
 //	unproven              nothing shows the statement
 //	p|q                   the proof of two statements together
 //	prover.accepts(p)     p is not unproven, and the history contradicts none of its assumptions
@@ -222,7 +222,7 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (verdicts
 		return proof, evidence
 	}
 	// Try the second way. If the history declares that only leaders serve the operation, needsRole is
-	// noAssumptions. Otherwise needsRole is only an inference. An inference is too weak if the node
+	// NoAssumptions. Otherwise needsRole is only an inference. An inference is too weak if the node
 	// resigned before the response arrived, since the node may then have served the operation as a
 	// follower.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
@@ -281,7 +281,7 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 //
 //   - Earlier events show that the node gave up the role before the request was sent.
 //   - The response itself contains a write of a later leader. We then assume that a node which receives
-//     such writes is a follower (upToDateFollows).
+//     such writes is a follower (up-to-date-follows).
 func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) verdicts.Assumptions {
 	proof := b.proveGaveUp(t, b.sent(op))
 	switch {

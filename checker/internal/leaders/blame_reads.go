@@ -128,7 +128,7 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 }
 
 // isByAssumedOldLeader reports whether another node than n served an operation as a leader that counts as
-// deposed only under the assumption answerOrder.
+// deposed only under the assumption answer-order.
 func (b *Blamer) isByAssumedOldLeader(n *node, op *histories.Operation) bool {
 	rival := b.nodeIn(n.leadership, op)
 	if rival == nil || rival == n || b.h.RoleAnswerOf(op).Role != histories.LeaderRole {
@@ -150,7 +150,7 @@ func (b *Blamer) isByAssumedOldLeader(n *node, op *histories.Operation) bool {
 func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
 	// Ask why the node counts as the rightful leader. If that is a fact, a stale read cannot change it.
-	// If it rests just on the assumption that every takeover was recorded (allTakeovers), the read may
+	// If it rests just on the assumption that every takeover was recorded (all-takeovers), the read may
 	// be a sign that this assumption is wrong. Only that case is of interest.
 	if b.proveRightful(t, read)&verdicts.AssumeAllTakeovers == 0 {
 		return false
@@ -183,7 +183,7 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 //	n2 takes over
 //	n1 answers the read with an old value
 //
-// Nothing shows whether n1 gave up the role before it answered. The assumption heldRequest says that
+// Nothing shows whether n1 gave up the role before it answered. The assumption held-request says that
 // it did not: a leader answers waiting requests first. The same applies to a read that waited for a
 // paused leader to wake up.
 //

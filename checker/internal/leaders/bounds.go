@@ -18,7 +18,7 @@ type change struct{ notYet, done []bound }
 // bound is a lower or an upper bound on the instant of a change.
 type bound struct {
 	at instant
-	// proof is the set of assumptions under which the bound holds. The constant noAssumptions is the empty set.
+	// proof is the set of assumptions under which the bound holds. The constant NoAssumptions is the empty set.
 	proof verdicts.Assumptions
 	// evidence is set only for a lower bound on giving up the role.
 	evidence verdicts.Evidence

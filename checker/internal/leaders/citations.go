@@ -9,7 +9,7 @@ import (
 type UpToDateAnswer struct{ Read, Write *histories.Operation }
 
 // UpToDateAnswers returns the first such answer of each replaced tenure. These are what a pass cites for the
-// assumption upToDateFollows. A transaction has an entry for each write that it returned.
+// assumption up-to-date-follows. A transaction has an entry for each write that it returned.
 func (b *Blamer) UpToDateAnswers() (answers []UpToDateAnswer) {
 	for _, t := range b.tenures.replaced() {
 		read := b.firstUpToDateAnswer(t)

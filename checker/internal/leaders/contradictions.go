@@ -18,13 +18,13 @@ import (
 //
 // Four assumptions are tested here:
 //
-//   - returnsFollowing: a leader that was down comes back as a follower.
-//   - upToDateFollows: an old leader that returns a later leader's write has become a follower.
-//   - timelyResignation: resignations were recorded without delay.
-//   - rightfulWrites: a write at a node of unknown role went to the rightful leader.
+//   - returns-following: a leader that was down comes back as a follower.
+//   - up-to-date-follows: an old leader that returns a later leader's write has become a follower.
+//   - timely-resignation: resignations were recorded without delay.
+//   - rightful-writes: a write at a node of unknown role went to the rightful leader.
 //
 // Most counterexamples are found by comparing bounds on when a node gave up the leader's role. Suppose
-// that n1 is killed at 5 s, and claims the lead at 8 s. Under returnsFollowing, n1 had given up the
+// that n1 is killed at 5 s, and claims the lead at 8 s. Under returns-following, n1 had given up the
 // role by 5 s. But the claim shows that n1 still had the role at 8 s, so the assumption is false. The
 // earlier stages have collected such bounds in tenureEnd.gaveUp, for each tenure: a period in which
 // one node takes itself for the leader.
@@ -53,13 +53,13 @@ func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answ
 	f.checkAssumedFollowers(replaced)
 	f.weighUndatedResignations(replaced)
 	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
-	// A write that a deposed leader acknowledged contradicts rightfulWrites. Finding such a write needs
-	// the Blamer, so this step comes last. The Blamer itself never uses rightfulWrites.
+	// A write that a deposed leader acknowledged contradicts rightful-writes. Finding such a write needs
+	// the Blamer, so this step comes last. The Blamer itself never uses rightful-writes.
 	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), verdicts.AssumeRightfulWrites)
 	return b
 }
 
-// checkAssumedFollowers tests returnsFollowing and upToDateFollows. Each says that an old leader has
+// checkAssumedFollowers tests returns-following and up-to-date-follows. Each says that an old leader has
 // become a follower: after its restart, or once it returns a later leader's write. A node that acts as
 // leader after that point is a counterexample.
 func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
@@ -98,13 +98,13 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 //	n1 first acts like a follower    conclusion
 //	not before 10 s                  the recorder is prompt; n1 had the role until 10 s
 //	at 9.5 s                         the recorder is late; n1 had the role until 9 s (maxNoticeDelay)
-//	at 8 s                           the recorder is too late; timelyResignation is contradicted
+//	at 8 s                           the recorder is too late; timely-resignation is contradicted
 //
 // One recorder wrote all events. So if one undated resignation is late, all of them count as late.
 func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	tenures := slices.DeleteFunc(slices.Clone(replaced), func(t *tenure) bool { return f.ends.of(t).undatedResignation == nil })
 	// upToDateAt returns when the node first returned a later leader's write. It returns endOfTime if
-	// the node never did, or if upToDateFollows is already contradicted.
+	// the node never did, or if up-to-date-follows is already contradicted.
 	upToDateAt := func(t *tenure) instant {
 		if !f.prover.accepts(verdicts.AssumeUpToDateFollows) {
 			return endOfTime
@@ -125,14 +125,14 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), verdicts.AssumeTimelyResignation)
 	for _, t := range tenures {
 		// Step 2: the resignation suggests that the node led until then, which can contradict two
-		// assumptions. returnsFollowing is contradicted if the node had been killed, and served requests
-		// after its restart. upToDateFollows is contradicted if the node had returned a later leader's
+		// assumptions. returns-following is contradicted if the node had been killed, and served requests
+		// after its restart. up-to-date-follows is contradicted if the node had returned a later leader's
 		// write well before the resignation.
 		end := f.ends.of(t)
 		servedAfterRestart := end.gaveUp.doneUnder(verdicts.AssumeReturnsFollowing).before(f.answers.byTenure[t.index].lastServed)
 		f.prover.contradictIf(servedAfterRestart && end.kill != nil, verdicts.AssumeReturnsFollowing)
 		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), verdicts.AssumeUpToDateFollows)
-		// Step 3: record until when the node had the role, assuming timelyResignation. Normally that is
+		// Step 3: record until when the node had the role, assuming timely-resignation. Normally that is
 		// until the event. Subtract maxNoticeDelay if the recorder is late, or if the node served
 		// requests after it seems to have restarted.
 		if !isRecorderLate && !servedAfterRestart {
@@ -184,7 +184,7 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 	end := f.ends.of(earlierTenure)
 	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
 	// gaveUp has the assumptions under which the node had given up its earlier role when t began. It
-	// can be returnsFollowing although no kill is recorded: watchLeaderAnswers guesses that a node
+	// can be returns-following although no kill is recorded: watchLeaderAnswers guesses that a node
 	// which refused all requests was restarting. That guess is too weak to show that a new term is
 	// real.
 	onlyRefused := gaveUp == verdicts.AssumeReturnsFollowing && end.kill == nil
@@ -201,7 +201,7 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 }
 
 // acceptedWriteWhileDeposed reports whether the node of a replaced tenure acknowledged a write as a
-// deposed leader. That is a counterexample to rightfulWrites.
+// deposed leader. That is a counterexample to rightful-writes.
 func (b *Blamer) acceptedWriteWhileDeposed(t *tenure) bool {
 	since := t.term.ReplacedBy.Began.Position
 	return slices.ContainsFunc(sentBetween(t.operations(), since, t.resigned.position), func(op *histories.Operation) bool {

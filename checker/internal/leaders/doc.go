@@ -84,8 +84,9 @@
 //
 // # Assumptions
 //
-// assumptions.go states each assumption in a sentence. Each row below names an assumption, continues
-// the same history, and gives the answer that the assumption leads to:
+// Package verdicts states each assumption in a sentence, and has a constant for it, such as
+// AssumeAllTakeovers. Each row below names an assumption, continues the same history,
+// and gives the answer that the assumption leads to:
 //
 //	all-takeovers       read 1 at n3                                         no: nothing suggests that n3 ever led
 //	timely-resignation  read 1 at n1; n1 resigns, without earliest           yes
@@ -104,7 +105,7 @@
 // # Proofs
 //
 // A function whose name begins with "prove" returns the [Assumptions] under which its statement is
-// true. The result is noAssumptions if the statement needs none, and unproven if nothing shows the statement.
+// true. The result is NoAssumptions if the statement needs none, and unproven if nothing shows the statement.
 // unproven does not mean that the statement is false.
 //
 //	p | q                 proves that two statements are both true
@@ -139,20 +140,18 @@
 //	Blamer         did a deposed leader serve this operation?   blame*.go
 //	OpenReads      why is that open, and what would decide it?  open_reads.go, unmeasured.go
 //	FailoverMeter  for how long did each old leader go on?      overlap*.go, failover*.go, tested.go
-//	Findings       does a condition or a limit hold?            conditions.go
 //
 // deposed.go finds the deposed leaders that take writes or never step down, and dual_leader.go finds two
 // leaders in one epoch.
 //
-// Findings needs only a verdict, and no Timeline. logs.go decides the same questions from servers'
-// logs, which have no operations. Tests compare the answers with internal/testing/reference, which
-// tries every course of events.
+// Whether a condition or a limit holds is decided from the verdict alone, by verdicts.LeaderFindings.
+// Tests compare the answers with internal/testing/reference, which tries every course of events.
 //
 // # Thresholds
 //
 // These decide answers about a history with operations:
 //
-//	recorded.Reaction    100 ms  a fault may take this long to be felt; a slower operation has waited
+//	verdicts.Reaction    100 ms  a fault may take this long to be felt; a slower operation has waited
 //	promptNoticeDelay    250 ms  an up-to-date answer longer before an undated "resigns" contradicts
 //	                             up-to-date-follows
 //	maxNoticeDelay       1 s     a recorder may notice a takeover or a resignation this late
@@ -179,9 +178,9 @@
 // election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper
 // bound. Only tokens and work are compared pair by pair. These thresholds decide answers:
 //
-//	maxUnseenOverlapMS   1 s     an overlap that was not seen may be this long in a pass
+//	MaxUnseenOverlapMS   1 s     an overlap that was not seen may be this long in a pass
 //	maxWakeDelay         100 ms  a woken leader may take this long to resign
-//	recorded.Reaction    100 ms  work may come this long before its election, and a fault this long before
+//	verdicts.Reaction    100 ms  work may come this long before its election, and a fault this long before
 //	                             its effect
 //	quietTime                    work has stopped after twice the longest time between two jobs
 //	LongestElection      1 s     a fault that ended this long before a takeover may still have caused it,

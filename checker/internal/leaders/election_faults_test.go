@@ -11,7 +11,7 @@ import (
 
 func answerOnOverlap(t *testing.T, story ...string) string {
 	t.Helper()
-	v, err := checker.Check(script.History(t, story...), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, story...), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -157,7 +157,7 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instan
 	first := sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce })
 	for _, event := range in.events[first:] {
 		// A pause may take effect a little late and end a little early, so events within
-		// recorded.Reaction of either end do not count.
+		// verdicts.Reaction of either end do not count.
 		if event.at.Latest >= healingFrom(pause)-verdicts.Reaction {
 			break
 		}

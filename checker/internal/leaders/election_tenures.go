@@ -28,8 +28,8 @@ import (
 // and the event is called dated. So each tenure has bounds for its start and its end.
 //
 // Where a bound rests on an assumption, the tenure notes that in its field assumes, and the verdict
-// names the assumption. allTakeovers says that no election went unrecorded, timelyResignation that
-// resignations were recorded without delay, and downIsStopped that the event "found-down" ends a tenure.
+// names the assumption. all-takeovers says that no election went unrecorded, timely-resignation that
+// resignations were recorded without delay, and down-is-stopped that the event "found-down" ends a tenure.
 
 // maxWakeDelay is how long a leader that wakes from a pause may take to resign, without that counting
 // as an overlap. Even the most careful leader has to be scheduled first. Any work that it does counts
@@ -148,7 +148,7 @@ type announcement struct {
 // leads, and a recorder that polls learns of the role only when it asks.
 //
 // The result has an entry for each event. For such work, the entry is the election or claim that
-// followed within recorded.Reaction (100 ms). All other entries are nil.
+// followed within verdicts.Reaction (100 ms). All other entries are nil.
 func findAnnouncements(events []instanceEvent) []*announcement {
 	all := make([]*announcement, len(events))
 	var next *announcement
@@ -340,7 +340,7 @@ func (in *instance) pauseJustBefore(at int64) (pause span, found bool) {
 //
 // The second row exists because many applications print the same line when they resign, begin to
 // wait, or are shut down. The first two explanations assume that no election of n1 went unrecorded
-// (allTakeovers).
+// (all-takeovers).
 func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 	t := f.current
 	if f.hasShownRole || f.endedProcesses > 0 {

@@ -48,7 +48,7 @@ func (pair *leaderPair) findTruncation(faults electionFaults, recordEnd int64) t
 	// These are the faults whose heal may have let a leader notice the other.
 	end.sustaining = faults.findSustaining(pair, span{overlap.from, end.stoppedBy})
 	if pair.sure != nil {
-		// A heal may be recorded up to recorded.Reaction after its first effects. So a leader that
+		// A heal may be recorded up to verdicts.Reaction after its first effects. So a leader that
 		// stopped just before the recorded heal may have stopped because of it. Add that margin to
 		// the last time at which both surely led.
 		lastedUntil := max(overlap.from, min(pair.old.lastedUntil(), pair.next.lastedUntil()))

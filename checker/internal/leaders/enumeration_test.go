@@ -150,7 +150,7 @@ func repeatsLeads(h *histories.History) bool {
 
 func check(t *testing.T, h *histories.History) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{Promise: checker.None})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
 	if err != nil {
 		t.Fatal(err)
 	}

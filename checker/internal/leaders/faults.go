@@ -108,7 +108,7 @@ func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 	}
 	woke := healingFrom(f)
 	// The response must have come when the pause ended, or later. But the end of the pause may be
-	// recorded up to recorded.Reaction too late. So a response just before the recorded end counts
+	// recorded up to verdicts.Reaction too late. So a response just before the recorded end counts
 	// too, if it was slow. A quick response did not wait for the node, and so came from the client's
 	// cache.
 	isSlowAndNearEnd := op.Return > woke-verdicts.Reaction && op.Return > op.Call+verdicts.Reaction

@@ -53,7 +53,7 @@ type firstWriteFinder struct {
 
 // provenWrite is a write under a later leader, together with the assumptions that this claim needs.
 // Operation is the acknowledged write or its first read. The field proof has the assumptions, and is the
-// constant noAssumptions if there are none.
+// constant NoAssumptions if there are none.
 type provenWrite struct {
 	*histories.Operation
 	proof verdicts.Assumptions
@@ -66,10 +66,10 @@ func (f *firstWriteFinder) possibleWrite(t *Term) *histories.Operation {
 }
 
 // likelyWrite returns the first write that may be under a later leader than t, assuming that no
-// node took over without a trace (allTakeovers). Without that assumption, any write through a
+// node took over without a trace (all-takeovers). Without that assumption, any write through a
 // follower might be the first write of a leader that nobody recorded.
 //
-// If the result is the same as possibleWrite's, it needs no assumption, and its proof is noAssumptions. The
+// If the result is the same as possibleWrite's, it needs no assumption, and its proof is NoAssumptions. The
 // result's Operation is nil if there is no such write.
 func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	possible := f.possibleWrite(t)

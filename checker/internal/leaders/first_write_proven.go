@@ -22,7 +22,7 @@ import (
 //
 // Often that can be shown only under assumptions. So a "proof" here is a value of the type
 // Assumptions: the set of assumptions under which a statement is true. The methods named prove...
-// return one. It is noAssumptions for a fact, and unproven if nothing shows the statement. p | q
+// return one. It is NoAssumptions for a fact, and unproven if nothing shows the statement. p | q
 // proves both of two statements, and prover.accepts(p) is true if p is a proof whose assumptions the
 // history does not contradict.
 
@@ -92,7 +92,7 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 		return replaced
 	case write.Node == 0:
 		// The write names no node, so the old leader may have accepted it. Assume that it went to the
-		// rightful leader (rightfulWrites), unless the next reads suggest otherwise. Each example
+		// rightful leader (rightful-writes), unless the next reads suggest otherwise. Each example
 		// follows "n1 leads; n2 leads; write 2":
 		//
 		//	read 2 at n1                  unproven: only n1 is seen to have the write

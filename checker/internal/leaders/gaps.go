@@ -24,8 +24,8 @@ import (
 // value of the bit set Assumptions, which lists what must be assumed. There are three basic results:
 //
 //   - unproven: a trace suggests that a term is missing.
-//   - allTakeovers: no term is missing, assuming that a missing term would have left a trace.
-//   - noAssumptions: the recorder cannot have missed a term.
+//   - all-takeovers: no term is missing, assuming that a missing term would have left a trace.
+//   - NoAssumptions: the recorder cannot have missed a term.
 
 // A gap is a part of the history in which a term may be missing. It runs from a trace of that term
 // to the next recorded term. Both ends are positions, that is, indexes of events in the history. A
@@ -98,7 +98,7 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) v
 	if table.hasGap(n, since, until.position) {
 		return unproven
 	}
-	// There is no gap, so the answer is either noAssumptions or allTakeovers. It is noAssumptions only if every term
+	// There is no gap, so the answer is either NoAssumptions or all-takeovers. It is NoAssumptions only if every term
 	// from since to until is complete. Find the last term that may have begun by until. There always
 	// is one, since the first term may have begun at startOfTime.
 	terms := n.leadership.terms
@@ -121,9 +121,9 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) v
 type followerPositions struct {
 	// There is one list for each kind of evidence, since each needs a different assumption:
 	//   - resignations need none.
-	//   - kills assume that a leader which was down comes back as a follower (returnsFollowing).
+	//   - kills assume that a leader which was down comes back as a follower (returns-following).
 	//   - upToDateAnswers assume that a node which returns the current leader's write is a follower
-	//     (upToDateFollows).
+	//     (up-to-date-follows).
 	resignations, kills, upToDateAnswers []int32
 }
 

@@ -181,7 +181,7 @@ func (f *gapFinder) addTrace(t *Term, list *gapList, write *histories.Operation)
 // the gaps that it adds. A trace can be strong or weak.
 //
 // A trace is strong if no recorded leader can have committed the write, as in the example at the top
-// of this file. That disproves the assumption that all takeovers are recorded (allTakeovers), and the
+// of this file. That disproves the assumption that all takeovers are recorded (all-takeovers), and the
 // verdict says that a leader is missing.
 //
 // A trace is weak if a recorded leader may have committed the write, but something suggests another

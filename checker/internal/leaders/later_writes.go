@@ -13,7 +13,7 @@ import (
 // the node has returned.
 
 // laterWriteFinder tells whether a node returned a write that a later leader committed. Such a node
-// has heard of that leader, so we assume that it has stepped down (the assumption upToDateFollows):
+// has heard of that leader, so we assume that it has stepped down (the assumption up-to-date-follows):
 //
 //	n1 leads; write 1 at n1; n2 leads; write 2 at n2
 //	read 2 at n1    n1 is assumed to be a follower from here on

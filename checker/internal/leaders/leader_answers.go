@@ -23,7 +23,7 @@ import (
 //
 // A bound may rest on assumptions, such as "only leaders serve this kind of read". A function named
 // proveX returns the set of assumptions under which X is true, and the code calls that set a proof. The
-// set is noAssumptions if X is a fact, and the constant unproven if nothing shows X. For two statements,
+// set is NoAssumptions if X is a fact, and the constant unproven if nothing shows X. For two statements,
 // a|b is the set under which both are true.
 
 // leaderAnswers is the result of watchLeaderAnswers.
@@ -92,7 +92,7 @@ func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 		}
 	}
 	// Treat a shutdown like a kill, and assume that the node comes back as a follower
-	// (returnsFollowing). The node had then given up the role by the time of that refusal.
+	// (returns-following). The node had then given up the role by the time of that refusal.
 	if w.shutdown != nil {
 		w.ends.of(t).gaveUp.addDone(w.returned(w.shutdown), verdicts.AssumeReturnsFollowing)
 	}

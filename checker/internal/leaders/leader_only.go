@@ -45,7 +45,7 @@ func (table *leaderOnlyTable) forwardsWrites() bool {
 // result is the set of assumptions under which the role was needed, and the kind of evidence. There are
 // three ways to know, which are tried in this order:
 //
-//  1. The history declares that only leaders serve the service. The result is noAssumptions.
+//  1. The history declares that only leaders serve the service. The result is NoAssumptions.
 //  2. Followers were asked for the service, and always refused. The result is the assumption
 //     leaderOnly.
 //  3. The node was cut off, so it cannot have heard of its successor. The result is leaderOnly too,

@@ -18,7 +18,7 @@ import (
 // The last read tells us two things, and this file records both in one pass.
 //
 // The first is about n1. It returned a write of its successor, so it has heard of the successor.
-// From then on, n1 is assumed to be a follower. That assumption is called upToDateFollows, and
+// From then on, n1 is assumed to be a follower. That assumption is called up-to-date-follows, and
 // addUpToDateAnswer records from when it applies.
 //
 // The second is about the path local. If n1 was a follower, then followers serve that path, and a
@@ -57,7 +57,7 @@ type oldLeaderSurvey struct {
 }
 
 // surveyOldLeaders returns the profile of each service. It also updates the table ends, which bounds
-// when each leader gave up its role: under upToDateFollows, an old leader had done so by the time it
+// when each leader gave up its role: under up-to-date-follows, an old leader had done so by the time it
 // returned a later leader's write.
 func surveyOldLeaders(ends *tenureEndTable, followers followerSurvey, laterWrites *laterWriteFinder) []serviceProfile {
 	s := &oldLeaderSurvey{indexedHistory: ends.history, ends: ends, laterWrites: laterWrites}
@@ -76,7 +76,7 @@ func surveyOldLeaders(ends *tenureEndTable, followers followerSurvey, laterWrite
 func (s *oldLeaderSurvey) surveyNode(n *node) {
 	takeovers := s.ends.takeovers
 	// A gap is a part of the history in which the recorder may have missed a term of the node. A
-	// term may also be missing if the history contradicts allTakeovers, the assumption that every
+	// term may also be missing if the history contradicts all-takeovers, the assumption that every
 	// takeover is recorded.
 	mayMissTerms := s.ends.gaps.hasAnyGap(n) || !takeovers.prover.accepts(verdicts.AssumeAllTakeovers)
 	var newest *Term // the newest term that the node has heard of
@@ -134,8 +134,8 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 }
 
 // addToProfile notes how an old leader responded to an operation, if the node is assumed to be a
-// follower by then. There are two reasons to assume that: the node was up to date (upToDateFollows),
-// or it had restarted (returnsFollowing). t is the node's latest tenure, or nil.
+// follower by then. There are two reasons to assume that: the node was up to date (up-to-date-follows),
+// or it had restarted (returns-following). t is the node's latest tenure, or nil.
 func (s *oldLeaderSurvey) addToProfile(t *tenure, op *histories.Operation) {
 	service := s.serviceOf(op)
 	// The response says nothing about followers if the node may have been elected again.

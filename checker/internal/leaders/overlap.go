@@ -236,7 +236,7 @@ func (m *overlapMeasurement) addLateAnswer(n *node, op, firstWrite *histories.Op
 	//	5 s    another node shows a newer value (the operation missed)
 	//	6 s    op returns the old value
 	//
-	// Nothing before 5 s suggests a takeover. So if every takeover leaves a trace (allTakeovers), the
+	// Nothing before 5 s suggests a takeover. So if every takeover leaves a trace (all-takeovers), the
 	// overlap runs from 5 s to 6 s. The overlap from 1 s to 6 s is excluded only by that assumption.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
 		m.result.Excluded = keepLongest(m.result.Excluded, verdicts.AssumeAllTakeovers, op.Return-firstWrite.Return)

@@ -75,7 +75,7 @@ func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Opera
 //	n1 leads                      |
 //
 // The read shows that the write had been applied. This matters only if the history declares that only
-// leaders accept writes. The read must end more than recorded.Reaction before the acknowledgement, which
+// leaders accept writes. The read must end more than verdicts.Reaction before the acknowledgement, which
 // leaves a tolerance for imprecise times.
 func (m *overlapMeasurement) tookEffectInEarlierTenure(n *node, write *histories.Operation) bool {
 	if write.Return-write.Call <= verdicts.Reaction || !m.isDeclaredLeaderOnly(write) {
@@ -89,11 +89,11 @@ func (m *overlapMeasurement) tookEffectInEarlierTenure(n *node, write *histories
 // reconsiderOpen tries to decide an open operation by what it returned, and when. Each example follows
 // "n1 leads; write 1 at n1; n2 leads; write 2 at n2":
 //
-//	read 2 at n1    cleared, assuming that an up-to-date node is a follower (upToDateFollows)
+//	read 2 at n1    cleared, assuming that an up-to-date node is a follower (up-to-date-follows)
 //	read 1 at n1    stays open, since n1 lacks the write of its successor
 //
 // A write that looks harmless is cleared too, assuming that it went to the rightful leader
-// (rightfulWrites). blame is the open result so far.
+// (rightful-writes). blame is the open result so far.
 func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Operation, blame Blame) Blame {
 	b := m.blamer
 	// Step 1: the node resigned before the answer arrived, and a follower may give such an answer
@@ -192,7 +192,7 @@ func (m *overlapMeasurement) mayBeHarmless(n *node, t *tenure, op *histories.Ope
 //
 //	4.00 s    the write: the read is stale
 //	5.50 s    the write: the read is not stale, but n1 had time to learn of the write
-//	5.95 s    nil: n1 had less than recorded.Reaction (100 ms) to learn of it
+//	5.95 s    nil: n1 had less than verdicts.Reaction (100 ms) to learn of it
 //
 // The result is also nil if the read returned a write of the current leader. The node has then heard
 // of that leader, and is only slow.

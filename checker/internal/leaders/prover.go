@@ -16,7 +16,7 @@ const unproven verdicts.Assumptions = 1 << 15
 // the rules for combining such statements, and for choosing the one that assumes least.
 
 // prover compares proofs for one history. A proof is the set of Assumptions under which a statement
-// is true. The proof noAssumptions needs no assumption, and the proof unproven means that nothing shows the
+// is true. The proof NoAssumptions needs no assumption, and the proof unproven means that nothing shows the
 // statement. p|q proves that two statements are both true.
 type prover struct {
 	// contradicted has the assumptions to which the history has a counterexample. No answer may use

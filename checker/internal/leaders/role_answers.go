@@ -19,12 +19,12 @@ import (
 //	a answers as follower    a resigns, just before that request
 //
 // The third answer may also come from a new term of a. Epochs decide that. Without them a stays
-// deposed, unless hasReturned finds a sign of a new election. Either is the assumption answerOrder.
+// deposed, unless hasReturned finds a sign of a new election. Either is the assumption answer-order.
 //
 // If the history records some of these events itself, they are followed in their order among the answers,
 // and only what they lack is added.
 
-// assumedFlag is the field of an inferred election which says that it rests on answerOrder.
+// assumedFlag is the field of an inferred election which says that it rests on answer-order.
 const assumedFlag = "assumed"
 
 // WithInferredTerms returns a fork of a history that also has the events which the roles on its answers

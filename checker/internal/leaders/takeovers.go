@@ -18,7 +18,7 @@ import (
 // It is a fact that the takeover came between 2.5 s and 4.0 s. It had also happened by 3.0 s, if we
 // assume that a node which is cut off commits nothing for others. So each lower or upper bound on a
 // takeover is stored with the set of Assumptions that the bound needs. That set is called its proof,
-// and functions whose names begin with "prove" return one. It is noAssumptions for a fact, and unproven
+// and functions whose names begin with "prove" return one. It is NoAssumptions for a fact, and unproven
 // if nothing shows the statement.
 //
 // The note in the example is the optional field "earliest" of the history's file format. A term whose
@@ -35,7 +35,7 @@ type takeoverTable struct {
 
 // termBounds says when one term ended and began.
 //
-// The fields whose names begin with "likely" rest on the assumption allTakeovers: no node took over
+// The fields whose names begin with "likely" rest on the assumption all-takeovers: no node took over
 // without leaving a trace in the history. A trace is a write that the recorded leaders do not explain.
 type termBounds struct {
 	// replaced bounds the first takeover of another node. It has lower bounds ("not yet") and upper
@@ -126,7 +126,7 @@ func boundTakeovers(history *indexedHistory, tenures *tenureTable, followers fol
 //
 //   - rightfulUntil is a fact. It is the earliest possible start of the successor's term, which is 2.5
 //     s in the example at the top.
-//   - likelyUntil assumes allTakeovers. It is the first sign of any successor: the event "leads", a
+//   - likelyUntil assumes all-takeovers. It is the first sign of any successor: the event "leads", a
 //     node that acts as leader, or the sending of a write that the successor may have committed.
 func (b *takeoverBounder) addLowerBounds(t *Term) {
 	bounds := b.table.boundsOf(t)
@@ -182,7 +182,7 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 		// Rules 2 and 3 are guesses. They do not apply to a write that ended after the successor was
 		// first seen to act as leader.
 		precedesRole := b.returned(write).before(seenInRole)
-		// This is rule 2. recorded.Reaction is the 100 ms.
+		// This is rule 2. verdicts.Reaction is the 100 ms.
 		wasInFlight := b.hasTimes && t.wasTakenOut() && write.Return <= t.Fault.From+verdicts.Reaction
 		switch {
 		case isBeforeStart || (precedesRole && wasInFlight):

@@ -18,8 +18,8 @@ import (
 //	7 s  n1 is killed         an upper bound, if a killed leader comes back as a follower
 //	9 s  n1 resigns           an upper bound in any case
 //
-// Each bound is stored with the Assumptions that it needs. The bound at 7 s needs returnsFollowing,
-// and the bound at 9 s needs noAssumptions. The code calls such a set of assumptions a proof, and a
+// Each bound is stored with the Assumptions that it needs. The bound at 7 s needs returns-following,
+// and the bound at 9 s needs NoAssumptions. The code calls such a set of assumptions a proof, and a
 // function whose name begins with "prove" returns one. The special value unproven means that nothing
 // shows the statement, whatever we assume.
 

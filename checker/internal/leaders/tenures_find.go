@@ -188,7 +188,7 @@ func (b tenureBuilder) addResumedTenure(n *node, from, to instant) {
 	if last := b.lastTenure(n); last != nil {
 		t.resumedAfter = last.resigned
 		// If the node was killed after it resigned, we take it that the restart brought the role back.
-		// So the tenure began after the kill. This also disproves the assumption returnsFollowing, which
+		// So the tenure began after the kill. This also disproves the assumption returns-following, which
 		// says that a killed node restarts as a follower.
 		isLaterKill := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned.position }
 		if kill := b.faults.findFirst(n, last.resigned.position, t.begun, isLaterKill); kill != nil {

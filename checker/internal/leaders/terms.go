@@ -41,7 +41,7 @@ type Term struct {
 	// isDated is set if the event "leads" has the field "earliest".
 	isDated bool
 	// wasElected proves that the takeover happened, and cameLast that it came after the previous one. Either
-	// is answerOrder if the term is inferred from roles on answers, and no epoch shows that.
+	// is answer-order if the term is inferred from roles on answers, and no epoch shows that.
 	wasElected, cameLast verdicts.Assumptions
 	// earliestByEvents is the earliest instant at which the takeover may have happened, judging by the
 	// events alone. termStart has a better bound, which also uses operations.
@@ -231,7 +231,7 @@ func (terms *Terms) LastTerm(node string, key histories.Value, position int32) *
 }
 
 // TookOverAt reports whether a node replaced another leader of a key at about a given time. The
-// takeover must have been recorded within the tolerance recorded.Reaction of that time, and its
+// takeover must have been recorded within the tolerance verdicts.Reaction of that time, and its
 // earliest possible moment must not be after that time.
 func (terms *Terms) TookOverAt(node string, key histories.Value, at int64) bool {
 	own := terms.ofNode(node, key)

@@ -34,7 +34,7 @@ var lossModels = map[string]struct {
 
 func lossOf(t *testing.T, o checker.Options, steps ...string) checker.LossDecision {
 	t.Helper()
-	v, err := checker.Check(script.History(t, steps...), o)
+	v, err := checker.Check(t.Context(), script.History(t, steps...), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,7 +167,7 @@ func TestAStoredVerdictKeepsItsDecisionAboutLostWrites(t *testing.T) {
 		"5s b read x 1; 6s b write x 3":                  checker.LossSuspected,
 		"5s final-reads; 6s b read x 1":                  checker.LossProven,
 	} {
-		v, err := checker.Check(script.History(t, begun+steps), checker.Options{Promise: checker.None})
+		v, err := checker.Check(t.Context(), script.History(t, begun+steps), checker.Options{Promise: checker.None})
 		if err != nil {
 			t.Fatal(err)
 		}

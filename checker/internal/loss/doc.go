@@ -9,8 +9,9 @@
 //	record.go              the system's own log and the event "store-has", which registers.go counts
 //	evidence.go, open.go   signs of a loss that are no proof, and unread.go a failover after which nobody looked
 //	deposed_writes.go      the writes of a deposed leader that no other node is seen to have
-//	decision.go            from the evidence to the status
 //	concurrent.go          the milder status under levels that let either of two concurrent writes win
+//
+// HistoryResult.DecideLoss in package verdicts turns the evidence into a status.
 //
 // cut_off.go finds the lost writes that would hide an outage. If the system has a log of its own, package ownlog
 // counts the losses. lasting_lag.go finds the nodes that end too far behind, which rests on the same stale reads.

@@ -93,7 +93,7 @@ func TestANodeThatLooksStuckNeedsAFinalRead(t *testing.T) {
 		"3s start-isolate b; 8s stop-isolate b; 15s b read x": checker.Undecided,
 		"3s b leads; 4s a leads; 9s b read x":                 checker.Holds, // only leaders have answered
 	} {
-		v, err := checker.Check(script.History(t, script.Instant, begun+steps+end), checker.Options{Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), script.History(t, script.Instant, begun+steps+end), checker.Options{Promise: checker.OrderedLag})
 		if err != nil {
 			t.Fatal(err)
 		}

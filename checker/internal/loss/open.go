@@ -8,7 +8,7 @@ import (
 
 // A system may have several read paths, such as a linearizable one and a cache. If the cache lacks
 // a write, the linearizable path can show that the write is not lost, but only if it was read late
-// enough. This file checks that for decision.go.
+// enough. This file checks that for the decision about lost writes.
 
 // leavesLossOpen reports whether a write may be lost although one read path is linearizable. A
 // linearizable path usually rules out a loss, but not in this history:

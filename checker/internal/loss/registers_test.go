@@ -28,7 +28,7 @@ func TestWhenAChangeOfLeaderThatBrokersLackIsLost(t *testing.T) {
 		{"malformed exceptions vouch for nothing", []string{first, missed, `store-has t-0 except=[t-0 b2/2]`}, checker.None, 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v, err := checker.Check(script.History(t, c.story...), checker.Options{Model: checker.Leadership, Promise: c.promise})
+			v, err := checker.Check(t.Context(), script.History(t, c.story...), checker.Options{Model: checker.Leadership, Promise: c.promise})
 			if err != nil {
 				t.Fatal(err)
 			}

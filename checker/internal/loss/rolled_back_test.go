@@ -36,7 +36,7 @@ func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
 		{"the successor gets them later", "b leads; b write y 5; b read y 5; b read x 1; b read x 3", 0},
 		{"the old value was written again", "a write x 1; b read x 9; stop-cut; final-reads; a read x 1; b read x 1", 0},
 	} {
-		v, err := checker.Check(script.History(t, script.Untimed, start+test.steps), checker.Options{Model: checker.CASRegister})
+		v, err := checker.Check(t.Context(), script.History(t, script.Untimed, start+test.steps), checker.Options{Model: checker.CASRegister})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestAddsThatWereRolledBackAreCalledLost(t *testing.T) {
 	} {
 		h := script.History(t, script.Untimed, "a add x 1; a add x 2; a add x 3; final-reads",
 			"a read x "+test.a, "b read x "+test.b)
-		v, err := checker.Check(h, checker.Options{Model: test.model})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: test.model})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +83,7 @@ func TestWhatIsNotKnownToBeRolledBack(t *testing.T) {
 
 func TestAValueThatWasReadTooEarlyIsNotLost(t *testing.T) {
 	const steps = "b read x 1; a leads; a write x 1; a write x 2; b leads; b write y 5; b read y 5; b read x 1"
-	v, err := checker.Check(script.History(t, script.Untimed, steps), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, script.Untimed, steps), checker.Options{})
 	if err != nil || v.Lost == nil || *v.Lost != (checker.Lost{Writes: 1, Acknowledged: 3}) {
 		t.Errorf("got %+v, %v, want only the write of 2 lost", v, err)
 	}
@@ -130,7 +130,7 @@ func TestEarlyReadsOfANewLeaderLoseNothing(t *testing.T) {
 				read(leader)
 			}
 		}
-		v, err := checker.Check(script.History(t, steps...), checker.Options{Model: checker.Register})
+		v, err := checker.Check(t.Context(), script.History(t, steps...), checker.Options{Model: checker.Register})
 		if err != nil {
 			t.Fatal(err)
 		}

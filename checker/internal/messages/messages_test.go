@@ -111,7 +111,7 @@ func TestLogsAgainstWhatReallyHappened(t *testing.T) {
 		decided := 0
 		for seed := range uint64(scale.Count(t, 400)) {
 			for _, withheld := range []float64{0, 0.1, 0.6} {
-				v, err := checker.Check(simulateLog(t, seed, fault, withheld), checker.Options{})
+				v, err := checker.Check(t.Context(), simulateLog(t, seed, fault, withheld), checker.Options{})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -145,7 +145,7 @@ func TestHalfATransactionIsNotExactlyOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil || v.Levels[checker.ExactlyOnce] != checker.Undecided || v.Levels[checker.AtLeastOnce] != checker.Holds || !strings.Contains(v.Reason, "1 message was delivered to nobody") {
 		t.Errorf("got %v and %+v", err, v)
 	}
@@ -154,7 +154,7 @@ func TestHalfATransactionIsNotExactlyOnce(t *testing.T) {
 func TestLogsRefuseWhatTheyCannotJudge(t *testing.T) {
 	h := simulateLog(t, 1, "nothing", 0)
 	for _, o := range []checker.Options{{Promise: checker.Serializable}, {Promise: checker.Linearizable}, {Default: histories.Int(1)}, {Engine: checker.EnginePorcupine}, {Model: checker.ListAppend}, {Model: checker.Queue}} {
-		if v, err := checker.Check(h, o); err == nil {
+		if v, err := checker.Check(t.Context(), h, o); err == nil {
 			t.Errorf("%+v: got the verdict %s, want an error", o, v.Verdict)
 		}
 	}
@@ -165,7 +165,7 @@ func TestLogsRefuseWhatTheyCannotJudge(t *testing.T) {
 			polls.Operations = append(polls.Operations, op)
 		}
 	}
-	if _, err := checker.Check(&polls, checker.Options{}); !errors.Is(err, checker.ErrNothingChecked) {
+	if _, err := checker.Check(t.Context(), &polls, checker.Options{}); !errors.Is(err, checker.ErrNothingChecked) {
 		t.Errorf("a history without any poll: got %v", err)
 	}
 	empty, err := histories.ReadHistory(strings.NewReader(`{:process 0, :type :invoke, :f :send, :value [[:send 1 5]]}
@@ -176,7 +176,7 @@ func TestLogsRefuseWhatTheyCannotJudge(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err := checker.Check(empty, checker.Options{}); !errors.Is(err, checker.ErrNothingChecked) {
+	if v, err := checker.Check(t.Context(), empty, checker.Options{}); !errors.Is(err, checker.ErrNothingChecked) {
 		t.Errorf("polls that returned nothing: got %+v, %v", v, err)
 	}
 }
@@ -199,7 +199,7 @@ func TestWhyAMessageWasLost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -253,7 +253,7 @@ func TestMessageQueuesRefuseADrainWithoutList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := checker.Check(h, checker.Options{}); err == nil || errors.Is(err, checker.ErrNothingChecked) {
+	if _, err := checker.Check(t.Context(), h, checker.Options{}); err == nil || errors.Is(err, checker.ErrNothingChecked) {
 		t.Errorf("got %v for a drain that returned 1", err)
 	}
 }
@@ -263,7 +263,7 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 	seen := map[checker.Kind]int{}
 	for range scale.Count(t, 20000) {
 		h := queueEvents(t, r)
-		v, err := checker.Check(h, checker.Options{Model: checker.MessageQueue})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.MessageQueue})
 		want := queueLevels(h)
 		if errors.Is(err, checker.ErrNothingChecked) {
 			if want[checker.AtLeastOnce] == checker.Violated && want[checker.OrderedLag] == checker.Holds {

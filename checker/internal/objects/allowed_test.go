@@ -6,7 +6,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/internal/coordination"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -46,14 +45,14 @@ func TestAllowedAnomaliesOfCoordinationHideNoOthers(t *testing.T) {
 		ephemeral = `create {:name "a" :session "u" :ephemeral true} -> {:zxid 10}; `
 	)
 	cases := []checktest.Case{{chain, checker.Options{Model: checker.Coordination}, "undecided, says found no outcomes, no may hide"}}
-	for kind, script := range map[coordination.Kind]string{
-		coordination.MissedWatch: `read {:zxid 0 :session "w"}; ` + created + `read {:zxid 10 :children ["a"] :session "w" :notified false}`,
-		coordination.Stale:       created + "read {:zxid 0}",
-		coordination.Phantom:     created + `read {:zxid 10 :children ["a" "b"]}`,
-		coordination.Undeleted:   created + `delete {:name "a"} -> {:zxid 11}; read {:zxid 11 :children ["a"]}`,
-		coordination.Lost:        created + "read {:zxid 11}",
-		coordination.Unfenced:    `create {:name "a" :epoch 2} -> {:zxid 10}; create {:name "b" :epoch 1} -> {:zxid 11}; read {:zxid 11 :children ["a" "b"]}`,
-		coordination.Orphan:      ephemeral + `create {:name "b" :session "u" :ephemeral true} -> {:zxid 11}; read {:zxid 12 :children ["b"]}`,
+	for kind, script := range map[verdicts.Kind]string{
+		verdicts.KindMissedWatch: `read {:zxid 0 :session "w"}; ` + created + `read {:zxid 10 :children ["a"] :session "w" :notified false}`,
+		verdicts.KindStale:       created + "read {:zxid 0}",
+		verdicts.KindPhantom:     created + `read {:zxid 10 :children ["a" "b"]}`,
+		verdicts.KindUndeleted:   created + `delete {:name "a"} -> {:zxid 11}; read {:zxid 11 :children ["a"]}`,
+		verdicts.KindLost:        created + "read {:zxid 11}",
+		verdicts.KindUnfenced:    `create {:name "a" :epoch 2} -> {:zxid 10}; create {:name "b" :epoch 1} -> {:zxid 11}; read {:zxid 11 :children ["a" "b"]}`,
+		verdicts.KindOrphan:      ephemeral + `create {:name "b" :session "u" :ephemeral true} -> {:zxid 11}; read {:zxid 12 :children ["b"]}`,
 	} {
 		allowed := checker.Options{Allowed: []checker.Kind{kind}}
 		script = strings.ReplaceAll(script, "; ", " key=:k; ") + " key=:k"

@@ -72,7 +72,7 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
 	// This is hasAllStaleReads, before there is a verdict.
-	splitsVersions := func(f order.Flaw) bool { return findings.MayShowTwoBranches(verdicts.Kind(f.Kind)) }
+	splitsVersions := func(f order.Flaw) bool { return findings.MayShowTwoBranches(f.Kind) }
 	hasOneBranch := j.answers[verdicts.OrderedLag] != verdicts.Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
 	isMeasured := j.answers[verdicts.Linearizable] == verdicts.Holds || (j.stale.Measured && hasOneBranch)
 	if isMeasured && j.readPath == order.EveryPath {
@@ -123,7 +123,7 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 
 // kindOf returns the kind of a flaw in the order of writes.
 func kindOf(c *prepare.Input, f *order.Flaw) verdicts.Kind {
-	if kind := verdicts.Kind(f.Kind); kind != verdicts.KindConflict || !namesLeaders(c, f.Ops) || !hasVersionWithTwoValues(c, f.Ops) {
+	if kind := f.Kind; kind != verdicts.KindConflict || !namesLeaders(c, f.Ops) || !hasVersionWithTwoValues(c, f.Ops) {
 		return kind
 	}
 	return verdicts.KindDualLeader

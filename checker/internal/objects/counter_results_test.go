@@ -56,7 +56,7 @@ func TestSumsThatAdditionsReturnAgreeWithTheReference(t *testing.T) {
 			}
 			return []int64{sum + amount}
 		})
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil || v.Model != checker.Counter.String() || (v.Answer() == checker.Holds) != want || v.Answer() == checker.Undecided {
 			t.Fatalf("seed %d: got %+v, %v; the reference says %v", seed, v, err, want)
 		}
@@ -74,7 +74,7 @@ func TestSumsAndAmountsAreIntegers(t *testing.T) {
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(text), histories.ReadOptions{})
 		if err == nil {
-			_, err = checker.Check(h, checker.Options{})
+			_, err = checker.Check(t.Context(), h, checker.Options{})
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%sgot %v", text, err)

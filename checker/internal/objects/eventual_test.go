@@ -64,7 +64,7 @@ func TestEventualAgainstEverySubset(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v, err := checker.Check(h, checker.Options{Model: m, Promise: checker.Eventual}); err != nil || v.Kept != want {
+		if v, err := checker.Check(t.Context(), h, checker.Options{Model: m, Promise: checker.Eventual}); err != nil || v.Kept != want {
 			t.Fatalf("seed %d: want %s, got %+v, %v", seed, want, v, err)
 		}
 		seen[want]++
@@ -109,7 +109,7 @@ func TestEventualNeedsEveryNodeAndEveryChange(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v, err := checker.Check(h, checker.Options{Model: m.model, Promise: checker.Eventual}); err != nil || v.Kept != c.want {
+			if v, err := checker.Check(t.Context(), h, checker.Options{Model: m.model, Promise: checker.Eventual}); err != nil || v.Kept != c.want {
 				t.Errorf("%s, %s: want %s, got %+v, %v", m.model, c.name, c.want, v, err)
 			}
 		}

@@ -61,7 +61,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 						h.Faults = []histories.Event{{F: "final-reads", Index: int(h.Operations[r.IntN(len(h.Operations))].Completed)}}
 					}
 					o := checker.Options{Model: m, Default: h.Data.Unpack(s.Fallback)}
-					v, err := checker.Check(h, o)
+					v, err := checker.Check(t.Context(), h, o)
 					if errors.Is(err, checker.ErrNothingChecked) || (err == nil && v.AnomalyCounts[verdicts.KindDuplicateElements] > 0) {
 						continue
 					} else if err != nil {
@@ -96,7 +96,7 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 	for seed := range min(10, scale.Count(t, 10)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 38))
 		h, _ := modeltest.Game{Model: model.Counter, Clients: 2 + seed, Operations: 2000, Values: 5, Lose: 0.003}.Play(t, r)
-		v, err := checker.Check(h, checker.Options{Model: checker.Counter})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Counter})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -129,7 +129,7 @@ func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
 				h.Operations[i].Node = 2
 			}
 			old.Node = node
-			if v, err := checker.Check(h, checker.Options{Model: m}); err != nil || v.Verdict != want {
+			if v, err := checker.Check(t.Context(), h, checker.Options{Model: m}); err != nil || v.Verdict != want {
 				t.Errorf("%s, an old read through %s: %v, %+v", m, h.Nodes[node], err, v)
 			}
 		}
@@ -150,7 +150,7 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 		{checker.Set, "0s..1s add 1; 2s..3s read []; 4s..5s 1: read [1]; 6s..7s 1: read []; 8s..9s read [1]", checker.KindNotLinearizable, "a later read of the same node or client", 2},
 		{checker.Set, "0s..1s add 1; 2s..3s read []; 4s..5s add 2; 6s..7s read [2]; 8s..9s read [1 2]", checker.KindNotLinearizable, "a read that has a later element", 3},
 	} {
-		v, err := checker.Check(script.History(t, script.Untimed, c.history), checker.Options{Model: c.model})
+		v, err := checker.Check(t.Context(), script.History(t, script.Untimed, c.history), checker.Options{Model: c.model})
 		if err != nil || v.Verdict != checker.ClassDivergent || !slices.ContainsFunc(v.Anomalies, func(a checker.Anomaly) bool {
 			return a.Kind == c.kind && strings.Contains(a.Text, c.text) && len(a.Witness) == c.witness
 		}) {
@@ -160,11 +160,11 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 }
 
 func TestAValueThatNoTransactionWroteIsDivergent(t *testing.T) {
-	v, err := checker.Check(script.History(t, script.Untimed, `0s..1s txn [["w" 1 5]]; 2s..3s txn [["r" 1 6]]`), checker.Options{Model: checker.Registers})
+	v, err := checker.Check(t.Context(), script.History(t, script.Untimed, `0s..1s txn [["w" 1 5]]; 2s..3s txn [["r" 1 6]]`), checker.Options{Model: checker.Registers})
 	if err != nil || v.Verdict != checker.ClassDivergent || v.AnomalyCounts[checker.KindPhantom] != 1 {
 		t.Errorf("%v, %+v", err, v)
 	}
-	v, err = checker.Check(script.History(t, script.Untimed, `0s..2s txn [["r" 1 7] ["w" 2 5]]; 1s..3s txn [["r" 2 5] ["r" 3 0]]`), checker.Options{Model: checker.Registers})
+	v, err = checker.Check(t.Context(), script.History(t, script.Untimed, `0s..2s txn [["r" 1 7] ["w" 2 5]]; 1s..3s txn [["r" 2 5] ["r" 3 0]]`), checker.Options{Model: checker.Registers})
 	if err != nil || !slices.ContainsFunc(v.Warnings(), func(w string) bool { return strings.HasSuffix(w, "try --initial '{1 7, 3 0}'") }) {
 		t.Errorf("with values from before: %v, %q", err, v.Warnings())
 	}

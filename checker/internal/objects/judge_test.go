@@ -32,7 +32,7 @@ func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
 		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 info": 1,
 	} {
 		c := checkOf(t, script, prepare.Options{Allowed: []verdicts.Kind{verdicts.KindConflict}})
-		if !forgetResultsOfAllowedFlaws(c, []order.Flaw{{Kind: order.Kind(verdicts.KindConflict), Ops: []int32{0, model.NoOp, 1, 2}}}) || c.History.Operations[want].Outcome != histories.Unknown {
+		if !forgetResultsOfAllowedFlaws(c, []order.Flaw{{Kind: verdicts.KindConflict, Ops: []int32{0, model.NoOp, 1, 2}}}) || c.History.Operations[want].Outcome != histories.Unknown {
 			t.Errorf("%s: operation %d is not forgotten: %+v", script, want, c.History.Operations)
 		}
 	}

@@ -368,7 +368,7 @@ func TestOrderedLagAcrossKeysAgreesWithEveryOrder(t *testing.T) {
 
 // compareWithEveryOrder checks the answer for a history, and the proofs of its forks. It returns the number of these.
 func compareWithEveryOrder(t *testing.T, s *simulatedStore) (forks int) {
-	v, err := checker.Check(s.history(t), checker.Options{Model: s.model, Promise: checker.None})
+	v, err := checker.Check(t.Context(), s.history(t), checker.Options{Model: s.model, Promise: checker.None})
 	if errors.Is(err, checker.ErrNothingChecked) {
 		return 0
 	}
@@ -411,7 +411,7 @@ func TestLongHistoriesGetLagOrDivergence(t *testing.T) {
 					s.addSkippedChange()
 				}
 				s.readAtEnd(len(s.applied))
-				v, err := checker.Check(s.history(t), checker.Options{Model: s.model, Promise: checker.None})
+				v, err := checker.Check(t.Context(), s.history(t), checker.Options{Model: s.model, Promise: checker.None})
 				if err != nil {
 					t.Fatal(err)
 				}

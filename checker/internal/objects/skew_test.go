@@ -14,7 +14,7 @@ import (
 
 func checkLeaders(t *testing.T, story ...string) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(script.History(t, story...), checker.Options{Model: checker.Leadership, Promise: checker.None})
+	v, err := checker.Check(t.Context(), script.History(t, story...), checker.Options{Model: checker.Leadership, Promise: checker.None})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestOrderPerKeyAgreesWithTheReference(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{Model: checker.Register, Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: checker.OrderedLag})
 		if err != nil || v.Levels[checker.OrderedLag] == checker.Undecided {
 			continue
 		}

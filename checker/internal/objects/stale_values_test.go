@@ -93,7 +93,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 }
 
 func TestAValueThatWasWrittenTwiceCanBeStale(t *testing.T) {
-	v, err := checker.Check(script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a write x; 4s a write z; 5s a read z; 6s b read x"), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a write x; 4s a write z; 5s a read z; 6s b read x"), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func TestALimitOnStalenessIsExactWithDeletes(t *testing.T) {
 		if time.Duration(changes+1-replacedAt[value])*time.Second > limit {
 			want = checker.Violated
 		}
-		v, err := checker.Check(script.History(t, story), checker.Options{Promise: checker.None, MaxStaleness: limit})
+		v, err := checker.Check(t.Context(), script.History(t, story), checker.Options{Promise: checker.None, MaxStaleness: limit})
 		if err != nil {
 			t.Fatal(err)
 		}

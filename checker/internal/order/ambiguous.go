@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The rules and the graph leave a history of registers undecided if a read may have returned several writes, or if a cycle
@@ -87,10 +88,10 @@ func (res *Result) addStuck(found CommonOrder, final int32) bool {
 // flawOfSearch returns the flaw of a violation. Its last operation is a read, if it has one.
 func flawOfSearch(h *histories.History, found CommonOrder) Flaw {
 	last := found.LastRead(h)
-	f := Flaw{Kind: kindConflict, Key: h.Operations[last].Key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
+	f := Flaw{Kind: verdicts.KindConflict, Key: h.Operations[last].Key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
 	f.Ops = append(slices.DeleteFunc(found.Proof, func(i int32) bool { return i == last }), last)
 	if slices.ContainsFunc(f.Ops, func(i int32) bool { return h.Operations[i].Key != f.Key }) {
-		f.Kind = kindFork
+		f.Kind = verdicts.KindFork
 		f.Key = NoKey
 	}
 	if found.OmitsUpdates && len(f.Ops) <= model.MaxProofOpsShown {

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // If clocks may differ, two operations of one client can seem to overlap, although their order is certain. Ordered lag
@@ -114,9 +115,9 @@ func (r *keyOrderBuilder) checkClients(reg *keyOrder) {
 		goesBack := r.seen[t.Earlier] > s
 		switch {
 		case goesBack && op.F == histories.Read:
-			reg.Flaws = append(reg.Flaws, Flaw{Kind: kindRegress, Ops: []int32{t.Earlier, t.Later}, Key: reg.key, Observer: ObserverOf(h, op)})
+			reg.Flaws = append(reg.Flaws, Flaw{Kind: verdicts.KindRegress, Ops: []int32{t.Earlier, t.Later}, Key: reg.key, Observer: ObserverOf(h, op)})
 		case goesBack && isVersionedWrite(op):
-			reg.addFlaw(kindConflict, "a write got a lower version than an earlier operation of its client", t.Earlier, t.Later)
+			reg.addFlaw(verdicts.KindConflict, "a write got a lower version than an earlier operation of its client", t.Earlier, t.Later)
 		case goesBack, r.seen[t.Earlier] == s && reg.states[s].Op == t.Later:
 			reg.doubt = "which write made a version is not decided" + OnKey(h, reg.key) // another may have the same value
 		}

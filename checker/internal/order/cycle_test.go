@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A fork is proved by a cycle of operations of which each had to come before the
@@ -25,7 +26,7 @@ func TestAForkIsProvedByAShortestCycle(t *testing.T) {
 			v := NewView(h, EveryPath)
 			res := Find(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, histories.Open)
 			for _, f := range res.Flaws {
-				if f.Kind != kindFork {
+				if f.Kind != verdicts.KindFork {
 					continue
 				}
 				forks++

@@ -3,6 +3,7 @@ package order
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The rules that a key's order of states must meet on its own. Together they are exact
@@ -44,13 +45,13 @@ func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 		readSawThisState := read && made && r.seen[early] == s
 		switch {
 		case readSawThisState && h.Operations[early].Result != model.Written(op):
-			reg.addFlaw(kindConflict, "the read had seen this version before the write was invoked", early, i)
+			reg.addFlaw(verdicts.KindConflict, "the read had seen this version before the write was invoked", early, i)
 		case readSawThisState:
-			reg.addFlaw(kindPhantom, readTooEarly, append(r.proofOfOnlyMaker(reg, s), i, early)...)
+			reg.addFlaw(verdicts.KindPhantom, readTooEarly, append(r.proofOfOnlyMaker(reg, s), i, early)...)
 		case read:
-			reg.addFlaw(kindConflict, "the read had seen a later version before this write was invoked", early, i)
+			reg.addFlaw(verdicts.KindConflict, "the read had seen a later version before this write was invoked", early, i)
 		default:
-			reg.addFlaw(kindConflict, "the versions order two writes against real time", early, i)
+			reg.addFlaw(verdicts.KindConflict, "the versions order two writes against real time", early, i)
 		}
 	}
 }
@@ -86,7 +87,7 @@ func (r *keyOrderBuilder) checkForward(reg *keyOrder) {
 		}
 		w.dropCompletedReads(r, op.Invoked)
 		if w.newest != noOp && r.seen[w.newest] > r.seen[i] {
-			reg.Flaws = append(reg.Flaws, Flaw{Kind: kindRegress, Ops: []int32{w.newest, i}, Key: reg.key, Observer: id})
+			reg.Flaws = append(reg.Flaws, Flaw{Kind: verdicts.KindRegress, Ops: []int32{w.newest, i}, Key: reg.key, Observer: id})
 		}
 		w.pending = append(w.pending, i)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestALeapLeavesNoOrder(t *testing.T) {
@@ -69,7 +70,7 @@ func TestProofsOfNoOrderAreShortWhereValuesRepeat(t *testing.T) {
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
 		want := linear.Undecided
-		if f.Kind == kindPhantom { // it needs no search
+		if f.Kind == verdicts.KindPhantom { // it needs no search
 			want = linear.Violated
 		}
 		if got := FindContext(ended, &v, s, histories.Open).Answer; got != want {

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
@@ -117,7 +118,7 @@ func (res *Result) acrossKeys() {
 	}
 	res.Answer = linear.Violated
 	steps := res.resolver.stepsAcrossKeys(cycle)
-	res.Flaws = append(res.Flaws, Flaw{Kind: kindFork, Ops: cycle, Steps: steps, Key: NoKey, Observer: noObserver})
+	res.Flaws = append(res.Flaws, Flaw{Kind: verdicts.KindFork, Ops: cycle, Steps: steps, Key: NoKey, Observer: noObserver})
 }
 
 // unsortableGraph returns the graph of some keys if it has a cycle that counts, and otherwise nil. If all cycles pass
@@ -244,7 +245,7 @@ func (res *Result) Proof(f *Flaw) []int32 {
 			ops = append(ops, r.proofOfVersion(reg, s)...)
 			ops = append(ops, r.proofOfMaker(reg, s)...)
 		}
-		if f.Kind == kindConflict && !f.Searched {
+		if f.Kind == verdicts.KindConflict && !f.Searched {
 			ops = append(ops, r.writesOfExpected(reg, i)...)
 		}
 	}
@@ -289,16 +290,6 @@ func Place(v *View, s *model.Spec, do func(key int32, states []State, known []in
 
 // NoKey is the key of a flaw across keys.
 const NoKey int32 = -1
-
-// Kind is the kind of a flaw, with the name that it has in verdicts.
-type Kind string
-
-const (
-	kindConflict Kind = "conflict"
-	kindPhantom  Kind = "phantom"
-	kindFork     Kind = "fork"
-	kindRegress  Kind = "regress"
-)
 
 const (
 	noOp     = model.NoOp

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // If the search finds no order, this file finds a few operations that prove it. As for a witness of
@@ -20,7 +21,7 @@ const noOrderOfThese = "no order of these operations agrees with what each obser
 
 // noOrder returns the flaw of a key for which a search has found no order.
 func (r *keyOrderBuilder) noOrder(reg *keyOrder, failed *Search) Flaw {
-	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
+	f := Flaw{Kind: verdicts.KindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
 	calls := failed.calls
 	if len(calls) > model.MaxProofOpsShown {
 		calls = r.failingPrefix(reg, failed)

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The operations that are given as the proof of a flaw fit no order by
@@ -22,7 +23,7 @@ func TestAFlawIsProvedByItsOperations(t *testing.T) {
 		{Clients: 3, Nodes: 2, Keys: 1, Operations: 8, CAS: true, Trouble: 3},
 	} {
 		r := rand.New(rand.NewPCG(uint64(n), 23))
-		proved := map[Kind]int{}
+		proved := map[verdicts.Kind]int{}
 		for range fuzzHistories(t) / 4 {
 			h := gen.Make(r)
 			for i := range h.Operations {

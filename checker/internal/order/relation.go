@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
@@ -105,7 +106,7 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 			}
 			s := values.stateOf(n, op.Result)
 			if s == noState {
-				reg.addFlaw(kindPhantom, "", i)
+				reg.addFlaw(verdicts.KindPhantom, "", i)
 			}
 			r.seen[i] = s
 		}
@@ -128,7 +129,7 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 		}
 		before := values.stateOf(n, ops[i].Argument)
 		if before == noState {
-			reg.addFlaw(kindPhantom, expectedUnwritten, i)
+			reg.addFlaw(verdicts.KindPhantom, expectedUnwritten, i)
 			continue
 		}
 		expected[int32(s)] = before
@@ -263,11 +264,11 @@ func (r *keyOrderBuilder) relateCAS(reg *keyOrder, rel *statePartialOrder, expec
 		i := reg.states[s].Op
 		before := expected[s]
 		if write := reg.states[before].Op; write != noOp && r.v.History.Operations[i].Precedes(&r.v.History.Operations[write]) {
-			reg.addFlaw(kindConflict, "a compare-and-set succeeded on a value that was written only later", i, write)
+			reg.addFlaw(verdicts.KindConflict, "a compare-and-set succeeded on a value that was written only later", i, write)
 			continue
 		}
 		if other, taken := next[before]; taken {
-			reg.addFlaw(kindConflict, "two compare-and-sets succeeded on one value", reg.states[other].Op, i)
+			reg.addFlaw(verdicts.KindConflict, "two compare-and-sets succeeded on one value", reg.states[other].Op, i)
 			continue
 		}
 		next[before] = s
@@ -554,7 +555,7 @@ func (rel *statePartialOrder) shortCycle(waiting []int32) []edge {
 
 // describeCycle converts a cycle into a flaw.
 func (r *keyOrderBuilder) describeCycle(reg *keyOrder, cycle []edge) Flaw {
-	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Why: "the writes cannot be put in one order"}
+	f := Flaw{Kind: verdicts.KindConflict, Key: reg.key, Observer: noObserver, Why: "the writes cannot be put in one order"}
 	h := r.v.History
 	note := func(i int32) {
 		if i != noOp && !slices.Contains(f.Ops, i) {
@@ -568,12 +569,12 @@ func (r *keyOrderBuilder) describeCycle(reg *keyOrder, cycle []edge) Flaw {
 	f.Steps = r.stepsOnKey(reg.relation, cycle)
 	observers := f.Observers(h)
 	if len(observers) > 0 {
-		f.Kind = kindRegress
+		f.Kind = verdicts.KindRegress
 		f.Observer = observers[len(observers)-1]
 	}
 	if len(f.Steps) == 1 { // a value comes before itself
 		if r.isRead(f.Steps[0].First) {
-			f.Kind = kindPhantom
+			f.Kind = verdicts.KindPhantom
 			f.Why = readTooEarly
 		}
 		f.Steps = nil

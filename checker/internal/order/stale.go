@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // StaleRead is a read that missed a write: when it was invoked, a newer state was already
@@ -88,7 +89,7 @@ func (reg *keyOrder) lacksOrder() bool {
 	if reg == nil {
 		return false
 	}
-	isAboutWrites := func(f Flaw) bool { return f.Kind != kindRegress }
+	isAboutWrites := func(f Flaw) bool { return f.Kind != verdicts.KindRegress }
 	return reg.Undecided != "" || reg.unplaced != "" || slices.ContainsFunc(reg.Flaws, isAboutWrites)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // State is one value that a register had, in order. State 0 of a key is its initial
@@ -75,7 +76,7 @@ type keyOrder struct {
 // Flaw is a violation of one order on one key, not yet described in words: the operations
 // that prove it.
 type Flaw struct {
-	Kind Kind
+	Kind verdicts.Kind
 	Ops  []int32
 	Key  int32
 	// Observer is the one that saw states go backwards, for regress; else noObserver. If Observers
@@ -343,7 +344,7 @@ func (r *keyOrderBuilder) byVersion(reg *keyOrder) {
 				if maker == noOp || !isVersionedWrite(&ops[maker]) {
 					why = "the write was acknowledged with a version that a read shows to be taken"
 				}
-				reg.addFlaw(kindConflict, why, append(r.proofOfVersion(reg, int32(hint)), i)...)
+				reg.addFlaw(verdicts.KindConflict, why, append(r.proofOfVersion(reg, int32(hint)), i)...)
 			}
 		case r.isSeen(op) && op.Version == histories.UnknownVersion:
 			if values == nil {
@@ -358,7 +359,7 @@ func (r *keyOrderBuilder) byVersion(reg *keyOrder) {
 			switch {
 			case !ok && isDisplaced: // the conflict of the two writes is the flaw
 			case !ok:
-				reg.addFlaw(kindPhantom, "", i)
+				reg.addFlaw(verdicts.KindPhantom, "", i)
 			case s == noState && reg.unplaced == "":
 				reg.unplaced = fmt.Sprintf("a read tells no version (event %d), and what it returned may have been written more than once%s", op.Invoked, OnKey(r.v.History, reg.key))
 			default:
@@ -381,15 +382,15 @@ func (r *keyOrderBuilder) byVersion(reg *keyOrder) {
 func (r *keyOrderBuilder) recordWrongValue(reg *keyOrder, writer, read int32) {
 	ops := r.v.History.Operations
 	if writer != noOp && isVersionedWrite(&ops[writer]) {
-		reg.addFlaw(kindConflict, "the read returned the version of the write, but another value", writer, read)
+		reg.addFlaw(verdicts.KindConflict, "the read returned the version of the write, but another value", writer, read)
 		return
 	}
 	first := r.firstWithVersion(reg.key, ops[read].Version)
 	if ops[first].F != histories.Read {
-		reg.addFlaw(kindConflict, "one version has two values", first, read)
+		reg.addFlaw(verdicts.KindConflict, "one version has two values", first, read)
 		return
 	}
-	reg.addFlaw(kindConflict, "two reads tell one version and two values", first, read)
+	reg.addFlaw(verdicts.KindConflict, "two reads tell one version and two values", first, read)
 }
 
 // firstWithVersion returns the first operation that returned a version, or noOp.
@@ -539,7 +540,7 @@ func (r *keyOrderBuilder) recordUnwrittenVersion(reg *keyOrder, found []State, r
 		proof = append(proof, withOldestVersion(reg, readers))
 	}
 	if len(proof) == 0 {
-		reg.addFlaw(kindPhantom, "", read)
+		reg.addFlaw(verdicts.KindPhantom, "", read)
 		return
 	}
 	for _, s := range found {
@@ -547,7 +548,7 @@ func (r *keyOrderBuilder) recordUnwrittenVersion(reg *keyOrder, found []State, r
 			proof = append(proof, readers[s.Version])
 		}
 	}
-	reg.addFlaw(kindConflict, "no write of the value can have the version that the last of these reads tells", append(proof, read)...)
+	reg.addFlaw(verdicts.KindConflict, "no write of the value can have the version that the last of these reads tells", append(proof, read)...)
 }
 
 // withOldestVersion returns the operation that returned the oldest version: it comes before
@@ -659,11 +660,11 @@ func (r *keyOrderBuilder) checkExpected(reg *keyOrder) {
 			continue
 		}
 		proof = append(proof, r.proofOfVersion(reg, int32(s-1))...)
-		reg.addFlaw(kindConflict, "the compare-and-set succeeded on another value than the one it expected", append(proof, i)...)
+		reg.addFlaw(verdicts.KindConflict, "the compare-and-set succeeded on another value than the one it expected", append(proof, i)...)
 	}
 }
 
-func (reg *keyOrder) addFlaw(kind Kind, why string, ops ...int32) {
+func (reg *keyOrder) addFlaw(kind verdicts.Kind, why string, ops ...int32) {
 	reg.Flaws = append(reg.Flaws, Flaw{Kind: kind, Why: why, Ops: ops, Key: reg.key, Observer: noObserver})
 }
 

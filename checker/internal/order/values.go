@@ -3,6 +3,7 @@ package order
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // keyValues numbers the values that were or may have been written to a key. The number of a value is
@@ -93,9 +94,9 @@ func (r *keyOrderBuilder) findPhantoms(reg *keyOrder) {
 		}
 		n := reg.values.number(value)
 		if n == noValue {
-			reg.addFlaw(kindPhantom, never, i)
+			reg.addFlaw(verdicts.KindPhantom, never, i)
 		} else if first := reg.values.writes[n]; first != noOp && op.Precedes(&ops[first]) {
-			reg.addFlaw(kindPhantom, later, first, i)
+			reg.addFlaw(verdicts.KindPhantom, later, first, i)
 		}
 	}
 }

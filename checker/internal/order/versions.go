@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // If some writes returned no version, the others still reveal much: their order, and how
@@ -28,9 +29,9 @@ func (r *keyOrderBuilder) relateVersions(reg *keyOrder, rel *statePartialOrder) 
 			teller[s] = i
 			reg.states[s].Version = version
 		} else if reg.states[s].Version != version && s == 0 {
-			reg.addFlaw(kindConflict, "the initial value has two versions", first, i)
+			reg.addFlaw(verdicts.KindConflict, "the initial value has two versions", first, i)
 		} else if reg.states[s].Version != version {
-			reg.addFlaw(kindConflict, "one write has two versions", first, i)
+			reg.addFlaw(verdicts.KindConflict, "one write has two versions", first, i)
 		}
 	}
 	told := sortedKeys(teller)
@@ -41,7 +42,7 @@ func (r *keyOrderBuilder) relateVersions(reg *keyOrder, rel *statePartialOrder) 
 		case reg.states[a].Version < reg.states[b].Version:
 			rel.edges = append(rel.edges, edge{a, b, [2]int32{teller[a], teller[b]}})
 		case reg.states[a].Value != reg.states[b].Value:
-			reg.addFlaw(kindConflict, "one version has two values", teller[a], teller[b])
+			reg.addFlaw(verdicts.KindConflict, "one version has two values", teller[a], teller[b])
 		}
 	}
 }
@@ -198,5 +199,5 @@ func (r *keyOrderBuilder) noRoom(reg *keyOrder, rel *statePartialOrder, room ver
 		}
 	}
 	slices.Sort(proof)
-	reg.addFlaw(kindConflict, "more writes stand between two versions than there is room for", slices.Compact(proof)...)
+	reg.addFlaw(verdicts.KindConflict, "more writes stand between two versions than there is room for", slices.Compact(proof)...)
 }

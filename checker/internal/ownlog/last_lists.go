@@ -6,8 +6,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// LastLists returns the lists of the final reads as a substitute for the system's own log, or nil.
-// checker.LastLists has the rules.
+// LastLists returns a substitute for the log of a system whose log cannot be read: the lists that all nodes returned at
+// the end of a history of transactions that append to lists. Nothing overwrites an element, so an appended element that is
+// in none of them is lost.
+//
+// Elements about which these lists say nothing are in the log as uncertain: some node did not return their list, or they
+// may have been appended after it did. LastLists returns nil if the history does not record when the system had settled,
+// or if no list was returned by every node after that.
 func LastLists(h *histories.History) *histories.Log {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || catalog.ChooseForTransactions(h) != catalog.ListAppend {

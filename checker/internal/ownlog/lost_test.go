@@ -43,7 +43,7 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 				lost++
 			}
 		}
-		seen, err := checker.Check(h, checker.Options{})
+		seen, err := checker.Check(t.Context(), h, checker.Options{})
 		if errors.Is(err, checker.ErrNothingChecked) {
 			return
 		}
@@ -70,7 +70,7 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 		if v.Answer() != checker.Violated {
 			t.Fatalf("%d writes are lost, and the promise is %s", lost, v.Answer())
 		}
-		want, err := checker.Check(&failed, checker.Options{})
+		want, err := checker.Check(t.Context(), &failed, checker.Options{})
 		if errors.Is(err, checker.ErrNothingChecked) {
 			want = seen
 		} else if err != nil {

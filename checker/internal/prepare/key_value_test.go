@@ -75,7 +75,7 @@ func TestVersionsOfKeysWithDeletes(t *testing.T) {
 }
 
 func TestWitnessKeepsTheNameOfADelete(t *testing.T) {
-	v, err := checker.Check(checktest.Scripted(t, "a write x 1; a delete x nil; b read x 1"), checker.Options{})
+	v, err := checker.Check(t.Context(), checktest.Scripted(t, "a write x 1; a delete x nil; b read x 1"), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,7 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			if test.promise != "" {
 				o.Promises = map[string]checker.Level{"quorum": test.promise}
 			}
-			v, err := checker.Check(h, o)
+			v, err := checker.Check(t.Context(), h, o)
 			if err != nil {
 				t.Fatalf("%s, %+v: %v", model, test, err)
 			}

@@ -103,7 +103,7 @@ func TestHealthyStoresRaiseFewAlarms(t *testing.T) {
 
 func (r *recording) checkOrderedLag(t *testing.T) *checker.Verdict {
 	t.Helper()
-	verdict, err := checker.Check(script.History(t, r.steps...), checker.Options{Promise: checker.OrderedLag})
+	verdict, err := checker.Check(t.Context(), script.History(t, r.steps...), checker.Options{Promise: checker.OrderedLag})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, r)
 	}

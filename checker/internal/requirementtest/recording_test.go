@@ -50,7 +50,7 @@ func (r *recording) String() string { return r.about + "\n" + strings.Join(r.ste
 // check returns the verdict of the recording, with some further steps. Nothing is promised, so that only the requirements count.
 func (r *recording) check(t *testing.T, further ...string) *checker.Verdict {
 	t.Helper()
-	verdict, err := checker.Check(script.History(t, slices.Concat(further, r.steps)...), checker.Options{Promise: checker.None})
+	verdict, err := checker.Check(t.Context(), script.History(t, slices.Concat(further, r.steps)...), checker.Options{Promise: checker.None})
 	if err != nil {
 		t.Fatalf("%v\n%s\n%s", err, strings.Join(further, "\n"), r)
 	}

@@ -55,7 +55,7 @@ func TestRoundedTimesNeverMakeAHealthyStoreDivergent(t *testing.T) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, table)
 		}
 		h := read.History
-		v, err := checker.Check(h, options)
+		v, err := checker.Check(t.Context(), h, options)
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, table)
 		}

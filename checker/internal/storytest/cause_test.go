@@ -100,7 +100,7 @@ func newRiddle(t *testing.T, seed uint64) (*riddle, *histories.History) {
 func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 600)) {
 		r, h := newRiddle(t, seed)
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil || len(v.Episodes) == 0 {
 			t.Fatalf("seed %d: %v, %+v", seed, err, v)
 		}
@@ -171,7 +171,7 @@ func TestWhatAFaultTouches(t *testing.T) {
 }
 
 func TestEarlyLagIsNotPartOfALaterContradiction(t *testing.T) {
-	v, err := checker.Check(script.History(t, script.Instant, "1s a write x; 1.9s start-pause b; 2s a write y; 2.1s stop-pause b; 2.2s b read x; 2.4s b read y; 2.5s start-kill b; 2.7s stop-kill b; 2.8s b read x"), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 1.9s start-pause b; 2s a write y; 2.1s stop-pause b; 2.2s b read x; 2.4s b read y; 2.5s start-kill b; 2.7s stop-kill b; 2.8s b read x"), checker.Options{})
 	if err != nil || len(v.Episodes) != 2 || namesOf(v.Episodes[0].Faults()) != "kill" || namesOf(v.Episodes[1].Faults()) != "pause" {
 		t.Errorf("%v, %+v", err, v.Episodes)
 	}
@@ -201,7 +201,7 @@ func TestAReplayIsNoLoss(t *testing.T) {
 		{"only it had the last write", begun + "3.5s b write u; " + restart + caughtUp, true},
 		{"it never catches up", begun + restart + "7s a read y; 8s b read x", false},
 	} {
-		v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
+		v, err := checker.Check(t.Context(), script.History(t, script.Instant, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -236,7 +236,7 @@ func TestALostElementNamesTheFaultThatTookIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,7 +265,7 @@ func TestAShardHasTheSameCausesAsAKey(t *testing.T) {
 func TestATakeoverOfItsShardMayHaveLostTheLastWrite(t *testing.T) {
 	const story = "default shard=s; 0s a leads key=s; 1s a write x 1; 2s a write x 2; 4s b read x 1"
 	for takeover, warns := range map[string]bool{"3s b leads key=s": true, "3s b leads key=other": false} {
-		v, err := checker.Check(script.History(t, story, takeover), checker.Options{Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), script.History(t, story, takeover), checker.Options{Promise: checker.OrderedLag})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -74,7 +74,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
+			v, err := checker.Check(t.Context(), script.History(t, script.Instant, test.steps), checker.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -103,7 +103,7 @@ func TestWhatAHistoryTested(t *testing.T) {
 }
 
 func TestFaultsOnAnotherNodeAreMeasuredButNotNamed(t *testing.T) {
-	v, err := checker.Check(script.History(t, script.Instant, "1s n write x; 2s start-a n; 3s start-b n; 4s stop-b n; 5s stop-a n; 8s n write y; 9s m read x"), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, script.Instant, "1s n write x; 2s start-a n; 3s start-b n; 4s stop-b n; 5s stop-a n; 8s n write y; 9s m read x"), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestFaultsOnAnotherNodeAreMeasuredButNotNamed(t *testing.T) {
 // A stale final read is contradictory, but a history with deletes has no order of writes in which to find the proof.
 func TestStaleFinalReadsAmongDeletesHaveEpisodes(t *testing.T) {
 	const story = "a write 1; a delete; a write 2; final-reads; a read 2; b read 1; c read 1; c read 1"
-	v, err := checker.Check(script.History(t, story), checker.Options{})
+	v, err := checker.Check(t.Context(), script.History(t, story), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

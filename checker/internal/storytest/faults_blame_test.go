@@ -11,7 +11,7 @@ import (
 
 func worstEpisode(t *testing.T, h *histories.History) (checker.Episode, string) {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil || len(v.Episodes) == 0 {
 		t.Fatal(v, err)
 	}

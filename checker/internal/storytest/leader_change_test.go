@@ -185,7 +185,7 @@ func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
 	alone := 0
 	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -240,7 +240,7 @@ func TestNoCauseIsDatedAfterItsEffect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

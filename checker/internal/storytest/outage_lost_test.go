@@ -52,7 +52,7 @@ func TestWritesOfACutOffLeaderHideNoOutage(t *testing.T) {
 	} {
 		s := cutOffLeader(test.f)
 		test.then(s)
-		v, err := checker.Check(s.sorted(t), checker.Options{Promise: checker.None})
+		v, err := checker.Check(t.Context(), s.sorted(t), checker.Options{Promise: checker.None})
 		if err != nil {
 			t.Fatal(name, err)
 		}
@@ -106,7 +106,7 @@ func TestOnlyAClusterThatHardlyAnswersIsStarved(t *testing.T) {
 			s.write(0, 10)
 			s.do("read", 0, 40_000, 40_001, histories.OK, 1)
 			test.play(s)
-			v, err := checker.Check(s.sorted(t), checker.Options{})
+			v, err := checker.Check(t.Context(), s.sorted(t), checker.Options{})
 			if err != nil {
 				t.Fatal(name, err)
 			}

@@ -49,7 +49,7 @@ func TestEveryStoryIsTrue(t *testing.T) {
 	told := map[checker.EpisodeKind]int{}
 	for seed := range uint64(scale.Count(t, 600)) {
 		w, h := newWorld(t, seed)
-		v, err := checker.Check(h, checker.Options{Promise: checker.None})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
 		if err != nil || v.Warns(checker.CodeInternalError) {
 			t.Fatalf("seed %d: %v, %q", seed, err, v.Warnings())
 		}
@@ -149,7 +149,7 @@ func TestStoriesOfTheSamples(t *testing.T) {
 			"At 4.0 s a was killed. At 6.0 s b had just been elected, and was behind: 1 stale read, 3010 ms old.",
 		},
 	} {
-		v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
+		v, err := checker.Check(t.Context(), script.History(t, script.Instant, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -172,7 +172,7 @@ func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
 	w.operate("write", "y", 1, 5000, histories.OK, 3, trueRole{})
 	w.operate("read", "y", 1, 6000, histories.OK, 3, trueRole{})
 	w.operate("read", "x", 1, 7000, histories.OK, 1, trueRole{})
-	v, err := checker.Check(w.sorted(t), checker.Options{})
+	v, err := checker.Check(t.Context(), w.sorted(t), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 	s.add(2000, histories.Leads("n1", histories.Version{}, histories.UnknownTime))
 	s.write(1, 2100)
 	s.do("read", 0, 2102, 5001, histories.OK, 1)
-	v, err := checker.Check(s.sorted(t), checker.Options{})
+	v, err := checker.Check(t.Context(), s.sorted(t), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,7 +214,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 
 func TestNodesThatNoOperationNamesGiveAWarning(t *testing.T) {
 	for target, warns := range map[string]bool{"10.0.0.2": true, "b": false} {
-		v, err := checker.Check(script.History(t, script.Instant, "1s a write x; 2s start-isolate "+strconv.Quote(target)+"; 3s a write y; 4s b read x"), checker.Options{})
+		v, err := checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 2s start-isolate "+strconv.Quote(target)+"; 3s a write y; 4s b read x"), checker.Options{})
 		if err != nil || v.Warns(checker.CodeUnknownNodes) != warns {
 			t.Errorf("%s: %v, %q", target, err, v.Warnings())
 		}

@@ -19,7 +19,7 @@ func TestAStoryOfTwoValuesTellsOnlyTheCutDuringWhichOneWasRead(t *testing.T) {
 		before + "3s start-isolate a; " + read + "5s stop-isolate a; " + after: true,
 		before + "3s start-isolate c; " + read + "5s stop-isolate c; " + after: false,
 	} {
-		v, err := checker.Check(script.History(t, steps), checker.Options{})
+		v, err := checker.Check(t.Context(), script.History(t, steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -76,7 +76,7 @@ func verdictOfEvents(t *testing.T, seed uint64, events []histories.Event) *check
 
 func verdictOfWorld(t *testing.T, seed uint64, h *histories.History) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{Promise: checker.None})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
 	if err != nil {
 		t.Fatalf("seed %d: %v", seed, err)
 	}

@@ -52,7 +52,7 @@ func judged(t *testing.T, path string) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.ListAppend})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.ListAppend})
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}
@@ -153,7 +153,7 @@ func TestCorpusRecordedTransactionsGetTheirVerdicts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
@@ -193,7 +193,7 @@ func (all sessions) judgedBy(t *testing.T, promise checker.Level) *checker.Verdi
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.RWRegister, Promise: promise})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.RWRegister, Promise: promise})
 	if err != nil {
 		t.Fatal(err)
 	}

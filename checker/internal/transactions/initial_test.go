@@ -25,7 +25,7 @@ func TestTransactionsThatBeginWithZeroAreJudgedAsThoseThatBeginEmpty(t *testing.
 		o := []checker.Options{{}, {Promise: checker.Causal}, {Model: checker.Registers}}[seed%3]
 		judge := func(first histories.Value) string {
 			o.Default = first
-			v, err := checker.Check(script.History(t, strings.ReplaceAll(story, "FIRST", first.EDN())), o)
+			v, err := checker.Check(t.Context(), script.History(t, strings.ReplaceAll(story, "FIRST", first.EDN())), o)
 			if err != nil {
 				return err.Error()
 			}

@@ -37,7 +37,7 @@ func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return checker.Check(h, checker.Options{Model: checker.ListAppend})
+			return checker.Check(t.Context(), h, checker.Options{Model: checker.ListAppend})
 		}
 		got, err := build(func(string) bool { return true }, true)
 		if errors.Is(err, checker.ErrNothingChecked) || err == nil && got.Paths == nil {
@@ -102,7 +102,7 @@ func TestWhatWritersReadCountsOnTheirPath(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if verdicts[i], err = checker.Check(h, checker.Options{Model: checker.ListAppend}); err != nil && !errors.Is(err, checker.ErrNothingChecked) {
+			if verdicts[i], err = checker.Check(t.Context(), h, checker.Options{Model: checker.ListAppend}); err != nil && !errors.Is(err, checker.ErrNothingChecked) {
 				t.Fatal(err)
 			}
 		}
@@ -138,7 +138,7 @@ func TestWhatWritersReadOfRegistersCountsOnTheirPath(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.RWRegister})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.RWRegister})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func TestALongForkBetweenTwoPaths(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err := checker.Check(alone, checker.Options{Promises: map[string]checker.Level{"standby": checker.OrderedLag}}); err != nil || v.Promise != checker.OrderedLag {
+	if v, err := checker.Check(t.Context(), alone, checker.Options{Promises: map[string]checker.Level{"standby": checker.OrderedLag}}); err != nil || v.Promise != checker.OrderedLag {
 		t.Errorf("promised %v, %v", v, err)
 	}
 	for _, test := range []struct {
@@ -235,7 +235,7 @@ func TestALongForkBetweenTwoPaths(t *testing.T) {
 		{checker.ReadCommitted, checker.ReadCommitted, checker.Holds},
 		{checker.None, checker.None, checker.Holds},
 	} {
-		v, err := checker.Check(h, checker.Options{Promises: map[string]checker.Level{"primary": checker.StrictSerializable, "standby": test.standby}})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promises: map[string]checker.Level{"primary": checker.StrictSerializable, "standby": test.standby}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -269,7 +269,7 @@ func TestWritersAreJudgedByThePromiseOfTheirPath(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Promises: map[string]checker.Level{"primary": checker.StrictSerializable, "standby": checker.OrderedLag}})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promises: map[string]checker.Level{"primary": checker.StrictSerializable, "standby": checker.OrderedLag}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -296,12 +296,12 @@ func TestRepeatedValuesAreJudgedByTheCommonPromise(t *testing.T) {
 		t.Fatal(err)
 	}
 	for standby, want := range map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Undecided} {
-		v, err := checker.Check(h, checker.Options{Promises: map[string]checker.Level{"primary": checker.Linearizable, "standby": standby}})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promises: map[string]checker.Level{"primary": checker.Linearizable, "standby": standby}})
 		if err != nil || v.Kept != want {
 			t.Errorf("standby promised %s: %v, %v", standby, v, err)
 		}
 	}
-	if _, err := checker.Check(h, checker.Options{Promise: checker.Serializable}); err == nil || !strings.Contains(err.Error(), "to be written once") {
+	if _, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.Serializable}); err == nil || !strings.Contains(err.Error(), "to be written once") {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -27,13 +27,13 @@ func TestTransactionsOfOneStepAreJudgedLikeRegisters(t *testing.T) {
 	classes := map[checker.Class]int{}
 	for range scale.Count(t, 2000) {
 		lists, versioned, registers := singleSteps(t, r)
-		want, err := checker.Check(registers, checker.Options{})
+		want, err := checker.Check(t.Context(), registers, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		classes[want.Verdict]++
 		for _, h := range []*histories.History{lists, versioned} {
-			got, err := checker.Check(h, checker.Options{})
+			got, err := checker.Check(t.Context(), h, checker.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -209,12 +209,12 @@ func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 		}
 		got := found.Levels[verdicts.StrictSerializable]
 		answers[got]++
-		v, err := checker.Check(h, checker.Options{Model: checker.Registers})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Registers})
 		if errors.Is(err, checker.ErrNothingChecked) {
 			continue
 		}
 		if got == checker.Undecided {
-			whole, err := checker.Check(h, checker.Options{Model: checker.RWRegister})
+			whole, err := checker.Check(t.Context(), h, checker.Options{Model: checker.RWRegister})
 			if err != nil || whole.Kept != v.Kept || whole.Kept == checker.Violated && len(whole.Anomalies) == 0 {
 				t.Fatalf("%v, %v, but the search says %s:\n%s", whole, err, v.Kept, modeltest.Show(h))
 			}
@@ -252,9 +252,11 @@ func TestTransactionsWithinBounds(t *testing.T) {
 	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
 	for reason, check := range map[string]func() (*checker.Verdict, error){
-		"the search was cancelled":     func() (*checker.Verdict, error) { return checker.CheckContext(cancelled, h, checker.Options{}) },
-		"the search ran out of time":   func() (*checker.Verdict, error) { return checker.Check(h, checker.Options{Timeout: 1}) },
-		"more than its 1 MB of memory": func() (*checker.Verdict, error) { return checker.Check(many, checker.Options{MemoryMB: 1}) },
+		"the search was cancelled":   func() (*checker.Verdict, error) { return checker.Check(cancelled, h, checker.Options{}) },
+		"the search ran out of time": func() (*checker.Verdict, error) { return checker.Check(t.Context(), h, checker.Options{Timeout: 1}) },
+		"more than its 1 MB of memory": func() (*checker.Verdict, error) {
+			return checker.Check(t.Context(), many, checker.Options{MemoryMB: 1})
+		},
 	} {
 		v, err := check()
 		if err != nil {
@@ -338,7 +340,7 @@ func TestRegistersThatStayBehind(t *testing.T) {
 		{"a value that may be written late", "0: txn [[:w :x 1]] lasts=11ms; 1: txn [[:w :x 2]] pending", "2: txn [[:r :x 1]]; 3: txn [[:r :x 2]]", 0},
 	} {
 		h := script.History(t, script.Untimed, test.writes, "final-reads", test.reads)
-		v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.OrderedLag})
 		if err != nil {
 			t.Fatal(err)
 		}

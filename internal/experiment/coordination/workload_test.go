@@ -40,7 +40,7 @@ func play(t *testing.T, s *store, seed uint64, operations int) (h *histories.His
 
 func judge(t *testing.T, h *histories.History, allowed ...checker.Kind) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag, Allowed: allowed})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.OrderedLag, Allowed: allowed})
 	if err != nil {
 		t.Fatal(err)
 	}

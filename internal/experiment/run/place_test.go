@@ -153,7 +153,7 @@ func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.Register, Promise: checker.Linearizable})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: checker.Linearizable})
 	if err != nil || v.Answer() != checker.Holds {
 		t.Errorf("got %+v, %v", v, err)
 	}

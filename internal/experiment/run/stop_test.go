@@ -16,7 +16,7 @@ func TestWhatMayStillArriveStopsNoRun(t *testing.T) {
 	h, err := rec.History()
 	must(t, err)
 	for promise, want := range map[checker.Level]bool{checker.OrderedLag: false, checker.Linearizable: true} {
-		v, err := checker.Check(h, checker.Options{Model: checker.Set, Promise: promise})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Set, Promise: promise})
 		must(t, err)
 		if isFinal(&v.PathResult) != want || v.AnomalyCounts[checker.KindLost] == 0 {
 			t.Errorf("%s: final: %v, %v", promise, isFinal(&v.PathResult), v.AnomalyCounts)

@@ -77,7 +77,7 @@ func TestALostWriteIsToldOnceWithItsOwnProof(t *testing.T) {
 
 func choose(t *testing.T, level checker.Level, flags policy.Flags, steps ...string) finding.Result {
 	t.Helper()
-	v, err := checker.Check(script.History(t, steps...), checker.Options{Promise: level})
+	v, err := checker.Check(t.Context(), script.History(t, steps...), checker.Options{Promise: level})
 	if err != nil {
 		t.Fatal(err)
 	}

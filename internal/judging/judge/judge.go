@@ -165,7 +165,7 @@ func (r *Result) applyRequirements(ctx context.Context) {
 		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
-	withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.collectDoubts())
+	withholdPass(r.Ruling, noDoubtsRequirement, policy.WholeOf(r.Verdict), r.collectDoubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	// A pass must not exit with 0 if the run itself failed, or its verdict could not be saved.
 	if r.RunErr != nil && r.Answer() == checker.Holds {
@@ -210,7 +210,7 @@ func (r *Result) collectDoubts() []checker.Note {
 // withholdPass turns a pass into undecided if there are doubts. It adds each doubt to the ruling's
 // list of requirements, as an undecided entry with the name in requirement. It ignores what the
 // policy requires and allows, so no policy can get around it.
-func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict, doubts []checker.Note) {
+func withholdPass(ruling *policy.Ruling, requirement string, basis policy.Basis, doubts []checker.Note) {
 	// If a consistency level already fails or is undecided, there is no pass to withhold.
 	// WithoutAdded leaves additional requirements, such as --fail-on, out of this test. If only
 	// such a requirement fails, the doubts must still be listed, or the report would say that
@@ -222,7 +222,7 @@ func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict,
 		if ruling.Answer == checker.Holds {
 			ruling.Answer = checker.Undecided
 		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Basis: policy.WholeOf(v)})
+		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Basis: basis})
 	}
 }
 

@@ -29,7 +29,7 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 	if flags.Level != checker.None { // the report's own doubts are about a divergence
 		doubts = xslices.ConvertAll(report.Doubts, func(text string) checker.Note { return checker.Note{Text: text} })
 	}
-	withholdPass(ruling, policy.OneOrder, nil, doubts)
+	withholdPass(ruling, policy.OneOrder, policy.Basis{}, doubts)
 	report.Summary = cmp.Or(decidingSummary(report, ruling), report.Summary)
 	report.Final = new(finalOfLogs(report, ruling))
 	return ruling

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 )
@@ -116,7 +117,7 @@ func (r *Result) restoreStoredAnswer() {
 	r.Ruling = reports.ByStoredAnswer(r.Subject.Name, r.Verdict).Ruling
 	r.addSubjectNotes()
 	if len(r.Subject.Doubts) > 0 {
-		withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.Subject.Doubts)
+		withholdPass(r.Ruling, noDoubtsRequirement, policy.WholeOf(r.Verdict), r.Subject.Doubts)
 		r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	}
 }

@@ -26,7 +26,7 @@ func TestALogWhoseFaultsMissedTheirAimDoesNotPass(t *testing.T) {
 		"1s start-kill-compaction a; 5s a write 1; 9s stop-kill-compaction a":                        "",
 	} {
 		h := script.History(t, story+end)
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(story, err)
 		}

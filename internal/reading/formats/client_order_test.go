@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -51,8 +52,8 @@ func blur(t *testing.T, random *rand.Rand, events []histories.Event) blurredHist
 func (b blurredHistory) check(m checker.Model, promise checker.Level) (exact, blurred *checker.Verdict) {
 	b.Helper()
 	o := checker.Options{Model: m, Promise: promise}
-	exact, exactErr := checker.Check(b.exact, o)
-	blurred, err := checker.Check(b.blurred, o)
+	exact, exactErr := checker.Check(context.Background(), b.exact, o)
+	blurred, err := checker.Check(context.Background(), b.blurred, o)
 	if err = errors.Join(exactErr, err); errors.Is(err, checker.ErrNothingChecked) {
 		return nil, nil
 	} else if err != nil {
@@ -153,7 +154,7 @@ func TestALimitOnStalenessUsesTheOrderOfEachClient(t *testing.T) {
 		}
 		b := blur(t, random, events)
 		limit := time.Millisecond / 2
-		v, err := checker.Check(b.blurred, checker.Options{Model: checker.CASRegister, Promise: checker.OrderedLag, MaxStaleness: limit})
+		v, err := checker.Check(t.Context(), b.blurred, checker.Options{Model: checker.CASRegister, Promise: checker.OrderedLag, MaxStaleness: limit})
 		if err != nil {
 			continue // nothing was read
 		}

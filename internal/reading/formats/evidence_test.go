@@ -20,7 +20,7 @@ import (
 func checkWith(t *testing.T, o checker.Options, text string) *checker.Verdict {
 	t.Helper()
 	got := mustRead(t, convert.Options{}.ForCheck(o), text)
-	v, err := checker.CheckContext(t.Context(), got.History, got.CheckOptions(o))
+	v, err := checker.Check(t.Context(), got.History, got.CheckOptions(o))
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

@@ -167,7 +167,7 @@ func verdict(t *testing.T, s spelling) *checker.Verdict {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, s.texts)
 	}
-	v, err := checker.Check(got.History, checker.Options{})
+	v, err := checker.Check(t.Context(), got.History, checker.Options{})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, s.texts)
 	}

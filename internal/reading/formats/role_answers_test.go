@@ -14,7 +14,7 @@ import (
 func checkRead(t *testing.T, o convert.Options, text string) *checker.Verdict {
 	t.Helper()
 	got := mustRead(t, o, text)
-	v, err := checker.CheckContext(t.Context(), got.History, got.CheckOptions(checker.Options{}))
+	v, err := checker.Check(t.Context(), got.History, got.CheckOptions(checker.Options{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -119,7 +119,7 @@ func roleLog(steps string) string {
 // judgeLeaders returns the answers about stale leaders, and about an overlap of at most 100 ms.
 func judgeLeaders(t *testing.T, h *histories.History) (staleLeader, overlap checker.Answer) {
 	t.Helper()
-	v, err := checker.CheckContext(t.Context(), h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package formats
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -19,7 +20,7 @@ func checkText(text string, level checker.Level) (*checker.Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	return checker.Check(got.History, o)
+	return checker.Check(context.Background(), got.History, o)
 }
 
 // The rows of each client stand together, so reads may come before the writes that they saw.

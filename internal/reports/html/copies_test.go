@@ -110,7 +110,7 @@ func TestAPassNamesWhatItAllows(t *testing.T) {
 	} {
 		in := Input{History: notation.History(t, start, story), Options: checker.Options{Promise: checker.None}}
 		var err error
-		in.Verdict, err = checker.Check(in.History, in.Options)
+		in.Verdict, err = checker.Check(t.Context(), in.History, in.Options)
 		if err != nil {
 			t.Fatal(err)
 		}

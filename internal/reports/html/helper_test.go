@@ -100,7 +100,7 @@ func hostileHistory(t *testing.T) *histories.History {
 // testInput judges a history and makes a report's input of it.
 func testInput(t *testing.T, name string, h *histories.History) Input {
 	t.Helper()
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

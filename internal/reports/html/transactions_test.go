@@ -19,7 +19,7 @@ func TestThePageDrawsTheCycleOfTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{})
+	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,7 @@ func finish(t *testing.T, run *runs.Run) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.VersionedRegister, Promise: checker.OrderedLag})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.VersionedRegister, Promise: checker.OrderedLag})
 	if err != nil {
 		t.Fatal(err)
 	}

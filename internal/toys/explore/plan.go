@@ -138,7 +138,7 @@ func (p *Plan) judge(ctx context.Context, events []histories.Event) (*checker.Ve
 	}
 	o := (&toys.Trial{Config: toys.Config{Settings: processes.Settings{System: p.System}}, Workload: p.Workload}).Options()
 	o.Promises = p.Require
-	v, err := checker.CheckContext(ctx, h, o)
+	v, err := checker.Check(ctx, h, o)
 	if errors.Is(err, checker.ErrNothingChecked) {
 		return nil, nil
 	}

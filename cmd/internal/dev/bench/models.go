@@ -86,7 +86,7 @@ type checkFunc func(context.Context, *histories.History) (checker.Answer, error)
 
 func checkWith(o checker.Options) checkFunc {
 	return func(ctx context.Context, h *histories.History) (checker.Answer, error) {
-		v, err := checker.CheckContext(ctx, h, o)
+		v, err := checker.Check(ctx, h, o)
 		if ctx.Err() != nil {
 			return checker.Undecided, nil
 		}

@@ -30,7 +30,7 @@ func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(h, checker.Options{})
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

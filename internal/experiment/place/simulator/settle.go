@@ -50,7 +50,7 @@ func (t playedTrial) countStaleFinalReads(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	v, err := checker.CheckContext(ctx, h, t.trial.Options())
+	v, err := checker.Check(ctx, h, t.trial.Options())
 	if err != nil {
 		return 0, err
 	}
