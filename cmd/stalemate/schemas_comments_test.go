@@ -26,8 +26,8 @@ import (
 //   - Names of fields and constants are replaced by what JSON has for them, and "nil" by "absent" or "null".
 //   - The words "In Go," begin the part of a comment that only users of the library need. That part is left out.
 
-// declarations is what the schemas need to know about the source. Its keys are names such as "checker.Verdict",
-// "checker.Verdict.Kept" and "checker.Holds".
+// declarations is what the schemas need to know about the source. Its keys are names such as "verdicts.Verdict",
+// "verdicts.PathResult.Kept" and "verdicts.Holds".
 type declarations struct {
 	types    map[string]*types.TypeName
 	comments map[string]string
@@ -47,7 +47,7 @@ func loadDeclarations(t *testing.T) declarations {
 		Mode: packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedImports | packages.NeedDeps,
 	}
 	folders := []string{
-		"./checker", "./internal/divergence", "./internal/forensics", "./checker/internal/leaders", "./internal/histories", "./internal/kafkalogs",
+		"./internal/verdicts", "./internal/divergence", "./internal/forensics", "./internal/histories", "./internal/kafkalogs",
 		"./internal/reports", "./internal/metadata/kafkameta", "./internal/driving/kafkacompare",
 	}
 	loaded, err := packages.Load(config, folders...)
@@ -129,7 +129,7 @@ func lastThatNames(comments []string, name string) string {
 }
 
 var (
-	// goName matches what may be an exported name, such as Kept, Verdict.Kept, checker.Holds or [Final].
+	// goName matches what may be an exported name, such as Kept, PathResult.Kept, verdicts.Holds or [Final].
 	goName     = regexp.MustCompile(`\[?\b([a-z]+\.)?[A-Z]\w*(\.[A-Z]\w*)?\]?`)
 	goOnlyPart = regexp.MustCompile(`(?s)\bIn\sGo,.*`)
 	wordNil    = regexp.MustCompile(`\bnil\b`)
@@ -167,10 +167,8 @@ func (d declarations) nameInJSON(name string, p *types.Package, fields *types.St
 		fields, _ = owner.Type().Underlying().(*types.Struct)
 		name = fieldName
 	}
-	for i := 0; fields != nil && i < fields.NumFields(); i++ {
-		if key, _ := jsonTag(fields, i); fields.Field(i).Name() == name && key != "-" {
-			return key
-		}
+	if key := keyOfField(fields, name); key != "" {
+		return key
 	}
 	c, ok := p.Scope().Lookup(name).(*types.Const)
 	if !ok {
@@ -181,6 +179,23 @@ func (d declarations) nameInJSON(name string, p *types.Package, fields *types.St
 		return ""
 	}
 	return valueInJSON(c)
+}
+
+// keyOfField returns the JSON name of a field of a struct, or of a struct that it embeds. It returns "" if there is no such
+// field. fields may be nil.
+func keyOfField(fields *types.Struct, name string) string {
+	for i := 0; fields != nil && i < fields.NumFields(); i++ {
+		field := fields.Field(i)
+		if key, _ := jsonTag(fields, i); field.Name() == name && key != "-" && !field.Embedded() {
+			return key
+		}
+		if embedded, ok := field.Type().Underlying().(*types.Struct); ok && field.Embedded() {
+			if key := keyOfField(embedded, name); key != "" {
+				return key
+			}
+		}
+	}
+	return ""
 }
 
 // jsonTag returns the JSON name of a field, and whether an empty value is omitted.

@@ -32,13 +32,13 @@ const (
 		"counted from the start of the history if they are points in time. Fields that end in _ns are nanoseconds."
 )
 
-// schemaFiles lists the schemas. They require only a few fields, because earlier releases did not write all the others.
+// schemaFiles lists the schemas. They require only the fields that every release writes.
 var schemaFiles = []struct {
 	path, goType, title string
 	required            []string
 }{
 	{
-		verdictSchema, "checker.Verdict", "The verdict that stalemate check --json prints, and that a run stores as verdict.json",
+		verdictSchema, "verdicts.StoredVerdict", "The verdict that stalemate check --json prints, and that a run stores as verdict.json",
 		[]string{"format", "verdict", "holds", "strongest_held", "weakest_broken", "anomalies", "warnings"},
 	},
 	{
@@ -61,7 +61,7 @@ var stringFields = map[string]string{
 
 // constantsNotInJSON are left out of the enumerations. The codes among them belong to errors, and not to warnings.
 var constantsNotInJSON = []string{
-	"histories.CodeNotKeyed", "histories.CodeJoined", "histories.CodeTimeUnit", "histories.AllTraits", "checker.EngineAuto",
+	"histories.CodeNotKeyed", "histories.CodeJoined", "histories.CodeTimeUnit", "histories.AllTraits", "verdicts.EngineAuto",
 }
 
 // schema is a JSON Schema, or a part of one.
@@ -193,7 +193,7 @@ func (g schemaGenerator) define(name string, x *types.Named) *schema {
 	switch name {
 	case "histories.Value":
 		return &schema{}
-	case "histories.Traits", "leaders.Assumptions":
+	case "histories.Traits", "verdicts.Assumptions":
 		return &schema{Type: "array", Items: g.enumeration(name)}
 	case "kafkameta.Kind":
 		return g.enumeration(name)
@@ -225,23 +225,31 @@ func (g schemaGenerator) describeType(x *types.Named) string {
 	return strings.Replace(text, placeholder, name, 1)
 }
 
-// properties returns the properties of a struct, including those of embedded structs.
-func (g schemaGenerator) properties(owner *types.TypeName) map[string]*schema {
+// properties returns the properties of a struct, including those of embedded structs, and except the hidden ones.
+func (g schemaGenerator) properties(owner *types.TypeName, hidden ...string) map[string]*schema {
 	fields := owner.Type().Underlying().(*types.Struct)
 	properties := map[string]*schema{}
 	for i := range fields.NumFields() {
 		field := fields.Field(i)
 		key, _ := jsonTag(fields, i)
-		switch {
-		case field.Embedded() && fields.Tag(i) == "":
-			for key, promoted := range g.properties(field.Type().(*types.Named).Obj()) {
-				properties[key] = cmp.Or(properties[key], promoted)
-			}
-		case field.Exported() && key != "-":
+		isOwn := field.Exported() && key != "-" && !isInlined(fields, i)
+		if isOwn && !slices.Contains(hidden, key) {
 			properties[key] = g.property(owner, fields, i)
 		}
 	}
+	// As in encoding/json, a field hides those of the same name in embedded structs.
+	hidden = slices.AppendSeq(slices.Clone(hidden), maps.Keys(properties))
+	for i := range fields.NumFields() {
+		if isInlined(fields, i) {
+			maps.Copy(properties, g.properties(fields.Field(i).Type().(*types.Named).Obj(), hidden...))
+		}
+	}
 	return properties
+}
+
+// isInlined reports whether a field is an embedded struct whose fields JSON has in its place.
+func isInlined(fields *types.Struct, i int) bool {
+	return fields.Field(i).Embedded() && fields.Tag(i) == ""
 }
 
 // property returns the schema of one field, with its description.
@@ -293,11 +301,11 @@ func (g schemaGenerator) enumeration(key string) *schema {
 	}
 	constants := g.constants[key]
 	switch key {
-	case "checker.Kind":
+	case "verdicts.Kind":
 		for _, kind := range checker.Kinds() {
 			add(string(kind), kind.Text())
 		}
-	case "leaders.Assumptions":
+	case "verdicts.Assumptions":
 		constants = nil // They are only the bits of the set.
 		for _, assumption := range (^checker.Assumptions(0)).Explain("") {
 			add(assumption.Name, "It is assumed that "+assumption.Text+".")
@@ -308,7 +316,7 @@ func (g schemaGenerator) enumeration(key string) *schema {
 			add(valueInJSON(c), g.describe(g.comments[qualifiedName(c)], c.Pkg(), nil))
 		}
 	}
-	if key == "checker.Level" { // Some levels of transactions have no constant.
+	if key == "verdicts.Level" { // Some levels of transactions have no constant.
 		for _, level := range checker.Levels() {
 			add(string(level), "")
 		}

@@ -203,7 +203,7 @@ func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := isolation.CheckRegisters(h, nil)
+		found, err := isolation.Apart{}.CheckRegisters(h, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

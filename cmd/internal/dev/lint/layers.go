@@ -44,7 +44,7 @@ var layers = slices.Concat(
 	[]string{
 		"internal/stored/...",
 		"internal/verdicts",
-		"internal/divergence internal/kafkalogs internal/systems/protocol",
+		"internal/divergence internal/words internal/kafkalogs internal/systems/protocol",
 		"internal/histories",
 		"internal/metadata/... internal/machine/...",
 		"internal/text/... internal/systems/clock",
@@ -70,12 +70,11 @@ var checkerLayers = []string{
 	"checker/internal/readpath checker/internal/explain",
 	"checker/internal/prepare",
 	"checker/internal/catalog",
-	"checker/internal/level",
 	"checker/internal/causal checker/internal/incident checker/internal/narrate checker/internal/outage checker/internal/isolation checker/internal/logs",
 	"checker/internal/order checker/internal/leaders",
 	"checker/internal/linear checker/internal/written",
 	"checker/internal/recorded",
-	"checker/internal/model checker/internal/words",
+	"checker/internal/model",
 	"checker/internal/verify", // last, so that it shares no code with the checks
 }
 

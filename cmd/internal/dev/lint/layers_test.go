@@ -10,7 +10,7 @@ import (
 func TestImportsHaveToPointDown(t *testing.T) {
 	files := map[string]string{}
 	for name, imports := range map[string]string{
-		"checker/a.go":                    "internal/histories checker/internal/level internal/text/shared",
+		"checker/a.go":                    "internal/histories checker/internal/catalog internal/text/shared",
 		"checker/a_test.go":               "experiment",
 		"internal/histories/a_windows.go": "checker internal/text/shared",
 		"checker/internal/loss/a.go":      "checker/internal/objects",
