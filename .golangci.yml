@@ -27,8 +27,6 @@ linters:
     rules:
       # The printer of reports writes to memory.
       - {linters: [errcheck], path: '^internal/reports/\w+\.go', text: '`p\.(Paint|WriteByte|WriteString)`'}
-      # This keeps deprecated API working.
-      - {text: SA1019, path: '^cmd/internal/rootcmd/routes\.go'}
       # These files are older than the linters. Add none that cmd/internal/dev/lint/exempt.txt does not have.
       - linters: [errcheck, exhaustive, ineffassign]
         path: "^(checker/(internal/objects/compose|internal/isolation/bounds_test)|cmd/internal/(dev/bench/overhead|comparecmd/demo)\
