@@ -1,6 +1,6 @@
 // Package nemesis breaks a cluster on a schedule and heals it again.
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // A Fault is a kind of failure, usually an action at a target: it can check whether it is
 // possible in a cluster, and plan one Disruption of it. A Nemesis carries out windows one after

@@ -1,7 +1,7 @@
 // Package workloads drives a system with concurrent clients and records what
 // each of them saw.
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // The load is open-loop: the times at which each client's operations are due are drawn in
 // advance from a Poisson process, whether or not earlier ones have returned. Clients that

@@ -1,7 +1,7 @@
 // Package canary judges a live system continuously, by a register that one client writes and
 // others read on every node and read path.
 //
-// Most programs do not need it. Start with the command stalemate watch.
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // A Judge sends no requests and has no clock: it is told when an operation begins and how it
 // ends. Its findings are those that package checker would prove from the whole history, but it

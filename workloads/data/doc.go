@@ -1,7 +1,7 @@
 // Package data is the workload of produce and fetch: clients append to partitions and
 // read them, through the broker that they consider the leader.
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // A partition is a register, whose value is the last one below the high watermark, and
 // the offset of that value is its version. A produce with acks=all is a write of a unique

@@ -1,7 +1,7 @@
 // Package leadership is the workload of leadership: clients of a simulated control plane
 // move the leadership of partitions, and ask every node who leads.
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // A partition is a register. Its value is the leader together with the leader epoch,
 // "b2/5", so that every change of leadership writes a unique value; its version is the

@@ -2,7 +2,7 @@
 // read them. Transactions that append have one to four steps; others read every list at
 // once.
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // A list that was read shows the order in which its elements were appended. So a history
 // of such transactions reveals almost everything that happened in a database, and package

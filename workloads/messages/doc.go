@@ -1,7 +1,7 @@
 // Package messages is the workload of logs such as Kafka's partitions: clients send
 // messages and poll them.
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // Senders send one message at a time, or several to one log. Readers poll every log from
 // its first message on. Members of a group divide the logs among them, and now and then

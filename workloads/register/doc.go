@@ -2,7 +2,7 @@
 // that clients on every node write and read. Sets, counters and queues are tested in the
 // same way (kind.go).
 //
-// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+// It is not for import, and may change in any release. Programs start with [github.com/stalemate-io/stalemate.Run].
 //
 // A client uses one node and does one kind of operation there: it writes, or it reads
 // along one path. So a read that hangs on one path of one node delays nothing else, and a
