@@ -293,10 +293,11 @@ func TestWhatCountsInAHistory(t *testing.T) {
 // invocation holds what was asked for.
 func TestARunOfVersion1IsReadAsItWasMeant(t *testing.T) {
 	t.Parallel()
-	run, err := runs.Create(t.TempDir(), runs.Info{Version: 1, Name: "kraft-local", System: "kraft", Model: "leadership"})
+	run, err := runs.Create(t.TempDir(), runs.Info{Name: "kraft-local", System: "kraft", Model: "leadership"})
 	if err != nil {
 		t.Fatal(err)
 	}
+	replaceInFile(t, run.Dir, runs.InfoFile, fmt.Sprintf(`"version": %d`, runs.Version), `"version": 1`)
 	if err := run.WriteFile(runs.HistoryFile, []byte(`{"index":0,"process":0,"type":"invoke","f":"write","key":"t-0","value":"elect b2","target":2}
 {"index":1,"process":1,"type":"invoke","f":"read","key":"t-0","value":null}
 {"index":2,"process":0,"type":"ok","f":"write","key":"t-0","value":"b2/1","version":1}

@@ -222,6 +222,7 @@ func forgetRequirements(t *testing.T, dir string) {
 	if err := run.SetInfo(run.Info); err != nil {
 		t.Fatal(err)
 	}
+	replaceInFile(t, dir, runs.InfoFile, fmt.Sprintf(`"version": %d`, runs.Version), `"version": 2`)
 }
 
 func TestEveryCommandGivesTheAnswerOfTheRun(t *testing.T) {

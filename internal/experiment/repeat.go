@@ -9,8 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// Repeat returns the experiment that a run.json describes. Settings of an earlier
-// version that this one does not have are left out.
+// Repeat returns the experiment that a run.json describes. It ignores the settings that the system does not have.
 func Repeat(info runs.Info) (x Experiment, err error) {
 	s := Named(info.System)
 	if s == nil {

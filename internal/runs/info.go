@@ -1,19 +1,17 @@
 package runs
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/internal/stored/policytabs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
-// Version is the version of run.json that this package writes. In histories of version 1
-// the answer to a write has what was written, whatever was requested. Readers reject
-// later versions.
-const Version = runfolder.Version
+// Version is the version of run.json that this package writes. Package migrate upgrades earlier ones.
+const Version = migrate.RunVersion
 
 // Info is the content of run.json: everything that determined how a run went and how its
 // history is to be judged, so that the folder alone is enough to judge it again.
@@ -39,26 +37,22 @@ type Info struct {
 	Initial []InitialValue `json:"initial,omitempty"`
 	// Promises are the levels promised, by read path.
 	Promises map[string]string `json:"promises,omitempty"`
-	// Required is nil if only the promises were required, and in runs of earlier releases.
+	// Required is nil if only the promises were required.
 	Required *Required `json:"required,omitempty"`
 	// MaxStaleness is how old an answer may be, whatever the path promises; 0 for any age.
 	MaxStaleness time.Duration `json:"max_staleness_ns,omitempty"`
 	Started      time.Time     `json:"started"`
-	// HistoryBegan is what this machine's clock showed at time 0 of the history. It is zero in the
-	// simulator, and in runs of earlier releases.
+	// HistoryBegan is what this machine's clock showed at time 0 of the history. It is zero if that is not
+	// known, as in the simulator.
 	HistoryBegan time.Time `json:"history_began,omitzero"`
-	// LoadBegan is the time in the history at which clients began to work. That is 0, except in runs of
-	// earlier releases, whose histories count the time in which clients connect.
+	// LoadBegan is the time in the history at which clients began to work. If it is 0, they began with the first operation.
 	LoadBegan time.Duration `json:"load_began_ns"`
 	// Ended is zero while the run is in progress, or if it was killed.
 	Ended   time.Time `json:"ended,omitzero"`
 	Outcome Outcome   `json:"outcome"`
 	// Error explains why the run failed.
 	Error string `json:"error,omitempty"`
-	// Warnings describe requests that were not fulfilled, such as a rate that was not
-	// reached.
-	Warnings []string `json:"warnings,omitempty"`
-	// Notes has each warning again, with its code. Earlier releases did not write it.
+	// Notes are warnings about requests that were not fulfilled, such as a rate that was not reached.
 	Notes []histories.Note `json:"notes,omitempty"`
 	// Activity counts elections, and the events that the servers log, such as snapshots.
 	Activity     map[string]int `json:"activity,omitempty"`
@@ -71,7 +65,6 @@ type Info struct {
 	// Proxied is as in systems.Shape.
 	Proxied bool `json:"proxied,omitempty"`
 	// GuardsOff are the protections of a toy that were switched off, by a setting or by the trouble.
-	// Earlier releases did not write it.
 	GuardsOff []string `json:"guards_off,omitempty"`
 	// Harmless counts the writes that the history has as failed, although nothing was wrong.
 	Harmless Harmless `json:"harmless,omitzero"`
@@ -81,13 +74,16 @@ type Info struct {
 	Brokers map[string]string `json:"brokers,omitempty"`
 	// SessionTimeout is the silence after which the cluster gives up a node, if that is known.
 	SessionTimeout time.Duration `json:"session_timeout_ns,omitempty"`
-	// Trouble is set at the end of a run that has played one with a moment. Earlier releases did not write it.
+	// Trouble is set at the end of a run that has played one with a moment.
 	Trouble *Trouble `json:"trouble,omitempty"`
-	// Metadata is the comparison with which a run of Kafka ends. Earlier releases did not write it.
+	// Metadata is the comparison with which a run of Kafka ends.
 	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
 	// HoldsFaults is set if faults stayed in force for as long as Required needed to measure the overlaps of leaders.
-	// Earlier releases never did that.
 	HoldsFaults bool `json:"holds_faults,omitempty"`
+	// WritesInAnswers is set if the answer to a write in the history has what was written, whatever was requested.
+	WritesInAnswers bool `json:"writes_in_answers,omitempty"`
+	// VerdictOutdated is set if the verdict in the run's folder must not be reused without a new check.
+	VerdictOutdated bool `json:"verdict_outdated,omitempty"`
 }
 
 // Trouble says whether a run has brought about the trouble that it played, such as write-then-crash.
@@ -118,8 +114,8 @@ type Crash struct {
 	Fault string `json:"fault,omitempty"`
 	// Exit is how it ended, such as "exit status 2".
 	Exit string `json:"exit,omitempty"`
-	// Line is its panic or fatal line, or else its signal or last line. Like Exit, it is empty for
-	// runs of earlier releases.
+	// Line is its panic or fatal line, or else its signal or last line. Like Exit, it is empty if
+	// it is not known.
 	Line string `json:"line,omitempty"`
 }
 
@@ -133,14 +129,14 @@ type NotRestarted struct {
 	Ended bool `json:"ended,omitempty"`
 }
 
-// Warn adds warnings to both Warnings and Notes.
+// Warn adds warnings to Notes.
 func (i *Info) Warn(notes ...histories.Note) {
-	i.Warnings, i.Notes = slices.Concat(i.Warnings, histories.Texts(notes)), slices.Concat(i.Notes, notes)
+	i.Notes = slices.Concat(i.Notes, notes)
 }
 
 // ReadOptions returns the options for reading the run's history.
 func (i *Info) ReadOptions() histories.ReadOptions {
-	return histories.ReadOptions{Format: histories.JSONL, Answered: i.Version == 1, Literal: true}
+	return histories.ReadOptions{Format: histories.JSONL, Answered: i.WritesInAnswers, Literal: true}
 }
 
 // InitialValue is what a key held before the first operation.
@@ -160,15 +156,16 @@ const (
 	Broken      Outcome = "failed"      // see Info.Error
 )
 
-// ParseInfo parses the content of run.json; errors are *histories.InputError and use name
-// for the file.
-func ParseInfo(text []byte, name string) (Info, error) {
-	var info Info
-	if err := runfolder.ParseInfo(text, &info, &info.Version); err != nil {
-		return info, &histories.InputError{File: name, Message: err.Error()}
+// ParseInfo parses the content of run.json; errors are *histories.InputError and use name for the file. readFile reads
+// another file in the run's folder, since upgrading a run may need its verdict.
+func ParseInfo(text []byte, name string, readFile func(name string) ([]byte, error)) (Info, error) {
+	text, err := migrate.UpgradeRun(text, func() ([]byte, error) { return readFile(VerdictFile) })
+	if err != nil {
+		return Info{}, &histories.InputError{File: name, Message: err.Error()}
 	}
-	if info.Required != nil {
-		info.Required.PolicyText = policytabs.Expand(info.Required.PolicyText)
+	var info Info
+	if err := json.Unmarshal(text, &info); err != nil {
+		return Info{}, &histories.InputError{File: name, Message: "expected the JSON of a run: " + err.Error()}
 	}
 	return info, nil
 }

@@ -21,4 +21,7 @@ type Required struct {
 	At time.Time `json:"at,omitzero"`
 	// Trial is set for a run of a hunt. The condition untested applies to the whole hunt, and not to this run.
 	Trial bool `json:"trial,omitempty"`
+	// Incomplete is set if more may have been required than these fields say. The run's answer then cannot be computed
+	// again, and only its stored verdict has it.
+	Incomplete bool `json:"incomplete,omitempty"`
 }

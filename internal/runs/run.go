@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -80,7 +79,7 @@ func Open(path string) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	info, err := ParseInfo(text, file)
+	info, err := ParseInfo(text, file, func(name string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, name)) })
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +91,7 @@ func (r *Run) Path(name string) string { return filepath.Join(r.Dir, name) }
 
 // SetInfo rewrites run.json.
 func (r *Run) SetInfo(info Info) error {
-	info.Version = cmp.Or(info.Version, Version) // the version of its history
+	info.Version = Version
 	text, err := json.MarshalIndent(info, "", "  ")
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,8 +95,20 @@ func TestRunOfALaterVersionIsRefused(t *testing.T) {
 }
 
 func TestWritesOfVersion1WereWhatTheirAnswersSay(t *testing.T) {
-	for version, want := range map[int]int64{1: 2, 2: 1} {
-		r, err := Create(t.TempDir(), Info{Version: version, Name: "r"})
+	for version, want := range map[int]int64{1: 2, 2: 1, Version: 1} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, InfoFile), fmt.Appendf(nil, `{"version":%d}`, version), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		r, err := Open(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// Ending the run rewrites run.json in the current version, which must not change what its history means.
+		if err := r.End(Finished, nil); err != nil {
+			t.Fatal(err)
+		}
+		r, err = Open(dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -160,8 +160,8 @@ func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 	if faults := h.FaultSpans(); len(faults) == 0 || faults[0].Name != "kill-follower" || r.Counts.OK == 0 {
 		t.Errorf("the faults were %+v, and the operations %+v", faults, r.Counts)
 	}
-	if !slices.Contains(r.Run.Info.Warnings, "nothing was written to a disk") {
-		t.Errorf("the warnings are %q", r.Run.Info.Warnings)
+	if !slices.Contains(histories.Texts(r.Run.Info.Notes), "nothing was written to a disk") {
+		t.Errorf("the warnings are %q", r.Run.Info.Notes)
 	}
 }
 

@@ -173,6 +173,7 @@ func TestAStoredVerdictCountsUnlessItIsOutOfDate(t *testing.T) {
 	const stored = `{"format": 1, "reason": "as stored", "promise": "none", "holds": "holds", "levels": {"none": "holds"}}`
 	for outcome, counts := range map[runs.Outcome]bool{runs.Finished: true, runs.Interrupted: false, runs.Running: false} {
 		files := runFiles(text, outcome)
+		files[runs.InfoFile].Data = fmt.Appendf(nil, `{"version": 2, "model": "register", "outcome": %q, "settings": {"time": "1m"}}`, outcome)
 		files[runs.VerdictFile] = &fstest.MapFile{Data: []byte(stored)}
 		r := Stored(t.Context(), readRun(t, files), Options{})
 		if r.Err != nil || (r.Verdict.Reason == "as stored") != counts {

@@ -31,9 +31,8 @@ type question struct {
 	// ignoresLocalPolicy is set if the working directory has a policy, but the run's own policy
 	// applies instead.
 	ignoresLocalPolicy bool
-	// mustUseStoredAnswer is set if an earlier release saved the run's answer, but not all of the
-	// run's requirements. The run's own question can then be answered only by repeating the stored
-	// answer. See old_verdicts.go.
+	// mustUseStoredAnswer is set if the run's folder has its answer, but not all of its requirements.
+	// The run's own question can then be answered only by repeating the stored answer.
 	mustUseStoredAnswer bool
 }
 
@@ -48,13 +47,9 @@ type question struct {
 //	a local policy that takes precedence            the local policy
 //	any other local policy                          the run's own
 func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
-	// First reconstruct the run's own requirements, q.own. Earlier releases did not save
-	// requirements in run.json, but their stored answers show whether there were any.
+	// First reconstruct the run's own requirements, q.own.
 	required := run.Info.Required
-	if required == nil && stored != nil {
-		required = requiredFlagsOfOldVerdict(stored)
-		q.mustUseStoredAnswer = required != nil || stored.Policy != ""
-	}
+	q.mustUseStoredAnswer = required != nil && required.Incomplete && stored != nil
 	if q.own, err = given.withRequirements(required); err != nil {
 		return q, &histories.InputError{File: run.Path(runs.InfoFile), Message: "required: " + err.Error()}
 	}

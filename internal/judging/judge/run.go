@@ -79,7 +79,7 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	r := Result{Subject: s, Options: q.Options, Verdict: stored}
 	switch {
 	case q.isOwn && q.mustUseStoredAnswer:
-		// An earlier release did not save all requirements, so the answer cannot be computed again.
+		// Not all requirements are known, so the answer cannot be computed again.
 		r.restoreStoredAnswer()
 	case q.isOwn && mayReuse:
 		// Compare the stored verdict with the requirements, without running the checker.
@@ -212,7 +212,7 @@ func (r *Result) updateStoredVerdict(stored *checker.Verdict) error {
 	return err
 }
 
-// storedAnswer returns the answer of a stored verdict. The first releases saved no final answer.
+// storedAnswer returns the answer of a stored verdict. One that was never compared with requirements has no final answer.
 func storedAnswer(stored *checker.Verdict) checker.Answer {
 	if stored.Final == nil {
 		return stored.Answer()

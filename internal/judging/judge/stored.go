@@ -25,13 +25,10 @@ var ErrUnreadable = errors.New("the stored verdict cannot be read")
 // isUpToDate reports whether the run's stored verdict v, which may be nil, can be used without a
 // new check.
 func (s *Subject) isUpToDate(v *checker.Verdict) bool {
-	switch outcome := s.Run.Info.Outcome; {
-	case v == nil, outcome == runs.Running: // the history may have grown since v was stored
+	if v == nil || s.Run.Info.VerdictOutdated {
 		return false
-	case outcome == runs.Interrupted:
-		return v.Unfinished != nil // otherwise v is from an earlier release, which let interrupted runs pass
 	}
-	return true
+	return s.Run.Info.Outcome != runs.Running // otherwise the history may have grown since v was stored
 }
 
 // storedVerdict returns the verdict in the run's folder, or nil if there is none. A damaged verdict
@@ -95,7 +92,7 @@ func ReadRun(name string, files fs.FS) (Subject, error) {
 	if err != nil {
 		return s, err
 	}
-	if s.Run.Info, err = runs.ParseInfo(text, runs.InfoFile); err != nil {
+	if s.Run.Info, err = runs.ParseInfo(text, runs.InfoFile, s.readFile); err != nil {
 		return s, err
 	}
 	err = s.readHistory()

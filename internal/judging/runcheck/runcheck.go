@@ -24,7 +24,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -120,10 +119,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Unfinished = unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmlessFailures(&v.Tested.Writes, info)
-	// recorded has the warnings that the run itself saved in run.json. Package former also
-	// understands the warnings of earlier releases, which had no codes.
-	recorded := migrate.NotesOf(info.Warnings, info.Notes)
-	addRunNotes(v, info, h, recorded)
+	addRunNotes(v, info, h)
 	// If a node came back late after a fault, more nodes were down than the history shows. So
 	// remove the verdict's claims that a majority was connected during an outage.
 	if v.Warns(checker.CodeNotBack) {
@@ -140,7 +136,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	}
 	// If the run may have misread the system's responses, even a violation cannot be trusted.
 	// Withdrawn makes everything undecided.
-	for _, n := range recorded {
+	for _, n := range info.Notes {
 		if n.Code == checker.CodeDoubtfulAnswers {
 			v = v.Withdrawn(n.Code, n.Text)
 		}
@@ -155,10 +151,10 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	return v, nil
 }
 
-// addRunNotes adds the notes in recorded to v, and those that follow from the run's settings and history.
+// addRunNotes adds the notes in run.json to v, and those that follow from the run's settings and history.
 // checker.IsRunDoubt says which of them are doubts. The first doubt becomes the reason of the verdict, so causes come
 // before their consequences. addServerDetails also updates v.Tested, which the later steps read.
-func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
+func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History) {
 	silenced := silencedLeaderDoubts(info, h, v.Tested)
 	if len(silenced) > 0 {
 		v.Facts.LeaderWasSilenced = true
@@ -170,7 +166,7 @@ func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History, reco
 		stoppedNodeDoubts(info, h, v.Tested),
 		proxiedCutDoubts(info, v),
 		neverResumedDoubts(v.Tested),
-		recorded,
+		info.Notes,
 		ineffectiveFaultDoubts(info, v.Tested),
 		nodesDownDoubts(info, h),
 		silenced,

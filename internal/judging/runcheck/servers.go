@@ -40,9 +40,6 @@ func addServerDetails(t *checker.Tested, info *runs.Info) (doubts []checker.Note
 		t.Crashes = append(t.Crashes, checker.Crash(c))
 	}
 	for _, n := range info.NotRestarted {
-		if n.Ended && info.Crashes == nil { // earlier releases did not list crashes separately
-			t.Crashes = append(t.Crashes, checker.Crash{Node: n.Node, Fault: n.Fault})
-		}
 		t.NotRestarted = append(t.NotRestarted, checker.NotRestarted(n))
 		doubts = append(doubts, newNote(checker.CodeNotRestarted, checker.NotRestarted(n).String()))
 	}

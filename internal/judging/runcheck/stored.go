@@ -100,9 +100,9 @@ func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 		return err
 	}
 	stored, text := readStoredVerdict(run, runs.VerdictFile)
-	isOfFirstReleases := text != nil && stored.Final == nil
+	mayChangeAnswer := text != nil && stored.Final == nil // there is no final answer to compare with
 	changesAnswer := stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer
-	if isOfFirstReleases || changesAnswer {
+	if mayChangeAnswer || changesAnswer {
 		return run.WriteFile(formerVerdictFile, text)
 	}
 	for _, a := range allAnomalies(stored) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
@@ -70,7 +69,7 @@ func adviceToRunLonger(info *runs.Info, flags, adviceForSchedule string) string 
 
 // hasNote reports whether run.json has a warning with this code.
 func hasNote(info *runs.Info, code checker.Code) bool {
-	return slices.ContainsFunc(migrate.NotesOf(info.Warnings, info.Notes), func(n checker.Note) bool { return n.Code == code })
+	return slices.ContainsFunc(info.Notes, func(n checker.Note) bool { return n.Code == code })
 }
 
 // neverResumedDoubts returns a doubt if writes did not resume after the faults.

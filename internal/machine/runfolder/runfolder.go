@@ -2,7 +2,6 @@
 package runfolder
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,9 +13,6 @@ import (
 	"sync"
 	"time"
 )
-
-// Version is the newest version of run.json.
-const Version = 2
 
 // ClientsFile has what the clients of a run have seen so far, if only the end of the run shows what the system
 // committed. The history is then made from both.
@@ -31,17 +27,6 @@ const (
 
 // ServerLog has what a node printed. It is in the node's own folder.
 const ServerLog = "server.log"
-
-// ParseInfo parses run.json into info. version points to its field for the version.
-func ParseInfo[Info any](text []byte, info *Info, version *int) error {
-	if err := json.Unmarshal(text, info); err != nil {
-		return fmt.Errorf("expected the JSON of a run: %w", err)
-	}
-	if *version < 1 || *version > Version {
-		return fmt.Errorf("expected version 1 to %d, found %d; a later stalemate may read it", Version, *version)
-	}
-	return nil
-}
 
 // runTime is the name of a run's folder: its start in UTC, to the millisecond.
 const runTime = "20060102T150405.000Z"

@@ -215,7 +215,8 @@ func (s *store) open(id string) (*run, error) {
 		return nil, err
 	}
 	r := &run{ID: id}
-	if r.Info, err = runs.ParseInfo(text, path.Join(id, runs.InfoFile)); err != nil {
+	readFileOfRun := func(name string) ([]byte, error) { return s.read(path.Join(id, name)) }
+	if r.Info, err = runs.ParseInfo(text, path.Join(id, runs.InfoFile), readFileOfRun); err != nil {
 		return nil, err
 	}
 	text, err = s.read(path.Join(id, runs.VerdictFile))

@@ -1,7 +1,7 @@
 // Package migrate upgrades the files that earlier releases have stored. It is the only package that knows their formats.
 //
 // A file is upgraded in memory when it is opened, and is never rewritten. All other code sees only the current version of
-// each format. Each [Format] has a table with one step for each version, which turns that version into the next.
+// each format. Each format has a table with one step for each version, which turns that version into the next.
 //
 // To change the shape of a format, raise its version, and add a step for the version before. Never change a step that has
 // been released. Steps work on plain JSON, so that they stay right when the Go types change again.
@@ -12,8 +12,8 @@ import (
 	"fmt"
 )
 
-// Format is a kind of JSON file that has a version.
-type Format struct {
+// format is a kind of JSON file that has a version.
+type format struct {
 	// name is what errors call such a file.
 	name string
 	// versionField is the field of the file that has its version.
@@ -24,8 +24,8 @@ type Format struct {
 	steps map[int]func(file object) error
 }
 
-// Upgrade returns the JSON of a file in the current version of its format. It refuses a file of a later version.
-func (f Format) Upgrade(text []byte) ([]byte, error) {
+// upgrade returns the JSON of a file in the current version of its format. It refuses a file of a later version.
+func (f format) upgrade(text []byte) ([]byte, error) {
 	var file object
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, fmt.Errorf("expected the JSON of %s, found %w", f.name, err)

@@ -8,7 +8,7 @@ import (
 )
 
 // verdictFormat is the format of verdict.json.
-var verdictFormat = Format{
+var verdictFormat = format{
 	name: "a verdict", versionField: "format", current: verdicts.Format,
 	steps: map[int]func(object) error{
 		1: upgradeVerdict1,
@@ -17,7 +17,7 @@ var verdictFormat = Format{
 
 // ParseVerdict parses the content of a verdict.json of any release. Errors begin with name.
 func ParseVerdict(text []byte, name string) (*verdicts.Verdict, error) {
-	text, err := verdictFormat.Upgrade(text)
+	text, err := verdictFormat.upgrade(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

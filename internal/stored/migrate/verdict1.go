@@ -28,7 +28,7 @@ func upgradeVerdict1(verdict object) error {
 // upgradeResult1 upgrades a result and those inside it. The first releases stored the doubts of a run only as warnings of
 // the outermost result, although they apply to all. outerDoubts passes them down.
 func upgradeResult1(result object, outerDoubts []histories.Note) {
-	notes := NotesOf(field[[]string](result, "warnings"), field[[]histories.Note](result, "notes"))
+	notes := notesOf(field[[]string](result, "warnings"), field[[]histories.Note](result, "notes"))
 	if len(notes) > 0 {
 		setField(result, "notes", notes)
 	}

@@ -20,14 +20,6 @@ func parseFormat1(t *testing.T, fields string) *verdicts.Verdict {
 	return v
 }
 
-func TestEveryVersionHasAStep(t *testing.T) {
-	for version := 1; version < verdictFormat.current; version++ {
-		if verdictFormat.steps[version] == nil {
-			t.Errorf("no step upgrades a verdict of format %d", version)
-		}
-	}
-}
-
 func TestOtherFilesAreRefusedByName(t *testing.T) {
 	for text, want := range map[string]string{
 		fmt.Sprintf(`{"format":%d}`, verdicts.Format+1):              "or lower",

@@ -83,9 +83,9 @@ var warnings = []wording{
 	{"*; each lag and number of versions is the least it can have been", "order-open"},
 }
 
-// NotesOf returns a note for each of some warnings. It is taken from notes if one of them has the
+// notesOf returns a note for each of some warnings. It is taken from notes if one of them has the
 // warning's text. Otherwise the code follows from the wording.
-func NotesOf(texts []string, notes []histories.Note) (all []histories.Note) {
+func notesOf(texts []string, notes []histories.Note) (all []histories.Note) {
 	for _, text := range texts {
 		if i := slices.IndexFunc(notes, func(n histories.Note) bool { return n.Text == text }); i >= 0 {
 			all = append(all, notes[i])

@@ -102,7 +102,7 @@ func TestReleasedWarningsGetTheirCodes(t *testing.T) {
 		verdicts.CodeNeverResumed, verdicts.CodeScheduleUnplayed, verdicts.CodeNoFault,
 	}
 	for code, texts := range released {
-		for i, n := range NotesOf(texts, nil) {
+		for i, n := range notesOf(texts, nil) {
 			if n.Code != code || n.Text != texts[i] {
 				t.Errorf("%q: got %v, want the code %s", texts[i], n, code)
 			}
@@ -115,7 +115,7 @@ func TestReleasedWarningsGetTheirCodes(t *testing.T) {
 
 func TestAStoredCodeCountsWhateverTheWording(t *testing.T) {
 	stored := []histories.Note{{Code: verdicts.CodeSystemRemark, Text: "the run failed: says the system"}}
-	if got := NotesOf(histories.Texts(stored), stored); !slices.Equal(got, stored) {
+	if got := notesOf(histories.Texts(stored), stored); !slices.Equal(got, stored) {
 		t.Errorf("got %v", got)
 	}
 }

@@ -86,11 +86,11 @@ func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) 
 	if err != nil {
 		return tally{}, err
 	}
-	info, err := jsonl.ReadOne[runs.Info](filepath.Join(dir, runs.InfoFile))
+	run, err := runs.Open(dir)
 	if err != nil {
 		return tally{}, err
 	}
-	version, _, _ := strings.Cut(info.Versions[t.software], " ") // without what a distribution adds
+	version, _, _ := strings.Cut(run.Info.Versions[t.software], " ") // without what a distribution adds
 	one := tallyOf(seed, version, verdict)
 	one.Trial = t.commandLine()
 	return one, nil

@@ -1,0 +1,13 @@
+package migrate
+
+import "testing"
+
+func TestEveryVersionHasAStep(t *testing.T) {
+	for _, f := range []format{verdictFormat, runFormat(nil)} {
+		for version := 1; version < f.current; version++ {
+			if f.steps[version] == nil {
+				t.Errorf("no step upgrades %s of format %d", f.name, version)
+			}
+		}
+	}
+}
