@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The faults of other tools, such as Jepsen, and of our earlier releases do not declare their
+// The faults of other tools, such as Jepsen, and any others without the field "traits" do not declare their
 // Traits (whether they kill, pause or disconnect their targets). This file guesses the traits from
 // a fault's name, and finds the targets in the event's value. No other code infers anything from
 // the name of a fault.

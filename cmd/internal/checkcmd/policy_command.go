@@ -92,7 +92,8 @@ fail. Edit it as needed.`,
 }
 
 // asChecked judges a run with a policy as check would, but writes nothing. The stored verdict may
-// differ, if an earlier release made it or ran out of time. It stands in only if the run cannot be read.
+// differ, if another version of the checker made it, or if that check ran out of time. It stands in
+// only if the run cannot be read.
 func asChecked(ctx context.Context, stored *judge.Result, p *policy.Policy) judge.Result {
 	o := judge.Options{Policy: p, Now: cli.Now()}
 	defer cli.LimitMemory(o.Check)()

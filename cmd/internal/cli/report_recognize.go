@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// This file recognizes the reports of this and earlier releases by their content.
+// This file recognizes the reports of stalemate by their content.
 
 // matcher compiles a pattern only when it is used, which few commands do.
 func matcher(pattern string) func(text []byte) bool {

@@ -1,6 +1,7 @@
 package watchcmd
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -51,7 +52,11 @@ func labelsOf(result *reports.WatchResult) string {
 }
 
 func TestStoredAdviceIsNotPrintedAgain(t *testing.T) {
-	causes := kafkameta.Causes([]kafkameta.Hazard{{Text: "there is no controller", Remedy: "Delete the znode."}}, nil)
+	var hazards []kafkameta.Hazard
+	if err := json.Unmarshal([]byte(`[{"text": "there is no controller", "remedy": "Delete the znode."}]`), &hazards); err != nil {
+		t.Fatal(err)
+	}
+	causes := kafkameta.Causes(hazards, nil)
 	if causes[0].Remedy != kafkameta.NoSafeRemedy {
 		t.Errorf("got %q", causes[0].Remedy)
 	}

@@ -146,7 +146,7 @@ func (m *Meter) Close() (err error) {
 func RemoveSamples(dir string) error { return os.RemoveAll(filepath.Join(dir, samplesFile)) }
 
 // Read returns the offsets of the cluster whose folder is dir. Without samples, the nodes count as having our clocks:
-// they were processes of this machine, or an earlier release recorded the run. began is as in clock.Read.
+// they were processes of this machine, or nothing is known about their clocks. began is as in clock.Read.
 func Read(dir string, began clock.Moment) (Offsets, error) {
 	measured, err := readSamples(filepath.Join(dir, samplesFile))
 	if err != nil {

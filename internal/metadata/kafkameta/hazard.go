@@ -9,8 +9,6 @@ type Hazard struct {
 	Text string     `json:"text"` // What is wrong, in words.
 	// Explanation is what is known of its cause or its danger.
 	Explanation string `json:"explanation,omitempty"`
-	// Remedy is the advice in a run that an earlier release has stored. It may be unsafe, so no report shows it.
-	Remedy string `json:"remedy,omitempty"`
 	// ExplainsDifferences means that the hazard keeps changes from reaching the copies, so that their differences follow from it.
 	ExplainsDifferences bool `json:"explains_differences,omitempty"`
 }

@@ -31,8 +31,6 @@ type SettledOptions struct {
 // Settled is the comparison of all metadata at the end of a run, as run.json and verdict.json keep it. It has no claim
 // beyond its Copies. In Go, the methods that return a bool accept nil, which stands for a run without a comparison.
 type Settled struct {
-	// RequiredBy names the fault for which a stored run of an earlier release required the copies to agree. Every run requires that.
-	RequiredBy string         `json:"required_by,omitempty"`
 	Copies     []ComparedCopy `json:"copies"`     // The copies that were compared.
 	Fields     []Field        `json:"fields"`     // The kinds of items that were compared.
 	Partitions int            `json:"partitions"` // The number of partitions that were compared.

@@ -68,7 +68,7 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 	r.leaderScope = cmp.Or(t.RecordMapping.LeaderPer, r.leaderScope)
 	r.unexplained = r.unexplained.With(t.Guessed)
 	if r.hasMappingFile && !slices.Contains(slices.Collect(maps.Values(r.Functions)), vocab.None) {
-		// Older releases saved no words that are left out. A word that could change the answer is still a question.
+		// A mapping need not list the words that are left out. A word that could change the answer is still a question.
 		r.unexplained.Functions = nil
 	}
 	r.usedFunctions[flatlog.EarlierRun] = true

@@ -26,7 +26,7 @@ type wound struct {
 	Node    string        `json:"node"`
 	Folder  string        `json:"folder"`
 	Timeout time.Duration `json:"timeout"`
-	// StoredCommand is what earlier releases recorded in place of Path, Fault and Node.
+	// StoredCommand, if a record has it, is the command that heals. Path, Fault and Node are then not needed.
 	StoredCommand string `json:"heal,omitempty"`
 
 	// command heals it, and name is what messages call that command.

@@ -12,8 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/stored/repeat"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/repeat"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -66,14 +67,9 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	expected := slices.Clone(c.Failures)
-	for i, f := range expected {
-		// Earlier releases did not see every late push, and gave some another cause. In the same
-		// history, that is no difference.
-		late := Failure{f.Path, f.Kind, toys.CauseOutOfOrder}
-		if same && f.Cause != "" && !slices.Contains(o.Failures, f) && slices.Contains(o.Failures, late) {
-			expected[i] = late
-		}
+	expected := c.Failures
+	if same {
+		expected = withCorrectedCauses(c.Failures, o.Failures)
 	}
 	d := &Difference{
 		Missing:    xslices.Filter(expected, func(f Failure) bool { return !slices.Contains(o.Failures, f) }),
@@ -83,6 +79,21 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 		d.Digest, err = o.Digest()
 	}
 	return o, d, err
+}
+
+// withCorrectedCauses returns the stored failures of a case whose history has repeated. Where only the name of a cause was
+// corrected since, it takes the failure from found.
+func withCorrectedCauses(stored, found []Failure) []Failure {
+	corrected := slices.Clone(stored)
+	for i, f := range stored {
+		correction := slices.IndexFunc(found, func(other Failure) bool {
+			return other.Path == f.Path && other.Kind == f.Kind && migrate.IsCorrectedCause(f.Cause, other.Cause)
+		})
+		if correction >= 0 && !slices.Contains(found, f) {
+			corrected[i] = found[correction]
+		}
+	}
+	return corrected
 }
 
 // String returns the case as text, which ParseCase parses. Blank lines and lines that begin

@@ -20,10 +20,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/simfaults"
-	"github.com/stalemate-io/stalemate/internal/stored/repeat"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/toys/repeat"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -219,7 +219,7 @@ func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdic
 	if err != nil {
 		return err
 	}
-	// Most runs have one attempt at final reads, and so have all runs of earlier releases.
+	// Most runs have one attempt at final reads, so try that first.
 	for _, play := range []func(context.Context, *plan.Plan, trialOptions) (playedTrial, error){playTrial, playUntilSettled} {
 		played, err := play(ctx, p, trialOptions{trace: true})
 		if err != nil {
