@@ -35,8 +35,7 @@ type settings map[string]systems.Setting
 
 func settingsOf(x *experiment.Experiment) settings {
 	byFlag := settings{}
-	for _, stored := range x.Settings() {
-		s := stored.AsFlag()
+	for _, s := range x.Settings() {
 		byFlag[s.Name] = s
 	}
 	return byFlag

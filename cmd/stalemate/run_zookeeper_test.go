@@ -309,7 +309,7 @@ func TestSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"an unknown fault", []string{"--faults=flood"}, `"flood"`},
 		{"a fault that the place cannot have", []string{"--on=docker", "--faults=clock-ahead-node"}, "--faults clock-ahead-node --on docker: the clock of a server in a container cannot be changed"},
 		{"a fault that ZooKeeper cannot have", []string{"--faults=lose-store"}, "--faults lose-store-leader --on local: the nodes depend on no other servers"},
-		{"a fault that needs more servers", []string{"--servers=1", "--faults=halves"}, "needs at least 2 nodes"},
+		{"a fault that needs more servers", []string{"--size=1", "--faults=halves"}, "needs at least 2 nodes"},
 		{"no room for a fault", []string{"--faults=halves", "--time=3s"}, "too short"},
 		{"faults without healthy time", []string{"--faults=halves", "--fault-for=9s", "--fault-every=9s"}, "no time to recover"},
 		{"no time", []string{"--time=0s"}, "--time"},

@@ -552,16 +552,41 @@ func TestAMergedHuntInVirtualTimeIsPlayedByGoTest(t *testing.T) {
 		}
 		schedules, _ := fs.Glob(os.DirFS(old), "findings/*/schedule.txt")
 		for _, name := range schedules {
-			if got, want := fileIn(t, to, name), fileIn(t, old, name); got != want {
+			if got, want := upgradedSchedule(t, to, name), upgradedSchedule(t, old, name); got != want {
 				t.Errorf("%s: got\n%s\nwant\n%s", name, got, want)
 			}
 		}
 	}
 }
 
+// upgradedSchedule returns the settings of a schedule as go test applies them, followed by its faults.
+func upgradedSchedule(t *testing.T, dir, name string) string {
+	t.Helper()
+	lines, err := migrate.UpgradeSchedule(strings.Split(fileIn(t, dir, name), "\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var settings, faults []string
+	for _, line := range lines {
+		switch {
+		case strings.HasPrefix(line, "# set "):
+			settings = append(settings, line)
+		case line != migrate.ScheduleVersionLine():
+			faults = append(faults, line)
+		}
+	}
+	return strings.Join(slices.Concat(settings, faults), "\n")
+}
+
 func TestStoredSettingsGiveTheSameClusterSize(t *testing.T) {
 	t.Parallel()
-	x, err := experiment.Repeat(runs.Info{System: "redis", Deployment: "local", Settings: map[string]string{"replicas": "3"}})
+	dir := t.TempDir()
+	write(t, dir, runs.InfoFile, `{"version": 2, "system": "redis", "deployment": "local", "settings": {"replicas": "3"}}`)
+	run, err := runs.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, err := experiment.Repeat(run.Info)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/textlines"
@@ -30,7 +30,10 @@ func readSchedule(file string, l *bubble.Lab) (*hunt.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines := textlines.Split(text)
+	lines, err := migrate.UpgradeSchedule(textlines.Split(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
 	trial := &hunt.Trial{Flags: []lab.Flag{{Name: "seed", Value: "1"}}}
 	for _, setting := range plan.SettingsInSchedule(lines) {
 		f := lab.Flag{Name: setting.Name, Value: setting.Value}
@@ -42,9 +45,6 @@ func readSchedule(file string, l *bubble.Lab) (*hunt.Trial, error) {
 		} else {
 			trial.Flags = append(trial.Flags, f)
 		}
-	}
-	if len(trial.Flags) > 1 && !slices.ContainsFunc(trial.Flags, func(f lab.Flag) bool { return f.Name == bubble.FormerHandshakes.Name }) {
-		trial.Flags = append(trial.Flags, bubble.FormerHandshakes)
 	}
 	x, err := l.Prepare(trial.Flags)
 	if err != nil {

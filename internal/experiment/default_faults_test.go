@@ -17,7 +17,7 @@ func builtInWith(t *testing.T, system string, settings ...string) Experiment {
 	for _, given := range settings {
 		name, value, _ := strings.Cut(given, "=")
 		for _, s := range x.Settings() {
-			if s = s.AsFlag(); s.Name == name {
+			if s.Name == name {
 				must(t, s.Set(value))
 			}
 		}

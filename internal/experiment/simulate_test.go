@@ -30,7 +30,7 @@ func TestRecordedDefaultsCanBeReadAgain(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Repeat(runs.Info{System: "zookeeper", Deployment: string(systems.Processes), Settings: map[string]string{"servers": "many"}}); err == nil {
+	if _, err := Repeat(runs.Info{System: "zookeeper", Deployment: string(systems.Processes), Settings: map[string]string{"size": "many"}}); err == nil {
 		t.Error("a number that is none was accepted")
 	}
 }

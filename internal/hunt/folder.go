@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/filelock"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/bom"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -59,12 +60,13 @@ func Read(dir string) (*State, error) {
 	} else if err != nil {
 		return nil, refusedErrorf("%w", err)
 	}
+	if text, err = migrate.UpgradeHunt(bom.Decode(text), os.DirFS(dir)); err != nil {
+		return nil, refusedErrorf("%s: %w", file, err)
+	}
 	s := &State{dir: dir}
-	switch err := json.Unmarshal(bom.Decode(text), s); {
+	switch err := json.Unmarshal(text, s); {
 	case err != nil:
 		return nil, refusedErrorf("%s: expected the JSON of a hunt: %w", file, err)
-	case s.Format != format:
-		return nil, refusedErrorf("%s: expected format %d, found %d; a later stalemate may read it", file, format, s.Format)
 	case len(s.Shards) == 0 || slices.Min(s.Shards) < 0 || slices.Max(s.Shards) >= s.Of:
 		return nil, refusedErrorf("%s: expected shards from 0 to n-1, found %v of %d", file, s.Shards, s.Of)
 	case slices.Contains(s.Findings, nil) || slices.ContainsFunc(s.keptRuns(), func(run string) bool { return !filepath.IsLocal(run) || run != filepath.Base(run) }):

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -35,9 +36,10 @@ func (t GoTest) Command(schedule string) string {
 	return fmt.Sprintf("%s -run %s -stalemate.schedule=%s%s", command, shell.Word(testreports.Pattern(t.Name)), shell.Word(schedule), remark)
 }
 
-// Header returns the settings of a trial, in comments that only go test applies.
+// Header returns the version of a schedule and the settings of its trial, in comments that only go test applies.
 func (GoTest) Header(flags []Flag) string {
 	var header strings.Builder
+	header.WriteString(migrate.ScheduleVersionLine() + "\n")
 	for _, f := range flags {
 		header.WriteString("# set " + f.Name + "=" + f.Value + "\n")
 	}

@@ -195,7 +195,7 @@ func TestShardsDivideTheTrialsAndMerge(t *testing.T) {
 	refused(fake(dirs[0], planted).Run(t.Context()))
 	refused(fake(filepath.Dir(dirs[0]), planted).Run(t.Context()))
 	const head = `{"format":1,"shards":[0],"of":1,`
-	for _, text := range []string{"", "null", `{"format":2}`, `{"format":1}`, head + `"findings":[null]}`, head + `"samples":{"passed":"../x"}}`} {
+	for _, text := range []string{"", "null", `{"format":99}`, `{"format":1}`, head + `"findings":[null]}`, head + `"samples":{"passed":"../x"}}`} {
 		must(t, os.WriteFile(filepath.Join(dirs[0], StateFile), []byte(text), 0o666))
 		refused(Read(dirs[0]))
 	}
@@ -302,13 +302,6 @@ func TestReportsShowTheLogOfTheMoment(t *testing.T) {
 	log := serverlog.In(fstest.MapFS{runs.ServersFile: {Data: []byte(merged)}}, "run")
 	if got := logsBetween(log, 1500*time.Millisecond, 2*time.Second); !strings.HasSuffix(got, "from 0.5 s to 3.0 s\n\n````text\n1.000 n2  one\n2.000 n1  ```\n````\n") {
 		t.Error(got)
-	}
-}
-
-func TestCommandsNameTheFlagsThatHelpLists(t *testing.T) {
-	stored := []Flag{{Name: "seed", Value: "1"}, {Name: "replicas", Value: "3"}, {Name: "redis-image", Value: "redis:8"}}
-	if got, want := formatFlagsAsInHelp("redis", stored), " --seed=1 --size=4 --image=redis:8"; got != want || stored[1].Name != "replicas" {
-		t.Errorf("got %q, want %q; stored: %v", got, want, stored)
 	}
 }
 

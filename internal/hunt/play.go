@@ -84,7 +84,7 @@ func (h *Hunt) clearScratch() (err error) {
 	if err != nil {
 		return err
 	}
-	return h.clearStore(scratch) // the hunts of 49b386f kept their trial there
+	return h.clearStore(scratch)
 }
 
 // clearStore removes the folder of a trial, if it has one.

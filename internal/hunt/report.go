@@ -77,7 +77,7 @@ func (s *State) replayCommand(f *Finding, dir string) string {
 	if s.replay != nil {
 		return s.replay.Command(filepath.Join(dir, runs.ScheduleFile))
 	}
-	return "stalemate run " + reports.ShellWord(s.Subject.Target) + formatFlagsAsInHelp(s.Subject.Target, s.replayFlags(f, dir))
+	return "stalemate run " + reports.ShellWord(s.Subject.Target) + formatFlags(s.replayFlags(f, dir))
 }
 
 // Standing says how far a finding was shrunk, and how often it repeats.

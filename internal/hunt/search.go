@@ -126,7 +126,7 @@ func (r *searcher) startTrials(ctx context.Context) error {
 			deadline := r.now().Add(r.For - s.Spent)
 			j.enough = func() bool { return !r.now().Before(deadline) }
 		}
-		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faultCount(), "fault"), formatFlagsAsInHelp(r.Target, j.Flags[1:]))
+		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faultCount(), "fault"), formatFlags(j.Flags[1:]))
 		r.start(ctx, j)
 	}
 	return nil

@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 // format is the version of hunt.json.
-const format = 1
+const format = migrate.HuntFormat
 
 // Subject is what is hunted. Only hunts of the same subject resume and merge.
 type Subject struct {
@@ -23,9 +24,9 @@ type Subject struct {
 
 func (s Subject) String() string {
 	if s.Faults == "" {
-		return s.Target + formatFlagsAsInHelp(s.Target, s.Flags)
+		return s.Target + formatFlags(s.Flags)
 	}
-	return s.Target + formatFlagsAsInHelp(s.Target, s.Flags) + formatFlags([]Flag{{Name: "faults", Value: s.Faults}})
+	return s.Target + formatFlags(s.Flags) + formatFlags([]Flag{{Name: "faults", Value: s.Faults}})
 }
 
 // State is the content of hunt.json.

@@ -21,14 +21,14 @@ import (
 type Symptom struct {
 	What  string   `json:"what"`
 	Paths []string `json:"paths,omitempty"`
-	// Cause is why nodes diverged, if the system can tell. Earlier releases did not store it.
+	// Cause is why nodes diverged, if the system can tell.
 	Cause string `json:"cause,omitempty"`
-	// Culprit is who gave the wrong answers, if that is known. Earlier releases did not store it.
+	// Culprit is who gave the wrong answers, if that is known.
 	Culprit Culprit `json:"culprit,omitempty"`
 	// Known is true for behaviour that the system's makers know of.
 	Known bool `json:"known,omitempty"`
-	// Line is the fatal line of a crash, and Gist what tells it from other lines. Earlier releases
-	// stored neither, so a crash that they found is like any other with its What.
+	// Line is the fatal line of a crash, and Gist what tells it from other lines. A crash
+	// without them is like any other with its What.
 	Line string `json:"line,omitempty"`
 	Gist string `json:"gist,omitempty"`
 }

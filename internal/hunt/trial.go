@@ -7,7 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -20,21 +19,6 @@ func formatFlags(flags []Flag) (text string) {
 		text += " " + f.String()
 	}
 	return text
-}
-
-// formatFlagsAsInHelp returns flags of the target by the names that its help lists.
-func formatFlagsAsInHelp(target string, flags []Flag) string {
-	flags = slices.Clone(flags)
-	if system := runcheck.Named(target); system != nil {
-		for _, s := range system.Settings() {
-			for i, f := range flags {
-				if s.Name == f.Name && s.Flag != "" && s.Set(f.Value) == nil {
-					flags[i] = Flag{Name: s.Flag, Value: s.AsFlag().String()}
-				}
-			}
-		}
-	}
-	return formatFlags(flags)
 }
 
 // Fault is a line of a schedule.

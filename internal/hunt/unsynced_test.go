@@ -31,7 +31,7 @@ func TestATrialOfKafkaCutsThePowerOfOneBrokerAtMost(t *testing.T) {
 func TestTheUserDecidesOnKafkasPowerLossesAndSize(t *testing.T) {
 	h := huntOf("kafka-kraft")
 	h.findDisks.Do(func() { h.disks = true })
-	h.Flags, h.Faults = []Flag{{Name: "workload", Value: "log"}, {Name: "brokers", Value: "1"}}, "power-loss-all,kill"
+	h.Flags, h.Faults = []Flag{{Name: "workload", Value: "log"}, {Name: "size", Value: "1"}}, "power-loss-all,kill"
 	trial, err := h.generateTrial(t.Context(), 1, 0, scheduleSize{moves: firstMoves}, false)
 	must(t, err)
 	if flags, text := formatFlags(trial.Flags), trial.scheduleText(); strings.Contains(flags, "min-insync") || !strings.Contains(text, "power-loss-all") {
@@ -42,7 +42,7 @@ func TestTheUserDecidesOnKafkasPowerLossesAndSize(t *testing.T) {
 func TestKafkaOfAnImpossibleSizeIsRefused(t *testing.T) {
 	for _, n := range []string{"-1", "50000000"} {
 		h := huntOf("kafka-kraft")
-		h.Flags = []Flag{{Name: "brokers", Value: n}}
+		h.Flags = []Flag{{Name: "size", Value: n}}
 		if _, err := h.generateTrial(t.Context(), 1, 0, scheduleSize{moves: firstMoves}, false); err == nil || !strings.Contains(err.Error(), "expected 1 to 9") {
 			t.Errorf("%s brokers: got %v", n, err)
 		}

@@ -37,12 +37,6 @@ type Setting struct {
 	// others of its group.
 	Group Group
 	Usual bool
-	// Flag is the name on the command line, if that is not Name. Name remains the key in
-	// stored files, and works as a flag that help does not list.
-	Flag string
-	// Uncounted is how much larger the flag's value is than the int that To points to. It is 1
-	// if the flag counts all servers, and the variable only those that follow a primary.
-	Uncounted int
 	// Given, if not nil, is set to true by Set. It tells a default from the same value that the user gave.
 	Given *bool
 }
@@ -58,25 +52,6 @@ const (
 	GroupConnection Group = "Connection" // how to reach an existing cluster
 )
 
-// AsFlag returns the setting with the name and the value that it has on the command line. Both
-// set the same variable.
-func (s Setting) AsFlag() Setting {
-	if s.Flag == "" {
-		return s
-	}
-	if to, ok := s.To.(*int); ok {
-		s.To = total{to, s.Uncounted}
-	}
-	s.Name, s.Flag, s.Uncounted = s.Flag, "", 0
-	return s
-}
-
-// total is a number of which only a part is in a variable.
-type total struct {
-	part *int
-	rest int
-}
-
 // Repeated is the value of a setting that may be given several times: all texts, unchanged.
 type Repeated []string
 
@@ -88,7 +63,7 @@ func (s Setting) Type() string {
 	switch s.To.(type) {
 	case *bool:
 		return "bool"
-	case *int, *int64, total:
+	case *int, *int64:
 		return "int"
 	case *float64:
 		return "float"
@@ -107,8 +82,6 @@ func (s Setting) String() string {
 		return strconv.FormatBool(*to)
 	case *int:
 		return strconv.Itoa(*to)
-	case total:
-		return strconv.Itoa(*to.part + to.rest)
 	case *int64:
 		return strconv.FormatInt(*to, 10)
 	case *float64:
@@ -144,9 +117,6 @@ func (s Setting) Set(text string) (err error) {
 		*to, err = strconv.ParseBool(text)
 	case *int:
 		*to, err = strconv.Atoi(text)
-	case total:
-		*to.part, err = strconv.Atoi(text)
-		*to.part -= to.rest
 	case *int64:
 		*to, err = strconv.ParseInt(text, 10, 64)
 	case *float64:

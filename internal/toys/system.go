@@ -119,9 +119,9 @@ injected. What the cluster committed is known only from its answers to clients.`
 func (t *System) Settings() []systems.Setting {
 	ours := []systems.Place{systems.Simulator, systems.Processes, systems.Containers}
 	all := []systems.Setting{
-		{Name: "nodes", Flag: "addr", Group: systems.GroupConnection, Usual: true, To: &t.Nodes, Usage: "names and addresses of the nodes, such as c1=host:9001,b1=host:9092,…", Places: []systems.Place{systems.Connected}},
+		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &t.Nodes, Usage: "names and addresses of the nodes, such as c1=host:9001,b1=host:9092,…", Places: []systems.Place{systems.Connected}},
 		{Name: "controllers", Group: systems.GroupCluster, To: &t.Cluster.Controllers, Usage: "number of controllers", Places: ours},
-		{Name: "brokers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &t.Cluster.Brokers, Given: &t.brokersGiven, Usage: "number of brokers", Places: ours},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &t.Cluster.Brokers, Given: &t.brokersGiven, Usage: "number of brokers", Places: ours},
 		{Name: "partitions", Group: systems.GroupCluster, To: &t.Cluster.Partitions, Usage: "number of partitions of the topic"},
 		{Name: "session-timeout", Group: systems.GroupCluster, To: &t.Cluster.SessionTimeout, Places: []systems.Place{systems.Processes, systems.Containers},
 			Usage: "time without a heartbeat after which a node is considered dead"},
@@ -239,8 +239,8 @@ func (t *System) Left(_ context.Context, dir string, began clock.Moment) ([]prot
 	return changes, errIfOtherClock(trace, began.Mono)
 }
 
-// errIfOtherClock rejects a trace that cannot be on the clock of the clients. Earlier releases did not
-// measure the clock of containers. The nodes elect a leader just before the clients begin, so a trace
+// errIfOtherClock rejects a trace that cannot be on the clock of the clients. That happens if the
+// clock of containers was not measured. The nodes elect a leader just before the clients begin, so a trace
 // cannot start after that moment, nor end long before it.
 func errIfOtherClock(trace []tcp.Entry, began time.Duration) error {
 	const maxSilence = time.Minute

@@ -25,7 +25,7 @@ func ChangedCommand(c *cobra.Command, leftOut, added []string) string {
 	}
 	words := []string{parent, shell.Word(cmp.Or(c.Annotations[ExperimentFileAnnotation], c.Name()))}
 	c.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(leftOut, CurrentFlag(f).Name) {
+		if !slices.Contains(leftOut, f.Name) {
 			words = append(words, flagWords(f)...)
 		}
 	})

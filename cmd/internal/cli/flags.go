@@ -23,8 +23,7 @@ func AddChoiceFlag(set *pflag.FlagSet, to *string, name, usage string, of ...str
 
 // BindSettings adds a flag for each setting of what can run in some places.
 func BindSettings(set *pflag.FlagSet, places []systems.Place, settings []systems.Setting) {
-	for _, stored := range settings {
-		s := stored.AsFlag()
+	for _, s := range settings {
 		f := set.VarPF(s, s.Name, s.Short, s.Usage)
 		if s.Type() == "bool" {
 			f.NoOptDefVal = "true" // as for all such flags, it needs no value
@@ -35,9 +34,6 @@ func BindSettings(set *pflag.FlagSet, places []systems.Place, settings []systems
 		SetFlagGroup(set, s.Group, s.Name)
 		if s.Usual {
 			ListFirstInGroup(set, s.Name)
-		}
-		if stored.Name != s.Name {
-			addFormerName(set, s.Name, stored)
 		}
 		if beside := onIn(places, s.Places, s.Unless...); beside != "" {
 			OnlyWith(set, beside, s.Instead, s.Name)
@@ -157,7 +153,7 @@ func similarFlag(c *cobra.Command, name string) string {
 const exclusive = "cobra_annotation_mutually_exclusive"
 
 // ValidateFlags returns an error for the first flag that is missing, that was given and has no
-// effect, or that excludes or contradicts another.
+// effect, or that excludes another.
 func ValidateFlags(set *pflag.FlagSet) (err error) {
 	if err := implyOnConnect(set); err != nil {
 		return err
@@ -169,13 +165,10 @@ func ValidateFlags(set *pflag.FlagSet) (err error) {
 		}
 	})
 	set.Visit(func(f *pflag.Flag) {
-		if err == nil {
-			err = errIfNamesDisagree(f)
-		}
-		for _, names := range CurrentFlag(f).Annotations[exclusive] {
+		for _, names := range f.Annotations[exclusive] {
 			for other := range strings.FieldsSeq(names) {
-				if other != CurrentFlag(f).Name && set.Changed(other) && err == nil {
-					err = fmt.Errorf("--%s and --%s cannot be used together", f.Name, typedFlagName(set, other))
+				if other != f.Name && set.Changed(other) && err == nil {
+					err = fmt.Errorf("--%s and --%s cannot be used together", f.Name, other)
 				}
 			}
 		}
@@ -188,7 +181,6 @@ func ValidateFlags(set *pflag.FlagSet) (err error) {
 
 // WhyIneffective returns why a flag has no effect, or "" if it has one.
 func WhyIneffective(set *pflag.FlagSet, f *pflag.Flag) string {
-	f = CurrentFlag(f)
 	beside := missing(set, f)
 	if beside == "" {
 		return ""

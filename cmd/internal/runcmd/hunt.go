@@ -140,7 +140,7 @@ func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		// true if the nodes are the user's own containers or pods.
 		for _, s := range settings {
 			isUnusualPlace := s.Name == "on" && x.Place != description.Places[0] && !x.Adopts()
-			if f.Changed(s.AsFlag().Name) || isUnusualPlace {
+			if f.Changed(s.Name) || isUnusualPlace {
 				h.Flags = append(h.Flags, flagsOfTrials(s)...)
 			}
 		}

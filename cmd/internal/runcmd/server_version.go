@@ -28,7 +28,7 @@ func addServerVersionFlag(c *cobra.Command, s systems.System) {
 		// The flag is refused unless stalemate starts the servers itself.
 		cli.OnlyWith(c.Flags(), "--on local or --on docker", "", serverVersionFlag)
 		c.MarkFlagsMutuallyExclusive(serverVersionFlag, source.Program)
-		c.MarkFlagsMutuallyExclusive(serverVersionFlag, cli.CurrentFlag(c.Flag(source.Image)).Name)
+		c.MarkFlagsMutuallyExclusive(serverVersionFlag, source.Image)
 	}
 }
 

@@ -12,17 +12,29 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // Leftover is what a run creates in a cluster that somebody else runs. From before it is created
 // until it is removed, it is recorded in a file of the run's folder, which the run has locked.
 type Leftover struct {
+	Version  int                 `json:"version"`
 	System   string              `json:"system"`
 	Settings map[string][]string `json:"settings"`
 	Name     string              `json:"name"`
 	Data     string              `json:"data"` // see systems.ClusterAbilities.DataOf
 	Hosts
+}
+
+// UnmarshalJSON reads a record of any version.
+func (l *Leftover) UnmarshalJSON(text []byte) error {
+	text, err := migrate.UpgradeLeftover(text)
+	if err != nil {
+		return err
+	}
+	type withoutMethods Leftover
+	return json.Unmarshal(text, (*withoutMethods)(l))
 }
 
 // Hosts says where to find the nodes again, if the system's settings have no addresses.
@@ -52,7 +64,7 @@ func (e *Env) recordKeysAsLeftover() (name string, err error) {
 	if dataOf == nil || !e.Connected {
 		return name, nil
 	}
-	l := Leftover{System: e.System.Describe().Name, Settings: map[string][]string{}, Name: name, Data: dataOf(name)}
+	l := Leftover{Version: migrate.LeftoverVersion, System: e.System.Describe().Name, Settings: map[string][]string{}, Name: name, Data: dataOf(name)}
 	for _, s := range e.System.Settings() {
 		if repeated, ok := s.To.(*systems.Repeated); ok {
 			l.Settings[s.Name] = repeated.Concealed()

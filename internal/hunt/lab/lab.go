@@ -25,7 +25,7 @@ type Lab interface {
 	Clean(store string) error
 }
 
-// Flag is a flag of the command run. Its name is the name of the setting, which files keep.
+// Flag is a flag of the command run.
 type Flag struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
+	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
 
 // UndoFile is the file in which Adopted notes what it has done to the containers. It is locked while
@@ -22,7 +24,8 @@ const UndoFile = "to-restore.jsonl"
 
 // undoFile is the journal of adopted containers, and its record.
 type undoFile struct {
-	Engine string `json:"engine"`
+	Version int    `json:"version"`
+	Engine  string `json:"engine"`
 	// Broken are the ids of containers that may be paused or killed.
 	Broken []string `json:"broken,omitempty"`
 	// Stopping lists the containers in Broken that were told to stop, and may not have exited yet.
@@ -34,8 +37,9 @@ type undoFile struct {
 	Project    string   `json:"project,omitempty"`
 	Containers []string `json:"containers,omitempty"`
 	Volumes    []string `json:"volumes,omitempty"`
-	// Start has the details. Earlier releases did not write it.
-	Start *startRecord `json:"start,omitempty"`
+	// Start says which parts of the project were started, unless StartedAll is set.
+	Start      *startRecord `json:"start,omitempty"`
+	StartedAll bool         `json:"started_all,omitempty"`
 
 	// lastingVolumes are the volumes whose data stays: they existed before the run, or are kept outside the engine.
 	lastingVolumes []string
@@ -45,11 +49,21 @@ type undoFile struct {
 }
 
 func newUndoFile(dir, engine string) (_ *undoFile, err error) {
-	u := &undoFile{Engine: engine}
+	u := &undoFile{Version: migrate.ContainersVersion, Engine: engine}
 	if u.file, err = journal.Create(filepath.Join(dir, UndoFile), u); err != nil {
 		return nil, err
 	}
 	return u, nil
+}
+
+// UnmarshalJSON reads a record of any version.
+func (u *undoFile) UnmarshalJSON(text []byte) error {
+	text, err := migrate.UpgradeContainers(text)
+	if err != nil {
+		return err
+	}
+	type withoutMethods undoFile
+	return json.Unmarshal(text, (*withoutMethods)(u))
 }
 
 func (u *undoFile) write() error { return u.file.Write(u) }

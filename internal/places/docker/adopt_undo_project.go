@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -108,10 +109,13 @@ func (u *undoFile) endProject(ctx context.Context, e *Engine) error {
 		return err
 	}
 	r := u.Start
-	if r == nil {
-		if r, err = u.formerRecord(ctx, e, all); err != nil {
+	if u.StartedAll {
+		if r, err = u.recordOfWholeProject(ctx, e, all); err != nil {
 			return err
 		}
+	}
+	if r == nil {
+		return fmt.Errorf("%s is damaged: it does not say what was started", u.file.Name())
 	}
 	made := r.Made
 	if made == nil {
@@ -145,9 +149,9 @@ func (u *undoFile) newAmong(all []container.Summary) (ids []string) {
 	return ids
 }
 
-// formerRecord returns the record for the file of a release that wrote none. Such a run started the
-// whole project: with Project set it created all containers, and otherwise none.
-func (u *undoFile) formerRecord(ctx context.Context, e *Engine, all []container.Summary) (*startRecord, error) {
+// recordOfWholeProject returns the record of a run that started the whole project. With Project set it
+// created all containers, and otherwise none.
+func (u *undoFile) recordOfWholeProject(ctx context.Context, e *Engine, all []container.Summary) (*startRecord, error) {
 	r := &startRecord{Project: u.Project}
 	if u.Project == "" {
 		usual, err := compose.Project{Files: []string{u.Compose}}.Resolve(ctx, nil)

@@ -1,6 +1,6 @@
 // Package migrate upgrades the files that earlier releases have stored. It is the only package that knows their formats.
 //
-// A file is upgraded in memory when it is opened, and is never rewritten. All other code sees only the current version of
+// A file is upgraded in memory when it is opened, and opening never rewrites it. All other code sees only the current version of
 // each format. Each format has a table with one step for each version, which turns that version into the next.
 //
 // To change the shape of a format, raise its version, and add a step for the version before. Never change a step that has
@@ -18,6 +18,8 @@ type format struct {
 	name string
 	// versionField is the field of the file that has its version.
 	versionField string
+	// mayLackVersion is set if files of version 1 do not have that field.
+	mayLackVersion bool
 	// current is the version that this release writes.
 	current int
 	// steps has, for each earlier version, the function that upgrades a file from that version to the next.
@@ -31,6 +33,9 @@ func (f format) upgrade(text []byte) ([]byte, error) {
 		return nil, fmt.Errorf("expected the JSON of %s, found %w", f.name, err)
 	}
 	version := field[int](file, f.versionField)
+	if f.mayLackVersion && file != nil && !file.has(f.versionField) {
+		version = 1
+	}
 	switch {
 	case version < 1:
 		return nil, fmt.Errorf("expected the JSON of %s, found other JSON", f.name)

@@ -15,6 +15,7 @@ func upgradeRun2(run object, readVerdict func() ([]byte, error)) error {
 		return err
 	}
 	addCrashes(run)
+	renameSettingsOfRun(run)
 	run.changeObject("required", expandTabsOfPolicy)
 
 	if verdict := verdictOrNil(readVerdict); verdict != nil {
@@ -63,6 +64,15 @@ func addCrashes(run object) {
 	}
 	if crashes != nil {
 		setField(run, "crashes", crashes)
+	}
+}
+
+// renameSettingsOfRun gives each setting in a run the name of its flag.
+func renameSettingsOfRun(run object) {
+	system := field[string](run, "system")
+	run.changeObject("settings", func(settings object) { renameSettings(system, settings) })
+	if command := field[[]string](run, "command"); command != nil {
+		setField(run, "command", renamedCommand(system, command))
 	}
 }
 

@@ -57,6 +57,16 @@ func TestRunsAreUpgraded(t *testing.T) {
 			run:  `{"version":2,"not_restarted":[{"node":"a","ended":true}],"crashes":[{"node":"a","line":"panic"}]}`,
 			want: `{"version":3,"not_restarted":[{"node":"a","ended":true}],"crashes":[{"node":"a","line":"panic"}]}`,
 		},
+		"stored names of settings": {
+			run: `{"version":2,"system":"postgres","settings":{"standbys":"1","postgres-image":"17","keys":"3"},
+				"command":["run","postgres","--standbys","1","--postgres-image=17","--keys","3"]}`,
+			want: `{"version":3,"system":"postgres","settings":{"size":"2","image":"17","keys":"3"},
+				"command":["run","postgres","--size","2","--image=17","--keys","3"]}`,
+		},
+		"a name that is still a flag of this system": {
+			run:  `{"version":2,"system":"push","settings":{"brokers":"5","zookeeper-image":"zk"}}`,
+			want: `{"version":3,"system":"push","settings":{"size":"5","zookeeper-image":"zk"}}`,
+		},
 		"flags that only the verdict has": {
 			run: `{"version":2}`, verdict: withFlags,
 			want: `{"version":3,"required":{"fail_on":["stale-leader"],"max_overlap_ns":5,"incomplete":true}}`,

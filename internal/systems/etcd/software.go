@@ -14,7 +14,7 @@ func (*System) Software() []systems.Software { return []systems.Software{release
 // Releases implements systems.SystemAbilities.Releases.
 func (*System) Releases() systems.Releases {
 	return systems.Releases{
-		Program: "etcd", Image: "etcd-image", Tag: "gcr.io/etcd-development/etcd:v",
+		Program: "etcd", Image: "image", Tag: "gcr.io/etcd-development/etcd:v",
 		Get: buildRelease,
 	}
 }

@@ -90,7 +90,7 @@ By default, three members run as processes on this machine.
 		},
 		Choices: []systems.Choice{
 			systems.OneOf("workload", "", "log"),
-			systems.OneOf("members", "1", "3", "3", "3", "5"),
+			systems.OneOf("size", "1", "3", "3", "3", "5"),
 			systems.OneOf("election-timeout", "300ms", "500ms"),
 			systems.OneOf("rate", "400", "2000"),
 			systems.OneOf("clients", "1", "4"),
@@ -111,10 +111,10 @@ By default, three members run as processes on this machine.
 func (s *System) Settings() []systems.Setting {
 	ours := []systems.Place{systems.Processes, systems.Containers}
 	return append([]systems.Setting{
-		{Name: "members", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &s.members, Usage: "number of members: 1, 3 or 5", Places: ours},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &s.members, Usage: "number of members: 1, 3 or 5", Places: ours},
 		{Name: "election-timeout", Group: systems.GroupCluster, To: &s.election, Usage: "time without a heartbeat after which members elect a new leader", Places: ours},
 		launch.ProgramSetting(&s.program),
-		launch.ImageSetting(&s.program, "etcd-image", "members"),
+		launch.ImageSetting(&s.program, "members"),
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &s.foreign, Usage: "client addresses of the members, host:port,…", Places: []systems.Place{systems.Connected}},
 		{Name: "compact", Group: systems.GroupLoad, To: &s.compact, Usage: "compact the revisions that watching clients have seen, with --workload log", Places: ours, Beside: "workload log"},
 		systems.UpgradeSetting(&s.upgradeTo, "another etcd program"),

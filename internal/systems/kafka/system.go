@@ -127,7 +127,7 @@ func (k *System) hunted(w systems.Workload) systems.Workload {
 func (k *System) Settings() []systems.Setting {
 	all := []systems.Setting{
 		{Name: "image", Group: systems.GroupCluster, Usual: true, To: &k.Image, Usage: "container image of Kafka, with --on docker (default: " + k.Mode.LocalImage() + " if the engine has it, else " + k.Mode.OfficialImage() + ")", Places: []systems.Place{systems.Containers}},
-		{Name: "brokers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &k.Brokers, Usage: "number of brokers: 1 to 9"},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &k.Brokers, Usage: "number of brokers: 1 to 9"},
 		{Name: "partitions", Group: systems.GroupCluster, To: &k.Partitions, Usage: "number of partitions of the topic"},
 		{Name: "session-timeout", Group: systems.GroupCluster, To: &k.SessionTimeout, Usage: "time without a heartbeat after which a broker is considered dead"},
 		{Name: "kafka-home", Group: systems.GroupCluster, To: &k.Home, Usage: "`folder` of an unpacked Kafka release (default: KAFKA_HOME, else the one from doctor --get kafka)", Places: []systems.Place{systems.Processes}, Instead: "image"},

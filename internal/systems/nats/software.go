@@ -15,7 +15,7 @@ func (*System) Software() []systems.Software { return []systems.Software{release
 // Releases implements systems.SystemAbilities.Releases.
 func (*System) Releases() systems.Releases {
 	return systems.Releases{
-		Program: "nats-server", Image: "nats-image", Tag: "nats:",
+		Program: "nats-server", Image: "image", Tag: "nats:",
 		Get: buildRelease,
 	}
 }

@@ -98,7 +98,7 @@ longer than in other systems.`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{{Name: "register", Model: "cas-register", Paths: paths, LeaderOnly: histories.LeaderOnly{Paths: []string{pathLeader}}}},
 		Choices: []systems.Choice{
-			systems.OneOf("servers", "3", "5"),
+			systems.OneOf("size", "3", "5"),
 			systems.OneOf("keys", "3", "20", "100"),
 		},
 		Failover: deposedLeader,
@@ -115,10 +115,10 @@ longer than in other systems.`,
 func (s *System) Settings() []systems.Setting {
 	ours := []systems.Place{systems.Processes, systems.Containers}
 	return append([]systems.Setting{
-		{Name: "servers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &s.servers, Usage: "number of servers, each with a replica: 1, 3 or 5", Places: ours},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &s.servers, Usage: "number of servers, each with a replica: 1, 3 or 5", Places: ours},
 		{Name: "direct-reads", Group: systems.GroupLoad, To: &s.direct, Of: []string{"on", "off"}, Usage: "who answers default reads: any replica (on) or only the leader (off)"},
 		launch.ProgramSetting(&s.program),
-		launch.ImageSetting(&s.program, "nats-image", "servers"),
+		launch.ImageSetting(&s.program, "servers"),
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &s.foreign, Usage: "client addresses of the servers, host:port,…", Places: []systems.Place{systems.Connected}},
 		{Name: "creds", Group: systems.GroupConnection, To: &s.creds, Usage: "credentials `file` of the user, with a JWT and its key (default: the file in NATS_CREDS)", Places: []systems.Place{systems.Connected}},
 		s.set.Setting("an option of the server's configuration, such as jetstream.sync_interval=always"),

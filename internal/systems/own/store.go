@@ -140,8 +140,8 @@ func (s *store) storeSettings() (all []systems.Setting) {
 		return nil
 	}
 	for _, setting := range s.system.Settings() {
-		if flag := setting.AsFlag(); slices.Contains(storeFlags, flag.Name) {
-			all = append(all, systems.Setting{Name: "store-" + flag.Name, To: flag.To, Group: systems.GroupCluster, Usage: flag.Usage})
+		if slices.Contains(storeFlags, setting.Name) {
+			all = append(all, systems.Setting{Name: "store-" + setting.Name, To: setting.To, Group: systems.GroupCluster, Usage: setting.Usage})
 		}
 	}
 	return all

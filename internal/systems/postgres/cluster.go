@@ -22,8 +22,8 @@ import (
 
 // Options describes the servers to launch.
 type Options struct {
-	// Standbys is 1 or 2.
-	Standbys int
+	// Servers is 2 or 3: the primary and its standbys.
+	Servers int
 	// Commit is PostgreSQL's synchronous_commit: what has to be done about a commit before
 	// the client gets its answer.
 	Commit string
@@ -42,6 +42,8 @@ type Options struct {
 	// Set is added to postgresql.conf.
 	Set systems.Overrides
 }
+
+func (o *Options) standbys() int { return o.Servers - 1 }
 
 // The values of Options.Commit. With the first the standbys have the commit on disk, with
 // the second they also show it to readers, and with the last only the primary has it.
@@ -131,7 +133,7 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	names := launch.Names("p", 1+c.options.Standbys)
+	names := launch.Names("p", c.options.Servers)
 	layout := places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog, Needs: c.options.Needs}
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err
@@ -150,7 +152,7 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 		c.servers = append(c.servers, s)
 	}
 	c.lead(names[0])
-	if err := c.awaitStandbys(ctx, names[0], c.options.Standbys); err != nil {
+	if err := c.awaitStandbys(ctx, names[0], c.options.standbys()); err != nil {
 		return err
 	}
 	c.versions["postgres"], err = c.version(ctx, names[0])
@@ -266,7 +268,7 @@ host replication all all trust
 // settle writes the settings that change with a failover, for a server that is not
 // running. The server follows the server follow, unless that is empty.
 func (c *Cluster) settle(name, follow string) error {
-	settings := "synchronous_standby_names = " + quoted(awaitedStandbys(c.options.Standbys)) + "\n"
+	settings := "synchronous_standby_names = " + quoted(awaitedStandbys(c.options.standbys())) + "\n"
 	if follow != "" {
 		from, err := c.upstream(name, follow)
 		if err != nil {

@@ -102,7 +102,7 @@ func (c *Cluster) links(name string, do func(l systems.Links, from, to string) e
 // one were promoted, this one could not follow it. All standbys stop receiving before they
 // are asked, since data from the old primary may still be on its way.
 func (c *Cluster) newest(ctx context.Context, old string) (next string, err error) {
-	if c.options.Standbys == 1 {
+	if c.options.standbys() == 1 {
 		return c.Nodes()[1-slices.Index(c.Nodes(), old)], nil
 	}
 	if err := c.redirect(ctx, "", old); err != nil {

@@ -35,7 +35,7 @@ func TestEveryStandbyFollowsTheOneThatIsPromoted(t *testing.T) {
 		ctx, cancel = context.WithTimeout(ctx, time.Until(end)*9/10)
 		defer cancel()
 	}
-	c, err := Launch(ctx, Options{Standbys: 2, Commit: CommitLocal, Silence: time.Hour, Dir: t.TempDir()})
+	c, err := Launch(ctx, Options{Servers: 3, Commit: CommitLocal, Silence: time.Hour, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

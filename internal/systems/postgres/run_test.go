@@ -104,7 +104,7 @@ func TestContainedServersFailOver(t *testing.T) {
 func failOver(t *testing.T, place systems.Place, fault string) {
 	t.Helper()
 	s := postgres.NewSystem()
-	s.Commit, s.Standbys = postgres.CommitLocal, 2
+	s.Commit, s.Servers = postgres.CommitLocal, 3
 	var v *checker.Verdict
 	for round := 1; ; round++ {
 		v = run(t, s, func(x *experiment.Experiment) {

@@ -32,7 +32,7 @@ func existingServers(t *testing.T) (*Cluster, *System) {
 	t.Cleanup(func() { _ = os.RemoveAll(temp) })
 	t.Setenv("TMPDIR", temp)
 	t.Setenv("PGDATABASE", "postgres")
-	theirs, err := Launch(t.Context(), Options{Standbys: 1, Commit: CommitOn, Silence: 10 * time.Second, Dir: t.TempDir()})
+	theirs, err := Launch(t.Context(), Options{Servers: 2, Commit: CommitOn, Silence: 10 * time.Second, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestForeignServersBehindPgBouncer(t *testing.T) {
 
 func TestTwoStandbysAreNotLinearizable(t *testing.T) {
 	for standbys, want := range map[int]string{1: "linearizable", 2: "ordered-lag"} {
-		s := &System{Options: Options{Standbys: standbys, Commit: CommitRemoteApply}}
+		s := &System{Options: Options{Servers: 1 + standbys, Commit: CommitRemoteApply}}
 		if got := systems.Promises(s.paths(), 1)[PathStandby]; got != want {
 			t.Errorf("%d standbys promise %s, want %s", standbys, got, want)
 		}

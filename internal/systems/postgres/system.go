@@ -36,7 +36,7 @@ var _ systems.System = (*System)(nil)
 // NewSystem returns a System with one synchronous standby.
 func NewSystem() *System {
 	return &System{
-		Options: Options{Standbys: 1, Commit: CommitOn, Silence: 2 * time.Second},
+		Options: Options{Servers: 2, Commit: CommitOn, Silence: 2 * time.Second},
 		Access:  systems.Access{UserIn: "PGUSER", PasswordIn: "PGPASSWORD"},
 	}
 }
@@ -53,7 +53,7 @@ const (
 // at the same moment: one may still lack what another has shown.
 func (s *System) paths() []systems.Path {
 	standby := "ordered-lag"
-	if s.Commit == CommitRemoteApply && s.Standbys == 1 {
+	if s.Commit == CommitRemoteApply && s.standbys() == 1 {
 		standby = "linearizable"
 	}
 	return []systems.Path{
@@ -135,9 +135,9 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &s.Addresses, Usage: "addresses of the servers, host:port,…", Places: []systems.Place{systems.Connected}},
 		{Name: "synchronous-commit", Group: systems.GroupCluster, To: &s.Commit, Of: []string{CommitOn, CommitRemoteApply, CommitLocal}, Places: ours,
 			Usage: "what a commit waits for: on (the standbys' disks), remote_apply (the standbys show it to readers) or local (only the primary)"},
-		{Name: "standbys", Flag: "size", Uncounted: 1, Group: systems.GroupCluster, Usual: true, To: &s.Standbys, Usage: "number of servers, including the primary: 2 or 3", Places: ours},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &s.Servers, Usage: "number of servers, including the primary: 2 or 3", Places: ours},
 		{Name: "postgres-bin", Group: systems.GroupCluster, To: &s.Bin, Usage: "`folder` of PostgreSQL's programs (default: POSTGRES_BIN, else where packages install them)", Places: ours[:1]},
-		{Name: "postgres-image", Flag: "image", Group: systems.GroupCluster, Usual: true, To: &s.Image, Usage: "container image of the servers, with --on docker (default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		{Name: "image", Group: systems.GroupCluster, Usual: true, To: &s.Image, Usage: "container image of the servers, with --on docker (default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
 		s.Set.Setting("a parameter of postgresql.conf, such as fsync=on"),
 	}, s.Access.Settings()...)
 }
@@ -150,8 +150,8 @@ func (s *System) Check(p systems.Place) error {
 	if p == systems.Connected {
 		return errors.Join(systems.Foreign(s.Addresses).Check(), s.Access.Check())
 	}
-	if s.Standbys != 1 && s.Standbys != 2 {
-		return fmt.Errorf("--size %d: expected 2 or 3, a primary with 1 or 2 standbys", 1+s.Standbys)
+	if s.Servers != 2 && s.Servers != 3 {
+		return fmt.Errorf("--size %d: expected 2 or 3, a primary with 1 or 2 standbys", s.Servers)
 	}
 	return s.Set.Check(map[string]string{"synchronous_commit": "synchronous-commit", "synchronous_standby_names": "size"},
 		"port", "listen_addresses", "data_directory", "primary_conninfo")
@@ -174,7 +174,7 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 	if p == systems.Connected {
 		return systems.Shape{Nodes: len(s.Addresses), Foreign: true}
 	}
-	return systems.Shape{Nodes: 1 + s.Standbys, Links: places.LinkFaults(p, false), FixedLeader: true}
+	return systems.Shape{Nodes: s.Servers, Links: places.LinkFaults(p, false), FixedLeader: true}
 }
 
 // Start launches the servers, or connects to them.

@@ -30,7 +30,7 @@ type cluster struct {
 }
 
 func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (c *cluster, err error) {
-	servers, watchers := launch.Names("r", 1+s.replicas), launch.Names("s", sentinels)
+	servers, watchers := launch.Names("r", s.servers), launch.Names("s", sentinels)
 	layout := places.Layout{
 		Dir: dir, Names: slices.Concat(servers, watchers), Ports: []int{6379}, Log: runfolder.ServerLog,
 		OneAddress: true, Needs: needs,

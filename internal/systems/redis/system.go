@@ -19,7 +19,7 @@ import (
 
 // System is Redis with its settings.
 type System struct {
-	replicas int
+	servers  int // the master and its replicas
 	wait     int // number of replicas that must have a write before it is acknowledged
 	needed   int // number of replicas that a master needs to accept writes
 	silence  time.Duration
@@ -36,7 +36,7 @@ var _ systems.System = (*System)(nil)
 // loss.
 func NewSystem() *System {
 	return &System{
-		replicas: 2, silence: time.Second, access: systems.Access{PasswordIn: "REDISCLI_AUTH"},
+		servers: 3, silence: time.Second, access: systems.Access{PasswordIn: "REDISCLI_AUTH"},
 		program: places.Program{Software: Software, Setting: "image", Images: [2]string{LocalImage, OfficialImage}},
 	}
 }
@@ -118,11 +118,11 @@ still reach the old master keep using it until it is demoted.`,
 func (s *System) Settings() []systems.Setting {
 	ours := []systems.Place{systems.Processes, systems.Containers}
 	return append([]systems.Setting{
-		{Name: "replicas", Flag: "size", Uncounted: 1, Group: systems.GroupCluster, Usual: true, To: &s.replicas, Usage: "number of servers, including the master: 2 to 5", Places: ours},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &s.servers, Usage: "number of servers, including the master: 2 to 5", Places: ours},
 		{Name: "wait", Group: systems.GroupLoad, To: &s.wait, Usage: "number of replicas that must have a write before its client considers it done (WAIT); 0 for none"},
 		{Name: "min-replicas-to-write", Group: systems.GroupCluster, To: &s.needed, Usage: "number of replicas that must be connected for the master to accept writes; 0 for none", Places: ours},
 		launch.ProgramSetting(&s.program),
-		launch.ImageSetting(&s.program, "redis-image", "servers"),
+		launch.ImageSetting(&s.program, "servers"),
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &s.foreign, Usage: "addresses of the master and its replicas, or of their Sentinels, host:port,…", Places: []systems.Place{systems.Connected}},
 		s.set.Setting("a directive of redis.conf, such as appendfsync=always"),
 	}, s.access.Settings()...)
@@ -133,7 +133,7 @@ func (s *System) Bear(silence time.Duration) { s.silence = silence }
 
 // Check returns what is wrong with the settings.
 func (s *System) Check(p systems.Place) error {
-	replicas := s.replicas
+	replicas := s.servers - 1
 	if p == systems.Connected {
 		if err := errors.Join(systems.Foreign(s.foreign).Check(), s.access.Check()); err != nil {
 			return err
@@ -142,7 +142,7 @@ func (s *System) Check(p systems.Place) error {
 	}
 	switch {
 	case p != systems.Connected && (replicas < 1 || replicas > 4):
-		return fmt.Errorf("--size %d: expected 2 to 5, a master with 1 to 4 replicas", 1+replicas)
+		return fmt.Errorf("--size %d: expected 2 to 5, a master with 1 to 4 replicas", s.servers)
 	case s.wait < 0 || s.wait > replicas:
 		return fmt.Errorf("--wait %d: expected 0 to %d, the number of replicas", s.wait, replicas)
 	case s.needed < 0 || s.needed > replicas:
@@ -162,7 +162,7 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 	if p == systems.Connected {
 		return systems.Shape{Nodes: len(s.foreign), Foreign: true}
 	}
-	return systems.Shape{Nodes: 1 + s.replicas, Servers: sentinels, Links: places.LinkFaults(p, true)}
+	return systems.Shape{Nodes: s.servers, Servers: sentinels, Links: places.LinkFaults(p, true)}
 }
 
 // Start starts the servers, or connects to existing ones.

@@ -70,7 +70,7 @@ func getJars(ctx context.Context, say func(string)) error {
 
 // Releases implements systems.SystemAbilities.Releases. It names the settings that select a ZooKeeper release.
 func (*System) Releases() systems.Releases {
-	return systems.Releases{Program: "zookeeper", Image: "zookeeper-image", Tag: "zookeeper:"}
+	return systems.Releases{Program: "zookeeper", Image: "image", Tag: "zookeeper:"}
 }
 
 // ImageToPull implements systems.SystemAbilities.ImageToPull. It returns the image that a run in containers would have

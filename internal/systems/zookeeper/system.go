@@ -87,7 +87,7 @@ By default, three servers run as processes on this machine.
 		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: known.ZooKeeper.LossFix}, coordinationWorkload()},
 		Choices: []systems.Choice{
 			systems.OneOf("workload", "", "", "coordination"),
-			systems.OneOf("servers", "3", "5"),
+			systems.OneOf("size", "3", "5"),
 			systems.OneOf("tick-time", "250ms", "500ms"),
 			systems.OneOf("sync-limit", "2"),
 			systems.OneOf("rate", "100", "200"),
@@ -110,12 +110,13 @@ By default, three servers run as processes on this machine.
 func (s *System) Settings() []systems.Setting {
 	ours := []systems.Place{systems.Processes, systems.Containers}
 	image := ImageSetting(&s.Image)
-	image.Flag, image.Usual = "image", true // these servers are the nodes under test
+	image.Name = "image" // these servers are the nodes under test
+	image.Usual = true
 	return append([]systems.Setting{
 		{Name: "zookeeper", Group: systems.GroupCluster, To: &s.release, Usage: "`release` to run: its folder, or a version such as 3.9.4 for Maven to download (default: ZOOKEEPER_HOME, else the one that doctor shows)", Places: ours[:1], Instead: "image"},
 		image,
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &s.Addresses, Usage: "client addresses of the servers, host:port,…[/path]", Places: []systems.Place{systems.Connected}},
-		{Name: "servers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &s.Servers, Usage: "number of servers: 1, 3 or 5", Places: ours},
+		{Name: "size", Group: systems.GroupCluster, Usual: true, To: &s.Servers, Usage: "number of servers: 1, 3 or 5", Places: ours},
 		{Name: "tick-time", Group: systems.GroupCluster, To: &s.TickTime, Usage: "ZooKeeper's tickTime, the unit of its timeouts", Places: ours},
 		{Name: "sync-limit", Group: systems.GroupCluster, To: &s.SyncLimit, Usage: "ZooKeeper's syncLimit: how many ticks a follower waits for a silent leader", Places: ours},
 		systems.UpgradeSetting(&s.upgradeTo, "a version or folder as in --zookeeper"),

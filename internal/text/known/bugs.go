@@ -45,7 +45,7 @@ var bugs = []struct {
 		return missesWrites && readsServer && s.Faults.Any(histories.Restarts|histories.Cuts) && !s.Faults.Any(dataLoss)
 	}},
 	{"etcd", "etcd-14370", "a single member acknowledges a write before it has saved it", map[string]string{"3.4.0": "3.4.21", "3.5.0": "3.5.5"}, func(s Symptom) bool {
-		return s.IsLoss && s.Settings["members"] == "1" && s.Settings["compact"] != "true" && s.Faults.Any(histories.Kills) && !s.Faults.Any(histories.Wipes)
+		return s.IsLoss && s.Settings["size"] == "1" && s.Settings["compact"] != "true" && s.Faults.Any(histories.Kills) && !s.Faults.Any(histories.Wipes)
 	}},
 	{"etcd", "etcd-18089", "a watch can miss a delete after a compaction", map[string]string{"3.4.0": "3.4.34", "3.5.0": "3.5.16"}, func(s Symptom) bool {
 		missesEvent := checker.Kind(s.Kind) == checker.KindPollSkip || checker.Kind(s.Kind) == checker.KindLostWrite

@@ -17,7 +17,7 @@ func TestBugThatFits(t *testing.T) {
 	type settings = map[string]string
 	conflict := Symptom{Kind: checker.KindConflict, IsAboutWrites: true}
 	fork := Symptom{Kind: checker.KindFork, Path: "get", Faults: killed}
-	loss := Symptom{Kind: checker.KindLogLost, IsLoss: true, Faults: killed | histories.CutsPower, Settings: settings{"members": "1"}}
+	loss := Symptom{Kind: checker.KindLogLost, IsLoss: true, Faults: killed | histories.CutsPower, Settings: settings{"size": "1"}}
 	skip := Symptom{Kind: "poll-skip", Settings: settings{"compact": "true"}}
 	for _, c := range []struct {
 		name, system, version string
@@ -54,8 +54,8 @@ func TestBugThatFits(t *testing.T) {
 		{"older branch", "etcd", "3.4.16", loss, nil, "etcd-14370", "3.4.21"},
 		{"fixed on the older branch", "etcd", "3.4.23", loss, nil, "", ""},
 		{"fixed version", "etcd", "3.5.5", loss, nil, "", ""},
-		{"three members", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"members": "3"} }, "", ""},
-		{"no sync", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"members": "1", "set": "unsafe-no-fsync=true"} }, "", ""},
+		{"three members", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"size": "3"} }, "", ""},
+		{"no sync", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"size": "1", "set": "unsafe-no-fsync=true"} }, "", ""},
 		{"wiped disk", "etcd", "3.5.4", loss, func(s *Symptom) { s.Faults |= histories.Wipes }, "", ""},
 
 		{"compaction", "etcd", "3.5.15", skip, nil, "etcd-18089", "3.5.16"},

@@ -33,7 +33,7 @@ func (s *Scenario) runInfo(index int, place systems.Place) runs.Info {
 		Settings: map[string]string{
 			Setting:       s.Name,
 			"controllers": strconv.Itoa(controllerCount),
-			"brokers":     strconv.Itoa(brokerCount),
+			"size":        strconv.Itoa(brokerCount),
 			"partitions":  strconv.Itoa(partitionCount),
 			"guards-off":  strings.Join(a.Off, ","),
 			"guards-on":   strings.Join(a.On, ","),

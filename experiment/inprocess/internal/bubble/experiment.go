@@ -69,10 +69,7 @@ func newExperiment(store virtual.System, flags []lab.Flag) (*experiment, error) 
 // usualDate is tomorrow. A certificate that was made today is valid then.
 var usualDate = lab.Flag{Name: "date", Value: time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly)}
 
-// FormerHandshakes holds for the schedules of d1c24cfc and earlier releases, which have other settings but not this one.
-var FormerHandshakes = lab.Flag{Name: "quick-handshakes", Value: "true"}
-
-var usualHandshakes = lab.Flag{Name: FormerHandshakes.Name, Value: "false"}
+var usualHandshakes = lab.Flag{Name: "quick-handshakes", Value: "false"}
 
 func (x *experiment) parseDate() (time.Time, error) {
 	day, err := time.Parse(time.DateOnly, x.date)

@@ -30,11 +30,11 @@ func ProgramSetting(p *places.Program) systems.Setting {
 	}
 }
 
-// ImageSetting returns the setting that names the image of containers. name is its key in
-// stored runs, and nodes is the system's word for them, such as "servers".
-func ImageSetting(p *places.Program, name, nodes string) systems.Setting {
+// ImageSetting returns the setting that names the image of containers. nodes is the
+// system's word for them, such as "servers".
+func ImageSetting(p *places.Program, nodes string) systems.Setting {
 	return systems.Setting{
-		Name: name, Flag: p.Setting, To: &p.Image, Group: systems.GroupCluster, Usual: true, Places: []systems.Place{systems.Containers}, Unsaid: true,
+		Name: p.Setting, To: &p.Image, Group: systems.GroupCluster, Usual: true, Places: []systems.Place{systems.Containers}, Unsaid: true,
 		Usage: "container image of the " + nodes + ", with --on docker (default: " + p.Images[0] + " if the engine has it, else " + p.Images[1] + ")",
 	}
 }

@@ -1,0 +1,59 @@
+package migrate
+
+// A journal says what "stalemate clean" has to undo after a killed run. Releases up to c6db57f7 wrote its records without a
+// version, and they count as version 1.
+
+// The current versions of the records in journals.
+const (
+	// LeftoverVersion is that of to-remove.json, which names the data that a run has created in somebody's cluster.
+	LeftoverVersion = 2
+	// ContainersVersion is that of to-restore.jsonl, which says what a run has done to somebody's containers.
+	ContainersVersion = 2
+)
+
+var leftoverFormat = format{
+	name: "a journal", versionField: "version", current: LeftoverVersion, mayLackVersion: true,
+	steps: map[int]func(object) error{
+		1: upgradeLeftover1,
+	},
+}
+
+var containersFormat = format{
+	name: "a journal", versionField: "version", current: ContainersVersion, mayLackVersion: true,
+	steps: map[int]func(object) error{
+		1: upgradeContainers1,
+	},
+}
+
+// UpgradeLeftover returns a record of to-remove.json in the current version.
+func UpgradeLeftover(text []byte) ([]byte, error) { return leftoverFormat.upgrade(text) }
+
+// UpgradeContainers returns a record of to-restore.jsonl in the current version.
+func UpgradeContainers(text []byte) ([]byte, error) { return containersFormat.upgrade(text) }
+
+// upgradeLeftover1 gives each setting the name of its flag. A setting has a list of values here.
+func upgradeLeftover1(leftover object) error {
+	leftover.changeObject("settings", func(settings object) {
+		for stored, r := range renamings[field[string](leftover, "system")] {
+			if !settings.has(stored) {
+				continue
+			}
+			values := field[[]string](settings, stored)
+			for i := range values {
+				values[i] = r.convert(values[i])
+			}
+			setField(settings, r.flag, values)
+			delete(settings, stored)
+		}
+	})
+	return nil
+}
+
+// upgradeContainers1 marks the records of the first releases. They always started a whole Compose project, and so did not
+// say which parts of it.
+func upgradeContainers1(record object) error {
+	if record.has("compose") && !record.has("start") {
+		setField(record, "started_all", true)
+	}
+	return nil
+}

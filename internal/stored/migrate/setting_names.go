@@ -1,0 +1,86 @@
+package migrate
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Releases up to c6db57f7 stored some settings under another name than their flag, and accepted that name as a flag too.
+// For example, --size 3 was stored as "servers": "3" for ZooKeeper, and as "standbys": "2" for PostgreSQL.
+
+// renaming says what has become of a stored name.
+type renaming struct {
+	flag string
+	// uncounted is how much larger the flag's value is. It is 1 if the stored number left out the primary.
+	uncounted int
+}
+
+// renamings has the stored names of each system.
+var renamings = map[string]map[string]renaming{
+	"etcd":        {"members": {flag: "size"}, "etcd-image": {flag: "image"}},
+	"kafka-kraft": {"brokers": {flag: "size"}},
+	"kafka-zk":    {"brokers": {flag: "size"}},
+	"kraft":       {"brokers": {flag: "size"}, "nodes": {flag: "addr"}},
+	"nats":        {"servers": {flag: "size"}, "nats-image": {flag: "image"}},
+	"postgres":    {"standbys": {flag: "size", uncounted: 1}, "postgres-image": {flag: "image"}},
+	"push":        {"brokers": {flag: "size"}, "nodes": {flag: "addr"}},
+	"redis":       {"replicas": {flag: "size", uncounted: 1}, "redis-image": {flag: "image"}},
+	"zookeeper":   {"servers": {flag: "size"}, "zookeeper-image": {flag: "image"}},
+}
+
+// convert returns the flag's value for a stored value.
+func (r renaming) convert(value string) string {
+	count, err := strconv.Atoi(value)
+	if r.uncounted == 0 || err != nil {
+		return value
+	}
+	return strconv.Itoa(count + r.uncounted)
+}
+
+// renameSettings renames the fields of an object such as {"servers": "3"}.
+func renameSettings(system string, settings object) {
+	for stored, r := range renamings[system] {
+		if settings.has(stored) {
+			setField(settings, r.flag, r.convert(field[string](settings, stored)))
+			delete(settings, stored)
+		}
+	}
+}
+
+// renameFlag renames a flag such as {"name": "servers", "value": "3"}.
+func renameFlag(system string, flag object) {
+	if r, isRenamed := renamings[system][field[string](flag, "name")]; isRenamed {
+		setField(flag, "name", r.flag)
+		setField(flag, "value", r.convert(field[string](flag, "value")))
+	}
+}
+
+// renamedAssignment returns "size=3" for "servers=3". Any other text stays as it is.
+func renamedAssignment(system, assignment string) string {
+	stored, value, hasValue := strings.Cut(assignment, "=")
+	r, isRenamed := renamings[system][stored]
+	if !isRenamed || !hasValue {
+		return assignment
+	}
+	return r.flag + "=" + r.convert(value)
+}
+
+// renamedCommand renames the flags of a command line, so that it can still be run.
+func renamedCommand(system string, words []string) []string {
+	words = slices.Clone(words)
+	for i, word := range words {
+		flag, isFlag := strings.CutPrefix(word, "--")
+		if !isFlag {
+			continue
+		}
+		r, isRenamed := renamings[system][flag]
+		if isRenamed && i+1 < len(words) { // as in --servers 3
+			words[i] = "--" + r.flag
+			words[i+1] = r.convert(words[i+1])
+		} else { // as in --servers=3
+			words[i] = "--" + renamedAssignment(system, flag)
+		}
+	}
+	return words
+}
