@@ -191,5 +191,5 @@ func explainMissingLog(run *runs.Run, dir string) error {
 	case !began.IsZero():
 		return fmt.Errorf("%s: its nodes printed nothing on this machine; in their own logs, 0 s is %s", dir, began.Format("2006-01-02 15:04:05.000 MST"))
 	}
-	return fmt.Errorf("%s has no %s, which earlier releases did not write; see the logs in %s", dir, runs.ServersFile, run.Path(experiment.NodesDir))
+	return fmt.Errorf("%s has no %s; see the logs in %s", dir, runs.ServersFile, run.Path(experiment.NodesDir))
 }
