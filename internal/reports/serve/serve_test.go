@@ -36,7 +36,7 @@ func TestTheListOfRuns(t *testing.T) {
 		if status != http.StatusOK {
 			t.Fatal(status, body)
 		}
-		inOrder(t, body, "1–4 of 4", "third", ">linearizable<", ">second<", ">ordered lag<", ">first<", "1 / 2", "100", "unreadable", "expected version 1 to 2, found 99")
+		inOrder(t, body, "1–4 of 4", "third", ">linearizable<", ">second<", ">ordered lag<", ">first<", "1 / 2", "100", "unreadable", "expected a run of format 3 or lower, found 99")
 		if n := strings.Count(body, "<tr>"); n != 5 {
 			t.Errorf("%d rows, expected the head and four runs", n)
 		}
@@ -309,7 +309,7 @@ func TestAVerdictOfALaterVersionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, body, _ := serveStore(t, store).get("/")
-	inOrder(t, body, "unreadable", "expected a verdict of format 1 or lower, found 99")
+	inOrder(t, body, "unreadable", "expected a verdict of format 2 or lower, found 99")
 }
 
 func TestTheListShowsWhichRunsHadADeposedLeader(t *testing.T) {

@@ -40,7 +40,7 @@ func (f format) upgrade(text []byte) ([]byte, error) {
 	case version < 1:
 		return nil, fmt.Errorf("expected the JSON of %s, found other JSON", f.name)
 	case version > f.current:
-		return nil, fmt.Errorf("expected %s of format %d or lower, found %d", f.name, f.current, version)
+		return nil, fmt.Errorf("expected %s of format %d or lower, found %d; a later stalemate may read it", f.name, f.current, version)
 	case version == f.current:
 		return text, nil
 	}
