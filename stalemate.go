@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options say what is required. The zero value requires of a run what was required when it was made, and
@@ -58,7 +59,7 @@ func (o Options) forJudging() (judge.Options, error) {
 		return judge.Options{}, errors.New("MaxStaleness, MaxOutage, MaxOverlap and Timeout must not be negative")
 	}
 	if o.Require != "" {
-		level, err := checker.ParseLevel(string(o.Require))
+		level, err := verdicts.ParseLevel(string(o.Require))
 		if err != nil {
 			return judge.Options{}, fmt.Errorf("the option Require: %w", err)
 		}

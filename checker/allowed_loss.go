@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // withoutAllowedLosses returns the history that remains to be checked if o allows lost writes of registers. It returns
@@ -19,7 +20,7 @@ import (
 // Allowing these kinds would also hide a node that really is stuck. So the lost writes count as failed instead, and so do
 // the reads that can have returned no other write.
 func withoutAllowedLosses(h *histories.History, d *catalog.Descriptor, o *Options, lost []int32) *histories.History {
-	if len(lost) == 0 || !d.Object.Register || !slices.Contains(o.Allowed, KindLost) {
+	if len(lost) == 0 || !d.Object.Register || !slices.Contains(o.Allowed, verdicts.KindLost) {
 		return nil
 	}
 	type keyAndValue struct {

@@ -48,7 +48,7 @@ func Check(ctx context.Context, h *histories.History, o Options) (*Verdict, erro
 
 // checkInSteps has the steps of a check, in their order. log is the system's own log, or nil.
 func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
-	ctx, cancel := o.withTimeLimit(ctx)
+	ctx, cancel := withTimeLimit(ctx, o)
 	defer cancel()
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
 	state := prepare.NewState(h)
@@ -78,11 +78,11 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		v.logged.takeCheckedReads()
 	}
 	v.alignDoubts()
-	v.warnOfChangedType(h, o.forChecks())
+	v.warnOfChangedType(h, &o)
 
 	// 3. Find the facts about the whole history, such as lost writes and stuck nodes.
-	d := o.modelOf(h, v)
-	finder := loss.NewFinder(h, d, o.forChecks(), state)
+	d := modelOf(h, v, o)
+	finder := loss.NewFinder(h, d, &o, state)
 	orders, replay, refusal := checked.replayKeys(h, finder)
 	facts := analyze(h, d, finder.Find(ctx, v.orderFacts(h.Paths), loss.Checked{Orders: orders, Stale: checked.stale}, log))
 	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
@@ -98,7 +98,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
-		v.describeHistory(ctx, h, d, o.forChecks(), state, lost, checked.staleOnlyInOrder(replay))
+		v.describeHistory(ctx, h, d, &o, state, lost, checked.staleOnlyInOrder(replay))
 	}
 	v.completeFacts()
 	if state.HasOnlyLastLists {
@@ -110,7 +110,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		v.addClaimsOfPaths(checked.claims)
 		v.verifyLosses(h, lossCertificate{replay: replay, refusal: refusal, log: log, found: facts.Found}, &o)
 		v.verifyOutages(h, d)
-		v.verifyLeaders(h, d, o.forChecks(), state, replay)
+		v.verifyLeaders(h, d, &o, state, replay)
 	}
 
 	// 7. Ask whether the history could have failed, and whether all of it was checked.
@@ -122,7 +122,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 
 // checkSeen judges what clients saw, without any log.
 func checkSeen(ctx context.Context, h *histories.History, o Options, state prepare.State) (*draft, error) {
-	v, err := checkOnce(ctx, h, o.forChecks(), state)
+	v, err := checkOnce(ctx, h, &o, state)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func checkSeen(ctx context.Context, h *histories.History, o Options, state prepa
 }
 
 // checkOnce judges a history with exactly the given options.
-func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, state prepare.State) (*draft, error) {
+func checkOnce(ctx context.Context, h *histories.History, o *Options, state prepare.State) (*draft, error) {
 	c, err := prepare.NewInput(h, o, state)
 	if err != nil {
 		return nil, err
@@ -150,10 +150,11 @@ func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, st
 	if err == nil {
 		return finishVerdict(c, v)
 	}
-	if c.Model.Fallback != nil && o.Model == nil && !c.History.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
+	mayUseFallback := c.Model.Fallback != nil && o.Model == Model{} && !c.History.Data.HasStepVersions()
+	if mayUseFallback && !errors.Is(err, ErrNothingChecked) {
 		// If a value was written twice, a search has to find out which write each read saw.
 		withFallback := *o
-		withFallback.Model = c.Model.Fallback
+		withFallback.Model = c.Model.Fallback.AsModel()
 		if v, err := checkOnce(ctx, c.History, &withFallback, state); v != nil || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
@@ -175,7 +176,7 @@ func finishVerdict(c *prepare.Input, v *draft) (*draft, error) {
 
 // describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost,
 // and mayBeStale the positions of the reads that are stale in some orders of the writes.
-func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses, mayBeStale map[int32]bool) {
+func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, lost narrate.Losses, mayBeStale map[int32]bool) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
 	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o), mayBeStale) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func check(t *testing.T, text string, o checker.Options) *checker.Verdict {
@@ -115,8 +116,8 @@ func TestAnomaliesAreNamed(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			v := check(t, c.history, c.options)
-			if v.Verdict != c.verdict {
-				t.Errorf("verdict %s (%s), want %s", v.Verdict, v.Reason, c.verdict)
+			if v.Class != c.verdict {
+				t.Errorf("verdict %s (%s), want %s", v.Class, v.Reason, c.verdict)
 			}
 			var text []string
 			for _, kind := range c.kinds {
@@ -150,14 +151,14 @@ func TestPathsAreHeldToTheirOwnPromises(t *testing.T) {
 `
 	o := checker.Options{Promises: map[string]checker.Level{"get": checker.OrderedLag, "sync": checker.Linearizable}}
 	v := check(t, history, o)
-	if v.Kept != checker.Holds || v.Verdict != checker.ClassOrderedLag {
-		t.Errorf("%s, %s; want ordered-lag, holds", v.Verdict, v.Kept)
+	if v.Kept != checker.Holds || v.Class != checker.ClassOrderedLag {
+		t.Errorf("%s, %s; want ordered-lag, holds", v.Class, v.Kept)
 	}
 	if v.Levels[checker.Linearizable] != checker.Violated || v.Levels[checker.OrderedLag] != checker.Holds {
 		t.Errorf("%v; want what the worst of the paths holds", v.Levels)
 	}
-	if got := v.Paths["sync"]; got.Verdict != checker.ClassLinearizable || got.Reads != 1 {
-		t.Errorf("sync: %s with %d reads; want linearizable with 1", got.Verdict, got.Reads)
+	if got := v.Paths["sync"]; got.Class != checker.ClassLinearizable || got.Reads != 1 {
+		t.Errorf("sync: %s with %d reads; want linearizable with 1", got.Class, got.Reads)
 	}
 	if got := v.Paths["get"]; got.StaleReads != 1 || got.Reads != 2 || got.StalenessMS.Max != 10 || got.VersionsBehind.Max != 1 {
 		t.Errorf("get: %d of %d stale, %v, %v; want 1 of 2, 10 ms, 1 version", got.StaleReads, got.Reads, got.StalenessMS, got.VersionsBehind)
@@ -183,8 +184,8 @@ func TestPathsThatContradictEachOther(t *testing.T) {
 		kept       checker.Answer
 	}{{checker.Linearizable, checker.Linearizable, checker.Violated}, {checker.Linearizable, checker.OrderedLag, checker.Holds}} {
 		v := check(t, history, checker.Options{Promises: map[string]checker.Level{"fast": c.fast, "slow": c.slow}})
-		if v.Verdict != checker.ClassOrderedLag || v.Kept != c.kept || v.Paths[checker.Together] == nil || v.Reads != 2 || v.StaleReads != 1 {
-			t.Errorf("%s and %s: %s, %s, %d of %d reads stale; want ordered lag, %s, and 1 of 2", c.fast, c.slow, v.Verdict, v.Kept, v.StaleReads, v.Reads, c.kept)
+		if v.Class != checker.ClassOrderedLag || v.Kept != c.kept || v.Paths[verdicts.Together] == nil || v.Reads != 2 || v.StaleReads != 1 {
+			t.Errorf("%s and %s: %s, %s, %d of %d reads stale; want ordered lag, %s, and 1 of 2", c.fast, c.slow, v.Class, v.Kept, v.StaleReads, v.Reads, c.kept)
 		}
 	}
 	three := history + `
@@ -211,7 +212,7 @@ func TestTwoPathsOfOneNodeAreCompared(t *testing.T) {
 		20ms 3: a read x 2 path=cache version=2
 `, checker.Options{Promises: map[string]checker.Level{"cache": checker.None, "role": checker.None}})
 	// a answered what is older before what is newer, and only b the other way round.
-	want := []checker.Within{{Node: "b", Behind: "role", Ahead: "cache", Reads: 3, OlderReads: 2, LagMS: checker.Spread{P50: 1, P99: 6, Max: 6}}}
+	want := []verdicts.Within{{Node: "b", Behind: "role", Ahead: "cache", Reads: 3, OlderReads: 2, LagMS: verdicts.Spread{P50: 1, P99: 6, Max: 6}}}
 	if !slices.Equal(v.Within, want) {
 		t.Errorf("%+v, want %+v", v.Within, want)
 	}
@@ -227,7 +228,7 @@ func TestConvergenceIsMeasuredFromTheHeal(t *testing.T) {
 		17ms 1: b read x 1 version=1
 		30ms 1: b read x 2 version=2
 `, checker.Options{})
-	want := []checker.Convergence{{Fault: "cut b, 0.005 s - 0.012 s", HealedMS: 12, ConvergedMS: 5}}
+	want := []verdicts.Convergence{{Fault: "cut b, 0.005 s - 0.012 s", HealedMS: 12, ConvergedMS: 5}}
 	if diff := cmp.Diff(want, v.Convergence); diff != "" {
 		t.Error(diff)
 	}
@@ -307,7 +308,7 @@ func TestNothingToCheckIsAnError(t *testing.T) {
 
 func TestWritesAreCheckedWhereTheyTellVersions(t *testing.T) {
 	v, err := checker.Check(t.Context(), script.History(t, "0ms 0: write x 1 version=1; 2ms 1: write x 2 version=1"), checker.Options{})
-	if err != nil || v.Verdict != checker.ClassDivergent {
+	if err != nil || v.Class != checker.ClassDivergent {
 		t.Errorf("%+v, %v; want two values of one version to be divergent", v, err)
 	}
 }
@@ -324,7 +325,7 @@ func TestWhatCannotBeAskedIsAnError(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			if v, err := checker.Check(t.Context(), script.History(t, c.history), c.options); err == nil {
-				t.Errorf("verdict %s, want an error", v.Verdict)
+				t.Errorf("verdict %s, want an error", v.Class)
 			}
 		})
 	}
@@ -337,8 +338,8 @@ func TestWhatIsNotDecidedSaysWhy(t *testing.T) {
 		4ms 0: write x 1
 		6ms 1: read x 2
 `, checker.Options{Promise: checker.OrderedLag})
-	if v.Verdict != checker.ClassOrderedLag && v.Verdict != checker.ClassUndecided {
-		t.Errorf("verdict %s", v.Verdict)
+	if v.Class != checker.ClassOrderedLag && v.Class != checker.ClassUndecided {
+		t.Errorf("verdict %s", v.Class)
 	}
 	v = check(t, `
 		0ms 0: write x 1
@@ -371,8 +372,8 @@ func TestAReadWithoutPlaceHidesNothing(t *testing.T) {
 	v := check(t, twice+`
 		9ms 1: b ok read x 1 version=3
 `, checker.Options{Promise: checker.OrderedLag})
-	if v.Verdict != checker.ClassLinearizable {
-		t.Errorf("%s: %s; want linearizable, as the read of event 6 fits the last write", v.Verdict, v.Reason)
+	if v.Class != checker.ClassLinearizable {
+		t.Errorf("%s: %s; want linearizable, as the read of event 6 fits the last write", v.Class, v.Reason)
 	}
 	v = check(t, twice+`
 		9ms 1: b ok read x 2 version=2
@@ -470,7 +471,7 @@ func TestSetsCountElementsThatWereStaleForAnInstant(t *testing.T) {
 		5ms 1: read s [2]
 		8ms 1: read s [1 2]
 `, checker.Options{})
-	want := &checker.Elements{Attempted: 2, Stable: 2, Stale: 2, StableMS: checker.Spread{P50: 0, P99: 4, Max: 4}}
+	want := &verdicts.Elements{Attempted: 2, Stable: 2, Stale: 2, StableMS: verdicts.Spread{P50: 0, P99: 4, Max: 4}}
 	if diff := cmp.Diff(want, v.Elements); diff != "" {
 		t.Error(diff)
 	}
@@ -486,8 +487,8 @@ func TestStalenessIsNotMeasuredWhereTheOrderOfAKeyIsNotKnown(t *testing.T) {
 		10ms 1: read y nil
 		12ms 1: read y 2
 `, checker.Options{})
-	v.Unwarn(checker.CodeNoNodes)
-	if v.Unwarn(checker.CodeTryInitial); v.Measured || len(v.Warnings()) != 1 || !strings.Contains(v.Warnings()[0], "key x") {
+	v.Unwarn(verdicts.CodeNoNodes)
+	if v.Unwarn(verdicts.CodeTryInitial); v.Measured || len(v.Warnings()) != 1 || !strings.Contains(v.Warnings()[0], "key x") {
 		t.Errorf("measured: %v, warnings %q; want the reason of the first key", v.Measured, v.Warnings())
 	}
 }
@@ -512,8 +513,8 @@ func TestStalenessIsMeasuredWhereNoOrderFits(t *testing.T) {
 		want  checker.Answer
 	}{{9 * time.Millisecond, checker.Violated}, {10 * time.Millisecond, checker.Holds}} {
 		v := check(t, contradicted, checker.Options{Promise: checker.None, MaxStaleness: c.bound})
-		if v.Verdict != checker.ClassDivergent || !v.Measured || v.StaleReads != 1 || v.StalenessMS.Max != 10 || v.Kept != c.want {
-			t.Errorf("%s, %d stale reads by %v ms, a bound of %v is %s; want divergent, one by 10 ms and %s", v.Verdict, v.StaleReads, v.StalenessMS.Max, c.bound, v.Kept, c.want)
+		if v.Class != checker.ClassDivergent || !v.Measured || v.StaleReads != 1 || v.StalenessMS.Max != 10 || v.Kept != c.want {
+			t.Errorf("%s, %d stale reads by %v ms, a bound of %v is %s; want divergent, one by 10 ms and %s", v.Class, v.StaleReads, v.StalenessMS.Max, c.bound, v.Kept, c.want)
 		}
 		if len(v.Warnings()) == 0 || !strings.Contains(v.Warnings()[0], "agrees with what was observed (key x); the real lags and numbers of versions may be higher") {
 			t.Errorf("warnings %q; want one that says what the numbers are worth", v.Warnings())
@@ -531,7 +532,7 @@ func TestSetsAreAccountedFor(t *testing.T) {
 		18ms 2: add s 4
 		20ms 1: read s [1 2]
 `, checker.Options{})
-	want := &checker.Elements{Attempted: 4, Stable: 2, Lost: 1, NeverRead: 1, Stale: 1, StableMS: checker.Spread{P50: 3, P99: 3, Max: 3}}
+	want := &verdicts.Elements{Attempted: 4, Stable: 2, Lost: 1, NeverRead: 1, Stale: 1, StableMS: verdicts.Spread{P50: 3, P99: 3, Max: 3}}
 	if diff := cmp.Diff(want, v.Elements); diff != "" {
 		t.Error(diff)
 	}

@@ -10,12 +10,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // summary is what a verdict says in few lines.
 func summary(v *checker.Verdict) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", v.Verdict, v.Reason)
+	fmt.Fprintf(&b, "%s: %s\n", v.Class, v.Reason)
 	fmt.Fprintf(&b, "%s %s, by %s\n", v.Promise, v.Kept, v.Engine)
 	fmt.Fprintf(&b, "%d operations, %d reads, %d stale, %d unknown\n", v.Operations, v.Reads, v.StaleReads, v.Unknown)
 	if counts, _ := json.Marshal(v.AnomalyCounts); len(v.AnomalyCounts) > 0 {
@@ -76,7 +77,7 @@ linearizable holds, by fast
 2 operations, 0 reads, 0 stale, 0 unknown
 warning: no two operations overlapped in time, so clients never raced; record several clients at once
 `},
-		{"the search finds no order, and nothing more is known", "0ms 1: append x 1; 2ms 1: read x [2]", checker.Options{Model: checker.KeyValue, Engine: checker.EngineWindowed}, `
+		{"the search finds no order, and nothing more is known", "0ms 1: append x 1; 2ms 1: read x [2]", checker.Options{Model: checker.KeyValue, Engine: verdicts.EngineWindowed}, `
 divergent: no single order explains what was observed
 linearizable violated, by windowed
 2 operations, 1 reads, 0 stale, 0 unknown

@@ -19,7 +19,7 @@ import (
 // The result then has these parts:
 //
 //	Levels    the answer for each consistency level: linearizable is violated, ordered lag holds
-//	Verdict   the class, which describes what the system did: ordered lag
+//	Class     one word for what the system did: ordered lag
 //	Kept      the answer to whether the promised level held: violated
 //	Reason    a sentence that explains the answer
 //	Doubts    why the answer is undecided; here there are none
@@ -47,7 +47,7 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *draft {
 	v.Kept = verdicts.Worse(v.Kept, keptLimit)
 	v.Reason = cmp.Or(f.GivenReason, v.reasonOf(f, d))
 	if f.HitSearchLimit {
-		v.SetDoubtIfUndecided(CodeSearchLimit)
+		v.SetDoubtIfUndecided(verdicts.CodeSearchLimit)
 	}
 	// If the user accepts some anomalies, the levels still count them, but the answer does not.
 	if f.IgnoringAllowed != nil {
@@ -73,7 +73,7 @@ func unexaminedVerdict(like *draft, d *catalog.Descriptor, promise verdicts.Leve
 	v := conclude(f, d)
 	// The path is undecided even if it promised nothing, since a limit on staleness was not examined either.
 	v.Kept = Undecided
-	v.SetDoubtIfUndecided(CodeSearchLimit)
+	v.SetDoubtIfUndecided(verdicts.CodeSearchLimit)
 	return v
 }
 
@@ -81,20 +81,20 @@ func unexaminedVerdict(like *draft, d *catalog.Descriptor, promise verdicts.Leve
 // changed has tested nothing, and so is undecided.
 func (v *draft) concludeElection() {
 	v.SummarizeLevels()
-	v.Kept, v.Reason, _ = v.JudgeLeaders(AboutOneLeader, 0 /* limit */)
+	v.Kept, v.Reason, _ = v.JudgeLeaders(verdicts.AboutOneLeader, 0 /* limit */)
 	if v.Election.Changes == 0 && v.Kept == Holds {
 		v.Kept = Undecided
-		_, v.Reason, _ = v.JudgeLeaders(AboutUntested, 0 /* limit */)
+		_, v.Reason, _ = v.JudgeLeaders(verdicts.AboutUntested, 0 /* limit */)
 	}
 	switch {
 	case len(v.Episodes) > 0: // each episode of an election is a period with two leaders
-		v.Verdict = ClassTwoLeaders
+		v.Class = ClassTwoLeaders
 	case v.Kept == Holds:
-		v.Verdict = ClassOneLeader
+		v.Class = ClassOneLeader
 	default:
-		v.Verdict = ClassUndecided
+		v.Class = ClassUndecided
 	}
-	v.SetDoubtIfUndecided(CodeNotDecided)
+	v.SetDoubtIfUndecided(verdicts.CodeNotDecided)
 }
 
 // concludeWithoutClients handles a history in which no client has two operations. A promise about the
@@ -103,7 +103,7 @@ func (v *draft) concludeWithoutClients() {
 	if v.Promise.NeedsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
 		v.Kept = Undecided
 		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClientsText, recordClientsAdvice)
-		v.SetDoubtIfUndecided(CodeNoClients)
+		v.SetDoubtIfUndecided(verdicts.CodeNoClients)
 	}
 }
 
@@ -111,7 +111,7 @@ func (v *draft) concludeWithoutClients() {
 // edges, which returns the strongest levels that hold and the weakest that are broken.
 func (v *draft) concludeLevels() {
 	v.SummarizeLevels()
-	v.Verdict = classOf(v.Levels)
+	v.Class = classOf(v.Levels)
 	v.Kept = v.Levels[v.Promise]
 }
 
@@ -157,15 +157,15 @@ func (v *draft) concludePaths() {
 		isUnchecked := func(name string) bool { return !v.paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
-	v.Verdict = v.paths[worstPath].Verdict
+	v.Class = v.paths[worstPath].Class
 	v.Reason = v.reasonOfPaths(names, worstPath)
 	// A smaller group of paths that breaks its promise takes the name Together, and must not hide what all paths show.
 	if all := v.allPaths; all != nil {
 		v.Kept = verdicts.Worse(v.Kept, all.Kept)
 		v.Levels[Linearizable] = verdicts.Worse(v.Levels[Linearizable], all.Levels[Linearizable])
 		v.Levels[OrderedLag] = verdicts.Worse(v.Levels[OrderedLag], all.Levels[OrderedLag])
-		if all.Levels[OrderedLag] != Holds && all.Verdict.Rank() > v.Verdict.Rank() {
-			v.Verdict = all.Verdict
+		if all.Levels[OrderedLag] != Holds && all.Class.Rank() > v.Class.Rank() {
+			v.Class = all.Class
 			v.Reason = "all paths together: " + all.Reason + "; " + v.Reason
 		}
 	}
@@ -179,10 +179,10 @@ func (v *draft) impliesLevel(l Level) bool {
 
 // isWorseThan reports whether v has a worse class than another verdict, or lags more.
 func (v *draft) isWorseThan(other *draft) bool {
-	if v.Verdict == ClassOrderedLag && other.Verdict == ClassOrderedLag {
+	if v.Class == ClassOrderedLag && other.Class == ClassOrderedLag {
 		return v.StalenessMS.Max > other.StalenessMS.Max
 	}
-	return v.Verdict.Rank() > other.Verdict.Rank()
+	return v.Class.Rank() > other.Class.Rank()
 }
 
 // concludeBesidesLost combines two verdicts on a history with lost writes. seen is the verdict on the
@@ -200,8 +200,8 @@ func (v *draft) concludeBesidesLost(seen *draft) {
 		}
 	}
 	v.SummarizeLevels()
-	if seen.Verdict.Rank() > v.Verdict.Rank() {
-		v.Verdict = seen.Verdict
+	if seen.Class.Rank() > v.Class.Rank() {
+		v.Class = seen.Class
 	}
 	v.Kept = verdicts.Worse(v.Kept, seen.Kept)
 }
@@ -242,10 +242,10 @@ func (v *draft) concludeWithoutRealTime(timed *draft) {
 
 // limitOrderedLag lowers ordered lag, and each level that implies it, for the reads of one path. With a
 // proof the levels are violated, and otherwise undecided. why becomes the reason.
-func (v *draft) limitOrderedLag(path string, why Note, proof *Anomaly) {
+func (v *draft) limitOrderedLag(path string, why verdicts.Note, proof *Anomaly) {
 	if own := v.paths[verdicts.PathName(path)]; own != nil {
 		own.limitOrderedLag(path, why, proof)
-		if all := v.paths[Together]; all != nil && slices.Contains(all.ReadPaths, verdicts.PathName(path)) {
+		if all := v.paths[verdicts.Together]; all != nil && slices.Contains(all.ReadPaths, verdicts.PathName(path)) {
 			all.limitOrderedLag(path, why, proof)
 		}
 		v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
@@ -265,7 +265,7 @@ func (v *draft) limitOrderedLag(path string, why Note, proof *Anomaly) {
 	}
 }
 
-func (v *draft) limitOwnOrderedLag(why Note, proof *Anomaly) {
+func (v *draft) limitOwnOrderedLag(why verdicts.Note, proof *Anomaly) {
 	limit := Undecided
 	if proof != nil {
 		limit = Violated
@@ -280,7 +280,7 @@ func (v *draft) limitOwnOrderedLag(why Note, proof *Anomaly) {
 		}
 	}
 	v.SummarizeLevels()
-	v.Verdict = classOf(v.Levels)
+	v.Class = classOf(v.Levels)
 	v.Reason = why.Text
 	if proof != nil {
 		v.Anomalies = slices.Insert(slices.Clip(v.Anomalies), 0, *proof)
@@ -294,11 +294,11 @@ func (v *draft) limitOwnOrderedLag(why Note, proof *Anomaly) {
 }
 
 // withholdPromise turns a promise that holds into undecided, and leaves the levels as they are.
-func (v *draft) withholdPromise(why Note) {
+func (v *draft) withholdPromise(why verdicts.Note) {
 	if v.Kept == Holds {
 		v.Kept = Undecided
 		v.Reason = why.Text
-		v.Doubts = []Note{why}
+		v.Doubts = []verdicts.Note{why}
 	}
 	if v.WithLog != nil && v.WithLog.Kept == Holds {
 		v.WithLog.Kept = Undecided
@@ -310,7 +310,7 @@ func (v *draft) concludeLastLists(o *Options) {
 	if v.Lost == nil || v.Lost.Writes == 0 {
 		return
 	}
-	v.Warn(CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
+	v.Warn(verdicts.CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
 	if len(o.Paths)+len(o.Allowed) == 0 {
 		v.concludeProvenLoss()
 	}
@@ -340,7 +340,7 @@ func (v *draft) concludeProvenLoss() {
 func (v *draft) concludeLog() {
 	w := v.WithLog
 	trusted := cmp.Or(v.logged, v)
-	w.Verdict = trusted.Verdict
+	w.Class = trusted.Class
 	w.Reason = trusted.Reason
 	w.Kept = trusted.Kept
 	if len(w.AnomalyCounts) > 0 {
@@ -360,11 +360,11 @@ func (v *draft) alignDoubts() {
 	if v.Kept != Undecided {
 		v.Doubts = nil
 	}
-	code := CodeNotDecided
+	code := verdicts.CodeNotDecided
 	for _, path := range v.paths {
 		path.alignDoubts()
-		hasSpecificDoubt := len(path.Doubts) > 0 && slices.Contains([]Code{CodeSearchLimit, CodeNoClients}, path.Doubts[0].Code)
-		if hasSpecificDoubt && code != CodeNoClients {
+		hasSpecificDoubt := len(path.Doubts) > 0 && slices.Contains([]verdicts.Code{verdicts.CodeSearchLimit, verdicts.CodeNoClients}, path.Doubts[0].Code)
+		if hasSpecificDoubt && code != verdicts.CodeNoClients {
 			code = path.Doubts[0].Code
 		}
 	}

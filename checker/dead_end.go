@@ -9,12 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/deadend"
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 
 // addDeadEnds explains the anomalies of a small history. A dead end rests on real time, so an anomaly gets one only if
 // linearizability was promised, or if it breaks nothing else.
-func (v *draft) addDeadEnds(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options) {
+func (v *draft) addDeadEnds(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *Options) {
 	if len(v.AnomalyCounts) == 0 {
 		return
 	}
@@ -34,7 +34,7 @@ func (v *draft) addDeadEnds(ctx context.Context, h *histories.History, d *catalo
 		return
 	}
 	explainAnomaly := func(a *Anomaly, promise Level) {
-		if a == nil || (promise != Linearizable && a.Kind != KindStale && a.Kind != KindNotLinearizable) {
+		if a == nil || (promise != Linearizable && a.Kind != verdicts.KindStale && a.Kind != verdicts.KindNotLinearizable) {
 			return
 		}
 		proof := xslices.ConvertAll(a.Witness, func(w Witness) int32 { return int32(w.Index) })
@@ -60,17 +60,17 @@ func (v *draft) addDeadEnds(ctx context.Context, h *histories.History, d *catalo
 	}
 }
 
-func deadEndOf(h *histories.History, found *deadend.DeadEnd) *DeadEnd {
+func deadEndOf(h *histories.History, found *deadend.DeadEnd) *verdicts.DeadEnd {
 	firstFew := func(ops []int32) []int {
 		return xslices.ConvertAll(ops[:min(len(ops), maxDeadEndOperations)], func(op int32) int { return int(op) })
 	}
 	states := shorten.Among(append(xslices.ConvertAll(found.Order, func(s deadend.Step) string { return s.State }), found.State), maxStateWidth)
-	d := &DeadEnd{
-		Operation: int(found.Stuck), Order: []OrderStep{}, Earlier: max(0, len(found.Order)-maxDeadEndOperations), State: states.Of(found.State),
+	d := &verdicts.DeadEnd{
+		Operation: int(found.Stuck), Order: []verdicts.OrderStep{}, Earlier: max(0, len(found.Order)-maxDeadEndOperations), State: states.Of(found.State),
 		Possible: found.Possible, Skipped: firstFew(found.Skipped), Unplaced: firstFew(found.Unplaced),
 	}
 	for _, step := range found.Order[d.Earlier:] {
-		d.Order = append(d.Order, OrderStep{int(step.Operation), states.Of(step.State)})
+		d.Order = append(d.Order, verdicts.OrderStep{int(step.Operation), states.Of(step.State)})
 	}
 	if found.Missed >= 0 {
 		d.Missed = new(int(found.Missed))
@@ -80,7 +80,7 @@ func deadEndOf(h *histories.History, found *deadend.DeadEnd) *DeadEnd {
 	return d
 }
 
-func summarizeDeadEnd(d *DeadEnd, h *histories.History) string {
+func summarizeDeadEnd(d *verdicts.DeadEnd, h *histories.History) string {
 	x := explain.Explainer{History: h}
 	stuck := x.WithClient(operationAt(h, d.Operation))
 	if d.Missed != nil {
@@ -89,7 +89,7 @@ func summarizeDeadEnd(d *DeadEnd, h *histories.History) string {
 	return "no valid order has a place for " + stuck
 }
 
-func describeDeadEnd(d *DeadEnd, h *histories.History) string {
+func describeDeadEnd(d *verdicts.DeadEnd, h *histories.History) string {
 	text := "The state at the start is " + d.State + "."
 	if steps := d.Earlier + len(d.Order); steps > 0 {
 		text = fmt.Sprintf("The longest valid order has %s, and ends in the state %s.", english.Count(steps, "operation"), d.State)

@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // maximum is a user's model that keeps the largest number written.
@@ -55,7 +56,7 @@ func TestADeadEndSaysWhatTheOperationCouldHaveReturned(t *testing.T) {
 func TestAPanicWhileExplainingAUsersModelChangesNoAnswer(t *testing.T) {
 	panics := maximum(func(int64, checker.Op) []histories.Value { panic("not expected") })
 	v, err := checker.Check(t.Context(), script.History(t, "0: write x 5; 1: read x 3"), checker.Options{Model: panics})
-	if err != nil || v.Answer() != checker.Violated || v.Warns(checker.CodeInternalError) {
+	if err != nil || v.Answer() != checker.Violated || v.Warns(verdicts.CodeInternalError) {
 		t.Errorf("got %+v, %v", v, err)
 	}
 }

@@ -31,7 +31,7 @@ type analysis struct {
 	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
 	silentReads []int
 	// doubts say why the history shows less than it seems to, whatever is required.
-	doubts []Note
+	doubts []verdicts.Note
 }
 
 func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) analysis {
@@ -40,13 +40,13 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 		return a
 	}
 	if !recorded.Settled(h) {
-		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
+		a.doubts = append(a.doubts, verdicts.Note{Code: verdicts.CodeUnsettled, Text: "the system had not settled before the final reads"})
 	}
 	// In the model Leadership, clients read from every node at the end. A node that does not answer then
 	// may hide a wrong state.
 	if final := recorded.FinalReads(h); final != histories.Open && d.ValuesAreLeaders {
 		for _, why := range readpath.NodesWithoutFinalAnswer(h, final) {
-			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
+			a.doubts = append(a.doubts, verdicts.Note{Code: verdicts.CodeNoFinalAnswer, Text: why})
 		}
 	}
 	return a
@@ -56,7 +56,7 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 // requirements in o. A fact changes a level, and never directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does.
 func (v *draft) decide(h *histories.History, a analysis, o *Options) {
-	v.Facts = Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+	v.Facts = verdicts.Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
 	v.decideDualLeader(h, a.DualLeader, o)
 	v.decideLostAtNextLeader(h, a.Misses, o)
 	v.addProvenLosses(a.Proven)
@@ -80,18 +80,18 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 // decideDualLeader limits ordered lag on every path if two leaders of one epoch acknowledged writes. Nothing orders the
 // writes of such leaders, even if no read happens to show that.
 func (v *draft) decideDualLeader(h *histories.History, dual *leaders.DualLeader, o *Options) {
-	if dual == nil || slices.Contains(o.Allowed, KindDualLeader) || slices.Contains(o.Allowed, KindConflict) {
+	if dual == nil || slices.Contains(o.Allowed, verdicts.KindDualLeader) || slices.Contains(o.Allowed, verdicts.KindConflict) {
 		return
 	}
 	first, second := dual.Writes[0], dual.Writes[1]
 	nodes := words.Nodes([]string{h.Nodes[first.Node], h.Nodes[second.Node]})
-	why := Note{Code: CodeNotDecided, Text: fmt.Sprintf("%s both acknowledged writes as the leader%s in epoch %d", nodes, words.Prefixed(" of ", dual.Key), dual.Epoch)}
+	why := verdicts.Note{Code: verdicts.CodeNotDecided, Text: fmt.Sprintf("%s both acknowledged writes as the leader%s in epoch %d", nodes, words.Prefixed(" of ", dual.Key), dual.Epoch)}
 	var proof *Anomaly
 	if dual.IsProven {
 		x := &explain.Explainer{History: h}
 		writes := xslices.ConvertAll(dual.Writes, func(write *histories.Operation) int32 { return recorded.IndexOf(h, write) })
 		proof = &Anomaly{
-			Kind: KindDualLeader, Key: dual.Key, Node: h.Nodes[first.Node], Witness: x.Witness(writes...),
+			Kind: verdicts.KindDualLeader, Key: dual.Key, Node: h.Nodes[first.Node], Witness: x.Witness(writes...),
 			Text: why.Text + ": " + strings.Join(xslices.ConvertAll(writes, x.Text), "; "),
 		}
 	} else {
@@ -99,7 +99,7 @@ func (v *draft) decideDualLeader(h *histories.History, dual *leaders.DualLeader,
 	}
 	for _, path := range h.Paths {
 		hasVerdict := len(v.paths) == 0 || v.paths[verdicts.PathName(path)] != nil
-		if hasVerdict && o.selects(path) {
+		if hasVerdict && o.Selects(path) {
 			v.limitOrderedLag(path, why, proof)
 		}
 	}
@@ -108,11 +108,11 @@ func (v *draft) decideDualLeader(h *histories.History, dual *leaders.DualLeader,
 // addLastingLags keeps the lags on the paths that are checked. A lag without a read is of the whole node.
 func (v *draft) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
 	for _, lag := range lags {
-		kept := LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}
+		kept := verdicts.LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}
 		if lag.Read != nil {
 			kept.Path = h.Paths[lag.Read.Path]
 		}
-		if lag.Read == nil || o.selects(kept.Path) {
+		if lag.Read == nil || o.Selects(kept.Path) {
 			v.Facts.LastingLags = append(v.Facts.LastingLags, kept)
 		}
 	}
@@ -122,14 +122,14 @@ func (v *draft) addLastingLags(h *histories.History, lags []loss.LastingLag, o *
 // write. Such a leader never catches up.
 func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Account, o *Options) {
 	// Such a loss is one kind of fork, so a policy that allows forks allows it too.
-	if slices.Contains(o.Allowed, KindRolledBack) || slices.Contains(o.Allowed, KindFork) {
+	if slices.Contains(o.Allowed, verdicts.KindRolledBack) || slices.Contains(o.Allowed, verdicts.KindFork) {
 		return
 	}
 	x := &explain.Explainer{History: h}
 	isBroken := map[int16]bool{}
 	for _, e := range misses.Lost {
 		path := h.Paths[e.Read.Path]
-		if e.OwnWrite == nil || isBroken[e.Read.Path] || !o.selects(path) {
+		if e.OwnWrite == nil || isBroken[e.Read.Path] || !o.Selects(path) {
 			continue
 		}
 		isBroken[e.Read.Path] = true
@@ -137,10 +137,10 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 		own := recorded.IndexOf(h, e.OwnWrite)
 		read := recorded.IndexOf(h, e.Read)
 		proof := Anomaly{
-			Kind: KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.Witness(write, own, read),
+			Kind: verdicts.KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.Witness(write, own, read),
 			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
 		}
-		v.limitOrderedLag(path, Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
+		v.limitOrderedLag(path, verdicts.Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
 	}
 }
 
@@ -152,8 +152,8 @@ func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options
 	if len(h.Terms()) == 0 {
 		text += "; to tell, record which node leads"
 	}
-	if path := h.Paths[split.Last.Read.Path]; o.selects(path) {
-		v.limitOrderedLag(path, Note{Code: CodeNotDecided, Text: text}, nil)
+	if path := h.Paths[split.Last.Read.Path]; o.Selects(path) {
+		v.limitOrderedLag(path, verdicts.Note{Code: verdicts.CodeNotDecided, Text: text}, nil)
 	}
 }
 
@@ -170,18 +170,18 @@ func (v *draft) decideBehind(h *histories.History, behind []missed.Behind, o *Op
 	stuckByPath := make([][]string, len(h.Paths))
 	for _, b := range behind {
 		path := h.Paths[b.Read.Path]
-		if !o.selects(path) {
+		if !o.Selects(path) {
 			continue
 		}
 		name := cmp.Or(h.Nodes[b.Read.Node], "a client") + words.Prefixed(" on path ", path)
 		names = append(names, name)
-		if b.LooksStuck && !slices.Contains(o.Allowed, KindStuck) {
+		if b.LooksStuck && !slices.Contains(o.Allowed, verdicts.KindStuck) {
 			stuckByPath[b.Read.Path] = append(stuckByPath[b.Read.Path], name)
 		}
 	}
 	v.LookStuck = slices.Compact(slices.Sorted(slices.Values(slices.Concat(stuckByPath...))))
 	if hasFinalReads && len(v.LookStuck) > 0 {
-		why := Note{Code: CodeNoFinalAnswer, Text: fmt.Sprintf(text, listSomeNodes(v.LookStuck), "being stale for seconds with no fault in force")}
+		why := verdicts.Note{Code: verdicts.CodeNoFinalAnswer, Text: fmt.Sprintf(text, listSomeNodes(v.LookStuck), "being stale for seconds with no fault in force")}
 		v.Warn(why.Code, why.Text)
 		for path, stuck := range stuckByPath {
 			if len(stuck) > 0 {
@@ -192,9 +192,9 @@ func (v *draft) decideBehind(h *histories.History, behind []missed.Behind, o *Op
 	}
 	// Without final reads, a stale last read is common. It is worth a warning only in a pass that has no other.
 	loss := v.JudgeLoss().Status
-	isQuietPass := v.Kept == Holds && loss != LossSuspected && loss != LossProven
+	isQuietPass := v.Kept == Holds && loss != verdicts.LossSuspected && loss != verdicts.LossProven
 	if len(names) > 0 && (hasFinalReads || isQuietPass) {
-		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(names), "a last read that was stale"))
+		v.Warn(verdicts.CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(names), "a last read that was stale"))
 	}
 }
 

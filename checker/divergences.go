@@ -47,7 +47,7 @@ const maxStories = 50
 // cycle of transactions, have well-known names of their own. A story about their operations could
 // be true, and yet not be the reason why a level is broken.
 var kindsWithStories = []Kind{
-	KindConflict, KindDualLeader, KindPhantom, KindFork, KindRegress, KindStuck, KindUnconverged, KindLost, KindLostCommit, KindNotLinearizable,
+	verdicts.KindConflict, verdicts.KindDualLeader, verdicts.KindPhantom, verdicts.KindFork, verdicts.KindRegress, verdicts.KindStuck, verdicts.KindUnconverged, verdicts.KindLost, verdicts.KindLostCommit, verdicts.KindNotLinearizable,
 	verdicts.KindGarbage, verdicts.KindAbortedRead, verdicts.KindIncompatibleOrder, verdicts.KindLongFork,
 	verdicts.KindInconsistentOffsets, verdicts.KindUnsent, verdicts.KindLostWrite, verdicts.KindOffsetReused,
 }
@@ -135,7 +135,7 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 	// Step 2: decide which node to blame. If the story is a split brain, the episode moves from the node
 	// that answered to the node that was cut off. That applies only to the kind EpisodeContradiction.
 	// Episodes about deposed leaders or rolled-back writes already name the right node.
-	isSplitBrain := func() bool { return builder != nil && builder.Split != nil && e.Kind == EpisodeContradiction }
+	isSplitBrain := func() bool { return builder != nil && builder.Split != nil && e.Kind == verdicts.EpisodeContradiction }
 	if isSplitBrain() {
 		// The node that answered may also have a defect of its own, such as being stuck. A story about
 		// that defect takes precedence, and the episode then stays with its node.
@@ -170,9 +170,9 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 
 // anomalyOfStory has the kind of anomaly that each kind of story shows.
 var anomalyOfStory = map[divergence.Kind]Kind{
-	divergence.Skipped: KindFork, divergence.WentBack: KindRegress, divergence.NeverCaughtUp: KindStuck,
-	divergence.OppositeOrders: KindFork, divergence.TwoValues: KindConflict, divergence.SplitBrain: KindFork,
-	divergence.Lost: KindLost, divergence.NeverWritten: KindPhantom, divergence.ConflictingWrites: KindConflict,
+	divergence.Skipped: verdicts.KindFork, divergence.WentBack: verdicts.KindRegress, divergence.NeverCaughtUp: verdicts.KindStuck,
+	divergence.OppositeOrders: verdicts.KindFork, divergence.TwoValues: verdicts.KindConflict, divergence.SplitBrain: verdicts.KindFork,
+	divergence.Lost: verdicts.KindLost, divergence.NeverWritten: verdicts.KindPhantom, divergence.ConflictingWrites: verdicts.KindConflict,
 }
 
 // proofOfStory returns the first of some anomalies, which may be nil, that is about the operations of a
@@ -184,10 +184,10 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 		return anomalies[0]
 	}
 	for _, a := range anomalies {
-		if a == nil || a.Kind == KindNotLinearizable || a.Kind == KindStale { // these kinds say less than any story
+		if a == nil || a.Kind == verdicts.KindNotLinearizable || a.Kind == verdicts.KindStale { // these kinds say less than any story
 			continue
 		}
-		fitsKind := story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit || a.Kind == KindRolledBack
+		fitsKind := story.Kind != divergence.Lost || a.Kind == verdicts.KindLost || a.Kind == verdicts.KindLostCommit || a.Kind == verdicts.KindRolledBack
 		if fitsKind && builder.IsShownBy(s.proofForNarrator("", a)) {
 			return new(*a)
 		}
@@ -199,11 +199,11 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*A
 	}
 	switch {
 	case story.Kind == divergence.Lost && s.Data == narrate.Lists:
-		proof.Kind = KindLostCommit
+		proof.Kind = verdicts.KindLostCommit
 	case story.Kind == divergence.Lost && builder.RestsOnLog:
-		proof.Kind = KindLogLost
+		proof.Kind = verdicts.KindLogLost
 	case builder.RestsOnFinalReads:
-		proof.Kind = KindUnconverged
+		proof.Kind = verdicts.KindUnconverged
 	default:
 		proof.Kind = anomalyOfStory[story.Kind]
 	}
@@ -218,7 +218,7 @@ func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
 			return &a
 		}
 	}
-	return &Anomaly{Kind: KindNotLinearizable, Witness: []Witness{{Index: index}}}
+	return &Anomaly{Kind: verdicts.KindNotLinearizable, Witness: []Witness{{Index: index}}}
 }
 
 // findStory returns the story that a proof shows, or nil if there is none.
@@ -256,7 +256,7 @@ func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
 	// Find the history's own record of each fault, by its label and its start.
 	return slices.DeleteFunc(s.History.FaultSpans(), func(span histories.FaultSpan) bool {
 		candidate := faultOf(&span)
-		return !slices.ContainsFunc(e.Faults(), func(f Fault) bool {
+		return !slices.ContainsFunc(e.Faults(), func(f verdicts.Fault) bool {
 			return f.Label() == candidate.Label() && f.FromMS != nil && candidate.FromMS != nil && *f.FromMS == *candidate.FromMS
 		})
 	})
@@ -294,7 +294,7 @@ func (s storyWriter) addStoryOfFirstLoss() {
 // rollbackOf returns the anomaly that shows that a new leader went on without a write, or nil.
 func (s storyWriter) rollbackOf(write *histories.Operation) *Anomaly {
 	for _, a := range s.v.Anomalies {
-		if a.Kind == KindRolledBack && len(a.Witness) > 0 && a.Witness[0].Index == int(write.Invoked) {
+		if a.Kind == verdicts.KindRolledBack && len(a.Witness) > 0 && a.Witness[0].Index == int(write.Invoked) {
 			return &a
 		}
 	}
@@ -308,11 +308,11 @@ func (s storyWriter) rollbackOf(write *histories.Operation) *Anomaly {
 // It makes three attempts: a story from one of the path's anomalies, a story from the operations near
 // the main anomaly, and a table without a story.
 func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
-	if verdict.Verdict != ClassDivergent && verdict.ProvenLosses() == 0 {
+	if verdict.Class != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
 	}
 	path := name
-	if !slices.Contains(s.History.Paths, name) && name != Together {
+	if !slices.Contains(s.History.Paths, name) && name != verdicts.Together {
 		path = "" // name is only a label for reads that have no path
 	}
 	// withTables has the divergences of this path for which reports already show a table. The path
@@ -342,7 +342,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
 		s.addOtherDivergence(path, builder, proof)
 		return
 	}
-	if verdict.Verdict != ClassDivergent || len(verdict.Anomalies) == 0 {
+	if verdict.Class != ClassDivergent || len(verdict.Anomalies) == 0 {
 		return
 	}
 	// Second attempt: the operations near the main anomaly.
@@ -362,7 +362,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
 // addStoryOfConflict adds a story if the worst anomaly of a path is a conflict between writes. Such an
 // anomaly has no wrong read, so the stories of the path's episodes are about something else.
 func (s storyWriter) addStoryOfConflict(path string, verdict *draft) {
-	if len(verdict.Anomalies) == 0 || verdict.Anomalies[0].Kind != KindConflict {
+	if len(verdict.Anomalies) == 0 || verdict.Anomalies[0].Kind != verdicts.KindConflict {
 		return
 	}
 	proof := &verdict.Anomalies[0]
@@ -382,7 +382,7 @@ func (s storyWriter) findStoryAmongAnomalies(path string, verdict *draft) (*narr
 	// Cycles are not among kindsWithStories. But if a client reads a list and then a shorter one, a
 	// cycle may be the only anomaly that shows it. So try cycles last, in a divergent verdict.
 	for _, a := range verdict.Anomalies {
-		if len(a.Cycle) == 0 || verdict.Verdict != ClassDivergent {
+		if len(a.Cycle) == 0 || verdict.Class != ClassDivergent {
 			continue
 		}
 		if builder := s.FindStory(s.proofForNarrator(path, &a)); builder != nil {
@@ -397,7 +397,7 @@ func (s storyWriter) findStoryAmongAnomalies(path string, verdict *draft) (*narr
 func mainProof(verdict *draft) *Anomaly {
 	n := slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind.Divergent() })
 	if n < 0 {
-		n = slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind == KindNotLinearizable })
+		n = slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind == verdicts.KindNotLinearizable })
 	}
 	return new(verdict.Anomalies[max(0, n)])
 }
@@ -423,7 +423,7 @@ func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 // anomaly from which it was found, or nil.
 func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuilder, proof *Anomaly) {
 	end := recorded.EndOf(builder.ViolatingOp())
-	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: s.proofOfStory(builder, proof)}
+	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: verdicts.EpisodeContradiction, Proof: s.proofOfStory(builder, proof)}
 	e.FirstEvent = int(end.Position)
 	e.LastEvent = e.FirstEvent
 	e.FromMS = words.KnownMS(end.Time)
@@ -477,7 +477,7 @@ func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 // h. It does nothing if package narrate does not understand the data of the model d. For the model
 // Leadership, whose reads return who leads a Kafka partition, it also sets v.RecordsBehind: by how
 // many records of the metadata log the reads lagged.
-func (v *draft) addDivergenceStories(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
+func (v *draft) addDivergenceStories(h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, lost narrate.Losses) {
 	data, hasStories := narratedData(d, h)
 	if !hasStories {
 		return
@@ -533,9 +533,9 @@ func (v *draft) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 		}
 	}
 	for at, records := range maxBehind {
-		v.RecordsBehind = append(v.RecordsBehind, RecordsBehind{h.Nodes[at.Node], h.Paths[at.Path], records})
+		v.RecordsBehind = append(v.RecordsBehind, verdicts.RecordsBehind{h.Nodes[at.Node], h.Paths[at.Path], records})
 	}
-	slices.SortFunc(v.RecordsBehind, func(a, b RecordsBehind) int {
+	slices.SortFunc(v.RecordsBehind, func(a, b verdicts.RecordsBehind) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Node, b.Node))
 	})
 }

@@ -33,9 +33,9 @@ func TestBrokersThatFellSilentAreNamed(t *testing.T) {
 		{"one does not", read("b1", "broker"), "b2 answered none of the final reads over the path broker"},
 		{"none does", "", "no node answered the final reads"},
 	} {
-		answer, want := checker.Holds, []checker.Note(nil)
+		answer, want := checker.Holds, []verdicts.Note(nil)
 		if test.want != "" {
-			answer, want = checker.Undecided, []checker.Note{{Code: checker.CodeNoFinalAnswer, Text: test.want}}
+			answer, want = checker.Undecided, []verdicts.Note{{Code: verdicts.CodeNoFinalAnswer, Text: test.want}}
 		}
 		if v := checktest.CheckJSONL(t, before+test.final, nil, o); v.Answer() != answer || !slices.Equal(v.Doubts, want) {
 			t.Errorf("%s: %s, doubts %v", test.rule, v.Answer(), v.Doubts)
@@ -57,8 +57,8 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 		{"a violation", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "2"), nil, checker.Violated},
 	} {
 		v := checktest.CheckJSONL(t, test.before+finalReadsEvent(false)+test.final, test.log, checker.Options{})
-		doubted := slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeUnsettled })
-		if v.Answer() != test.want || !v.Warns(checker.CodeUnsettled) || doubted != (test.want == checker.Undecided) || len(v.StrongestHeld) > 0 {
+		doubted := slices.ContainsFunc(v.Doubts, func(n verdicts.Note) bool { return n.Code == verdicts.CodeUnsettled })
+		if v.Answer() != test.want || !v.Warns(verdicts.CodeUnsettled) || doubted != (test.want == checker.Undecided) || len(v.StrongestHeld) > 0 {
 			t.Errorf("%s: %s, strongest held %v, doubts %v, warnings %v", test.name, v.Answer(), v.StrongestHeld, v.Doubts, v.Notes)
 		}
 		for name, path := range v.Paths {
@@ -66,7 +66,7 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 				t.Errorf("%s: path %s: %s, doubts %v", test.name, name, path.Kept, path.Doubts)
 			}
 		}
-		if v := checktest.CheckJSONL(t, test.before+finalReadsEvent(true)+test.final, test.log, checker.Options{}); v.Answer() == checker.Undecided || v.Warns(checker.CodeUnsettled) {
+		if v := checktest.CheckJSONL(t, test.before+finalReadsEvent(true)+test.final, test.log, checker.Options{}); v.Answer() == checker.Undecided || v.Warns(verdicts.CodeUnsettled) {
 			t.Errorf("%s, settled: %s, warnings %v", test.name, v.Answer(), v.Notes)
 		}
 	}
@@ -74,20 +74,20 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 
 func TestADoubtReachesTheJudgementWithTheLog(t *testing.T) {
 	second := verdicttest.OfReads(verdicts.PathResult{
-		Kept: checker.Holds, Verdict: checker.ClassLinearizable,
+		Kept: checker.Holds, Class: checker.ClassLinearizable,
 		Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Holds},
 	})
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
 		PathResult: verdicts.PathResult{Kept: checker.Undecided, Reason: "open"},
-		WithLog:    &checker.WithLog{Kept: checker.Holds, Judgement: &second.HistoryResult},
+		WithLog:    &verdicts.WithLog{Kept: checker.Holds, Judgement: &second.HistoryResult},
 	})
-	v.Doubt(checker.CodeRunFailed, "it failed")
-	v.Doubt(checker.CodeRunFailed, "it failed")
-	want := []checker.Note{{Code: checker.CodeRunFailed, Text: "it failed"}}
-	if v.Answer() != checker.Undecided || v.Reason != "open" || !slices.Equal(v.Notes, want) || !slices.Equal(v.Doubts, []checker.Note{{Code: checker.CodeNotDecided, Text: "open"}, want[0]}) {
+	v.Doubt(verdicts.CodeRunFailed, "it failed")
+	v.Doubt(verdicts.CodeRunFailed, "it failed")
+	want := []verdicts.Note{{Code: verdicts.CodeRunFailed, Text: "it failed"}}
+	if v.Answer() != checker.Undecided || v.Reason != "open" || !slices.Equal(v.Notes, want) || !slices.Equal(v.Doubts, []verdicts.Note{{Code: verdicts.CodeNotDecided, Text: "open"}, want[0]}) {
 		t.Errorf("%s: %s, warnings %v, doubts %v", v.Answer(), v.Reason, v.Notes, v.Doubts)
 	}
-	if second.Kept != checker.Undecided || second.Verdict != checker.ClassUndecided || second.Levels[checker.Linearizable] != checker.Undecided || !slices.Equal(second.Doubts, want) {
+	if second.Kept != checker.Undecided || second.Class != checker.ClassUndecided || second.Levels[checker.Linearizable] != checker.Undecided || !slices.Equal(second.Doubts, want) {
 		t.Errorf("with the log: %+v", second)
 	}
 }
@@ -100,7 +100,7 @@ func TestAStoredVerdictGetsItsCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	codes := func(notes []checker.Note) (all []checker.Code) {
+	codes := func(notes []verdicts.Note) (all []verdicts.Code) {
 		for _, n := range notes {
 			all = append(all, n.Code)
 		}
@@ -116,8 +116,8 @@ func TestTheReasonNamesThePathThatIsUndecided(t *testing.T) {
 	history := answeredAt("n1", "", "write", "1") + answeredAt("n1", "free", "read", "2") +
 		answeredAt("n1", "late", "read", "1") + answeredAt("n1", "", "write", "3")
 	v := checktest.CheckJSONL(t, history, nil, checker.Options{Promises: map[string]checker.Level{"free": checker.None, "late": checker.Eventual}})
-	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != checker.Undecided || v.Verdict != checker.ClassDivergent || !strings.HasSuffix(v.Doubts[0].Text, want) {
-		t.Errorf("%s, %s: %v, want the end %q", v.Verdict, v.Kept, v.Doubts, want)
+	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != checker.Undecided || v.Class != checker.ClassDivergent || !strings.HasSuffix(v.Doubts[0].Text, want) {
+		t.Errorf("%s, %s: %v, want the end %q", v.Class, v.Kept, v.Doubts, want)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestVeryManyPathsOfTransactionsAreCheckedAsOneHistory(t *testing.T) {
 			fmt.Fprintf(&text, `{"process":0,"type":%q,"f":"txn","path":"p%d","value":[["append",%[2]d,1],["r",%[2]d,[1]]]}`+"\n", kind, p)
 		}
 	}
-	if v := checktest.CheckJSONL(t, text.String(), nil, checker.Options{}); v.Kept != checker.Holds || !v.Warns(checker.CodeManyPaths) {
+	if v := checktest.CheckJSONL(t, text.String(), nil, checker.Options{}); v.Kept != checker.Holds || !v.Warns(verdicts.CodeManyPaths) {
 		t.Errorf("%s with the warnings %q", v.Kept, v.Warnings())
 	}
 }

@@ -35,8 +35,8 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 	v.Leaders = clusterTerms(h)
 	v.Episodes = []Episode{}
 	v.MoreEpisodes = max(0, len(measured.Overlaps)-verdicts.MaxEpisodes)
-	v.Outages = []Outage{}
-	v.LongestOutage = &LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)}
+	v.Outages = []verdicts.Outage{}
+	v.LongestOutage = &verdicts.LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)}
 	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
@@ -62,13 +62,13 @@ func (v *draft) warnOfElection(h *histories.History, measured *leaders.MeasuredE
 	// A run waits for a leader after it has healed all faults. settled is false if the run recorded
 	// that it waited in vain.
 	if !recorded.Settled(h) {
-		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
+		v.Doubt(verdicts.CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
 	} else if isLeftVacant {
-		v.Doubt(CodeUnsettled, "no instance led in the last "+verdicts.OutageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
+		v.Doubt(verdicts.CodeUnsettled, "no instance led in the last "+verdicts.OutageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
 	}
 	if measured.Changes > 0 && measured.Length < verdicts.MinPlausibleElection {
 		v.Facts.IsBriefElection = true
-		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), verdicts.TimeUnitAdvice))
+		v.Warn(verdicts.CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), verdicts.TimeUnitAdvice))
 	}
 }
 
@@ -98,17 +98,17 @@ func validateElection(h *histories.History, o Options) error {
 
 // episodeOfOverlap converts a period with two leaders to an Episode that blames the leader who
 // should have stopped.
-func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
+func episodeOfOverlap(o leaders.Overlap, assumes verdicts.Assumptions) Episode {
 	e := Episode{
-		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: verdicts.EvidenceClaimed,
+		Node: o.Old, Kind: verdicts.EpisodeTwoLeaders, DeposedLeader: true, Evidence: verdicts.EvidenceClaimed,
 		FromMS: new(words.MS(o.From)), ToMS: new(words.MS(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
-		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Assumes: assumes,
+		Successor: &verdicts.Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Assumes: assumes,
 	}
 	if o.NewWasCutOff {
 		// Normally the old leader is to blame. But here the new leader took the role while it was
 		// cut off. So the old leader was the rightful one, and the two swap places.
 		e.Node = o.New
-		e.Successor = &Term{Node: o.Old, FromMS: new(words.MS(o.OldElectedAt))}
+		e.Successor = &verdicts.Term{Node: o.Old, FromMS: new(words.MS(o.OldElectedAt))}
 	}
 	setCause(&e, o.Faults)
 	e.Tell(words.Story{Steps: o.Steps})
@@ -116,10 +116,10 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 }
 
 // outageOfVacancy converts a time without a leader to an Outage.
-func outageOfVacancy(vacancy leaders.Vacancy) Outage {
-	o := Outage{Of: Leading, FromMS: new(words.MS(vacancy.From)), ToMS: new(words.MS(vacancy.To)), LengthMS: words.MS(vacancy.To - vacancy.From), Majority: MajorityUnknown}
+func outageOfVacancy(vacancy leaders.Vacancy) verdicts.Outage {
+	o := verdicts.Outage{Of: verdicts.Leading, FromMS: new(words.MS(vacancy.From)), ToMS: new(words.MS(vacancy.To)), LengthMS: words.MS(vacancy.To - vacancy.From), Majority: verdicts.MajorityUnknown}
 	for _, f := range vacancy.Faults {
-		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Majority: MajorityUnknown})
+		o.Faults = append(o.Faults, verdicts.OutageFault{Fault: faultOf(&f.FaultSpan), Majority: verdicts.MajorityUnknown})
 	}
 	o.Text = o.Describe()
 	return o

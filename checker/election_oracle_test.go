@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -32,8 +33,8 @@ func verdictOnDrawn(t *testing.T, e reference.Election, withTokens bool) *checke
 // electionQuestion is a requirement, with what its answers say about every course of events.
 type electionQuestion struct {
 	name  string
-	about checker.About
-	judge func(*checker.Verdict, checker.About, time.Duration) (checker.Answer, string, checker.Assumptions)
+	about verdicts.About
+	judge func(*checker.Verdict, verdicts.About, time.Duration) (checker.Answer, string, verdicts.Assumptions)
 	// A failure says that each course breaks it. A pass says that none forbids one, and on an exact record that none
 	// breaks it.
 	breaks, forbidsPass func(reference.ElectionTruth) bool
@@ -43,19 +44,19 @@ func electionQuestions(limit int) []electionQuestion {
 	type truth = reference.ElectionTruth
 	return []electionQuestion{
 		{
-			"the default", checker.AboutOneLeader, (*checker.Verdict).JudgeLeaders,
+			"the default", verdicts.AboutOneLeader, (*checker.Verdict).JudgeLeaders,
 			func(c truth) bool { return c.Unfenced }, func(c truth) bool { return c.LongestUnfenced > unseenSteps },
 		},
 		{
-			"stale-leader", checker.AboutStaleLeader, (*checker.Verdict).JudgeLeaders,
+			"stale-leader", verdicts.AboutStaleLeader, (*checker.Verdict).JudgeLeaders,
 			func(c truth) bool { return c.Overlapped }, func(c truth) bool { return c.Longest > unseenSteps || c.EndsInOverlap },
 		},
 		{
-			"max-overlap", checker.AboutOverlap, (*checker.Verdict).JudgeLeaders,
+			"max-overlap", verdicts.AboutOverlap, (*checker.Verdict).JudgeLeaders,
 			func(c truth) bool { return c.Longest > limit }, func(c truth) bool { return c.Longest > limit || c.EndsInOverlap || c.LongestHealed > unseenSteps },
 		},
 		{
-			"stale-leader by work", checker.AboutStaleLeader, (*checker.Verdict).JudgeWork,
+			"stale-leader by work", verdicts.AboutStaleLeader, (*checker.Verdict).JudgeWork,
 			func(c truth) bool { return c.DoubleWork }, func(c truth) bool { return c.LongestDoubleWork > unseenSteps },
 		},
 	}
@@ -103,11 +104,11 @@ func (q electionQuestion) mistakeIn(answer checker.Answer, course reference.Elec
 	case !isExact:
 	case answer == checker.Holds && q.breaks(course):
 		return "a false pass of an exact record"
-	case answer == checker.Holds && q.about == checker.AboutOverlap && (course.Interrupted || course.LongestHealed > 0):
+	case answer == checker.Holds && q.about == verdicts.AboutOverlap && (course.Interrupted || course.LongestHealed > 0):
 		return "a pass of an overlap that a fault or a heal ended"
 	case answer == checker.Undecided && !course.Overlapped:
 		return "no answer on an exact record without an overlap"
-	case answer == checker.Undecided && q.about != checker.AboutOneLeader && q.breaks(course):
+	case answer == checker.Undecided && q.about != verdicts.AboutOneLeader && q.breaks(course):
 		return "no answer on an exact record with a violation"
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // electionRecorder records an election of a, b and c, in milliseconds.
@@ -107,7 +108,7 @@ func TestElections(t *testing.T) {
 		if v.Incident != nil {
 			said += " " + v.Incident.Text
 		}
-		if within, _, _ := v.JudgeLeaders(checker.AboutOverlap, 2*time.Second); v.Kept != c.byDefault || within != c.within2s || !strings.Contains(said, c.says) {
+		if within, _, _ := v.JudgeLeaders(verdicts.AboutOverlap, 2*time.Second); v.Kept != c.byDefault || within != c.within2s || !strings.Contains(said, c.says) {
 			t.Errorf("%s:\nexpected %s, %s and %q\nfound %s, %s: %s", c.story, c.byDefault, c.within2s, c.says, v.Kept, within, said)
 		}
 	}

@@ -34,7 +34,7 @@ func episodeOf(p *incident.Period, description incident.Description) Episode {
 
 // setCause sets Fault if there is one candidate, and Candidates if there are several.
 func setCause(e *Episode, candidates []*recorded.Fault) {
-	faults := xslices.ConvertAll(candidates, func(f *recorded.Fault) Fault { return faultOf(&f.FaultSpan) })
+	faults := xslices.ConvertAll(candidates, func(f *recorded.Fault) verdicts.Fault { return faultOf(&f.FaultSpan) })
 	if len(faults) == 1 {
 		e.Fault = &faults[0]
 	} else if len(faults) > 1 {
@@ -61,7 +61,7 @@ func gatherEpisodes(h *histories.History, v *draft) {
 	var together []Episode
 	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
 		p := v.paths[name]
-		if name == Together {
+		if name == verdicts.Together {
 			together = p.Episodes
 		} else {
 			v.Episodes = append(v.Episodes, p.Episodes...)
@@ -91,7 +91,7 @@ func gatherEpisodes(h *histories.History, v *draft) {
 
 // moveToTogether marks an episode of the check of all paths together. Its reads may not be stale on their own path.
 func moveToTogether(e *Episode) {
-	e.Path = Together
+	e.Path = verdicts.Together
 	story := e.KnownStory()
 	story.Steps = slices.Clone(story.Steps)
 	for i := range story.Steps {
@@ -110,15 +110,15 @@ func addsBlame(e *Episode, others []Episode) bool {
 	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)
 }
 
-func faultOf(f *histories.FaultSpan) Fault {
-	return Fault{f.Name, f.Targets, words.KnownMS(f.From), words.KnownMS(f.To)}
+func faultOf(f *histories.FaultSpan) verdicts.Fault {
+	return verdicts.Fault{f.Name, f.Targets, words.KnownMS(f.From), words.KnownMS(f.To)}
 }
 
 // addClearingAssumptions records the assumptions that were needed to conclude that a node was not a
 // deposed leader. For example, a stale read at a restarted node counts as mere lag only if we assume
 // that a killed leader comes back as a follower. A pass must name such assumptions, so they are
 // collected in the bit set LeaderBasis.Cleared.
-func (v *draft) addClearingAssumptions(assumes Assumptions) {
+func (v *draft) addClearingAssumptions(assumes verdicts.Assumptions) {
 	if basis := v.BasisOfLeaders(); assumes&^basis.Cleared != 0 {
 		basis.Cleared |= assumes
 		v.LeaderBasis = &basis

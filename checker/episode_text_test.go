@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lostAfterKill has a kill that is begun at 3 s and done at some later time, and that empties the node.
@@ -52,7 +53,7 @@ func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Answer() != checker.Violated || v.Warns(checker.CodeTryInitial) != hinted {
+		if v.Answer() != checker.Violated || v.Warns(verdicts.CodeTryInitial) != hinted {
 			t.Errorf("initial values %#v: %v, %q", o.Initial, v.Answer(), v.Warnings())
 		}
 	}

@@ -1,6 +1,10 @@
 package checker
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
 
 // completeFacts adds the facts that are known only after the episodes have been described.
 func (v *draft) completeFacts() {
@@ -18,5 +22,5 @@ func (v *draft) completeFacts() {
 // reportInternalError records a panic that was caught.
 func (v *draft) reportInternalError(text string) {
 	v.hasInternalError = true
-	v.Warn(CodeInternalError, text)
+	v.Warn(verdicts.CodeInternalError, text)
 }

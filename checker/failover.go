@@ -47,7 +47,7 @@ func (v *draft) setFailovers(h *histories.History, d *catalog.Descriptor, timeli
 	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = overlaps.LateAnswer
 	v.Failovers = overlaps.Failovers
-	v.LeaderBasis = &LeaderBasis{
+	v.LeaderBasis = &verdicts.LeaderBasis{
 		Cleared: v.BasisOfLeaders().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
 		Unmeasured: unmeasured, UnaskedMS: overlaps.UnaskedMS, UnknownNodes: timeline.HasUnknownNodes(),
 	}
@@ -65,16 +65,16 @@ func WithInferredTerms(h *histories.History, o Options) *histories.History {
 	if !h.HasRoleAnswers() {
 		return h
 	}
-	m, err := catalog.Choose(h, o.Model.d)
+	m, err := catalog.Choose(h, catalog.DescriptorOf(o.Model))
 	if err != nil { // the check reports it
 		return h
 	}
-	values := func() *written.Index { return prepare.State{}.IndexOf(h, m, o.forChecks()) }
+	values := func() *written.Index { return prepare.State{}.IndexOf(h, m, &o) }
 	return leaders.WithInferredTerms(h, m.RolesIn(h), values, m.ValuesAreLeaders)
 }
 
-func newTerm(t *histories.Term) Term {
-	out := Term{Node: t.Node, EarliestMS: words.KnownMS(t.Began.Earliest), FromMS: words.KnownMS(t.Began.Latest)}
+func newTerm(t *histories.Term) verdicts.Term {
+	out := verdicts.Term{Node: t.Node, EarliestMS: words.KnownMS(t.Began.Earliest), FromMS: words.KnownMS(t.Began.Latest)}
 	if epoch, known := t.Epoch.Get(); known {
 		out.Epoch = &epoch
 	}
@@ -86,7 +86,7 @@ func newTerm(t *histories.Term) Term {
 
 // clusterTerms returns the terms of the leaders of the whole cluster, without the leaders of single
 // keys.
-func clusterTerms(h *histories.History) (terms []Term) {
+func clusterTerms(h *histories.History) (terms []verdicts.Term) {
 	for _, t := range h.Terms() {
 		if t.Key.IsNil() {
 			terms = append(terms, newTerm(&t))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestEveryKindIsDescribed(t *testing.T) {
@@ -14,7 +15,7 @@ func TestEveryKindIsDescribed(t *testing.T) {
 		t.Fatal(err)
 	}
 	titles := map[string]bool{}
-	for _, k := range checker.Kinds() {
+	for _, k := range verdicts.Kinds() {
 		if k.Title() == string(k) || k.Text() == string(k) || titles[k.Title()] {
 			t.Errorf("%s: title %q, text %q; want words of its own", k, k.Title(), k.Text())
 		}

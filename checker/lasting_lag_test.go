@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lagStatus says whether a history has a lasting lag.
@@ -17,7 +18,7 @@ const (
 	provenLag   lagStatus = "proven"
 )
 
-func statusOf(lags []checker.LastingLag) lagStatus {
+func statusOf(lags []verdicts.LastingLag) lagStatus {
 	switch {
 	case len(lags) == 0:
 		return noLag

@@ -10,7 +10,7 @@ import (
 // addProvenLosses sets v.Lost, unless the system's own log has done so.
 func (v *draft) addProvenLosses(lost loss.Proven) {
 	for _, text := range lost.Remarks {
-		v.Warn(CodeRolledBack, text)
+		v.Warn(verdicts.CodeRolledBack, text)
 	}
 	if lost.Count != nil {
 		v.LostAtLeast = lost.IsLowerBound
@@ -23,14 +23,14 @@ func (v *draft) addLossDecision(evidence loss.Evidence) {
 	v.LossOpen = evidence.IsOpen
 	v.LossDecision = new(v.DecideLoss(evidence.LossEvidence))
 	// Many failing histories end with a stale read, and have more to say than that.
-	if v.LossDecision.Status == LossSuspected && (v.Kept == Holds || !evidence.IsOnlyAtEnd) {
-		v.Warn(CodeMaybeLost, evidence.Sign+words.Prefixed(". ", english.Capitalized(evidence.Remedy)))
+	if v.LossDecision.Status == verdicts.LossSuspected && (v.Kept == Holds || !evidence.IsOnlyAtEnd) {
+		v.Warn(verdicts.CodeMaybeLost, evidence.Sign+words.Prefixed(". ", english.Capitalized(evidence.Remedy)))
 	}
 }
 
 // reportedLosses returns what the search for the writes of cut-off nodes needs to know of v.
 func (v *draft) reportedLosses() loss.Reported {
-	reported := loss.Reported{AreCounted: v.Lost != nil, AreProven: v.JudgeLoss().Status == LossProven}
+	reported := loss.Reported{AreCounted: v.Lost != nil, AreProven: v.JudgeLoss().Status == verdicts.LossProven}
 	for _, part := range v.Parts() {
 		for _, a := range part.Anomalies {
 			// The first operation of the witness is the send of the lost message.
@@ -57,7 +57,7 @@ func (v *draft) orderFacts(paths []string) loss.OrderFacts {
 	}
 	for _, part := range logged.Parts() {
 		for kind := range part.AnomalyCounts {
-			f.IsOnlyStuck = f.IsOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
+			f.IsOnlyStuck = f.IsOnlyStuck && (kind == verdicts.KindStuck || !kind.Breaks(OrderedLag))
 		}
 	}
 	return f

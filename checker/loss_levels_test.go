@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checkAndStore returns the verdict of a story as it is read back from verdict.json.
@@ -30,12 +31,12 @@ func checkAndStore(t *testing.T, o checker.Options, story ...string) *checker.Ve
 func TestOnlyAConcurrentWriteExcusesAMissingOne(t *testing.T) {
 	const (
 		endsWith1       = "20s final-reads; 8: a read x 1; 9: b read x 1"
-		proven, unknown = checker.LossProven, checker.LossUnknown
-		suspected       = checker.LossSuspected
+		proven, unknown = verdicts.LossProven, verdicts.LossUnknown
+		suspected       = verdicts.LossSuspected
 	)
 	for _, c := range []struct {
 		name, story          string
-		inRealTime, withWeak checker.LossStatus
+		inRealTime, withWeak verdicts.LossStatus
 	}{
 		{"concurrent writes", "1: a write x 1; 2: b write x 2;" + endsWith1, proven, unknown},
 		{"concurrent writes without nodes", "1: write x 1; 2: write x 2; 20s final-reads; 1: read x 1; 2: read x 1", proven, unknown},
@@ -79,7 +80,7 @@ func TestAReadIsMatchedWithTheNewestStateThatExplainsIt(t *testing.T) {
 		"a delete":         "1: a delete key=x; 1: a read x nil; ",
 		"a repeated value": "1: a write x 7; 1: a write x 7; 1: a read x 7; ",
 	} {
-		if got := checkAndStore(t, checker.Options{Promise: checker.OrderedLag}, start+lagsOnce).JudgeLoss(); got.Status != checker.LossNone {
+		if got := checkAndStore(t, checker.Options{Promise: checker.OrderedLag}, start+lagsOnce).JudgeLoss(); got.Status != verdicts.LossNone {
 			t.Errorf("%s: got %+v, want no loss", name, got)
 		}
 	}
@@ -91,7 +92,7 @@ func TestAStaleCacheBesideALinearizablePathIsNoLoss(t *testing.T) {
 		"a leads epoch=1; a write x 1; a write y 1; b leads epoch=2; b write y 2; a write x 2; a claims",
 		"b read x 2 path=db; b read x 1 path=cache; b write x 3; b read x 3 path=cache",
 		"a read y 2 path=db; a read y 1 path=cache; a read y 2 path=cache; b read x 3 path=db; b read y 2 path=db")
-	if got := v.JudgeLoss(); got.Status == checker.LossSuspected || got.Status == checker.LossProven {
+	if got := v.JudgeLoss(); got.Status == verdicts.LossSuspected || got.Status == verdicts.LossProven {
 		t.Errorf("got %+v with the warnings %q, want no suspicion", got, v.Warnings())
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Only the first violated keys get a minimal proof, but all of them must be counted.
@@ -20,10 +21,10 @@ func TestEveryViolatedKeyIsCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := v.AnomalyCounts[checker.KindNotLinearizable]; got != keys {
+	if got := v.AnomalyCounts[verdicts.KindNotLinearizable]; got != keys {
 		t.Errorf("%d keys are not linearizable, want %d", got, keys)
 	}
-	if v.ConfirmedBy != checker.EnginePorcupine {
+	if v.ConfirmedBy != verdicts.EnginePorcupine {
 		t.Errorf("the proofs are confirmed by %q, want porcupine", v.ConfirmedBy)
 	}
 }

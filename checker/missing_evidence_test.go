@@ -11,11 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestEachCodeIsADoubtOrSaysWhyAPassStands(t *testing.T) {
 	t.Parallel()
-	for _, path := range []string{"notes.go", "../internal/histories/notes.go"} {
+	for _, path := range []string{"../internal/verdicts/codes.go", "../internal/histories/notes.go"} {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
@@ -52,7 +53,7 @@ func TestAFileThatIsKnownToLackEventsDoesNotPass(t *testing.T) {
 		whole := script.JSONL(t, story)
 		events := whole[:strings.LastIndex(whole, `{"end"`)]
 		for _, o := range []checker.Options{{}, {Paths: []string{"a"}}} {
-			for code, text := range map[checker.Code]string{
+			for code, text := range map[verdicts.Code]string{
 				histories.CodeTruncated:  events[:len(events)-5],
 				histories.CodeMiscounted: events + `{"end":true,"events":99}` + "\n",
 			} {

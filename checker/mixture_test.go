@@ -72,7 +72,7 @@ func TestEveryMixtureAgreesWithTheDefinitions(t *testing.T) {
 		if v == nil {
 			return
 		}
-		classes[v.Verdict]++
+		classes[v.Class]++
 		for p, v := range byPath(h, v) {
 			for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
 				if v.Levels[l] == checker.Undecided {
@@ -132,7 +132,7 @@ func TestABoundOnStalenessNeedsTimes(t *testing.T) {
 func TestEveryEngineAgreesOnEveryMixture(t *testing.T) {
 	eachMixture(t, 43, func(seed int, events []histories.Event, _ *histories.Log) {
 		for _, m := range []*model.Model{model.CASRegister, model.VersionedRegister} {
-			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EngineWindowed, checker.EnginePorcupine} {
+			for _, engine := range []verdicts.Engine{verdicts.EngineAuto, verdicts.EngineWindowed, verdicts.EnginePorcupine} {
 				v, h := judgedEvents(t, events, checker.Options{Model: checktest.ModelOf(m), Engine: engine})
 				if v == nil {
 					return
@@ -159,7 +159,7 @@ func TestEnginesAgreeOnLongMixtures(t *testing.T) {
 		events, _ := m.Events(r)
 		for _, of := range []*model.Model{model.CASRegister, model.VersionedRegister} {
 			var first *checker.Verdict
-			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EnginePorcupine} {
+			for _, engine := range []verdicts.Engine{verdicts.EngineAuto, verdicts.EnginePorcupine} {
 				v, h := judgedEvents(t, events, checker.Options{Model: checktest.ModelOf(of), Engine: engine, MemoryMB: 32})
 				if v == nil || v.Levels[checker.Linearizable] == checker.Undecided { // porcupine soon needs much memory
 					break
@@ -250,7 +250,7 @@ func TestVerdictsDoNotDependOnNames(t *testing.T) {
 				}
 			}
 		}
-		same("not so with other names", renamed(events), checker.Levels()...)
+		same("not so with other names", renamed(events), verdicts.Levels()...)
 		same("not so without nodes", changed(events, func(e *histories.Event) { e.Node = "" }), checker.Linearizable)
 		if v.Levels[checker.Linearizable] != checker.Holds {
 			return

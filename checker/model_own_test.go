@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A model of one's own: an account that is never overdrawn.
@@ -157,7 +158,7 @@ func TestTheModelsOfTheLibrary(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EnginePorcupine} {
+			for _, engine := range []verdicts.Engine{verdicts.EngineAuto, verdicts.EnginePorcupine} {
 				v, err := checker.Check(t.Context(), script.History(t, script.Untimed, c.history), checker.Options{Model: c.model, Default: initial, Engine: engine})
 				if err != nil {
 					t.Fatal(err)

@@ -12,9 +12,9 @@ import (
 // Verdict.Doubt). This file has the codes of both, and the methods that add and query warnings.
 
 // codesOfMissingEvidence are the doubts that begin as warnings, since the code that notices them has no verdict yet.
-var codesOfMissingEvidence = []Code{histories.CodeTruncated, histories.CodeMiscounted, histories.CodeInconclusiveLog, CodeUncheckedWork, CodeInternalError}
+var codesOfMissingEvidence = []verdicts.Code{histories.CodeTruncated, histories.CodeMiscounted, histories.CodeInconclusiveLog, verdicts.CodeUncheckedWork, verdicts.CodeInternalError}
 
-func (v *draft) warnOfAll(notes []Note) {
+func (v *draft) warnOfAll(notes []verdicts.Note) {
 	for _, n := range notes {
 		v.Warn(n.Code, n.Text)
 	}
@@ -36,10 +36,10 @@ func (v *draft) doubtMissingEvidence(h *histories.History) {
 
 // warningsOfHistory returns the warnings that arose when the history was read. It also warns if the history has
 // both operations and "works" events. It is then not checked as an election, so these events are ignored.
-func warningsOfHistory(h *histories.History) []Note {
+func warningsOfHistory(h *histories.History) []verdicts.Note {
 	notes := h.Notes
 	if hasUncheckedWork(h) {
-		return append(slices.Clip(notes), Note{Code: CodeUncheckedWork, Text: verdicts.UncheckedWorkText})
+		return append(slices.Clip(notes), verdicts.Note{Code: verdicts.CodeUncheckedWork, Text: verdicts.UncheckedWorkText})
 	}
 	return notes
 }

@@ -16,7 +16,7 @@ func (v *draft) whyNothingTested(h *histories.History, d *catalog.Descriptor, o 
 	if breaksLevel || v.Answer() == Violated {
 		return "" // it has failed, so it could
 	}
-	panicText := findings.Safely(func() { why = prepare.WhyNothingTested(h, d, o.forChecks(), state) })
+	panicText := findings.Safely(func() { why = prepare.WhyNothingTested(h, d, o, state) })
 	// A user's model may panic in a state in which the operation is impossible. The operation then depends on the state.
 	if panicText != "" && !d.IsUserDefined {
 		v.reportInternalError("it is not known whether the history could have failed: " + panicText)

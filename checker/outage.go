@@ -23,12 +23,12 @@ func (v *draft) measureOutages(h *histories.History, d *catalog.Descriptor, cutO
 	if !timed {
 		return
 	}
-	v.Outages = []Outage{}
+	v.Outages = []verdicts.Outage{}
 	for _, p := range found.Periods {
 		v.Outages = append(v.Outages, outageOf(&p))
 	}
-	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
-	v.LongestOutage = &LongestOutage{MS: words.MS(found.Longest), MostMS: words.MS(found.LongestPossible)}
+	slices.SortStableFunc(v.Outages, func(a, b verdicts.Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
+	v.LongestOutage = &verdicts.LongestOutage{MS: words.MS(found.Longest), MostMS: words.MS(found.LongestPossible)}
 	// The upper bound must also allow for the writes that are only possibly lost. MaybeLost has these
 	// writes in addition to the lost ones.
 	if len(cutOff.MaybeLost) > len(cutOff.Lost) {
@@ -38,14 +38,14 @@ func (v *draft) measureOutages(h *histories.History, d *catalog.Descriptor, cutO
 		}
 	}
 	if found.Starved != "" {
-		v.Doubt(CodeStarved, found.Starved)
+		v.Doubt(verdicts.CodeStarved, found.Starved)
 	}
 }
 
-func outageOf(p *outage.Period) Outage {
-	o := Outage{Of: p.Service, FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From), Majority: p.Majority, LostWrites: p.LostWrites}
+func outageOf(p *outage.Period) verdicts.Outage {
+	o := verdicts.Outage{Of: p.Service, FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From), Majority: p.Majority, LostWrites: p.LostWrites}
 	for _, f := range p.Faults {
-		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: f.Majority})
+		o.Faults = append(o.Faults, verdicts.OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: f.Majority})
 	}
 	o.Text = o.Describe()
 	return o

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // outageTick is the unit of time of the random histories, in nanoseconds. Ten make a second.
@@ -77,12 +78,12 @@ func slowStop(all []tried) int {
 }
 
 // slowSilences applies the definition to every tick, and returns the first and last of each silence.
-func slowSilences(all []tried, service checker.Service, pause int, possible bool) (found [][2]int) {
+func slowSilences(all []tried, service verdicts.Service, pause int, possible bool) (found [][2]int) {
 	end := 0
 	for _, x := range all {
 		end = max(end, x.call, x.until)
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool { return (x.f == "read") != (service == checker.Reads) })
+	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool { return (x.f == "read") != (service == verdicts.Reads) })
 	stop := math.MaxInt
 	if !possible {
 		stop = slowStop(all)
@@ -157,11 +158,11 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 		v := &checker.Verdict{}
 		checker.MeasureOutages(v, h)
 		var got, want []string
-		var longest checker.LongestOutage
+		var longest verdicts.LongestOutage
 		for _, o := range v.Outages {
 			got = append(got, fmt.Sprint(o.Of, " ", *o.FromMS, *o.ToMS))
 		}
-		for _, service := range []checker.Service{checker.Writes, checker.Reads} {
+		for _, service := range []verdicts.Service{verdicts.Writes, verdicts.Reads} {
 			for _, s := range slowSilences(all, service, 50, false) {
 				longest.MS = max(longest.MS, float64(100*(s[1]-s[0])))
 				if s[1]-s[0] >= 10 {
@@ -189,7 +190,7 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 }
 
 // verifyBoundsOnOutages checks that the verifier confirms the upper bound, and refuses any claim below the lower one.
-func verifyBoundsOnOutages(t *testing.T, h *histories.History, longest checker.LongestOutage, name string) {
+func verifyBoundsOnOutages(t *testing.T, h *histories.History, longest verdicts.LongestOutage, name string) {
 	t.Helper()
 	attempts, _ := verify.AttemptsOf(h)
 	if err := attempts.NoOutageLongerThan(timetext.FromMS(longest.MostMS)); err != nil {
@@ -245,7 +246,7 @@ func TestGapsUnderFaultsAgreeWithTheDefinition(t *testing.T) {
 		if got := *v.LongestOutage; got.MS != 0 || got.MostMS != float64(1000*want) {
 			t.Fatalf("%s: got %+v, want at most %d s", story, got, want)
 		}
-		verifyBoundsOnOutages(t, h, checker.LongestOutage{MS: float64(1000 * verified), MostMS: float64(1000 * want)}, story)
+		verifyBoundsOnOutages(t, h, verdicts.LongestOutage{MS: float64(1000 * verified), MostMS: float64(1000 * want)}, story)
 		hidden += min(want, 1)
 	}
 	if hidden < scale.Floor(t, 2000) {
@@ -314,7 +315,7 @@ func hasMajority(nodes int, faults []played, at int) bool {
 }
 
 func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
-	answers := map[checker.Majority]int{}
+	answers := map[verdicts.Majority]int{}
 	for seed := range scale.Count(t, 3000) {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
 		nodes := []string{"a", "b", "c", "d", "e"}[:2+r.IntN(4)]
@@ -351,19 +352,19 @@ func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
 		}
 		v := &checker.Verdict{}
 		checker.MeasureOutages(v, h)
-		truth := checker.MajorityYes
+		truth := verdicts.MajorityYes
 		for at := from; at < to; at++ {
 			if !hasMajority(len(nodes), faults, at) {
-				truth = checker.MajorityNo
+				truth = verdicts.MajorityNo
 			}
 		}
 		got := v.Outages[0].Majority
-		if got != checker.MajorityUnknown && got != truth {
+		if got != verdicts.MajorityUnknown && got != truth {
 			t.Fatalf("seed %d: %s, want %s: %+v", seed, got, truth, events)
 		}
 		answers[got]++
 	}
-	if min(answers[checker.MajorityYes], answers[checker.MajorityNo], answers[checker.MajorityUnknown]) < scale.Floor(t, 100) {
+	if min(answers[verdicts.MajorityYes], answers[verdicts.MajorityNo], answers[verdicts.MajorityUnknown]) < scale.Floor(t, 100) {
 		t.Errorf("too few of some answer: %v", answers)
 	}
 }

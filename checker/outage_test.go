@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // withOutage returns a history in which clients use n1, n2 and n3, and writes have an outcome from 2 s
@@ -37,28 +38,28 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 	roles := []string{"0s members c1 role=controller", three + " role=broker"}
 	for name, test := range map[string]struct {
 		events   []string
-		want     checker.Majority
+		want     verdicts.Majority
 		headline bool
 	}{
-		"one of three is cut off":      {fault("isolate", "n1"), checker.MajorityYes, true},
-		"one of three is partitioned":  {fault("partition", "n1"), checker.MajorityYes, true},
-		"a partition names two":        {append(fault("partition", "n1 n2"), three), checker.MajorityUnknown, false},
-		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), checker.MajorityNo, false},
-		"two are shut down":            {append(fault("terminate", "n1 n2 shuts-down=true"), three), checker.MajorityNo, false},
-		"there may be more nodes":      {fault("kill", "n1 n2"), checker.MajorityUnknown, false},
-		"there are no more":            {append(fault("kill", "n1 n2"), three), checker.MajorityNo, false},
-		"a fault without targets":      {append(fault("partition", ""), three), checker.MajorityUnknown, false},
-		"a fault of unknown kind":      {fault("mystery", "n1"), checker.MajorityUnknown, false},
-		"a node that no client uses":   {fault("kill", "db"), checker.MajorityUnknown, false},
-		"a leader that no client uses": {append(fault("kill", "n1"), "0s c1 leads"), checker.MajorityUnknown, false},
-		"the only controller":          {append(fault("kill", "c1"), roles...), checker.MajorityUnknown, false},
-		"one broker":                   {append(fault("kill", "n1"), roles...), checker.MajorityYes, true},
-		"faults may not be recorded":   {nil, checker.MajorityUnknown, false},
-		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, checker.MajorityYes, false},
+		"one of three is cut off":      {fault("isolate", "n1"), verdicts.MajorityYes, true},
+		"one of three is partitioned":  {fault("partition", "n1"), verdicts.MajorityYes, true},
+		"a partition names two":        {append(fault("partition", "n1 n2"), three), verdicts.MajorityUnknown, false},
+		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), verdicts.MajorityNo, false},
+		"two are shut down":            {append(fault("terminate", "n1 n2 shuts-down=true"), three), verdicts.MajorityNo, false},
+		"there may be more nodes":      {fault("kill", "n1 n2"), verdicts.MajorityUnknown, false},
+		"there are no more":            {append(fault("kill", "n1 n2"), three), verdicts.MajorityNo, false},
+		"a fault without targets":      {append(fault("partition", ""), three), verdicts.MajorityUnknown, false},
+		"a fault of unknown kind":      {fault("mystery", "n1"), verdicts.MajorityUnknown, false},
+		"a node that no client uses":   {fault("kill", "db"), verdicts.MajorityUnknown, false},
+		"a leader that no client uses": {append(fault("kill", "n1"), "0s c1 leads"), verdicts.MajorityUnknown, false},
+		"the only controller":          {append(fault("kill", "c1"), roles...), verdicts.MajorityUnknown, false},
+		"one broker":                   {append(fault("kill", "n1"), roles...), verdicts.MajorityYes, true},
+		"faults may not be recorded":   {nil, verdicts.MajorityUnknown, false},
+		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, verdicts.MajorityYes, false},
 		"a node did not come back": {append(fault("isolate", "n1"), three,
-			"0.5s start-kill n2", `1s stop-kill n2 error="no start"`), checker.MajorityUnknown, false},
+			"0.5s start-kill n2", `1s stop-kill n2 error="no start"`), verdicts.MajorityUnknown, false},
 		"a node has left": {append(fault("isolate", "n1"), three,
-			"0.5s start-remove n2", "1s stop-remove n2"), checker.MajorityUnknown, false},
+			"0.5s start-remove n2", "1s stop-remove n2"), verdicts.MajorityUnknown, false},
 	} {
 		v, err := checker.Check(t.Context(), withOutage(t, "fail", test.events...), checker.Options{})
 		if err != nil || len(v.Outages) != 1 {
@@ -67,8 +68,8 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		if o := v.Outages[0]; o.Majority != test.want || (o.Unexplained() != nil) != test.headline || o.LengthMS != 10000 || v.Answer() != checker.Holds {
 			t.Errorf("%s: %+v", name, o)
 		}
-		v.Doubt(checker.CodeRunFailed, "a server crashed")
-		if o := v.Outages[0]; o.Majority == checker.MajorityYes || o.Unexplained() != nil || strings.Contains(o.Text, "A majority was") {
+		v.Doubt(verdicts.CodeRunFailed, "a server crashed")
+		if o := v.Outages[0]; o.Majority == verdicts.MajorityYes || o.Unexplained() != nil || strings.Contains(o.Text, "A majority was") {
 			t.Errorf("%s, after a crash: %+v", name, o)
 		}
 	}

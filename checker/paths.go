@@ -47,7 +47,7 @@ func checkObjects(ctx context.Context, c *prepare.Input) (*draft, error) {
 	if len(c.Options.Paths) > 0 {
 		c = readpath.OnlyObjectReadsOver(c, readpath.Selected(c), false)
 	}
-	if err := prepare.ValidateOperations(c.History, &c.Spec, c.Options.Model != nil); err != nil {
+	if err := prepare.ValidateOperations(c.History, &c.Spec, c.Options.Model != (Model{})); err != nil {
 		return nil, err
 	}
 	v, err := withoutIgnored(ctx, c)
@@ -77,7 +77,7 @@ func withoutIgnored(ctx context.Context, c *prepare.Input) (*draft, error) {
 	}
 	c.History = recorded.Without(whole, lenient)
 	if v, err = objectPaths(ctx, c); err == nil && v.Levels[Linearizable] == Holds {
-		v.Doubt(CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
+		v.Doubt(verdicts.CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
 	}
 	return v, err
 }
@@ -112,7 +112,7 @@ func objectPaths(ctx context.Context, c *prepare.Input) (*draft, error) {
 		return nil, err
 	}
 	if worstGroup != nil {
-		all[Together] = worstGroup
+		all[verdicts.Together] = worstGroup
 	}
 	return worstOfPaths(c, all, allPaths), nil
 }
@@ -241,12 +241,12 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*draft, error) {
 	// The user may name the level for this check in Promises[Together]. The default is the
 	// strongest level that every path promises.
 	promises := xslices.ConvertAll(paths, promiseOf)
-	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[Together], readpath.CommonPromise(c, promises)))
+	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[verdicts.Together], readpath.CommonPromise(c, promises)))
 	if err != nil {
 		return nil, err
 	}
 	whole.ReadPaths = readpath.Names(c, paths)
-	all[Together] = whole
+	all[verdicts.Together] = whole
 	// The worst of these verdicts decides, but the counts are for the whole history.
 	v := worstOfPaths(c, all, whole)
 	v.Operations = whole.Operations
@@ -298,7 +298,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*draft, allPaths *draft) *d
 	out.Measured = true
 	out.setPaths(paths)
 	out.checked = allPaths.takeCheckedReads()
-	if group := paths[Together]; group != nil && group != allPaths {
+	if group := paths[verdicts.Together]; group != nil && group != allPaths {
 		out.allPaths = allPaths
 	}
 	out.Within = findings.ComparePathsOfNodes(c.History)
@@ -306,7 +306,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*draft, allPaths *draft) *d
 	engines := map[verdicts.Engine]bool{}
 	for _, name := range names {
 		p := paths[name]
-		if name == Together { // its reads are those of the others
+		if name == verdicts.Together { // its reads are those of the others
 			out.StaleReads, out.Untimed = max(out.StaleReads, p.StaleReads), max(out.Untimed, p.Untimed)
 		} else {
 			out.Reads += p.Reads
@@ -337,13 +337,13 @@ func worstOfPaths(c *prepare.Input, paths map[string]*draft, allPaths *draft) *d
 }
 
 // widen replaces each number by the larger one of two spreads.
-func widen(s *Spread, t Spread) {
+func widen(s *verdicts.Spread, t verdicts.Spread) {
 	s.P50, s.P99, s.Max = max(s.P50, t.P50), max(s.P99, t.P99), max(s.Max, t.Max)
 }
 
 // warnOfManyPaths warns that the paths have no verdicts of their own. v may be nil.
 func (v *draft) warnOfManyPaths(paths []int16) {
 	if v != nil {
-		v.Warn(CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))
+		v.Warn(verdicts.CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))
 	}
 }

@@ -25,7 +25,7 @@ func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 		return v.objectSentence(f, d.Object.Register)
 	case d.Subject == verdicts.OfTransactions:
 		return isolationSentence(v, f.WhyUndecided)
-	case d.Subject == verdicts.OfMessages && len(v.WeakestBroken) > 0, v.Verdict == ClassDivergent:
+	case d.Subject == verdicts.OfMessages && len(v.WeakestBroken) > 0, v.Class == ClassDivergent:
 		return brokenLevelSentence(v)
 	}
 	return cmp.Or(f.WhyUndecided, f.Summary)
@@ -37,7 +37,7 @@ func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 // if the result would otherwise omit a violation, or not say why the whole is undecided.
 func (v *draft) reasonOfPaths(names []string, decisive string) string {
 	differs := func(name string) bool { return v.paths[name].Reason != v.paths[decisive].Reason }
-	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
+	if v.Class == ClassLinearizable && !slices.ContainsFunc(names, differs) {
 		// The reason is true of all paths, so it need not name one.
 		return v.paths[decisive].Reason
 	}
@@ -45,7 +45,7 @@ func (v *draft) reasonOfPaths(names []string, decisive string) string {
 	reason := reasonOf(decisive)
 	// If the worst path is undecided but another is known not to be linearizable, say that first.
 	violated := func(name string) bool { return v.paths[name].Levels[Linearizable] == Violated }
-	if i := slices.IndexFunc(names, violated); i >= 0 && v.Verdict == ClassUndecided && !violated(decisive) {
+	if i := slices.IndexFunc(names, violated); i >= 0 && v.Class == ClassUndecided && !violated(decisive) {
 		reason = reasonOf(names[i]) + "; " + reason
 	}
 	undecided := func(name string) bool { return v.paths[name].Kept == Undecided }
@@ -63,7 +63,7 @@ const undecidedClassSuffix = "; whether that is lag or divergence is not decided
 
 // objectSentence explains the verdict on single objects in one sentence.
 func (v *draft) objectSentence(f *findings.Path, isRegister bool) string {
-	switch v.Verdict {
+	switch v.Class {
 	case ClassLinearizable:
 		if !isRegister || v.Reads == 0 {
 			return "one order of all operations agrees with real time and with what each returned"
@@ -84,12 +84,12 @@ func (v *draft) objectSentence(f *findings.Path, isRegister bool) string {
 	if isRegister && v.Levels[Linearizable] == Violated && v.Levels[OrderedLag] == Undecided {
 		told := cmp.Or(describeWorstStaleEpisode(v), objects.NoOrderInRealTime)
 		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
-			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
+			if len(v.Episodes) > 1 && v.Episodes[0].Kind == verdicts.EpisodeLag {
 				told = words.Were(v.StaleReads, "read") + " stale"
 			}
 			return told + undecidedClassSuffix + ": " + reason
 		}
-		v.Warn(CodeOpenClass, reason)
+		v.Warn(verdicts.CodeOpenClass, reason)
 		if v.Kept == Holds {
 			return told + undecidedClassSuffix
 		}
@@ -132,7 +132,7 @@ func (v *draft) divergence(f *findings.Path) string {
 // reads, which excludes EpisodeRolledBack. The clause also counts the stale reads of all other
 // episodes. It is "" if there is no such episode.
 func describeWorstStaleEpisode(v *draft) string {
-	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
+	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != verdicts.EpisodeRolledBack })
 	if i < 0 {
 		return ""
 	}
@@ -152,7 +152,7 @@ func describeWorstStaleEpisode(v *draft) string {
 
 // isolationSentence explains the verdict in one sentence. The broken level comes first.
 func isolationSentence(v *draft, undecided string) string {
-	if v.Verdict == ClassLinearizable {
+	if v.Class == ClassLinearizable {
 		return "one order of all transactions agrees with real time and with what each read"
 	}
 	if len(v.Anomalies) == 0 || len(v.WeakestBroken) == 0 {
@@ -160,7 +160,7 @@ func isolationSentence(v *draft, undecided string) string {
 	}
 	broken := slices.Clone(v.WeakestBroken)
 	slices.SortStableFunc(broken, func(a, b Level) int { return cmp.Compare(strength(a), strength(b)) })
-	if v.Verdict == ClassOrderedLag && strength(broken[0]) > 1 {
+	if v.Class == ClassOrderedLag && strength(broken[0]) > 1 {
 		return lagSentence(v) // isolation levels are broken only by real time
 	}
 	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(broken[0]) })

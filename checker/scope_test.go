@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // partitioned returns a history with one step in each second. Each value is also its version.
@@ -50,7 +51,7 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 				t.Errorf("%s: the text is %q", test.name, e.Text)
 			}
 		}
-		tested := checker.Leadership.Tested(h)
+		tested := checker.NewTested(h, checker.Leadership)
 		for _, c := range tested.LeaderChanges {
 			changes = append(changes, fmt.Sprintf("%s>%s %s %d", c.Old, c.New, c.Key, c.Reads))
 		}
@@ -77,7 +78,7 @@ func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
 }
 
 func TestTwoValuesAtOneOffsetAreNoDualLeader(t *testing.T) {
-	for key, want := range map[string]checker.Kind{"x": checker.KindConflict, "m": checker.KindDualLeader} {
+	for key, want := range map[string]checker.Kind{"x": verdicts.KindConflict, "m": verdicts.KindDualLeader} {
 		h := partitioned(t, strings.ReplaceAll("a leads key=x; a write KEY 1; a write KEY 2; a read KEY 2 path=fetch", "KEY", key))
 		h.Operations[1].Version, h.Operations[2].Version = 1, 1
 		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership})
@@ -101,7 +102,7 @@ func TestMessagesBelongToTheLeadersOfTheirLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := checker.Log.Tested(h).LeaderChanges
+	c := checker.NewTested(h, checker.Log).LeaderChanges
 	if len(c) != 2 || c[0].FirstWriteEvent != nil || c[0].Reads != 0 || c[1].Key != "0" || c[1].FirstWriteEvent == nil || c[1].Reads != 1 {
 		t.Errorf("got %+v", c)
 	}

@@ -45,7 +45,7 @@ func TestTransactionsWhoseOrderIsOpenOrOld(t *testing.T) {
 	const stuck = "a txn [[:append 1 1]]; final-reads; 1: a txn [[:r 1 [1]]]; 2: b txn [[:r 1 []]]"
 	checktest.CheckScripts(t, []checktest.Case{
 		{stuck, checker.Options{Promise: checker.OrderedLag}, "violated, 1 stuck"},
-		{stuck, checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindStuck}}, "holds"},
+		{stuck, checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{verdicts.KindStuck}}, "holds"},
 		// Whichever write came last, the read missed half of it.
 		{checktest.ByOwnClients("txn [[:w 1 1] [:w 2 1]]; txn [[:w 1 2] [:w 2 2]]; txn [[:r 1 1] [:r 2 2]]"), checker.Options{Promise: checker.ReadAtomic}, "no pass"},
 	})
@@ -56,15 +56,15 @@ func TestFinalReadsOfObjectsMustNotBeOld(t *testing.T) {
 	checktest.CheckScripts(t, []checktest.Case{
 		{"add 1; 1: read 0; final-reads; 1: read 1", o, "holds"},
 		{"add 1; final-reads; 1: read 0", o, "violated, 1 stuck"},
-		{"add 1; final-reads; 1: read 0", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindStuck}}, "holds"},
+		{"add 1; final-reads; 1: read 0", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{verdicts.KindStuck}}, "holds"},
 		{"add 1; final-reads; 1: read []", o, "violated"},
 		{"add 1 info; 1: read 1; final-reads; 2: read 0", o, "violated"},
 		{"add 1 info; final-reads; 2: read 0", o, "holds"},
 		{"add 1; add 1; add 5 fail; 1: read 1", o, "holds"},
 		{"read {0 1 1 1}; read {0 1 1 2}; read nil info; transfer {:from 0 :to 1 :amount 1}; read {0 -1 1 3}; read {0 0 1 2}; read {0 0 1 2}", o, "violated, 2 phantom"},
-		{"add 1; add 1; 1: read 1", checker.Options{Promise: checker.MonotonicReads, Allowed: []checker.Kind{checker.KindStale}}, "undecided"},
+		{"add 1; add 1; 1: read 1", checker.Options{Promise: checker.MonotonicReads, Allowed: []checker.Kind{verdicts.KindStale}}, "undecided"},
 		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", o, "violated, fork"},
-		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindFork}}, "holds"},
+		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{verdicts.KindFork}}, "holds"},
 	})
 }
 
@@ -115,10 +115,10 @@ func TestWhatALogDecides(t *testing.T) {
 		{second + "read 2 key=1 version=3", checktest.LoggedAs(t, true, "1 1 1", "1 2 2"), 1, 0, 0, checker.Violated, nil},
 		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, true, "1 1 1", "1 2"), 0, 0, 1, checker.Holds, nil},
 		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, false, "1 1 1"), 0, 0, 1, checker.Holds, nil},
-		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, true, "1 1 1"), 0, 1, 0, checker.Violated, []checker.Kind{checker.KindLogLost}},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, true, "1 1 1"), 0, 1, 0, checker.Violated, []checker.Kind{verdicts.KindLogLost}},
 		{second + "read 2 key=1", checktest.LoggedAs(t, true, "1 1 1"), 0, 1, 0, checker.Violated, nil},
 		{second + "read 1 key=1 version=1", checktest.LoggedAs(t, true, "1 1 1", "9 2 2"), 0, 1, 0, checker.Holds, nil},
-		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, false, "1 1 1", "1 3 2"), 0, 0, 1, checker.Violated, []checker.Kind{checker.KindLogUnwritten, checker.KindLogVersion}},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, false, "1 1 1", "1 3 2"), 0, 0, 1, checker.Violated, []checker.Kind{verdicts.KindLogUnwritten, verdicts.KindLogVersion}},
 		{"write 1 info key=1; read 1 key=1", checktest.LoggedAs(t, true, "1 1"), 1, 0, 0, checker.Holds, nil},
 		{txn, checktest.LoggedAs(t, true, "1 1", "2 1"), 1, 0, 0, checker.Holds, nil},
 		{txn, checktest.LoggedAs(t, true, "1 1 uncertain", "2 1"), 0, 0, 1, checker.Holds, nil},
@@ -152,8 +152,8 @@ func TestALogDoesNotReplaceAViolation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v.Answer() != checker.Violated || v.Verdict != checker.ClassOrderedLag || (v.WithLog == nil) != (log == nil) {
-				t.Errorf("%s, with %+v: %s, %s: %s", script, log, v.Answer(), v.Verdict, v.Reason)
+			if v.Answer() != checker.Violated || v.Class != checker.ClassOrderedLag || (v.WithLog == nil) != (log == nil) {
+				t.Errorf("%s, with %+v: %s, %s: %s", script, log, v.Answer(), v.Class, v.Reason)
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func TestAViolationWithOrWithoutTheLogWins(t *testing.T) {
 		{checker.Undecided, checker.Holds, checker.Holds}, {checker.Undecided, checker.Undecided, checker.Undecided}, {checker.Undecided, checker.Violated, checker.Violated},
 		{checker.Violated, checker.Holds, checker.Violated}, {checker.Violated, checker.Undecided, checker.Violated},
 	} {
-		if got := (verdicttest.OfHistory(verdicts.HistoryResult{PathResult: verdicts.PathResult{Kept: c[0]}, WithLog: &checker.WithLog{Kept: c[1]}})).Answer(); got != c[2] {
+		if got := (verdicttest.OfHistory(verdicts.HistoryResult{PathResult: verdicts.PathResult{Kept: c[0]}, WithLog: &verdicts.WithLog{Kept: c[1]}})).Answer(); got != c[2] {
 			t.Errorf("%s, and with the log %s: got %s, want %s", c[0], c[1], got, c[2])
 		}
 	}

@@ -148,8 +148,8 @@ func TestABoundOnStaleness(t *testing.T) {
 		{stale, checker.Options{Promise: checker.OrderedLag, MaxStaleness: 9*time.Millisecond - 1}, "violated, too-stale, no bound undecided"},
 		{stale, checker.Options{MaxStaleness: time.Second}, "violated, no too-stale"},
 		{stale + " path=a", checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Millisecond, Paths: []string{"a"}}, "violated, too-stale"},
-		{stale, checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Millisecond, Allowed: []checker.Kind{checker.KindStale}}, "violated, too-stale"},
-		{stale, checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Millisecond, Allowed: []checker.Kind{checker.KindTooStale}}, "holds"},
+		{stale, checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Millisecond, Allowed: []checker.Kind{verdicts.KindStale}}, "violated, too-stale"},
+		{stale, checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Millisecond, Allowed: []checker.Kind{verdicts.KindTooStale}}, "holds"},
 	})
 }
 
@@ -163,8 +163,8 @@ func TestAllowedAnomaliesHideNoOthers(t *testing.T) {
 	allow := func(promise checker.Level, kinds ...checker.Kind) checker.Options {
 		return checker.Options{Promise: promise, Allowed: kinds}
 	}
-	old := []checker.Kind{checker.KindStale, checker.KindNotLinearizable}
-	gone := []checker.Kind{checker.KindLost, checker.KindStuck, checker.KindNotLinearizable}
+	old := []checker.Kind{verdicts.KindStale, verdicts.KindNotLinearizable}
+	gone := []checker.Kind{verdicts.KindLost, verdicts.KindStuck, verdicts.KindNotLinearizable}
 	checktest.CheckScripts(t, []checktest.Case{
 		{stale, checker.Options{}, "violated, no may hide"},
 		{phantom, checker.Options{}, "violated, may hide"},
@@ -173,20 +173,20 @@ func TestAllowedAnomaliesHideNoOthers(t *testing.T) {
 		{"read {0 1}; transfer {:from 0 :to 0 :amount 1}; read {0 2}", checker.Options{}, "violated, may hide"},
 
 		{stale, allow(checker.Linearizable, old...), "holds"},
-		{stale, allow(checker.Linearizable, checker.KindPhantom), "violated"},
-		{phantom, allow(checker.OrderedLag, checker.KindPhantom), "holds"},
-		{phantom, allow(checker.OrderedLag, checker.KindRegress), "violated"},
-		{regress, allow(checker.OrderedLag, checker.KindRegress, checker.KindFork), "holds"},
-		{regress + "; 2: read 7", allow(checker.OrderedLag, checker.KindRegress, checker.KindFork), "violated, phantom"},
-		{regress + "; 2: read 7", allow(checker.OrderedLag, checker.KindPhantom), "violated"},
-		{regress + "; 2: read 7", allow(checker.OrderedLag, checker.KindPhantom, checker.KindRegress, checker.KindFork), "holds"},
-		{stale + "; 2: read 7", allow(checker.Linearizable, checker.KindPhantom), "violated, stale"},
-		{"write 1 version=1; write 2 version=1; read 2 version=1", allow(checker.OrderedLag, checker.KindConflict), "holds"},
+		{stale, allow(checker.Linearizable, verdicts.KindPhantom), "violated"},
+		{phantom, allow(checker.OrderedLag, verdicts.KindPhantom), "holds"},
+		{phantom, allow(checker.OrderedLag, verdicts.KindRegress), "violated"},
+		{regress, allow(checker.OrderedLag, verdicts.KindRegress, verdicts.KindFork), "holds"},
+		{regress + "; 2: read 7", allow(checker.OrderedLag, verdicts.KindRegress, verdicts.KindFork), "violated, phantom"},
+		{regress + "; 2: read 7", allow(checker.OrderedLag, verdicts.KindPhantom), "violated"},
+		{regress + "; 2: read 7", allow(checker.OrderedLag, verdicts.KindPhantom, verdicts.KindRegress, verdicts.KindFork), "holds"},
+		{stale + "; 2: read 7", allow(checker.Linearizable, verdicts.KindPhantom), "violated, stale"},
+		{"write 1 version=1; write 2 version=1; read 2 version=1", allow(checker.OrderedLag, verdicts.KindConflict), "holds"},
 
 		{lost, allow(checker.OrderedLag, gone...), "holds"},
-		{lost, allow(checker.OrderedLag, checker.KindPhantom), "violated"},
-		{lost, allow(checker.Linearizable, checker.KindLost), "holds"},
-		{lost + "; 3: read [2 9]", allow(checker.Linearizable, checker.KindLost), "violated"},
+		{lost, allow(checker.OrderedLag, verdicts.KindPhantom), "violated"},
+		{lost, allow(checker.Linearizable, verdicts.KindLost), "holds"},
+		{lost + "; 3: read [2 9]", allow(checker.Linearizable, verdicts.KindLost), "violated"},
 		{"add 1; add 1; 1: read 1", allow(checker.Linearizable, old...), "holds"},
 		{"add 1; add 1; 1: read 2; 1: read 1", allow(checker.Linearizable, old...), "violated"},
 		{"add 1 key=1; add 1 key=2; 1: read 0 key=1; 1: read 1 key=2", allow(checker.OrderedLag, old...), "holds"},
@@ -257,7 +257,7 @@ func TestLevelsOfCoordination(t *testing.T) {
 		{created + fresh + "; final-reads; read nil fail", checker.Options{}, "undecided, ordered-lag undecided"},
 		{created + stale, checker.Options{}, "violated, ordered-lag holds, 1 stale"},
 		{created + strings.Repeat(stale+"; ", 4) + fresh, checker.Options{}, "violated, 4 stale, 3 shown"},
-		{created + stale, checker.Options{Allowed: []checker.Kind{checker.KindStale}}, "holds"},
+		{created + stale, checker.Options{Allowed: []checker.Kind{verdicts.KindStale}}, "holds"},
 		{created + "final-reads; " + stale, checker.Options{Promise: checker.OrderedLag}, "violated, stuck"},
 		// The leader's change began after its successor had been elected, and took effect.
 		{
@@ -274,8 +274,8 @@ func TestLevelsOfCoordination(t *testing.T) {
 		// Nobody won the epoch in which a was created.
 		{`elect {:name "l" :session "s"} -> {:zxid 1 :epoch 1}; create {:name "a" :epoch 2} info; read {:zxid 2 :children ["a" "l"]}`, checker.Options{}, "undecided, ordered-lag undecided"},
 		{afterTheEnd, checker.Options{}, "undecided, ordered-lag holds"},
-		{afterTheEnd, checker.Options{Allowed: []checker.Kind{checker.KindStale}}, "holds"},
-		{afterTheEnd + `; create j {:name "b"} -> {:zxid 4}; final-reads; 2: read j {:zxid 0}`, checker.Options{Allowed: []checker.Kind{checker.KindStuck}}, "undecided"},
+		{afterTheEnd, checker.Options{Allowed: []checker.Kind{verdicts.KindStale}}, "holds"},
+		{afterTheEnd + `; create j {:name "b"} -> {:zxid 4}; final-reads; 2: read j {:zxid 0}`, checker.Options{Allowed: []checker.Kind{verdicts.KindStuck}}, "undecided"},
 		{created + created + fresh, checker.Options{}, "refused: created once"},
 		{created + fresh + " path=a; " + fresh + " path=b", checker.Options{Paths: []string{"a", "b"}}, "refused: one read path"},
 	})

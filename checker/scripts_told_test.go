@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestOptionsAndOddHistories(t *testing.T) {
@@ -20,7 +21,7 @@ func TestOptionsAndOddHistories(t *testing.T) {
 		t.Fatal(err)
 	}
 	checktest.CheckScripts(t, []checktest.Case{
-		{"write 1; read 1", checker.Options{Engine: "none", Allowed: []checker.Kind{checker.KindStale}}, "refused: engine"},
+		{"write 1; read 1", checker.Options{Engine: "none", Allowed: []checker.Kind{verdicts.KindStale}}, "refused: engine"},
 		{twoPaths, checker.Options{Engine: "none"}, "refused: engine"},
 		{twoPaths, checker.Options{Paths: []string{"a", "b"}}, "violated, no path a, 2 reads"},
 		{"add 1 -> 5; read [1]", checker.Options{}, "holds, model set"},
@@ -87,7 +88,7 @@ func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	v, err := checker.Check(ctx, checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), checker.Options{})
-	if err != nil || v.Kept != checker.Undecided || v.Doubts[0].Code != checker.CodeSearchLimit {
+	if err != nil || v.Kept != checker.Undecided || v.Doubts[0].Code != verdicts.CodeSearchLimit {
 		t.Errorf("got %+v, %v", v, err)
 	}
 }
@@ -146,17 +147,17 @@ func TestWhatIsToldOfCoordination(t *testing.T) {
 }
 
 func TestStaleReadsByNodeAndKey(t *testing.T) {
-	one := checker.Spread{1, 1, 1}
+	one := verdicts.Spread{1, 1, 1}
 	for _, c := range []struct {
 		script      string
-		nodes, keys []checker.Share
+		nodes, keys []verdicts.Share
 	}{
 		{"write 1; read nil", nil, nil},
 		// The first read begins as the write ends.
-		{"write 1 lasts=10ms; a read nil; a read 1", []checker.Share{{"a", 2, 1, checker.Spread{}, one}}, nil},
+		{"write 1 lasts=10ms; a read nil; a read 1", []verdicts.Share{{"a", 2, 1, verdicts.Spread{}, one}}, nil},
 		{
 			"w write 1 key=1; a read nil key=1; a read nil key=2",
-			[]checker.Share{{"a", 2, 1, checker.Spread{9, 9, 9}, one}}, []checker.Share{{"1", 1, 1, checker.Spread{9, 9, 9}, one}},
+			[]verdicts.Share{{"a", 2, 1, verdicts.Spread{9, 9, 9}, one}}, []verdicts.Share{{"1", 1, 1, verdicts.Spread{9, 9, 9}, one}},
 		},
 	} {
 		if v := checktest.VerdictOf(t, c.script, checker.Options{}); !slices.Equal(v.Nodes, c.nodes) || !slices.Equal(v.Keys, c.keys) || v.Untimed > 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // These tests are about the rules that spare a register its search. Some of them are used only on long
@@ -206,8 +207,8 @@ func TestAFewMissingVersionsNeedNoSearch(t *testing.T) {
 				events := c.events(rand.New(rand.NewPCG(seed, 54)))
 				for _, m := range []checker.Model{checker.CASRegister, checker.VersionedRegister} {
 					v, _ := judgedEvents(t, events, checker.Options{Model: m})
-					if v.Verdict != checker.ClassLinearizable || v.Engine != checker.EngineFast {
-						t.Fatalf("seed %d, %s of %+v: %s by %s: %s", seed, m, c, v.Verdict, v.Engine, v.Reason)
+					if v.Class != checker.ClassLinearizable || v.Engine != verdicts.EngineFast {
+						t.Fatalf("seed %d, %s of %+v: %s by %s: %s", seed, m, c, v.Class, v.Engine, v.Reason)
 					}
 				}
 			}
@@ -230,13 +231,13 @@ func TestOneWrongReadInACrowdNeedsNoSearch(t *testing.T) {
 		before := crowd{operations: 400, values: 5}.events(rand.New(rand.NewPCG(1, 55)))
 		v, _ := judgedEvents(t, slices.Concat(before, alone(t, client, c.wrong...)), checker.Options{})
 		proof := v.Anomalies[len(v.Anomalies)-1]
-		if v.Kept != checker.Violated || v.Engine != checker.EngineFast || v.ConfirmedBy != checker.EnginePorcupine {
+		if v.Kept != checker.Violated || v.Engine != verdicts.EngineFast || v.ConfirmedBy != verdicts.EnginePorcupine {
 			t.Errorf("%v: %s by %s, confirmed by %q", c.wrong, v.Kept, v.Engine, v.ConfirmedBy)
 		}
 		if len(proof.Witness) != c.witness || !strings.HasPrefix(proof.Text, c.kind) {
 			t.Errorf("%v: %d operations show %q", c.wrong, len(proof.Witness), proof.Text)
 		}
-		if c.lag == checker.Violated && (v.Levels[checker.OrderedLag] != checker.Violated || v.AnomalyCounts[checker.KindPhantom] != 1) {
+		if c.lag == checker.Violated && (v.Levels[checker.OrderedLag] != checker.Violated || v.AnomalyCounts[verdicts.KindPhantom] != 1) {
 			t.Errorf("%v: ordered lag is %s, with %v", c.wrong, v.Levels[checker.OrderedLag], v.AnomalyCounts)
 		}
 	}
@@ -252,8 +253,8 @@ func TestAStaleTransactionHidesNoValueThatNobodyWrote(t *testing.T) {
 		events = append(events, histories.Event{Type: histories.Invoke, F: "txn", Value: txn}, histories.Event{Type: histories.OK, F: "txn", Value: txn})
 	}
 	v, _ := judgedEvents(t, events, checker.Options{Model: checker.Registers})
-	if v.Verdict != checker.ClassDivergent || v.AnomalyCounts[checker.KindPhantom] != 1 {
-		t.Errorf("%s with %v: %s", v.Verdict, v.AnomalyCounts, v.Reason)
+	if v.Class != checker.ClassDivergent || v.AnomalyCounts[verdicts.KindPhantom] != 1 {
+		t.Errorf("%s with %v: %s", v.Class, v.AnomalyCounts, v.Reason)
 	}
 }
 
@@ -278,7 +279,7 @@ func TestAForkIsShownHoweverMuchFollowsIt(t *testing.T) {
 		events = append(events, alone(t, 1, fmt.Sprint("write ", 3+value))...)
 	}
 	v, _ := judgedEvents(t, events, checker.Options{Model: checker.Register})
-	if v.AnomalyCounts[checker.KindFork] != 1 || len(v.Anomalies[0].Witness) > 6 {
+	if v.AnomalyCounts[verdicts.KindFork] != 1 || len(v.Anomalies[0].Witness) > 6 {
 		t.Errorf("%v: %+v", v.AnomalyCounts, v.Anomalies)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least
@@ -25,7 +26,7 @@ const minFailedReadsOfBrokenPath = 10
 func (v *draft) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
 	for path, failed := range silentReads {
 		name := h.Paths[path]
-		if failed == 0 || !o.selects(name) {
+		if failed == 0 || !o.Selects(name) {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
@@ -38,10 +39,10 @@ func (v *draft) decideSilentPaths(h *histories.History, silentReads []int, o *Op
 		hasRequirement := cmp.Or(o.Promises[name], o.Promise, Linearizable) != None || o.MaxStaleness > 0
 		if broken && hasRequirement {
 			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
-			v.Warn(CodePromiseUntested, text)
-			v.withholdPromise(Note{Code: CodePromiseUntested, Text: text})
+			v.Warn(verdicts.CodePromiseUntested, text)
+			v.withholdPromise(verdicts.Note{Code: verdicts.CodePromiseUntested, Text: text})
 		} else {
-			v.Warn(CodePathUntested, text)
+			v.Warn(verdicts.CodePathUntested, text)
 		}
 	}
 }

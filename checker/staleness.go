@@ -2,6 +2,7 @@ package checker
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
@@ -12,17 +13,17 @@ func (v *draft) judgeStalenessLimit(f *findings.Path) Answer {
 	if f.MaxStaleness <= 0 {
 		return ""
 	}
-	answer, why := v.JudgeStaleness(AboutStaleness, f.MaxStaleness)
+	answer, why := v.JudgeStaleness(verdicts.AboutStaleness, f.MaxStaleness)
 	if answer != Undecided {
 		return answer
 	}
 	if f.FindsOrderWithinLimit == nil || !f.FindsOrderWithinLimit() {
 		v.BoundUndecided = true
-		v.Warn(CodeBoundUndecided, "the bound on staleness is not decided: "+why)
+		v.Warn(verdicts.CodeBoundUndecided, "the bound on staleness is not decided: "+why)
 		return Undecided
 	}
 	limit := words.MS(f.MaxStaleness.Nanoseconds())
-	v.StalenessMostMS = &Spread{P50: limit, P99: limit, Max: limit}
-	v.StalenessBounds = &StalenessBounds{AtLeast: f.Bounds.AtLeast, AtMost: f.MaxStaleness, HasAtMost: true}
+	v.StalenessMostMS = &verdicts.Spread{P50: limit, P99: limit, Max: limit}
+	v.StalenessBounds = &verdicts.StalenessBounds{AtLeast: f.Bounds.AtLeast, AtMost: f.MaxStaleness, HasAtMost: true}
 	return Holds
 }

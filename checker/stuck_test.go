@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // settledAt returns the events with the event final-reads at a position.
@@ -34,14 +35,14 @@ func TestFinalReadsAgreeWithTheDefinition(t *testing.T) {
 		}
 		// The definition is also met if no read follows the event, but such a history must not pass.
 		isFinalRead := func(op histories.Operation) bool { return op.F == histories.Read && op.Invoked > int32(at) }
-		lacksFinalAnswer := v.IsInDoubt() && v.Warns(checker.CodeNoFinalAnswer)
+		lacksFinalAnswer := v.IsInDoubt() && v.Warns(verdicts.CodeNoFinalAnswer)
 		isAnsweredFinalRead := func(op histories.Operation) bool { return isFinalRead(op) && op.IsAnswered() }
 		if lacksFinalAnswer && !slices.ContainsFunc(h.Operations, isAnsweredFinalRead) {
 			return
 		}
 		for p, v := range byPath(h, v) {
 			answers[v.Kept]++
-			stuck += v.AnomalyCounts[checker.KindStuck]
+			stuck += v.AnomalyCounts[verdicts.KindStuck]
 			want := reference.Holds(h, reference.Question{Lag: true, Final: int32(at), Path: p})
 			if (v.Kept == checker.Undecided && len(h.Keys) == 1) || (v.Kept != checker.Undecided && want != (v.Kept == checker.Holds)) {
 				t.Fatalf("seed %d, path %d, settled at %d: ordered lag is said to be %s (%s), trying every order says %v:\n%s", seed, p, at, v.Kept, v.Reason, want, modeltest.Show(h))
@@ -87,13 +88,13 @@ func TestUndecidedVerdictsSayWhy(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	h := script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a read y")
-	for want, check := range map[checker.Code]func() (*checker.Verdict, error){
-		checker.CodeSearchLimit: func() (*checker.Verdict, error) { return checker.Check(ended, h, checker.Options{}) },
-		checker.CodeNotDecided: func() (*checker.Verdict, error) {
+	for want, check := range map[verdicts.Code]func() (*checker.Verdict, error){
+		verdicts.CodeSearchLimit: func() (*checker.Verdict, error) { return checker.Check(ended, h, checker.Options{}) },
+		verdicts.CodeNotDecided: func() (*checker.Verdict, error) {
 			return checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), checker.Options{Promise: checker.Eventual})
 		},
 	} {
-		if v, err := check(); err != nil || v.Kept != checker.Undecided || !slices.Equal(v.Doubts, []checker.Note{{Code: want, Text: v.Reason}}) {
+		if v, err := check(); err != nil || v.Kept != checker.Undecided || !slices.Equal(v.Doubts, []verdicts.Note{{Code: want, Text: v.Reason}}) {
 			t.Errorf("want %s, got %+v, %v", want, v, err)
 		}
 	}

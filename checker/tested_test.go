@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhichOperationsCountAsWrites(t *testing.T) {
@@ -14,31 +15,31 @@ func TestWhichOperationsCountAsWrites(t *testing.T) {
 		`create {:name "a"} -> {:zxid 1}`: 1, "txn [[:append 1 1]]": 1, "txn [[:r 1 []]]": 0, "poll nil": 0,
 		"txn nil": 1, // nothing shows that it only read
 	} {
-		if got := (checker.Model{}).Tested(checktest.Scripted(t, script)); got.Writes.OK != writes || got.Reads.OK != 1-writes {
+		if got := checker.NewTested(checktest.Scripted(t, script), checker.Model{}); got.Writes.OK != writes || got.Reads.OK != 1-writes {
 			t.Errorf("%s: writes %+v, reads %+v", script, got.Writes, got.Reads)
 		}
 	}
 }
 
 func TestWhenWritesHaveStalled(t *testing.T) {
-	if got := (checker.Model{}).Tested(checktest.Scripted(t, "write 1 fail; write 2")).Stalled; got != nil {
+	if got := checker.NewTested(checktest.Scripted(t, "write 1 fail; write 2"), checker.Model{}).Stalled; got != nil {
 		t.Errorf("writes that resumed: %+v", got)
 	}
 	never := checktest.Scripted(t, "read nil; write 1 fail; write 2 fail; write 3 info")
-	if got, want := (checker.Model{}).Tested(never).Stalled, (checker.Stall{FromMS: 10, ToMS: 30, Attempts: 3, HealthyMS: 20}); got == nil || *got != want {
+	if got, want := checker.NewTested(never, checker.Model{}).Stalled, (verdicts.Stall{FromMS: 10, ToMS: 30, Attempts: 3, HealthyMS: 20}); got == nil || *got != want {
 		t.Errorf("writes that never succeeded: %+v, want %+v", got, want)
 	}
 	for i := range never.Operations {
 		never.Operations[i].Call = histories.UnknownTime
 	}
-	if got := (checker.Model{}).Tested(never).Stalled; got != nil {
+	if got := checker.NewTested(never, checker.Model{}).Stalled; got != nil {
 		t.Errorf("without times: %+v", got)
 	}
 }
 
 // Clients pause before the final reads, so the time until those is no outage.
 func TestAFaultWithoutLeadersAndBeforeFinalReads(t *testing.T) {
-	f := checker.Model{}.Tested(checktest.Scripted(t, "read nil; start-kill a; read nil fail; stop-kill a; final-reads; read nil")).Faults[0]
+	f := checker.NewTested(checktest.Scripted(t, "read nil; start-kill a; read nil fail; stop-kill a; final-reads; read nil"), checker.Model{}).Faults[0]
 	if f.LeaderChanged != nil || f.ReadsUnavailableMS != 19 {
 		t.Errorf("got %+v, want no word of leaders, and no reads for 19 ms", f)
 	}
@@ -52,7 +53,7 @@ func TestAFaultOutsideTheLoadMakesNothingUnavailable(t *testing.T) {
 		"0s start-kill a; 2s stop-kill a; 2s..5s write 1":                     3000,
 		"2s..5s write 1; 3s start-kill a; 4s stop-kill a":                     3000,
 	} {
-		if got := (checker.Model{}).Tested(checktest.Scripted(t, story)).Faults[0].WritesUnavailableMS; got != want {
+		if got := checker.NewTested(checktest.Scripted(t, story), checker.Model{}).Faults[0].WritesUnavailableMS; got != want {
 			t.Errorf("%s: %v ms, want %v", story, got, want)
 		}
 	}
@@ -60,12 +61,12 @@ func TestAFaultOutsideTheLoadMakesNothingUnavailable(t *testing.T) {
 
 func TestHowCrashesAndUnfinishedRunsAreTold(t *testing.T) {
 	for want, told := range map[string]fmt.Stringer{
-		"a ended by itself":                            checker.Crash{Node: "a"},
-		"a did not restart after kill (exit status 2)": checker.Crash{Node: "a", Fault: "kill", Exit: "exit status 2"},
+		"a ended by itself":                            verdicts.Crash{Node: "a"},
+		"a did not restart after kill (exit status 2)": verdicts.Crash{Node: "a", Fault: "kill", Exit: "exit status 2"},
 
-		"the run was interrupted after 1 s of 2 s":                                                 &checker.Unfinished{RanMS: 1000, PlannedMS: 2000},
-		"the run was interrupted after 2 s of 2 s, before its final steps were done":               &checker.Unfinished{RanMS: 2000, PlannedMS: 2000},
-		"the run was killed after 1 s of 2 s, unless its disk was full or it is still in progress": &checker.Unfinished{Killed: true, RanMS: 1000, PlannedMS: 2000},
+		"the run was interrupted after 1 s of 2 s":                                                 &verdicts.Unfinished{RanMS: 1000, PlannedMS: 2000},
+		"the run was interrupted after 2 s of 2 s, before its final steps were done":               &verdicts.Unfinished{RanMS: 2000, PlannedMS: 2000},
+		"the run was killed after 1 s of 2 s, unless its disk was full or it is still in progress": &verdicts.Unfinished{Killed: true, RanMS: 1000, PlannedMS: 2000},
 	} {
 		if got := told.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -105,7 +106,7 @@ func TestReadsAndWritesAreCountedAsTheModelDeclares(t *testing.T) {
 		{model: lamp, called: []string{"toggle", "toggle", "look"}, writes: 2, reads: 1},
 		{called: []string{"append", "toggle"}, writes: 1, reads: 1},
 	} {
-		got := c.model.Tested(calling(t, c.called...))
+		got := checker.NewTested(calling(t, c.called...), c.model)
 		if got.Writes.OK != c.writes || got.Reads.OK != c.reads {
 			t.Errorf("%v: %d writes and %d reads, want %d and %d", c.called, got.Writes.OK, got.Reads.OK, c.writes, c.reads)
 		}

@@ -73,7 +73,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 		t.Error("the error of a path is dropped")
 	}
 	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all, &draft{}).Kept != Violated ||
-		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.Doubts[0].Code != CodeSearchLimit {
+		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.Doubts[0].Code != verdicts.CodeSearchLimit {
 		t.Errorf("%+v, %+v and %+v; want one that holds, a violation, and one that was not examined", all["p0"], all["p1"], last)
 	}
 }
@@ -88,13 +88,13 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Kept != c.want || v.Warns(CodeManyPaths) != c.together || len(v.Paths)+len(v.ReadPaths) != c.paths || (c.stale > 0 && v.Episodes[0].Path != fmt.Sprint("p", c.stale)) {
+		if v.Kept != c.want || v.Warns(verdicts.CodeManyPaths) != c.together || len(v.Paths)+len(v.ReadPaths) != c.paths || (c.stale > 0 && v.Episodes[0].Path != fmt.Sprint("p", c.stale)) {
 			t.Errorf("%+v: %s with %d paths, episodes %+v, warnings %q", c, v.Kept, len(v.Paths), v.Episodes, v.Warnings())
 		}
 	}
 	h := overPaths(t, 1500, -1)
-	for _, name := range []string{"p9", Together} {
-		if c := (&prepare.Input{History: h, Model: &catalog.Descriptor{}, Options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}).forChecks()}); readpath.AreCheckedOnlyTogether(c, recorded.ReadPaths(h)) {
+	for _, name := range []string{"p9", verdicts.Together} {
+		if c := (&prepare.Input{History: h, Model: &catalog.Descriptor{}, Options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}})}); readpath.AreCheckedOnlyTogether(c, recorded.ReadPaths(h)) {
 			t.Errorf("the promise of %s is dropped", name)
 		}
 	}

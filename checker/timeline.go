@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Timeline places the operations of a history in the order of each key's states, for
@@ -86,7 +87,7 @@ type FaultWindow struct {
 // Models other than registers have no order of states; for them it contains only the
 // faults.
 func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
-	_, s, err := prepare.NewSpec(h, o.forChecks())
+	_, s, err := prepare.NewSpec(h, &o)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +110,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if len(paths) < 2 || readpath.AreTooMany(h, paths) {
 		paths = []int16{order.EveryPath}
 	}
-	index := prepare.State{}.IndexOf(h, catalog.Register, o.forChecks())
+	index := prepare.State{}.IndexOf(h, catalog.Register, &o)
 	for _, p := range paths {
 		t.measure(h, &s, prepare.OnPath(index, p), p)
 	}
@@ -142,7 +143,7 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 	found := order.Find(&v, s, histories.Open)
 	for _, f := range found.Flaws {
 		broken := f.Ops
-		if f.Kind != KindFork {
+		if f.Kind != verdicts.KindFork {
 			broken = f.Ops[len(f.Ops)-1:]
 		}
 		for _, i := range broken {
@@ -158,7 +159,7 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 	from := recorded.FinalReads(h)
 	for i := range t.Seen {
 		if op := &h.Operations[i]; t.Seen[i].Missed != NoPlace && op.Invoked > from {
-			t.Broken[int32(i)] = KindStuck
+			t.Broken[int32(i)] = verdicts.KindStuck
 		}
 	}
 }
@@ -175,5 +176,5 @@ func Describe(h *histories.History, operation int32) Witness {
 // returned are added, since without them every read would return a value that was never
 // written. Times in the drawing are positions in the history.
 func Visualize(h *histories.History, o Options, operations []int32) ([]byte, error) {
-	return drawing.Draw(h, o.forChecks(), operations)
+	return drawing.Draw(h, &o, operations)
 }

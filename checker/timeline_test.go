@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/drawing"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // laggingHistory has one read that is stale by 7 ms and one version through n2,
@@ -56,7 +57,7 @@ func TestTimelineAgreesWithTheVerdict(t *testing.T) {
 	if got := line.Seen[2]; got.Place != 1 || got.Missed != 1 || got.Lag != 7_000_000 || got.Behind != 1 {
 		t.Errorf("the read through n2: %+v; expected state 1, 7 ms and one version behind the write 1", got)
 	}
-	if got := line.Broken[4]; got != checker.KindRegress || len(line.Broken) != 1 {
+	if got := line.Broken[4]; got != verdicts.KindRegress || len(line.Broken) != 1 {
 		t.Errorf("broken: %v; expected the last read alone, as a regress", line.Broken)
 	}
 	if got := len(line.Orders[h.Operations[0].Key].States); got != 3 {

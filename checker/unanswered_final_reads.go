@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // doubtUnansweredFinalReads withholds a pass if a history announces final reads, and they do not show the final state:
@@ -32,7 +33,7 @@ func (v *draft) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descr
 	isAnswer := func(op histories.Operation) bool { return op.IsAnswered() && roles.Observes(&op) }
 	if !slices.ContainsFunc(finalOps, isAnswer) {
 		if slices.ContainsFunc(h.Operations, isPlainRead) {
-			v.Doubt(CodeNoFinalAnswer, "no final read was answered"+advice)
+			v.Doubt(verdicts.CodeNoFinalAnswer, "no final read was answered"+advice)
 		}
 		return
 	}
@@ -52,7 +53,7 @@ func (v *draft) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descr
 	}
 	unanswered := slices.DeleteFunc(tried, func(key histories.Value) bool { return isAnswered[key] })
 	if len(unanswered) > 0 {
-		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf("no final read was answered for %s, such as %s", english.Count(len(unanswered), "key"), h.KeyLabel(unanswered[0]))+advice)
+		v.Doubt(verdicts.CodeNoFinalAnswer, fmt.Sprintf("no final read was answered for %s, such as %s", english.Count(len(unanswered), "key"), h.KeyLabel(unanswered[0]))+advice)
 	}
 }
 

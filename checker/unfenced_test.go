@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // withRoles spells out the roles on answers: L3 is a leader in epoch 3, and F4 a follower in epoch 4.
@@ -37,7 +38,7 @@ func TestTwoLeadersOfOneEpochDoNotPass(t *testing.T) {
 			if v.Kept != c.want {
 				t.Errorf("got %s, want %s: %s", v.Kept, c.want, v.Reason)
 			}
-			allowed := checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindDualLeader}}
+			allowed := checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{verdicts.KindDualLeader}}
 			if v := checkAndStore(t, allowed, withRoles(c.story)); v.Kept != checker.Holds {
 				t.Errorf("with dual-leader allowed: got %s: %s", v.Kept, v.Reason)
 			}
@@ -49,19 +50,19 @@ func TestTheWriteOfADeposedLeaderIsSuspectUntilItsSuccessorHasIt(t *testing.T) {
 	const replaced = "a write x 1 L3; a read x 1 L3; b write x 2 L4; b read x 2 L4; "
 	for _, c := range []struct {
 		name, story string
-		want        checker.LossStatus
+		want        verdicts.LossStatus
 	}{
-		{"nobody asks the successor", replaced + "a write x 3 L3; a read x 3 L3", checker.LossSuspected},
-		{"the successor overwrites it", replaced + "a write x 3 L3; b write x 4 L4; b read x 4 L4", checker.LossSuspected},
-		{"a follower of the old leader has it", replaced + "a write x 3 L3; c read x 3 F3", checker.LossSuspected},
-		{"a set", "a add x 1 L3; b add x 2 L4; b read x #{1 2} L4; a add x 3 L3", checker.LossSuspected},
-		{"the successor has it", replaced + "a write x 3 L3; b read x 3 L4", checker.LossNone},
-		{"a follower of the successor has it", replaced + "a write x 3 L3; c read x 3 F4", checker.LossNone},
-		{"the final reads have it", replaced + "a write x 3 L3; final-reads; c read x 3", checker.LossNone},
-		{"the old leader forwards", replaced + "a write x 3 F4; a read x 3 F4", checker.LossNone},
-		{"the old leader refuses", replaced + "a write x 3 fail; b read x 2 L4", checker.LossNone},
-		{"its role is not known", "a leads; a write x 1; b leads; b write x 2; a write x 3; a read x 3", checker.LossNone},
-		{"a late response", "0s a write x 1 L3; 1s..5s a write y 1 L3; 2s b write x 2 L4; 6s b read x 2 L4", checker.LossNone},
+		{"nobody asks the successor", replaced + "a write x 3 L3; a read x 3 L3", verdicts.LossSuspected},
+		{"the successor overwrites it", replaced + "a write x 3 L3; b write x 4 L4; b read x 4 L4", verdicts.LossSuspected},
+		{"a follower of the old leader has it", replaced + "a write x 3 L3; c read x 3 F3", verdicts.LossSuspected},
+		{"a set", "a add x 1 L3; b add x 2 L4; b read x #{1 2} L4; a add x 3 L3", verdicts.LossSuspected},
+		{"the successor has it", replaced + "a write x 3 L3; b read x 3 L4", verdicts.LossNone},
+		{"a follower of the successor has it", replaced + "a write x 3 L3; c read x 3 F4", verdicts.LossNone},
+		{"the final reads have it", replaced + "a write x 3 L3; final-reads; c read x 3", verdicts.LossNone},
+		{"the old leader forwards", replaced + "a write x 3 F4; a read x 3 F4", verdicts.LossNone},
+		{"the old leader refuses", replaced + "a write x 3 fail; b read x 2 L4", verdicts.LossNone},
+		{"its role is not known", "a leads; a write x 1; b leads; b write x 2; a write x 3; a read x 3", verdicts.LossNone},
+		{"a late response", "0s a write x 1 L3; 1s..5s a write y 1 L3; 2s b write x 2 L4; 6s b read x 2 L4", verdicts.LossNone},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := checkAndStore(t, checker.Options{}, withRoles(c.story))

@@ -69,6 +69,6 @@ func (v *draft) withoutRealTime(h *histories.History) *draft {
 func (v *draft) warnOfUnwritten(h *histories.History, o Options) {
 	hasInitialValues := !o.Default.IsNil() || o.Initial != nil
 	if v.Kept == Violated && !hasInitialValues && len(FirstValues(h)) > 0 {
-		v.Warn(CodeTryInitial, "values were read that were never written; if the keys held them at first, try --initial first-read")
+		v.Warn(verdicts.CodeTryInitial, "values were read that were never written; if the keys held them at first, try --initial first-read")
 	}
 }

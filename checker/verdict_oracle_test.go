@@ -90,11 +90,11 @@ func TestVerdictAgreesWithItself(t *testing.T) {
 				}
 			}
 		}
-		if v.Verdict == checker.ClassLinearizable && v.StaleReads > 0 {
+		if v.Class == checker.ClassLinearizable && v.StaleReads > 0 {
 			t.Fatalf("linearizable with %d stale reads:\n%s", v.StaleReads, modeltest.Show(h))
 		}
-		if (v.Verdict == checker.ClassDivergent) != (v.Levels[checker.OrderedLag] == checker.Violated) {
-			t.Fatalf("%s though ordered-lag is %s:\n%s", v.Verdict, v.Levels[checker.OrderedLag], modeltest.Show(h))
+		if (v.Class == checker.ClassDivergent) != (v.Levels[checker.OrderedLag] == checker.Violated) {
+			t.Fatalf("%s though ordered-lag is %s:\n%s", v.Class, v.Levels[checker.OrderedLag], modeltest.Show(h))
 		}
 		if v.Levels[checker.Linearizable] == checker.Violated && len(v.Anomalies) == 0 {
 			t.Fatalf("a violation without a proof:\n%s", modeltest.Show(h))
@@ -248,11 +248,11 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 		})
 		h.Events += 2
 		after := judged(t, h)
-		if before.Verdict == checker.ClassUndecided || after.Verdict == checker.ClassUndecided {
+		if before.Class == checker.ClassUndecided || after.Class == checker.ClassUndecided {
 			return
 		}
-		if after.Verdict.Rank() < before.Verdict.Rank() {
-			t.Fatalf("from %s to %s:\n%s", before.Verdict, after.Verdict, modeltest.Show(h))
+		if after.Class.Rank() < before.Class.Rank() {
+			t.Fatalf("from %s to %s:\n%s", before.Class, after.Class, modeltest.Show(h))
 		}
 	})
 }

@@ -1,8 +1,10 @@
 package checker
 
+import "github.com/stalemate-io/stalemate/internal/verdicts"
+
 // addVerification records the verifier's answer to a claim. refusal is nil if the claim is confirmed.
-func (v *draft) addVerification(about About, refusal error) {
-	answer := Verification{About: about}
+func (v *draft) addVerification(about verdicts.About, refusal error) {
+	answer := verdicts.Verification{About: about}
 	if refusal != nil {
 		answer.Refusal = refusalText(refusal)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file hands the claims about outages and leaders to the verifier. The user's limits are not known yet, so each
@@ -29,13 +30,13 @@ func (v *draft) verifyOutages(h *histories.History, d *catalog.Descriptor) {
 		return
 	}
 	if attempts, isCovered := verify.AttemptsOf(h); isCovered {
-		v.addVerification(AboutOutages, attempts.NoOutageLongerThan(timetext.FromMS(v.LongestOutage.MostMS)))
+		v.addVerification(verdicts.AboutOutages, attempts.NoOutageLongerThan(timetext.FromMS(v.LongestOutage.MostMS)))
 	}
 }
 
 // verifyLeaders confirms the conditions on leaders that hold, or would hold with some limit. stale-leader is
 // confirmed only if the verifier knows all stale reads, and each names its node. replay may be nil.
-func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, replay *verify.Replay) {
+func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, replay *verify.Replay) {
 	if !v.NamesLeaders() || v.LongestOutage == nil || v.Facts.HasInternalError || !hasUsualFunctions(d) {
 		return
 	}
@@ -52,7 +53,7 @@ func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *pr
 		if test, _ := timeline.Failovers.FindTest(); test != nil {
 			cited = verify.Test{Takeover: test.Takeover, Write: recorded.IndexOf(h, test.Write), Shown: recorded.IndexOf(h, test.Shown), Read: recorded.IndexOf(h, test.Read)}
 		}
-		v.addVerification(AboutUntested, roles.WasTested(cited))
+		v.addVerification(verdicts.AboutUntested, roles.WasTested(cited))
 	}
 
 	var upToDate []verify.UpToDateAnswer
@@ -67,7 +68,7 @@ func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *pr
 	lacksNode := func(s verify.StaleRead) bool { return h.Operations[s.Read].Node == 0 }
 	oldLeaders := roles.Replaced(stale, upToDate)
 	if answer := found.NoStaleLeader(); answer.Answer == Holds && hasAllStaleReads && !slices.ContainsFunc(stale, lacksNode) {
-		v.addVerification(AboutStaleLeader, oldLeaders.NoStaleLeader(v.namesOf(answer.Assumes)))
+		v.addVerification(verdicts.AboutStaleLeader, oldLeaders.NoStaleLeader(v.namesOf(answer.Assumes)))
 	}
 	if found.OverlapWithin(noLimit).Answer == Holds {
 		claim := verify.OverlapClaim{Longest: timetext.FromMS(found.ClaimedOverlapMS()), NamedBelow: map[string]time.Duration{}}
@@ -76,10 +77,10 @@ func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *pr
 				claim.NamedBelow[name] = max(claim.NamedBelow[name], timetext.FromMS(excluded.OverlapMS))
 			}
 		}
-		v.addVerification(AboutOverlap, oldLeaders.OverlapsWithin(claim))
+		v.addVerification(verdicts.AboutOverlap, oldLeaders.OverlapsWithin(claim))
 	}
 }
 
-func (v *draft) namesOf(set Assumptions) []string {
-	return xslices.ConvertAll(v.Explain(set), func(a Assumption) string { return a.Name })
+func (v *draft) namesOf(set verdicts.Assumptions) []string {
+	return xslices.ConvertAll(v.Explain(set), func(a verdicts.Assumption) string { return a.Name })
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // afterFailover is a history in which n1 is cut off, and n2 has changed x but not y.
@@ -34,7 +35,7 @@ func TestOnlyAReadOfAChangedKeyTestsAnOldLeader(t *testing.T) {
 	} {
 		h := script.History(t, afterFailover+reads+end)
 		v := verdictWithoutPromise(t, h)
-		if got, why, _ := v.JudgeLeaders(checker.AboutUntested, 0); got != want {
+		if got, why, _ := v.JudgeLeaders(verdicts.AboutUntested, 0); got != want {
 			t.Errorf("%s: %s, since %s", reads, got, why)
 		}
 		if isAccepted := checktest.NewLeaderVerifier(t, h).CanForgeTest(); isAccepted && want != checker.Holds {
@@ -57,7 +58,7 @@ func TestAnOldLeaderThatKeepsItsRoleMustBeAsked(t *testing.T) {
 		{"4.3s n1 read x nil fail", time.Second, checker.Holds},
 	} {
 		v := verdictWithoutPromise(t, script.History(t, afterFailover+test.reads+end))
-		if got, why, _ := v.JudgeLeaders(checker.AboutOverlap, test.limit); got != test.want {
+		if got, why, _ := v.JudgeLeaders(verdicts.AboutOverlap, test.limit); got != test.want {
 			t.Errorf("%s, within %v: %s, since %s", test.reads, test.limit, got, why)
 		}
 	}
@@ -67,17 +68,17 @@ func TestAnAnswerAsLeaderIsNoSignThatItsNodeStopped(t *testing.T) {
 	v := verdictWithoutPromise(t, script.History(t, `1s n1 read x nil said-role=leader said-epoch=1
 		4s n2 write x 1 said-role=leader said-epoch=2; 5s n2 write x 2 said-role=leader said-epoch=2
 		30s n1 read x 1 said-role=leader said-epoch=1`))
-	if got, why, _ := v.JudgeLeaders(checker.AboutOverlap, time.Minute); got != checker.Undecided {
+	if got, why, _ := v.JudgeLeaders(verdicts.AboutOverlap, time.Minute); got != checker.Undecided {
 		t.Errorf("%s, since %s", got, why)
 	}
 }
 
 func TestARefusedBoundOnOutagesIsUndecided(t *testing.T) {
 	v := verdictWithoutPromise(t, script.History(t, "write 1; read 1"))
-	if _, wasAsked := v.Verification(checker.AboutOutages); !wasAsked || v.LimitOutages(time.Second).Kept != checker.Holds {
+	if _, wasAsked := v.Verification(verdicts.AboutOutages); !wasAsked || v.LimitOutages(time.Second).Kept != checker.Holds {
 		t.Fatalf("%+v", v.Facts)
 	}
-	v.Facts.Verifications = []checker.Verification{{About: checker.AboutOutages, Refusal: "refused"}}
+	v.Facts.Verifications = []verdicts.Verification{{About: verdicts.AboutOutages, Refusal: "refused"}}
 	if got := v.LimitOutages(time.Second); got.Kept != checker.Undecided {
 		t.Errorf("%+v", got)
 	}
@@ -119,9 +120,9 @@ func recordedHistories() (paths []string) {
 func TestTheVerifierOfLeadersAndOutagesOnRecordedHistories(t *testing.T) {
 	needs.Declare(t, needs.Slow)
 	const maxOperationsToForge = 500
-	confirmed := map[checker.About]int{}
-	accepted := map[checker.About]int{}
-	forged := map[checker.About]int{}
+	confirmed := map[verdicts.About]int{}
+	accepted := map[verdicts.About]int{}
+	forged := map[verdicts.About]int{}
 	for _, path := range recordedHistories() {
 		file, err := formats.ReadFile(t.Context(), path, convert.Options{})
 		if err != nil {
@@ -147,10 +148,10 @@ func TestTheVerifierOfLeadersAndOutagesOnRecordedHistories(t *testing.T) {
 		if len(file.History.Operations) > maxOperationsToForge {
 			continue
 		}
-		for about, isAccepted := range map[checker.About]func() bool{
-			checker.AboutStaleLeader: func() bool { return verifier.ForgeNoStaleLeader() == nil },
-			checker.AboutOverlap:     func() bool { return verifier.ForgeOverlap(time.Second) == nil },
-			checker.AboutUntested:    verifier.CanForgeTest,
+		for about, isAccepted := range map[verdicts.About]func() bool{
+			verdicts.AboutStaleLeader: func() bool { return verifier.ForgeNoStaleLeader() == nil },
+			verdicts.AboutOverlap:     func() bool { return verifier.ForgeOverlap(time.Second) == nil },
+			verdicts.AboutUntested:    verifier.CanForgeTest,
 		} {
 			if answer, why, assumes := v.JudgeLeaders(about, time.Second); answer == checker.Violated {
 				forged[about]++

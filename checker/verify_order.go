@@ -35,7 +35,7 @@ type checkedReads struct {
 
 // claim is something that one check would pass on. isCovered is false if the verifier could not be asked.
 type claim struct {
-	about     About
+	about     verdicts.About
 	isCovered bool
 	refusal   error
 }
@@ -74,11 +74,11 @@ func mayBeRefused(c *prepare.Input) bool { return len(c.Options.Allowed) == 0 }
 // verifyOrderedLag also returns the greatest staleness in the order that shows ordered lag.
 func verifyOrderedLag(c *prepare.Input, objects verify.Objects, found *findings.Path) (claim, time.Duration) {
 	if found.Order == nil {
-		return claim{about: AboutLevel}, verify.UnknownStaleness
+		return claim{about: verdicts.AboutLevel}, verify.UnknownStaleness
 	}
 	staleness, refusal := verify.OrderedLag(c.History, objects, found.Order)
 	if refusal == nil || !mayBeRefused(c) {
-		return claim{about: AboutLevel, isCovered: refusal == nil}, staleness
+		return claim{about: verdicts.AboutLevel, isCovered: refusal == nil}, staleness
 	}
 	for l := range found.Levels {
 		if l.Implies(verdicts.OrderedLag) && found.Levels[l] == verdicts.Holds {
@@ -87,8 +87,8 @@ func verifyOrderedLag(c *prepare.Input, objects verify.Objects, found *findings.
 	}
 	found.Order = nil
 	found.WhyUndecided = refusalText(refusal)
-	found.Warn(CodeInternalError, found.WhyUndecided)
-	return claim{about: AboutLevel, isCovered: true, refusal: refusal}, staleness
+	found.Warn(verdicts.CodeInternalError, found.WhyUndecided)
+	return claim{about: verdicts.AboutLevel, isCovered: true, refusal: refusal}, staleness
 }
 
 // verifyStaleness confirms the upper bound on staleness. If that bound does not keep the user's limit, it offers the
@@ -96,14 +96,14 @@ func verifyOrderedLag(c *prepare.Input, objects verify.Objects, found *findings.
 func verifyStaleness(c *prepare.Input, objects verify.Objects, found *findings.Path, inOrder time.Duration) claim {
 	bounds := &found.Bounds
 	limit := found.MaxStaleness
-	result := claim{about: AboutStaleness, isCovered: bounds.HasAtMost && inOrder <= bounds.AtMost}
+	result := claim{about: verdicts.AboutStaleness, isCovered: bounds.HasAtMost && inOrder <= bounds.AtMost}
 	if !result.isCovered && found.OrdersOfKeys != nil && mayBeRefused(c) {
 		result.isCovered = true
 		result.refusal = verify.StalenessWithin(c.History, objects, found.OrdersOfKeys(), bounds.AtMost)
 	}
 	if result.refusal != nil {
 		bounds.HasAtMost = false
-		found.Warn(CodeInternalError, refusalText(result.refusal))
+		found.Warn(verdicts.CodeInternalError, refusalText(result.refusal))
 		return result
 	}
 	if limit <= 0 || bounds.AtLeast > limit || (bounds.HasAtMost && bounds.AtMost <= limit) {
@@ -168,7 +168,7 @@ func (c *checkedReads) staleOnlyInOrder(replay *verify.Replay) map[int32]bool {
 // addClaimsOfPaths records the verifier's answers about ordered lag and staleness. An answer counts for the whole
 // verdict only if it was given for every path.
 func (v *draft) addClaimsOfPaths(claims []claim) {
-	for _, about := range []About{AboutLevel, AboutStaleness} {
+	for _, about := range []verdicts.About{verdicts.AboutLevel, verdicts.AboutStaleness} {
 		all := claim{isCovered: slices.ContainsFunc(claims, func(c claim) bool { return c.about == about })}
 		for _, c := range claims {
 			if c.about == about {
@@ -195,10 +195,10 @@ type lossCertificate struct {
 func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
 	status := v.JudgeLoss().Status
 	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil // its linearization has been replayed
-	if hasCertificate || status == LossProven || status == LossSuspected || v.Facts.UnexplainedMisses > 0 {
+	if hasCertificate || status == verdicts.LossProven || status == verdicts.LossSuspected || v.Facts.UnexplainedMisses > 0 {
 		return
 	}
-	_, isLagCovered := v.Verification(AboutLevel)
+	_, isLagCovered := v.Verification(verdicts.AboutLevel)
 	showsOrderedLag := isLagCovered && v.Levels[OrderedLag] == Holds
 	refusal := c.refusal
 	switch {
@@ -209,14 +209,14 @@ func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options
 	case refusal == nil || !showsOrderedLag || len(o.Allowed) > 0: // no order was claimed
 		return
 	}
-	if status == LossNone {
-		v.addVerification(AboutLostWrites, refusal)
+	if status == verdicts.LossNone {
+		v.addVerification(verdicts.AboutLostWrites, refusal)
 	}
 	if !showsOrderedLag || len(v.LookStuck) > 0 || (refusal == nil && c.replay == nil) {
 		return
 	}
-	if refusal == nil && !slices.Contains(o.Allowed, KindStuck) {
+	if refusal == nil && !slices.Contains(o.Allowed, verdicts.KindStuck) {
 		refusal = c.replay.NoStuckNode(c.found.Misses.IsLeaderOnly)
 	}
-	v.addVerification(AboutDivergence, refusal)
+	v.addVerification(verdicts.AboutDivergence, refusal)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // outages returns the history of a register whose changes are carried out one at a time. In each
@@ -57,9 +58,9 @@ func TestSkippedVersionsNeedNoSearch(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 40)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := check(t, outages(r, 60, float64(seed%4)/4, 0), checker.Options{Model: checker.VersionedRegister})
-		starved := v.Warns(checker.CodeStarved) && len(v.Doubts) == 1 // the check itself held
-		if (v.Verdict != checker.ClassLinearizable && !starved) || v.Engine != checker.EngineFast {
-			t.Fatalf("seed %d: %s by %s: %s", seed, v.Verdict, v.Engine, v.Reason)
+		starved := v.Warns(verdicts.CodeStarved) && len(v.Doubts) == 1 // the check itself held
+		if (v.Class != checker.ClassLinearizable && !starved) || v.Engine != verdicts.EngineFast {
+			t.Fatalf("seed %d: %s by %s: %s", seed, v.Class, v.Engine, v.Reason)
 		}
 	}
 }
@@ -69,7 +70,7 @@ func TestAVersionThatNoChangeCanHaveMadeIsNotLinearizable(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := check(t, outages(r, 2, 0, 1), checker.Options{Model: checker.VersionedRegister})
 		if v.Answer() != checker.Violated {
-			t.Fatalf("seed %d: %s: %s", seed, v.Verdict, v.Reason)
+			t.Fatalf("seed %d: %s: %s", seed, v.Class, v.Reason)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Versions count wherever they were told, however many operations told none.
@@ -80,8 +81,8 @@ func TestSomeVersionsAreMissing(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := check(t, c.history, c.options)
-			if v.Verdict != c.want {
-				t.Errorf("%s (%s), want %s", v.Verdict, v.Reason, c.want)
+			if v.Class != c.want {
+				t.Errorf("%s (%s), want %s", v.Class, v.Reason, c.want)
 			}
 			said := ""
 			for _, a := range v.Anomalies {
@@ -127,7 +128,7 @@ func TestProofsThatWereLost(t *testing.T) {
 
 // A write of unknown outcome may write the value that stands, and hide another one.
 func TestAWriteOfWhatStandsHidesAnother(t *testing.T) {
-	for _, engine := range []checker.Engine{checker.EngineAuto, checker.EngineWindowed, checker.EnginePorcupine} {
+	for _, engine := range []verdicts.Engine{verdicts.EngineAuto, verdicts.EngineWindowed, verdicts.EnginePorcupine} {
 		v := check(t, `
 			0ms 0: invoke cas x [0 2]
 			1ms 1: invoke write x 0
@@ -137,8 +138,8 @@ func TestAWriteOfWhatStandsHidesAnother(t *testing.T) {
 			5ms 3: ok write x 1
 			6ms 2: read x 2
 		`, checker.Options{Default: histories.Int(0), Engine: engine})
-		if v.Verdict != checker.ClassLinearizable {
-			t.Errorf("engine %s: %s (%s), want linearizable", engine, v.Verdict, v.Reason)
+		if v.Class != checker.ClassLinearizable {
+			t.Errorf("engine %s: %s (%s), want linearizable", engine, v.Class, v.Reason)
 		}
 	}
 }

@@ -20,49 +20,49 @@ import (
 
 // addHints adds what a reader of the verdict should know or try.
 func (v *draft) addHints(ctx context.Context, h *histories.History, o Options, state prepare.State) {
-	if v.Verdict == ClassLinearizable && !hints.Overlaps(h) {
-		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so clients never raced; record several clients at once")
+	if v.Class == ClassLinearizable && !hints.Overlaps(h) {
+		v.Warn(verdicts.CodeNoOverlap, "no two operations overlapped in time, so clients never raced; record several clients at once")
 	}
 	if ctx.Err() != nil {
 		return // the other hints check the history again
 	}
-	recheck := func(ctx context.Context, guessed prepare.Options) (hints.Result, error) {
+	recheck := func(ctx context.Context, guessed Options) (hints.Result, error) {
 		again, err := checkOnce(ctx, h, &guessed, state.ForHint())
 		if err != nil {
 			return hints.Result{}, err
 		}
 		return again.forHints(), nil
 	}
-	guesser := &hints.Guesser{History: h, Model: o.modelOf(h, v), Options: *o.forChecks(), State: state, Result: v.forHints(), Recheck: recheck}
+	guesser := &hints.Guesser{History: h, Model: modelOf(h, v, o), Options: o, State: state, Result: v.forHints(), Recheck: recheck}
 	if hint := guesser.OtherInitialValues(ctx); hint != "" {
-		v.Warn(CodeTryInitial, hint)
+		v.Warn(verdicts.CodeTryInitial, hint)
 	}
 	if hint := guesser.OtherQueue(ctx); hint != "" {
-		v.Warn(CodeTryModel, hint)
+		v.Warn(verdicts.CodeTryModel, hint)
 	}
 }
 
 func (v *draft) forHints() hints.Result {
 	return hints.Result{
-		Class: v.Verdict, Kept: v.Kept, Linearizable: v.Levels[Linearizable],
+		Class: v.Class, Kept: v.Kept, Linearizable: v.Levels[Linearizable],
 		Engine: v.Engine, HasPhantomValue: slices.ContainsFunc(v.Parts(), hasPhantomValue),
 	}
 }
 
 // hasPhantomValue reports whether a result has a read of a value that no client wrote.
 func hasPhantomValue(v *verdicts.PathResult) bool {
-	return v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0
+	return v.AnomalyCounts[verdicts.KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0
 }
 
 // warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
-func (v *draft) warnOfChangedType(h *histories.History, o *prepare.Options) {
-	if v.Warns(CodeChangedType) {
+func (v *draft) warnOfChangedType(h *histories.History, o *Options) {
+	if v.Warns(verdicts.CodeChangedType) {
 		return
 	}
 	positions := map[int32]bool{}
 	collectProofPositions(v, positions)
 	if hint := hints.ChangedType(h, o, positions); hint != "" {
-		v.Warn(CodeChangedType, hint)
+		v.Warn(verdicts.CodeChangedType, hint)
 	}
 }
 
@@ -74,7 +74,7 @@ func collectProofPositions(v *draft, positions map[int32]bool) {
 		anomalies = slices.Concat(anomalies, v.WithLog.Anomalies)
 	}
 	for _, a := range anomalies {
-		if a.Kind == KindStale {
+		if a.Kind == verdicts.KindStale {
 			continue
 		}
 		for _, w := range a.Witness {
@@ -98,12 +98,12 @@ func reportIgnoredInput(c *prepare.Input, v *draft) error {
 	// Fallback is the initial value of every key that has no entry in Initial.
 	hasInitial := s.Fallback != model.NilDatum || len(s.Initial) > 0
 	if ignoresInitial && hasInitial {
-		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
+		v.Warn(verdicts.CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
 	}
 	warnOfNilReads(c, v)
 	// If the user named no model, the history may pass with the detected model and fail with another
 	// plausible one. The user then has to choose.
-	wasModelDetected := c.Options.Model == nil
+	wasModelDetected := c.Options.Model == Model{}
 	if c.Model.ErrIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
 		return c.Model.ErrIfAmbiguous(c.History)
 	}
@@ -119,7 +119,7 @@ func warnOfNilReads(c *prepare.Input, v *draft) {
 		}
 	}
 	if empty > 0 {
-		v.Warn(CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
+		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
 	}
 	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != verdicts.OfObjects {
 		return
@@ -129,7 +129,7 @@ func warnOfNilReads(c *prepare.Input, v *draft) {
 		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
 	})
 	if ignored > 0 {
-		v.Warn(CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
+		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
 	}
 }
 
@@ -170,7 +170,7 @@ func reportIgnoredVersions(c *prepare.Input, v *draft) error {
 				path.MayHide = true
 			}
 		}
-		v.Warn(CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
+		v.Warn(verdicts.CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
 	}
 	return nil
 }
@@ -192,12 +192,12 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *draft) {
 		// of steps, such as sends and polls, whereas a queue's operations have none.
 		isLog := c.History.Data.StepCount() > 0
 		if lags && isLog && !knowsClientOrder {
-			v.Warn(CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
+			v.Warn(verdicts.CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
 		}
 		return
 	}
 	if lags && !knowsClientOrder {
-		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
+		v.Warn(verdicts.CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
 	// c.Clients.Overlaps lists the consecutive operations of a client that seem to overlap, so that
 	// their order is unknown. Whether that needs a warning here depends on the model:
@@ -206,10 +206,10 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *draft) {
 	//   - Registers, sets and counters: never, since the check of each read path has already warned.
 	needsOverlapWarning := c.Model.Subject == verdicts.OfCoordination || (lags && c.Model.Subject == verdicts.OfTransactions)
 	if len(c.Clients.Overlaps) > 0 && needsOverlapWarning {
-		v.Warn(CodeClientsOverlap, objects.ClientsOverlapText)
+		v.Warn(verdicts.CodeClientsOverlap, objects.ClientsOverlapText)
 	}
 	if lags && hasReadWithoutNode(c) {
-		v.Warn(CodeNoNodes, "reads do not name their node, so a node that goes back to an older state is noticed only if one client saw both")
+		v.Warn(verdicts.CodeNoNodes, "reads do not name their node, so a node that goes back to an older state is noticed only if one client saw both")
 	}
 }
 
@@ -241,7 +241,7 @@ func (v *draft) warnOfUnknownNodes(h *histories.History) {
 		named = append(named, g.Nodes...)
 	}
 	if len(named) > 0 && !slices.ContainsFunc(named, func(node string) bool { return slices.Contains(h.Nodes, node) }) {
-		v.Warn(CodeUnknownNodes, fmt.Sprintf("faults or leaders name only nodes that no operation names, such as %s, while operations name %s; if these are the same nodes, spell them alike, or causes are missed",
+		v.Warn(verdicts.CodeUnknownNodes, fmt.Sprintf("faults or leaders name only nodes that no operation names, such as %s, while operations name %s; if these are the same nodes, spell them alike, or causes are missed",
 			named[0], h.Nodes[1]))
 	}
 }
@@ -254,7 +254,7 @@ func (v *draft) warnOfUnknownNodes(h *histories.History) {
 // read can expose a deposed controller. If some reads did reach an old controller, the failovers
 // already report on it, and there is no warning.
 func (v *draft) warnOfDeposedController(h *histories.History) {
-	if slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Key == "" && f.Reads > 0 }) {
+	if slices.ContainsFunc(v.Failovers, func(f verdicts.Failover) bool { return f.Key == "" && f.Reads > 0 }) {
 		return
 	}
 	// A term is a period in which one node led. Terms without a key are about the whole cluster.
@@ -281,6 +281,6 @@ func (v *draft) warnOfDeposedController(h *histories.History) {
 		}
 	}
 	if text != "" {
-		v.Warn(CodeDeposedController, text)
+		v.Warn(verdicts.CodeDeposedController, text)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // CheckWithLog is like Check, but judges the history a second time with the
@@ -40,10 +41,10 @@ func checkAgainstLog(ctx context.Context, seen *draft, h *histories.History, log
 			v.Operations = seen.Operations // the lost writes were checked too
 			r.Lose(lost)
 		}
-		v.SetLost(Lost{Writes: len(lost), Acknowledged: acknowledged})
+		v.SetLost(verdicts.Lost{Writes: len(lost), Acknowledged: acknowledged})
 	}
 	contradictions, counts := r.Contradictions(h)
-	v.WithLog = &WithLog{
+	v.WithLog = &verdicts.WithLog{
 		Complete: log.Complete, Writes: len(log.Writes), Happened: r.Happened, Never: r.Never, Open: r.Open,
 		Anomalies: append([]Anomaly{}, contradictions...), AnomalyCounts: counts,
 	}
@@ -78,7 +79,7 @@ func besidesLost(ctx context.Context, seen *draft, h *histories.History, lost []
 		v.Anomalies = []Anomaly{}
 		v.AnomalyCounts = map[Kind]int{}
 	}
-	v.Warn(CodeLostAsFailed, "lost writes count as failed: a read that returned one returned a value that was never committed")
+	v.Warn(verdicts.CodeLostAsFailed, "lost writes count as failed: a read that returned one returned a value that was never committed")
 	// A deposed leader's read stays stale if the write that it missed was lost afterwards.
 	v.omittedEpisodes = slices.Concat(v.omittedEpisodes, seen.Episodes, seen.omittedEpisodes)
 	v.concludeBesidesLost(seen)

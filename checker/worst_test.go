@@ -13,30 +13,30 @@ import (
 )
 
 func TestTheWorstPathGivesTheReason(t *testing.T) {
-	linearizable := newDraft(verdicts.PathResult{Verdict: ClassLinearizable, Reason: "fine", Levels: map[Level]Answer{Linearizable: Holds}})
+	linearizable := newDraft(verdicts.PathResult{Class: ClassLinearizable, Reason: "fine", Levels: map[Level]Answer{Linearizable: Holds}})
 	open := newDraft(verdicts.PathResult{
-		Verdict: ClassUndecided, Reason: "open", Levels: map[Level]Answer{Linearizable: Undecided},
+		Class: ClassUndecided, Reason: "open", Levels: map[Level]Answer{Linearizable: Undecided},
 	})
-	broken := func(class Class, lag float64, confirmed Engine) *draft {
+	broken := func(class Class, lag float64, confirmed verdicts.Engine) *draft {
 		return newDraft(verdicts.PathResult{
-			Staleness: verdicts.Staleness{StalenessMS: Spread{Max: lag}}, Verdict: class, Reason: "broken",
+			Staleness: verdicts.Staleness{StalenessMS: verdicts.Spread{Max: lag}}, Class: class, Reason: "broken",
 			Levels: map[Level]Answer{Linearizable: Violated}, ConfirmedBy: confirmed,
 		})
 	}
-	lags := func(lag float64) *draft { return broken(ClassOrderedLag, lag, EnginePorcupine) }
+	lags := func(lag float64) *draft { return broken(ClassOrderedLag, lag, verdicts.EnginePorcupine) }
 	c := &prepare.Input{History: script.History(t, "write 1"), Model: catalog.Register}
 	for n, test := range []struct {
 		a, b      *draft
 		reason    string
-		confirmed Engine
+		confirmed verdicts.Engine
 	}{
-		{lags(1), lags(2), "path b: broken", EnginePorcupine},
-		{lags(2), lags(1), "path a: broken", EnginePorcupine},
-		{lags(1), lags(1), "path a: broken", EnginePorcupine},
+		{lags(1), lags(2), "path b: broken", verdicts.EnginePorcupine},
+		{lags(2), lags(1), "path a: broken", verdicts.EnginePorcupine},
+		{lags(1), lags(1), "path a: broken", verdicts.EnginePorcupine},
 		{broken(ClassDivergent, 1, ""), lags(2), "path a: broken", ""},
-		{linearizable, lags(1), "path b: broken", EnginePorcupine},
-		{lags(1), open, "path a: broken; path b: open", EnginePorcupine},
-		{open, lags(1), "path b: broken; path a: open", EnginePorcupine},
+		{linearizable, lags(1), "path b: broken", verdicts.EnginePorcupine},
+		{lags(1), open, "path a: broken; path b: open", verdicts.EnginePorcupine},
+		{open, lags(1), "path b: broken; path a: open", verdicts.EnginePorcupine},
 		{linearizable, open, "path b: open", ""},
 	} {
 		if v := worstOfPaths(c, map[string]*draft{"a": test.a, "b": test.b}, test.a); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
@@ -47,13 +47,13 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 
 func TestDoubtsFollowTheAnswer(t *testing.T) {
 	limited := func(kept Answer) *draft {
-		return newDraft(verdicts.PathResult{Kept: kept, Doubts: []Note{{Code: CodeSearchLimit}}})
+		return newDraft(verdicts.PathResult{Kept: kept, Doubts: []verdicts.Note{{Code: verdicts.CodeSearchLimit}}})
 	}
 	v := newDraft(verdicts.PathResult{Kept: Undecided})
 	v.setPaths(map[string]*draft{"a": limited(Undecided)})
-	v.WithLog = &WithLog{}
+	v.WithLog = &verdicts.WithLog{}
 	v.setLogged(limited(Violated))
-	if v.alignDoubts(); len(v.Doubts) != 1 || v.Doubts[0].Code != CodeSearchLimit || v.WithLog.Judgement.Doubts != nil {
+	if v.alignDoubts(); len(v.Doubts) != 1 || v.Doubts[0].Code != verdicts.CodeSearchLimit || v.WithLog.Judgement.Doubts != nil {
 		t.Errorf("the doubts are %v, and with the log %v", v.Doubts, v.WithLog.Judgement.Doubts)
 	}
 }
@@ -64,7 +64,7 @@ func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
 	f.Levels[verdicts.OrderedLag] = verdicts.Violated
 	f.ReportInternalError("a bug")
 	v := conclude(f, catalog.Counter)
-	if v.Kept != Violated || !v.Warns(CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
+	if v.Kept != Violated || !v.Warns(verdicts.CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
 		t.Errorf("got %s (%s) with the warnings %q", v.Kept, v.Reason, v.Warnings())
 	}
 }
@@ -78,7 +78,7 @@ func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
 		{[]Level{verdicts.StrongSessionReadUncommitted, RepeatableRead}, "serializable is broken"},
 	} {
 		v := newDraft(verdicts.PathResult{
-			Verdict: ClassOrderedLag, WeakestBroken: c.broken,
+			Class: ClassOrderedLag, WeakestBroken: c.broken,
 			Anomalies: []Anomaly{{Kind: verdicts.KindLostUpdate}},
 		})
 		if got := isolationSentence(v, ""); !strings.HasPrefix(got, c.want) {
@@ -88,7 +88,7 @@ func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
 }
 
 func TestLostIsToldInWords(t *testing.T) {
-	for lost, want := range map[Lost]string{{Writes: 1, Acknowledged: 3}: "1 of 3 acknowledged writes is lost", {Writes: 2, Acknowledged: 3}: "2 of 3 acknowledged writes are lost"} {
+	for lost, want := range map[verdicts.Lost]string{{Writes: 1, Acknowledged: 3}: "1 of 3 acknowledged writes is lost", {Writes: 2, Acknowledged: 3}: "2 of 3 acknowledged writes are lost"} {
 		if got := lost.String(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
@@ -106,7 +106,7 @@ func TestLevelsAndKindsImplyEachOther(t *testing.T) {
 	if answers[OrderedLag] != Violated || answers[Linearizable] != Violated || answers[MonotonicReads] != Holds {
 		t.Errorf("without monotonic writes: %v", answers)
 	}
-	for _, k := range Kinds() {
+	for _, k := range verdicts.Kinds() {
 		if k.Divergent() && !k.Breaks(OrderedLag) && !k.Breaks(Eventual) {
 			t.Errorf("%s is divergent, and breaks no level of that kind", k)
 		}
@@ -115,11 +115,11 @@ func TestLevelsAndKindsImplyEachOther(t *testing.T) {
 	if !late.Breaks(StrictSerializable) || late.Breaks(Serializable) {
 		t.Errorf("%s must break strict serializability, and nothing weaker", late)
 	}
-	if !KindConflict.Divergent() || !KindConflict.Breaks(OrderedLag) || KindConflict.OfLog() || !KindLogLost.OfLog() {
+	if !verdicts.KindConflict.Divergent() || !verdicts.KindConflict.Breaks(OrderedLag) || verdicts.KindConflict.OfLog() || !verdicts.KindLogLost.OfLog() {
 		t.Error("a conflict must be a divergence, and log-lost of the log")
 	}
-	for _, l := range Levels() {
-		if got, err := ParseLevel(string(l)); got != l || err != nil {
+	for _, l := range verdicts.Levels() {
+		if got, err := verdicts.ParseLevel(string(l)); got != l || err != nil {
 			t.Errorf("%s is read as %q, %v", l, got, err)
 		}
 	}

@@ -85,8 +85,8 @@ func TestAStaleReadIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Log(got.String())
-	if got.Verdict.Verdict != checker.ClassOrderedLag || !strings.Contains(got.String(), "ask(7)") || !strings.Contains(page.String(), "ask(7)") {
-		t.Errorf("%s, or a report lacks the write", got.Verdict.Verdict)
+	if got.Verdict.Class != checker.ClassOrderedLag || !strings.Contains(got.String(), "ask(7)") || !strings.Contains(page.String(), "ask(7)") {
+		t.Errorf("%s, or a report lacks the write", got.Verdict.Class)
 	}
 }
 

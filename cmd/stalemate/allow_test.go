@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // plantings has, for each model, small histories that show one kind of anomaly each. A line is
@@ -128,7 +128,7 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 					client := fmt.Sprint(r.IntN(3))
 					all = append(all, strings.ReplaceAll(p.noise(r, n), "P", client))
 				}
-				for _, kind := range checker.Kinds() {
+				for _, kind := range verdicts.Kinds() {
 					if string(kind) != forbidden {
 						allow = append(allow, string(kind))
 					}

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // oneByOne returns a table of operations that do not overlap. Each is "client,op,key,value", perhaps with a revision.
@@ -90,7 +90,7 @@ func TestTheProgramAgreesWithTheDefinitionsOfCausalLevels(t *testing.T) {
 	const batch = 100
 	for first := 0; first < scale.Count(t, 1000); first += batch {
 		var files []string
-		wanted := map[checker.Level][]bool{}
+		wanted := map[verdicts.Level][]bool{}
 		dir := t.TempDir()
 		for seed := first; seed < first+batch; seed++ {
 			r := rand.New(rand.NewPCG(uint64(seed), 77))
@@ -103,19 +103,19 @@ func TestTheProgramAgreesWithTheDefinitionsOfCausalLevels(t *testing.T) {
 			if err := os.WriteFile(files[len(files)-1], written(t, events, seed), 0o666); err != nil {
 				t.Fatal(err)
 			}
-			wanted[checker.Causal] = append(wanted[checker.Causal], reference.IsCausal(h, false))
-			wanted[checker.CausalConvergent] = append(wanted[checker.CausalConvergent], reference.IsCausal(h, true))
-			wanted[checker.Sequential] = append(wanted[checker.Sequential], reference.Holds(h, reference.Question{Sequential: true, Path: -1}))
+			wanted[verdicts.Causal] = append(wanted[verdicts.Causal], reference.IsCausal(h, false))
+			wanted[verdicts.CausalConvergent] = append(wanted[verdicts.CausalConvergent], reference.IsCausal(h, true))
+			wanted[verdicts.Sequential] = append(wanted[verdicts.Sequential], reference.Holds(h, reference.Question{Sequential: true, Path: -1}))
 		}
 		for level, holds := range wanted {
 			out, said, _ := outcome(t, program(t, append([]string{"check", "--json", "--model", "cas-register", "--require", string(level)}, files...)...))
-			verdicts := json.NewDecoder(strings.NewReader(out))
+			decoder := json.NewDecoder(strings.NewReader(out))
 			for n, file := range files {
-				var v checker.Verdict
-				if err := verdicts.Decode(&v); err != nil {
+				var v verdicts.Verdict
+				if err := decoder.Decode(&v); err != nil {
 					t.Fatalf("%s: %v\n%s", file, err, said)
 				}
-				if answer := v.Answer(); answer != checker.Undecided && holds[n] != (answer == checker.Holds) {
+				if answer := v.Answer(); answer != verdicts.Undecided && holds[n] != (answer == verdicts.Holds) {
 					t.Fatalf("seed %s: %s is %s, and trying every order says %v", filepath.Base(file), level, answer, holds[n])
 				}
 			}

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // copyOfSample copies a folder of the corpus, and returns the copy.
@@ -31,7 +31,7 @@ func copyOfSample(t *testing.T, folder string) string {
 }
 
 // explanations returns the texts of a verdict that may name a fault as a cause.
-func explanations(v *checker.Verdict) (texts []string) {
+func explanations(v *verdicts.Verdict) (texts []string) {
 	for _, e := range v.Episodes {
 		texts = append(texts, e.Text)
 	}
@@ -121,7 +121,7 @@ func TestOnlyMessagesToABrokerSetItBack(t *testing.T) {
 			t.Fatalf("exit code %d: %s", code, out)
 		}
 		anomalies := readVerdict(t, filepath.Join(store, "latest")).Paths["broker"].Anomalies
-		setbacks := slices.DeleteFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind != checker.KindRegress })
+		setbacks := slices.DeleteFunc(anomalies, func(a verdicts.Anomaly) bool { return a.Kind != verdicts.KindRegress })
 		if len(setbacks) == 0 {
 			t.Errorf("%v: no broker went back", flags)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // allHeld are promises that the history lagging keeps.
@@ -62,7 +63,7 @@ func TestAnInterruptDuringTheCheck(t *testing.T) {
 	if _, err := os.Stat(run.Path(runs.VerdictFile)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("an interrupted check left a verdict: %v", err)
 	}
-	if v, err := checkRun(t.Context(), run, checker.Options{}); err != nil || v.Answer() != checker.Holds {
+	if v, err := checkRun(t.Context(), run, checker.Options{}); err != nil || v.Answer() != verdicts.Holds {
 		t.Errorf("after an interrupted check: %v, %v", v, err)
 	}
 	if _, err := os.Stat(run.Path(runs.VerdictFile)); err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhatOperatorsPaste(t *testing.T) {
@@ -15,28 +15,28 @@ func TestWhatOperatorsPaste(t *testing.T) {
 		arguments string
 		code      int
 		reason    string
-		incident  checker.EpisodeKind
+		incident  verdicts.EpisodeKind
 	}{
-		{"zk-two-leaders", exitUndecided, "zk3.txt is a stale leader of epoch 4", checker.EpisodeDeposedLeader},
-		{"zk-two-leaders --fail-on stale-leader", exitViolated, "two leaders", checker.EpisodeDeposedLeader},
+		{"zk-two-leaders", exitUndecided, "zk3.txt is a stale leader of epoch 4", verdicts.EpisodeDeposedLeader},
+		{"zk-two-leaders --fail-on stale-leader", exitViolated, "two leaders", verdicts.EpisodeDeposedLeader},
 		{"keeper-standalone", exitUndecided, "k1.txt is standalone", ""},
 		{"zk-not-serving", exitUndecided, "zk1.txt does not serve", ""},
 		{"zk-down", exitUndecided, "zk1.txt did not answer", ""},
-		{"zk-refusal-beside-kafka", exitUndecided, "lost data", checker.EpisodeLag},
+		{"zk-refusal-beside-kafka", exitUndecided, "lost data", verdicts.EpisodeLag},
 		{"crashed-leader-grep", exitHolds, "broker 1 dropped 240 records", ""},
 		{"crashed-leader-whole", exitHolds, "broker 1 dropped 240 records", ""},
 		{"crashed-leader-whole --fail-on lost-writes", exitUndecided, "which writes were acknowledged", ""},
 		{"former-controller --fail-on divergence", exitHolds, "one order of changes explains", ""},
-		{"truncation-not-allowed.log", exitViolated, "leader 1 of orders-0 lacks 90 records that broker 3 has", checker.EpisodeRolledBack},
+		{"truncation-not-allowed.log", exitViolated, "leader 1 of orders-0 lacks 90 records that broker 3 has", verdicts.EpisodeRolledBack},
 		{"truncation-only.log", exitUndecided, `"starts at leader epoch" of broker 1, broker 2, from state-change.log`, ""},
 		{"epoch-refused-first-last.log", exitUndecided, "40s apart", ""},
-		{"../unchecked/logs-deposed --max-overlap 1s", exitViolated, "stayed leader", checker.EpisodeDeposedLeader},
+		{"../unchecked/logs-deposed --max-overlap 1s", exitViolated, "stayed leader", verdicts.EpisodeDeposedLeader},
 	} {
 		dir := t.TempDir()
 		expectOutcome(t, "check testdata/pasted/"+test.arguments+" --report json="+filepath.Join(dir, "j"), test.code, "")
 		var got struct {
-			Final    checker.Final
-			Incident checker.Incident
+			Final    verdicts.Final
+			Incident verdicts.Incident
 		}
 		if err := json.Unmarshal([]byte(fileIn(t, dir, "j")), &got); err != nil {
 			t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Histories of transactions by client, in which T1 and T2 overlap.
@@ -103,11 +103,11 @@ func TestCheckTellsOfTransactionsAsJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, said, _ := outcome(t, program(t, "check", file, "--json"))
-	var v checker.Verdict
+	var v verdicts.Verdict
 	if err := json.Unmarshal([]byte(out), &v); err != nil {
 		t.Fatal(err, said)
 	}
-	if v.Levels[checker.SnapshotIsolation] != checker.Holds || v.Levels[checker.Serializable] != checker.Violated || v.AnomalyCounts["write-skew"] != 1 {
+	if v.Levels[verdicts.SnapshotIsolation] != verdicts.Holds || v.Levels[verdicts.Serializable] != verdicts.Violated || v.AnomalyCounts["write-skew"] != 1 {
 		t.Errorf("levels %v, anomalies %v", v.Levels, v.AnomalyCounts)
 	}
 	if a := v.Anomalies[0]; a.Kind != "write-skew" || len(a.Witness) != 2 || len(a.Cycle) != 2 || a.Cycle[0].To != a.Cycle[1].From {

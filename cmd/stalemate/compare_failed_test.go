@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAComparisonGoesOnAfterARunThatFailsAndReportsIt(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAComparisonGoesOnAfterARunThatFailsAndReportsIt(t *testing.T) {
 	}
 	var c reports.Comparison
 	text, _ := os.ReadFile("table.json")
-	if err := json.Unmarshal(text, &c); err != nil || len(c.Failed) != 4 || c.Ruling.Answer == checker.Holds {
+	if err := json.Unmarshal(text, &c); err != nil || len(c.Failed) != 4 || c.Ruling.Answer == verdicts.Holds {
 		t.Errorf("want four failed runs, and a policy that did not hold: %s%v", text, err)
 	}
 }

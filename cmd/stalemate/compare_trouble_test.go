@@ -46,8 +46,8 @@ func TestAComparisonSaysWhyPushFailsWithoutItsGuard(t *testing.T) {
 	for _, cell := range r.Troubles {
 		store := t.TempDir()
 		stalemate(t, "", append(strings.Fields(cell.Example.Command)[1:], "--store", store)...)
-		if p := readVerdict(t, filepath.Join(store, "latest")).Paths[comparecmd.BrokerPath]; p.Verdict != cell.Example.Verdict || p.StalenessMS.Max != cell.LagWorstMS {
-			t.Errorf("%s gives %s and %v ms, and the table has %+v", cell.Example.Command, p.Verdict, p.StalenessMS.Max, cell)
+		if p := readVerdict(t, filepath.Join(store, "latest")).Paths[comparecmd.BrokerPath]; p.Class != cell.Example.Verdict || p.StalenessMS.Max != cell.LagWorstMS {
+			t.Errorf("%s gives %s and %v ms, and the table has %+v", cell.Example.Command, p.Class, p.StalenessMS.Max, cell)
 		}
 	}
 }

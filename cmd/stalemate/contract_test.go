@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // deeds returns the EDN of a story, with the same outcome or fields added to each step.
@@ -74,7 +75,7 @@ type modelTerms struct {
 	// mistyped is a result of the wrong type; empty if results may have any type.
 	mistyped string
 	// weak is the weakest level that a lost write breaks, if that is not ordered lag.
-	weak checker.Level
+	weak verdicts.Level
 }
 
 func termsOfModels() map[checker.Model]modelTerms {
@@ -82,11 +83,11 @@ func termsOfModels() map[checker.Model]modelTerms {
 	queue := modelTerms{write: "enqueue 1", fresh: "dequeue 1", old: "dequeue nil", initial: "[1]", changed: "enqueue 1 -> 3; dequeue 3"}
 	registers := modelTerms{
 		write: "txn [[:w 0 1] [:w 1 1]]", fresh: "txn [[:r 0 nil]] -> [[:r 0 1]]", old: "txn [[:r 0 nil]] -> [[:r 0 1]]; txn [[:r 1 nil]]", initial: "{0 1, 1 1}",
-		changed: "txn [[:w 0 1]] -> [[:w 0 3]]; txn [[:r 0 nil]] -> [[:r 0 3]]", mistyped: "txn [[:r 0 nil]] -> 1", weak: checker.Linearizable,
+		changed: "txn [[:w 0 1]] -> [[:w 0 3]]; txn [[:r 0 nil]] -> [[:r 0 3]]", mistyped: "txn [[:r 0 nil]] -> 1", weak: verdicts.Linearizable,
 	}
 	cas, priority, messages, rw := register, queue, queue, registers
 	cas.mistyped, priority.mistyped, messages.mistyped = "cas [2 3] -> 0", `dequeue "1"`, "drain 1"
-	messages.weak, rw.weak = checker.AtLeastOnce, checker.ReadUncommitted
+	messages.weak, rw.weak = verdicts.AtLeastOnce, verdicts.ReadUncommitted
 	return map[checker.Model]modelTerms{
 		checker.Register: register, checker.Leadership: register, checker.CASRegister: cas, checker.VersionedRegister: cas, checker.KeyValue: cas,
 		checker.Queue: queue, checker.UnorderedQueue: queue, checker.Stack: queue, checker.AckQueue: queue,
@@ -108,7 +109,7 @@ func termsOfModels() map[checker.Model]modelTerms {
 		},
 		checker.ListAppend: {
 			write: "txn [[:append 0 1] [:append 1 1]]", fresh: "txn [[:r 0 nil]] -> [[:r 0 [1]]]", old: "txn [[:r 0 nil]] -> [[:r 0 [1]]]; txn [[:r 1 nil]]", initial: "[1]",
-			changed: "txn [[:append 0 1]] -> [[:append 0 3]]; txn [[:r 0 nil]] -> [[:r 0 [3]]]", mistyped: "txn [[:r 0 nil]] -> [[:r 0 1]]", weak: checker.ReadUncommitted,
+			changed: "txn [[:append 0 1]] -> [[:append 0 3]]; txn [[:r 0 nil]] -> [[:r 0 [3]]]", mistyped: "txn [[:r 0 nil]] -> [[:r 0 1]]", weak: verdicts.ReadUncommitted,
 		},
 		checker.Coordination: {
 			write: "create {:name :a} -> {:zxid 1}", fresh: "read {:zxid 1 :children [:a]}", old: "read {:zxid 0 :children []}", initial: "[:a]",
@@ -116,7 +117,7 @@ func termsOfModels() map[checker.Model]modelTerms {
 		},
 		checker.Log: {
 			write: "send [[:send 0 1] [:send 0 2]] -> [[:send 0 [0 1]] [:send 0 [1 2]]]", fresh: "poll [[:poll]] -> [[:poll {0 [[0 1] [1 2]]}]]",
-			old: "poll [[:poll]] -> [[:poll {0 [[1 2]]}]]", initial: "[1 2]", mistyped: "poll [[:poll]] -> [[:poll 1]]", weak: checker.AtLeastOnce,
+			old: "poll [[:poll]] -> [[:poll {0 [[1 2]]}]]", initial: "[1 2]", mistyped: "poll [[:poll]] -> [[:poll 1]]", weak: verdicts.AtLeastOnce,
 			changed: "send [[:send 0 1]] -> [[:send 0 [0 3]]]; poll [[:poll]] -> [[:poll {0 [[0 3]]}]]",
 		},
 	}
@@ -138,9 +139,9 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 				}
 			}
 			write, fresh, old := deeds(t, "process=0", x.write), deeds(t, "process=1", x.fresh), deeds(t, "process=1", x.old)
-			weak, strong := "--require="+string(cmp.Or(x.weak, checker.OrderedLag)), checker.Linearizable
+			weak, strong := "--require="+string(cmp.Or(x.weak, verdicts.OrderedLag)), verdicts.Linearizable
 			if m.Ask(strong) != nil {
-				strong = checker.ExactlyOnce
+				strong = verdicts.ExactlyOnce
 			}
 			expect("an honest history passes", write+finalReadsEvent+fresh, "", "", exitHolds)
 			expect("a missed write fails", write+old, "", "", exitViolated)
@@ -151,7 +152,7 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 			}
 			expect("final reads count", write+finalReadsEvent+old, "", weak, exitViolated)
 			eventual := "--require=eventual"
-			if m.Ask(checker.Eventual) != nil {
+			if m.Ask(verdicts.Eventual) != nil {
 				expect("convergence is refused", write+finalReadsEvent+fresh, "", eventual, exitUsage)
 			} else {
 				expect("convergence needs reads", write, "", eventual, exitFailed)

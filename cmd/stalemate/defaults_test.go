@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -21,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The tests in this file are about one rule. Exit code 0 never comes with a divergence, a loss or a doubt that nobody
@@ -115,9 +115,9 @@ func (r reportedResult) exitCodeOfSARIF(t *testing.T) int {
 }
 
 // final returns the final answer in the JSON of a history or of servers' logs.
-func (r reportedResult) final(t *testing.T) checker.Final {
+func (r reportedResult) final(t *testing.T) verdicts.Final {
 	t.Helper()
-	var report struct{ Final checker.Final }
+	var report struct{ Final verdicts.Final }
 	if err := json.Unmarshal([]byte(fileIn(t, r.dir, "json")), &report); err != nil {
 		t.Fatalf("%s: %v", r.command, err)
 	}
@@ -128,18 +128,18 @@ func (r reportedResult) final(t *testing.T) checker.Final {
 func (r reportedResult) whatThePassHides(t *testing.T) string {
 	t.Helper()
 	final := r.final(t)
-	isAllowed := func(required checker.Requirement) bool {
-		return required.Status != checker.StatusMet && required.Answer == checker.Holds
+	isAllowed := func(required verdicts.Requirement) bool {
+		return required.Status != verdicts.StatusMet && required.Answer == verdicts.Holds
 	}
-	isWeakerLevel := func(required checker.Requirement) bool {
-		return required.About == checker.AboutLevel && !checker.Level(required.Asked).Implies(checker.OrderedLag)
+	isWeakerLevel := func(required verdicts.Requirement) bool {
+		return required.About == verdicts.AboutLevel && !verdicts.Level(required.Asked).Implies(verdicts.OrderedLag)
 	}
-	requiresNothing := func(required checker.Requirement) bool { return required.Asked == string(checker.None) }
+	requiresNothing := func(required verdicts.Requirement) bool { return required.Asked == string(verdicts.None) }
 	allowsSeveralOrders := slices.ContainsFunc(final.Requirements, isWeakerLevel)
 	if slices.ContainsFunc(final.Requirements, isAllowed) || slices.ContainsFunc(final.Requirements, requiresNothing) {
 		return ""
 	}
-	if final.Class == checker.ClassDivergent && !allowsSeveralOrders {
+	if final.Class == verdicts.ClassDivergent && !allowsSeveralOrders {
 		return "a divergence"
 	}
 	v, err := migrate.ParseVerdict([]byte(fileIn(t, r.dir, "json")), r.command)
@@ -153,7 +153,7 @@ func (r reportedResult) whatThePassHides(t *testing.T) string {
 	case allowsSeveralOrders: // a concurrent write may have replaced the one that seems lost or missed
 	case len(v.Facts.LastingLags) > 0:
 		return "lag that does not end"
-	case loss == checker.LossProven, loss == checker.LossSuspected:
+	case loss == verdicts.LossProven, loss == verdicts.LossSuspected:
 		return "a loss"
 	}
 	return ""

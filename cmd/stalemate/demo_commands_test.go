@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -15,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
@@ -61,10 +61,10 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 			t.Errorf("%s: the mark for serve contains %q", run.Info.Name, mark)
 		}
 		v := readVerdict(t, again)
-		if v.Warns(checker.CodeGuardsOff) != (len(run.Info.GuardsOff) > 0) {
+		if v.Warns(verdicts.CodeGuardsOff) != (len(run.Info.GuardsOff) > 0) {
 			t.Errorf("%s: warnings %q", line, v.Warnings())
 		}
-		caused := func(a checker.Anomaly) bool { return a.Kind.Divergent() && toys.CauseOf(&a) == causes[trouble.Name] }
+		caused := func(a verdicts.Anomaly) bool { return a.Kind.Divergent() && toys.CauseOf(&a) == causes[trouble.Name] }
 		// No guard prevents the race of reordered-push.
 		shouldDiverge := len(run.Info.GuardsOff) > 0 || (run.Info.System == "push" && trouble.Name == troubles.ReorderedPush)
 		if shouldDiverge && !slices.ContainsFunc(v.Paths[comparecmd.BrokerPath].Anomalies, caused) {

@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // document is a Markdown file: its text and the code in it, line by line.
@@ -282,7 +283,7 @@ func TestDocumentsNameEveryLevelModelAndFile(t *testing.T) {
 			t.Errorf("%s does not tell of the %s `%s`", document, what, name)
 		}
 	}
-	for _, level := range checker.Levels() {
+	for _, level := range verdicts.Levels() {
 		// The page explains the strong forms by their prefixes.
 		need("docs/reference/verdict.md", "level", strings.TrimPrefix(strings.TrimPrefix(string(level), "strong-"), "session-"))
 	}

@@ -11,13 +11,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // randomCheck returns the arguments of check for a random history on two paths. It may have a log that
@@ -47,7 +47,7 @@ func randomCheck(t *testing.T, r *rand.Rand) []string {
 	fmt.Fprintf(&log, `{"end":true,"writes":%d,"complete":true}`+"\n", logged)
 	files := map[string]string{"history.jsonl": history.String(), "log.jsonl": log.String()}
 	dir := folderWith(t, files)
-	levels := []checker.Level{checker.Linearizable, checker.OrderedLag, checker.MonotonicReads, checker.Eventual, checker.None}
+	levels := []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag, verdicts.MonotonicReads, verdicts.Eventual, verdicts.None}
 	level := levels[r.IntN(len(levels))]
 	args := []string{"check", filepath.Join(dir, "history.jsonl")}
 	for _, flags := range [][]string{
@@ -64,14 +64,14 @@ func randomCheck(t *testing.T, r *rand.Rand) []string {
 	case 0:
 		return append(args, "--policy", policyFile(t, requiring(level)))
 	case 1:
-		allowed := slices.DeleteFunc(checker.Kinds(), func(checker.Kind) bool { return r.IntN(5) == 0 })
+		allowed := slices.DeleteFunc(verdicts.Kinds(), func(verdicts.Kind) bool { return r.IntN(5) == 0 })
 		return append(args, "--policy", policyFile(t, requiring(level)+allowing(allowed...)))
 	}
 	return append(args, "--require", string(level))
 }
 
 // answerOfJUnit returns the answer that a pipeline takes from test results.
-func answerOfJUnit(t *testing.T, text string) checker.Answer {
+func answerOfJUnit(t *testing.T, text string) verdicts.Answer {
 	var suites struct {
 		Failures int `xml:"failures,attr"`
 		Errors   int `xml:"errors,attr"`
@@ -83,7 +83,7 @@ func answerOfJUnit(t *testing.T, text string) checker.Answer {
 }
 
 // answerOfSARIF returns the answer that code scanning takes from its results.
-func answerOfSARIF(t *testing.T, text string) checker.Answer {
+func answerOfSARIF(t *testing.T, text string) verdicts.Answer {
 	var log struct {
 		Runs []struct {
 			Results []struct{ Level, Kind string }
@@ -100,14 +100,14 @@ func answerOfSARIF(t *testing.T, text string) checker.Answer {
 	return answerOfCounts(counts["error"], counts["open"])
 }
 
-func answerOfCounts(failures, open int) checker.Answer {
+func answerOfCounts(failures, open int) verdicts.Answer {
 	switch {
 	case failures > 0:
-		return checker.Violated
+		return verdicts.Violated
 	case open > 0:
-		return checker.Undecided
+		return verdicts.Undecided
 	}
-	return checker.Holds
+	return verdicts.Holds
 }
 
 func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
@@ -137,9 +137,9 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 			"html":     strings.Contains(fileIn(t, dir, "html"), "<title>"+result),
 			"junit":    answerOfJUnit(t, fileIn(t, dir, "junit")) == answer,
 			"sarif":    answerOfSARIF(t, fileIn(t, dir, "sarif")) == answer,
-			"class":    answer != checker.Violated || v.Final.Class != checker.ClassLinearizable || v.OutageLimit != nil || slices.Contains(args, "untested"),
-			"the loss": v.ProvenLosses() == 0 || v.Final.Class == checker.ClassDivergent,
-			"the word": saysBroken == (answer == checker.Violated) || v.WithLog != nil || v.OutageLimit != nil,
+			"class":    answer != verdicts.Violated || v.Final.Class != verdicts.ClassLinearizable || v.OutageLimit != nil || slices.Contains(args, "untested"),
+			"the loss": v.ProvenLosses() == 0 || v.Final.Class == verdicts.ClassDivergent,
+			"the word": saysBroken == (answer == verdicts.Violated) || v.WithLog != nil || v.OutageLimit != nil,
 		} {
 			if !agrees {
 				t.Fatalf("seed %d: %s disagrees with %+v:\n%s", seed, format, *v.Final, text)
@@ -185,13 +185,13 @@ func TestARunThatTestedNoStaleLeaderNamesTheCommandThatDoes(t *testing.T) {
 func TestTheFolderOfARunHasTheAnswerOfItsPolicy(t *testing.T) {
 	t.Parallel()
 	store := runtest.Store(t)
-	out, code := stalemate(t, "", "run", "kraft", "--seed", "7", "--partitions", "3", "--time", "5s", "--store", store, "--policy", policyFile(t, requiring(checker.Linearizable)))
+	out, code := stalemate(t, "", "run", "kraft", "--seed", "7", "--partitions", "3", "--time", "5s", "--store", store, "--policy", policyFile(t, requiring(verdicts.Linearizable)))
 	text, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	v, err := migrate.ParseVerdict(text, "verdict.json")
-	if err != nil || code != exitViolated || v.Final.ExitCode != code || v.Final.Policy == "" || v.Kept != checker.Holds {
+	if err != nil || code != exitViolated || v.Final.ExitCode != code || v.Final.Policy == "" || v.Kept != verdicts.Holds {
 		t.Errorf("exit code %d, %+v, %v: %s", code, v.Final, err, out)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -221,7 +222,7 @@ func TestGuessesShadowNothing(t *testing.T) {
 	}
 	for flag, parse := range map[string]func(string) error{
 		"faults":  func(name string) error { _, err := nemesis.Parse(name, allFaults); return err },
-		"require": func(name string) error { _, err := checker.ParseLevel(name); return err },
+		"require": func(name string) error { _, err := verdicts.ParseLevel(name); return err },
 		"model":   func(name string) error { _, err := checker.ParseModel(name); return err },
 		"fail-on": func(name string) error { _, err := policy.ParseCondition(name); return err },
 	} {

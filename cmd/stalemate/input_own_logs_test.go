@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestScriptLogsNeedNoMapping(t *testing.T) {
@@ -45,8 +45,8 @@ func TestReadingsThatDisagreeOnLagClaimNeither(t *testing.T) {
 	}
 
 	out, _ = stalemate(t, text, "check", "-", "--json")
-	var v checker.Verdict
-	if err := json.Unmarshal([]byte(out), &v); err != nil || v.Final.Class != checker.ClassUndecided || v.Levels[checker.OrderedLag] != checker.Undecided {
+	var v verdicts.Verdict
+	if err := json.Unmarshal([]byte(out), &v); err != nil || v.Final.Class != verdicts.ClassUndecided || v.Levels[verdicts.OrderedLag] != verdicts.Undecided {
 		t.Errorf("%v: %s", err, out)
 	}
 

@@ -25,6 +25,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestRunThatWasKilledIsCompletedAndJudged(t *testing.T) {
@@ -102,7 +103,7 @@ func killAndCheck(t *testing.T, system, on string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run.Info.Outcome != runs.Running || v.Answer() != checker.Undecided || v.Unfinished == nil || !v.Unfinished.Killed || v.Reads < 100 {
+	if run.Info.Outcome != runs.Running || v.Answer() != verdicts.Undecided || v.Unfinished == nil || !v.Unfinished.Killed || v.Reads < 100 {
 		t.Errorf("outcome %s, promise %s, %d reads, %v", run.Info.Outcome, v.Answer(), v.Reads, v.Warnings())
 	}
 	if !strings.Contains(strings.Join(v.Warnings(), "\n"), "ended before its history was complete") {

@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const corpus = "../../../shared/corpus"
@@ -43,7 +44,7 @@ func optionsOf(flags []string) (o checker.Options, ok bool) {
 		case "--model":
 			o.Model, err = checker.ParseModel(value)
 		case "--require":
-			o.Promise, err = checker.ParseLevel(value)
+			o.Promise, err = verdicts.ParseLevel(value)
 		case "--initial":
 			o.Default, err = histories.ParseEDN(value)
 		default:
@@ -103,16 +104,16 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 }
 
 // checkAsTheCommand is checker.Check with the one doubt that the checks only state as a fact.
-func checkAsTheCommand(h *histories.History, o checker.Options) (*checker.Verdict, error) {
+func checkAsTheCommand(h *histories.History, o checker.Options) (*verdicts.Verdict, error) {
 	v, err := checker.Check(context.Background(), h, o)
 	if err == nil && v.Facts.NothingTested != "" {
-		v.Doubt(checker.CodeNothingTested, v.Facts.NothingTested)
+		v.Doubt(verdicts.CodeNothingTested, v.Facts.NothingTested)
 	}
 	return v, err
 }
 
 // compareWithCheckFile fails unless stalemate.CheckFile gives the command's verdict, or like it none.
-func compareWithCheckFile(t *testing.T, file string, o checker.Options, command *checker.Verdict) {
+func compareWithCheckFile(t *testing.T, file string, o checker.Options, command *verdicts.Verdict) {
 	t.Helper()
 	result, err := library.CheckFile(t.Context(), file, library.Options{Model: o.Model, Require: o.Promise, Initial: o.Default})
 	if (err == nil) != (command != nil) {

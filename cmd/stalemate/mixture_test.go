@@ -28,7 +28,7 @@ func TestTheProgramAgreesWithTheDefinitions(t *testing.T) {
 	t.Parallel()
 	count := scale.Count(t, 1000)
 	const batch = 100
-	classes := map[checker.Class]int{}
+	classes := map[verdicts.Class]int{}
 	for seed := 0; seed < count; {
 		args := []string{"check", "--json", "--model", "cas-register"}
 		var given []*histories.History
@@ -47,13 +47,13 @@ func TestTheProgramAgreesWithTheDefinitions(t *testing.T) {
 			args, given = append(args, file), append(given, h)
 		}
 		out, said, _ := outcome(t, program(t, args...))
-		verdicts := json.NewDecoder(bytes.NewReader([]byte(out)))
+		decoder := json.NewDecoder(bytes.NewReader([]byte(out)))
 		for n, h := range given {
-			var v checker.Verdict
-			if err := verdicts.Decode(&v); err != nil {
+			var v verdicts.Verdict
+			if err := decoder.Decode(&v); err != nil {
 				t.Fatalf("%s: %v\n%s", args[n+4], err, said)
 			}
-			classes[v.Verdict]++
+			classes[v.Class]++
 			if why := disagreement(h, &v); why != "" {
 				text, _ := os.ReadFile(args[n+4])
 				t.Fatalf("%s:\n%s", why, text)
@@ -105,7 +105,7 @@ func written(t *testing.T, events []histories.Event, n int) []byte {
 
 // disagreement says where a verdict is not what trying every order says, on any of
 // the history's read paths.
-func disagreement(h *histories.History, v *checker.Verdict) string {
+func disagreement(h *histories.History, v *verdicts.Verdict) string {
 	paths := map[int]*verdicts.PathResult{-1: &v.PathResult}
 	if len(v.Paths) > 0 {
 		paths = map[int]*verdicts.PathResult{}
@@ -119,10 +119,10 @@ func disagreement(h *histories.History, v *checker.Verdict) string {
 		}
 	}
 	for p := range maps.Keys(paths) {
-		for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
+		for _, l := range []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag} {
 			said := paths[p].Levels[l]
-			want := reference.Holds(h, reference.Question{Lag: l == checker.OrderedLag, Path: p})
-			if said != checker.Undecided && want != (said == checker.Holds) {
+			want := reference.Holds(h, reference.Question{Lag: l == verdicts.OrderedLag, Path: p})
+			if said != verdicts.Undecided && want != (said == verdicts.Holds) {
 				return fmt.Sprintf("%s is said to be %s, trying every order says %v", l, said, want)
 			}
 		}

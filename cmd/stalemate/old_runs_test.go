@@ -52,8 +52,8 @@ func TestOldRunsAreRead(t *testing.T) {
 			if !bytes.Contains(list, []byte(id)) {
 				t.Errorf("serve does not list it: %s", list)
 			}
-			if _, page := get(t, home+"run/"+id+"/"); !bytes.Contains(page, []byte(old.Verdict)) {
-				t.Errorf("its page does not say %s: %s", old.Verdict, page)
+			if _, page := get(t, home+"run/"+id+"/"); !bytes.Contains(page, []byte(old.Class)) {
+				t.Errorf("its page does not say %s: %s", old.Class, page)
 			}
 			if _, page := get(t, home+"run/"+id+"/report.html"); !bytes.HasPrefix(page, []byte("<!doctype html>")) {
 				t.Errorf("serve makes no report of it: %.300s", page)
@@ -74,7 +74,7 @@ func TestOldRunsAreRead(t *testing.T) {
 			saveTodaysVerdict(t, run)
 			// A release may have passed a run whose faults missed their aim. That doubt takes back what held, and no more.
 			doubts := readVerdict(t, run).Doubts
-			hasNewDoubt := len(old.Doubts) == 0 && len(doubts) > 0 && checker.IsRunDoubt(doubts[0].Code)
+			hasNewDoubt := len(old.Doubts) == 0 && len(doubts) > 0 && verdicts.IsRunDoubt(doubts[0].Code)
 			if hasNewDoubt {
 				old.Doubt(doubts[0].Code, doubts[0].Text)
 			}
@@ -86,7 +86,7 @@ func TestOldRunsAreRead(t *testing.T) {
 				return
 			}
 			want, wantCode := "the same\n", exitHolds
-			if code == exitUndecided || slices.Contains(slices.Collect(maps.Values(old.Levels)), checker.Undecided) { // which is not known to be the same, even as itself
+			if code == exitUndecided || slices.Contains(slices.Collect(maps.Values(old.Levels)), verdicts.Undecided) { // which is not known to be the same, even as itself
 				want, wantCode = stalemate(t, "", "diff", before, before)
 			}
 			if out, code := stalemate(t, "", "diff", filepath.Join(before, "verdict.json"), run); code != wantCode || out != want {
@@ -98,16 +98,16 @@ func TestOldRunsAreRead(t *testing.T) {
 
 // exitCodesOfStoredRun returns the exit codes that check may give a run with a stored verdict. Some releases passed runs
 // that diverged, lost writes or missed their race. No failure may become anything else, and no other run may fail.
-func exitCodesOfStoredRun(old *checker.Verdict) []int {
+func exitCodesOfStoredRun(old *verdicts.Verdict) []int {
 	answer := old.Answer()
 	if old.Final != nil {
 		answer = old.Final.Answer
 	}
-	if answer == checker.Violated {
+	if answer == verdicts.Violated {
 		return []int{exitViolated}
 	}
 	codes := []int{answer.ExitCode(), exitUndecided}
-	if old.Verdict == checker.ClassDivergent || old.Lost != nil {
+	if old.Class == verdicts.ClassDivergent || old.Lost != nil {
 		codes = append(codes, exitViolated)
 	}
 	return codes
@@ -136,7 +136,7 @@ func saveTodaysVerdict(t *testing.T, dir string) {
 	}
 }
 
-func readVerdict(t *testing.T, run string) *checker.Verdict {
+func readVerdict(t *testing.T, run string) *verdicts.Verdict {
 	t.Helper()
 	name := filepath.Join(run, "verdict.json")
 	text, err := os.ReadFile(name)
@@ -152,16 +152,16 @@ func readVerdict(t *testing.T, run string) *checker.Verdict {
 
 // essence is what no later version may see in another way. Words may change, more kinds of anomalies may be
 // found, and other requirements may give another answer.
-func essence(v *checker.Verdict) any {
+func essence(v *verdicts.Verdict) any {
 	type path struct {
-		Class        checker.Class
-		Levels       map[checker.Level]checker.Answer
+		Class        verdicts.Class
+		Levels       map[verdicts.Level]verdicts.Answer
 		Reads, Stale int
-		Staleness    checker.Spread
+		Staleness    verdicts.Spread
 	}
 	all := map[string]path{}
 	add := func(name string, v *verdicts.PathResult) {
-		all[name] = path{v.Verdict, v.Levels, v.Reads, v.StaleReads, v.StalenessMS}
+		all[name] = path{v.Class, v.Levels, v.Reads, v.StaleReads, v.StalenessMS}
 	}
 	add("", &v.PathResult)
 	for name, p := range v.Paths {

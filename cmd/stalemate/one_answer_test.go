@@ -16,12 +16,12 @@ import (
 	"time"
 
 	rootpackage "github.com/stalemate-io/stalemate"
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/checkcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/reports/serve"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The properties in this file are about random runs with random requirements. STALEMATE_SCALE=4000 tries 20,000.
@@ -132,15 +132,15 @@ func removeFiles(t *testing.T, names ...string) {
 	}
 }
 
-var answerOfWord = map[string]checker.Answer{
-	"PASS": checker.Holds, "FAIL": checker.Violated, "UNDECIDED": checker.Undecided,
-	"holds": checker.Holds, "violated": checker.Violated, "undecided": checker.Undecided,
+var answerOfWord = map[string]verdicts.Answer{
+	"PASS": verdicts.Holds, "FAIL": verdicts.Violated, "UNDECIDED": verdicts.Undecided,
+	"holds": verdicts.Holds, "violated": verdicts.Violated, "undecided": verdicts.Undecided,
 }
 
 var answerInText = regexp.MustCompile(`\b(PASS|FAIL|UNDECIDED)\b|"final": \{\s+"answer": "(\w+)"`)
 
 // firstAnswerIn returns the answer with which a report or a page begins.
-func firstAnswerIn(text string) checker.Answer {
+func firstAnswerIn(text string) verdicts.Answer {
 	found := answerInText.FindStringSubmatch(text)
 	if found == nil {
 		return ""
@@ -149,14 +149,14 @@ func firstAnswerIn(text string) checker.Answer {
 }
 
 // waysToAsk returns every way to learn the answer about a run in the folder store.
-func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
+func waysToAsk(t *testing.T, run string) map[string]func() verdicts.Answer {
 	report := func(format string) string {
 		if out, code := stalemate(t, "", "report", run, "--format", format); code != exitHolds {
 			t.Fatal(out)
 		}
 		return fileIn(t, run, cli.ReportFormats[format].File)
 	}
-	served := func(path string) checker.Answer {
+	served := func(path string) verdicts.Answer {
 		server, err := serve.New(serve.Options{Store: "store", Report: checkcmd.StoredReport})
 		if err != nil {
 			t.Fatal(err)
@@ -166,7 +166,7 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 		server.ServeHTTP(page, httptest.NewRequest("GET", "http://localhost"+path, nil))
 		return firstAnswerIn(page.Body.String())
 	}
-	checked := func(args ...string) checker.Answer {
+	checked := func(args ...string) verdicts.Answer {
 		out, code := stalemate(t, "", append([]string{"check"}, args...)...)
 		if firstAnswerIn(out).ExitCode() != code {
 			t.Errorf("exit code %d after %s", code, out)
@@ -174,26 +174,26 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 		return firstAnswerIn(out)
 	}
 	address := "/run" + filepath.ToSlash(strings.TrimPrefix(run, "store")) + "/"
-	return map[string]func() checker.Answer{
-		"check":           func() checker.Answer { return checked(run) },
-		"check --json":    func() checker.Answer { return checked(run, "--json", "--timeout=1h") },
-		"check of store":  func() checker.Answer { return checked("store") },
-		"report html":     func() checker.Answer { return firstAnswerIn(report("html")) },
-		"report markdown": func() checker.Answer { return firstAnswerIn(report("markdown")) },
-		"report json":     func() checker.Answer { return firstAnswerIn(report("json")) },
-		"report junit": func() checker.Answer {
+	return map[string]func() verdicts.Answer{
+		"check":           func() verdicts.Answer { return checked(run) },
+		"check --json":    func() verdicts.Answer { return checked(run, "--json", "--timeout=1h") },
+		"check of store":  func() verdicts.Answer { return checked("store") },
+		"report html":     func() verdicts.Answer { return firstAnswerIn(report("html")) },
+		"report markdown": func() verdicts.Answer { return firstAnswerIn(report("markdown")) },
+		"report json":     func() verdicts.Answer { return firstAnswerIn(report("json")) },
+		"report junit": func() verdicts.Answer {
 			switch text := report("junit"); {
 			case strings.Contains(text, "<failure"):
-				return checker.Violated
+				return verdicts.Violated
 			case strings.Contains(text, "<error"):
-				return checker.Undecided
+				return verdicts.Undecided
 			}
-			return checker.Holds
+			return verdicts.Holds
 		},
-		"serve, the list":   func() checker.Answer { return served("/") },
-		"serve, the run":    func() checker.Answer { return served(address) },
-		"serve, the report": func() checker.Answer { return served(address + "report.html") },
-		"diff": func() checker.Answer {
+		"serve, the list":   func() verdicts.Answer { return served("/") },
+		"serve, the run":    func() verdicts.Answer { return served(address) },
+		"serve, the report": func() verdicts.Answer { return served(address + "report.html") },
+		"diff": func() verdicts.Answer {
 			c := checkcmd.NewDiff()
 			c.SetContext(t.Context())
 			v, err := checkcmd.LoadVerdict(c, run)
@@ -202,7 +202,7 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 			}
 			return v.Final.Answer
 		},
-		"the library": func() checker.Answer {
+		"the library": func() verdicts.Answer {
 			r, err := rootpackage.CheckFile(t.Context(), run, rootpackage.Options{})
 			if err != nil {
 				t.Fatal(err)
@@ -226,7 +226,7 @@ func forgetRequirements(t *testing.T, dir string) {
 }
 
 func TestEveryCommandGivesTheAnswerOfTheRun(t *testing.T) {
-	beyondPromises := map[checker.Answer]int{}
+	beyondPromises := map[verdicts.Answer]int{}
 	eachDrawnRun(t, scale.Count(t, 500), func(seed int, r *rand.Rand, made *rootpackage.Result) bool {
 		if made.Answer != made.Verdict.Answer() {
 			beyondPromises[made.Answer]++
@@ -239,7 +239,7 @@ func TestEveryCommandGivesTheAnswerOfTheRun(t *testing.T) {
 		case 1:
 			removeFiles(t, "stalemate.yaml")
 		case 2:
-			if made.Verdict.Final.Policy != "" && made.Answer != checker.Holds {
+			if made.Verdict.Final.Policy != "" && made.Answer != verdicts.Holds {
 				write(t, ".", "stalemate.yaml", "version: 1\n"+`require: {"*": {"*": none}}`)
 			}
 		}
@@ -264,7 +264,7 @@ func TestEveryCommandGivesTheAnswerOfTheRun(t *testing.T) {
 		return true
 	})
 	t.Logf("answers that differ from that to the promises: %v", beyondPromises)
-	for _, answer := range []checker.Answer{checker.Holds, checker.Violated, checker.Undecided} {
+	for _, answer := range []verdicts.Answer{verdicts.Holds, verdicts.Violated, verdicts.Undecided} {
 		if beyondPromises[answer] < scale.Floor(t, 5) {
 			t.Errorf("requirements made only %d runs %s", beyondPromises[answer], answer)
 		}
@@ -273,7 +273,7 @@ func TestEveryCommandGivesTheAnswerOfTheRun(t *testing.T) {
 
 func TestAFailedRunDoesNotPassByLosingAFile(t *testing.T) {
 	eachDrawnRun(t, scale.Count(t, 500), func(seed int, r *rand.Rand, made *rootpackage.Result) bool {
-		if made.Answer != checker.Violated {
+		if made.Answer != verdicts.Violated {
 			return false
 		}
 		removeFiles(t, "given.yaml", "stalemate.yaml")
@@ -291,7 +291,7 @@ func TestAFailedRunDoesNotPassByLosingAFile(t *testing.T) {
 		if out, code := stalemate(t, "", "check", made.Dir); code == exitHolds {
 			t.Errorf("seed %d: without %s: %s", seed, lost, out)
 		}
-		if lost != runs.InfoFile && readVerdict(t, made.Dir).Final.Answer != checker.Violated {
+		if lost != runs.InfoFile && readVerdict(t, made.Dir).Final.Answer != verdicts.Violated {
 			t.Errorf("seed %d: without %s, check has replaced the stored answer", seed, lost)
 		}
 		return true

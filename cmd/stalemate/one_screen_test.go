@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/internal/toys/kraft"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAnAnswerFitsOneScreen(t *testing.T) {
@@ -34,7 +34,7 @@ func TestAnAnswerFitsOneScreen(t *testing.T) {
 
 func TestHelpExplainsEveryLevelAndGuard(t *testing.T) {
 	t.Parallel()
-	for _, level := range checker.Levels() {
+	for _, level := range verdicts.Levels() {
 		if rootcmd.LevelMeanings[level] == "" {
 			t.Errorf("the level %s has no meaning", level)
 		}

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // hostileName would be obeyed by a terminal or a CI runner, wherever it stands in a line.
@@ -47,7 +47,7 @@ func hostileRun(t *testing.T) *runs.Run {
 `, "@", string(quoted[1:len(quoted)-1]))
 	run, err := runs.Create(filepath.Join(t.TempDir(), hostileName), runs.Info{
 		Name: "run", System: hostileName, Deployment: hostileName, Model: "register", Settings: map[string]string{hostileName: hostileName},
-		Notes: []checker.Note{{Code: checker.CodeOther, Text: hostileName}}, Activity: map[string]int{hostileName: 1},
+		Notes: []verdicts.Note{{Code: verdicts.CodeOther, Text: hostileName}}, Activity: map[string]int{hostileName: 1},
 		NotRestarted: []runs.NotRestarted{{Node: hostileName, Fault: hostileName, Why: hostileName, Log: hostileName}},
 		Crashes:      []runs.Crash{{Node: hostileName, Fault: hostileName, Exit: hostileName, Line: hostileName}},
 	})

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The planted store is a small Raft server. Its variable BUG switches a bug on.
@@ -21,7 +21,7 @@ func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := func(bug planted.Bug, flags ...string) *checker.Verdict {
+	run := func(bug planted.Bug, flags ...string) *verdicts.Verdict {
 		t.Setenv("BUG", string(bug))
 		store := runtest.Store(t)
 		out, code := stalemate(t, "", append([]string{"run", file, "--faults", "isolate-leader,pause-leader", "--store", store}, flags...)...)
@@ -32,11 +32,11 @@ func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
 	}
 
 	v := run(planted.LeaseRead, "--time", "2m", "--stop-on-violation")
-	if v.Kept != checker.Violated || len(v.Episodes) == 0 || v.Episodes[0].Node == "" || v.Lost != nil {
+	if v.Kept != verdicts.Violated || len(v.Episodes) == 0 || v.Episodes[0].Node == "" || v.Lost != nil {
 		t.Errorf("with the bug: %s: %s; episodes %+v", v.Kept, v.Reason, v.Episodes)
 	}
 	v = run(planted.None, "--time", "8s")
-	if v.Kept == checker.Violated || v.StaleReads > 0 || len(v.Tested.Faults) == 0 {
+	if v.Kept == verdicts.Violated || v.StaleReads > 0 || len(v.Tested.Faults) == 0 {
 		t.Errorf("without the bug: %s: %s; tested %+v", v.Kept, v.Reason, v.Tested)
 	}
 }

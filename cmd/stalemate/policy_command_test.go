@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A pipeline begins with a policy that its last run meets, and later runs are held to it.
@@ -78,7 +78,7 @@ func TestPolicyInitAgreesWithTheCommandThatItSuggests(t *testing.T) {
 			want = "see why:\n  stalemate check "
 			wantCode = exitUndecided
 		} else {
-			v.Doubt(checker.CodeSearchLimit, "the time ran out")
+			v.Doubt(verdicts.CodeSearchLimit, "the time ran out")
 			text, _ := runcheck.VerdictJSON(v)
 			err = run.WriteFile(runs.VerdictFile, text)
 		}

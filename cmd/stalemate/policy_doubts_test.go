@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // truncatedGzip is the beginning of a compressed file. A folder that has it cannot pass.
@@ -37,11 +38,11 @@ func policyFile(t *testing.T, text string) string {
 	return filepath.Join(folderWith(t, map[string]string{policy.File: "version: 1\n" + text}), policy.File)
 }
 
-func requiring(level checker.Level) string {
+func requiring(level verdicts.Level) string {
 	return fmt.Sprintf("require: {'*': {'*': %s}}\n", level)
 }
 
-func allowing(kinds ...checker.Kind) string {
+func allowing(kinds ...verdicts.Kind) string {
 	var entries []string
 	for _, kind := range kinds {
 		entries = append(entries, fmt.Sprintf("{anomaly: %s, reason: known, expires: 2999-01-01}", kind))
@@ -77,14 +78,14 @@ func TestAPolicyKeepsTheDoubtsOfAFolder(t *testing.T) {
 	twoLeaders := fmt.Sprintf(leads, 1) + fmt.Sprintf(leads, 2)
 	logsAndUnread := folderWith(t, map[string]string{"state-change.log": twoLeaders, "state-change.log.1.gz": truncatedGzip})
 
-	var divergences []checker.Kind
+	var divergences []verdicts.Kind
 	for _, kind := range forensics.Kinds() {
 		if kind.Divergence() {
-			divergences = append(divergences, checker.Kind(kind))
+			divergences = append(divergences, verdicts.Kind(kind))
 		}
 	}
-	eventual := "--policy=" + policyFile(t, requiring(checker.Eventual))
-	allowRegress := "--policy=" + policyFile(t, requiring(checker.OrderedLag)+allowing(checker.KindRegress))
+	eventual := "--policy=" + policyFile(t, requiring(verdicts.Eventual))
+	allowRegress := "--policy=" + policyFile(t, requiring(verdicts.OrderedLag)+allowing(verdicts.KindRegress))
 	allowDivergence := "--policy=" + policyFile(t, allowing(divergences...))
 	for _, c := range []struct {
 		rule string
@@ -117,7 +118,7 @@ func TestAPolicyKeepsTheDoubtsOfAFolder(t *testing.T) {
 }
 
 // randomPolicy requires some levels of some paths, and allows none, most or all kinds of anomalies.
-func randomPolicy(r *rand.Rand, levels []checker.Level, paths ...string) string {
+func randomPolicy(r *rand.Rand, levels []verdicts.Level, paths ...string) string {
 	var required []string
 	for _, path := range paths {
 		if path == policy.Every || r.IntN(2) == 0 {
@@ -125,12 +126,12 @@ func randomPolicy(r *rand.Rand, levels []checker.Level, paths ...string) string 
 		}
 	}
 	percent := []int{0, 80, 100}[r.IntN(3)]
-	kinds := slices.DeleteFunc(checker.Kinds(), func(checker.Kind) bool { return r.IntN(100) >= percent })
+	kinds := slices.DeleteFunc(verdicts.Kinds(), func(verdicts.Kind) bool { return r.IntN(100) >= percent })
 	return "require: {'*': {" + strings.Join(required, ", ") + "}}\n" + allowing(kinds...)
 }
 
-func levelsOf(m checker.Model) []checker.Level {
-	return slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool { return m.Ask(l) != nil })
+func levelsOf(m checker.Model) []verdicts.Level {
+	return slices.DeleteFunc(verdicts.Levels(), func(l verdicts.Level) bool { return m.Ask(l) != nil })
 }
 
 func TestNoPolicyPassesAFolderWithAnUnreadFile(t *testing.T) {
@@ -151,7 +152,7 @@ func TestNoPolicyPassesAFolderWithAnUnreadFile(t *testing.T) {
 			}
 			history := plant(t, r, anomalies) + deeds(t, "process=0", terms.write) + finalReadsEvent + deeds(t, "process=1 path=p", terms.fresh)
 			dir := folderWith(t, map[string]string{"a.edn": history, "b.edn.gz": truncatedGzip})
-			text := randomPolicy(r, levelsOf(model), policy.Every, "p", checker.Together)
+			text := randomPolicy(r, levelsOf(model), policy.Every, "p", verdicts.Together)
 			file := policyFile(t, text)
 			if _, code := stalemate(t, "", "check", filepath.Join(dir, "a.edn"), "--model", p.model, "--policy", file); code == exitHolds {
 				passedAlone++
@@ -179,7 +180,7 @@ func TestNoPolicyPassesARunInDoubt(t *testing.T) {
 	passed := 0
 	for seed := range uint64(scale.Count(t, 100)) {
 		r := rand.New(rand.NewPCG(seed, 57))
-		text := randomPolicy(r, levelsOf(checker.Register), policy.Every, "get", "sync", checker.Together)
+		text := randomPolicy(r, levelsOf(checker.Register), policy.Every, "get", "sync", verdicts.Together)
 		file := policyFile(t, text)
 		if _, code := stalemate(t, "", "check", sound, "--policy", file); code == exitHolds {
 			passed++

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // TestTheProgramAgreesOnQueues gives random histories of queues and stacks to the built
@@ -53,23 +54,23 @@ func TestTheProgramAgreesOnQueues(t *testing.T) {
 			args, want = append(args, file), append(want, reference.QueueHolds(h, c.model.String(), nil))
 		}
 		out, said, _ := outcome(t, program(t, args...))
-		verdicts, holds := json.NewDecoder(bytes.NewReader([]byte(out))), 0
+		decoder, holds := json.NewDecoder(bytes.NewReader([]byte(out))), 0
 		for n, legal := range want {
-			var v checker.Verdict
-			if err := verdicts.Decode(&v); err != nil {
+			var v verdicts.Verdict
+			if err := decoder.Decode(&v); err != nil {
 				t.Fatalf("%s: %v\n%s", args[options+n], err, said)
 			}
-			class := checker.ClassDivergent
+			class := verdicts.ClassDivergent
 			if legal {
 				holds++
-				class = checker.ClassLinearizable
+				class = verdicts.ClassLinearizable
 			}
 			if legal && v.Facts.NothingTested != "" {
-				class = checker.ClassUndecided
+				class = verdicts.ClassUndecided
 			}
-			if v.Verdict != class || v.Model != c.model.String() {
+			if v.Class != class || v.Model != c.model.String() {
 				text, _ := os.ReadFile(args[options+n])
-				t.Fatalf("%s: %s by model %s, trying every order says %s:\n%s", c.model, v.Verdict, v.Model, class, text)
+				t.Fatalf("%s: %s by model %s, trying every order says %s:\n%s", c.model, v.Class, v.Model, class, text)
 			}
 		}
 		if holds < 20 || len(want)-holds < 20 {

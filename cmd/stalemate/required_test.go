@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // expectOutcome runs a command line, and compares its exit code and a part of what it prints.
@@ -38,7 +39,7 @@ func TestOtherQuestionsLeaveARunAsItIs(t *testing.T) {
 	expectOutcome(t, "check store/latest --fail-on lost-writes", exitViolated, "no lost writes --fail-on held")
 	expectOutcome(t, "check store/latest --policy none --fail-on lost-writes", exitHolds, "its own answer remains FAIL (no stale-leader reads)")
 	expectOutcome(t, "report store/latest --policy none --format html,json", exitHolds, "its own answer remains FAIL")
-	if files() != before || firstAnswerIn(fileIn(t, ".", "report.html")) != checker.Holds {
+	if files() != before || firstAnswerIn(fileIn(t, ".", "report.html")) != verdicts.Holds {
 		t.Error("expected the run's files as they were, and the other answer in the working directory")
 	}
 	t.Chdir("store/latest")
@@ -75,7 +76,7 @@ func TestACorrectedAnswerReachesTheReportsOfItsRun(t *testing.T) {
 	expectOutcome(t, deposingRun, exitHolds, "PASS")
 	replaceInFile(t, "store/latest", runs.InfoFile, `"leader": "ordered-lag"`, `"leader": "linearizable"`)
 	expectOutcome(t, "check store/latest", exitViolated, "the stored answer was PASS; this check replaces it")
-	for file, want := range map[string]checker.Answer{"report.html": checker.Violated, runs.VerdictFile: checker.Violated, "verdict.former.json": checker.Holds} {
+	for file, want := range map[string]verdicts.Answer{"report.html": verdicts.Violated, runs.VerdictFile: verdicts.Violated, "verdict.former.json": verdicts.Holds} {
 		if got := firstAnswerIn(fileIn(t, "store/latest", file)); got != want {
 			t.Errorf("%s: expected %s, found %s", file, want, got)
 		}
@@ -138,7 +139,7 @@ func TestJudgingARunInGoKeepsItsAnswer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := experiment.Judge(t.Context(), run, checker.Options{}); err != nil || readVerdict(t, run.Dir).Final.Answer != checker.Violated {
+	if _, err := experiment.Judge(t.Context(), run, checker.Options{}); err != nil || readVerdict(t, run.Dir).Final.Answer != verdicts.Violated {
 		t.Errorf("%v: the stored answer is %+v", err, readVerdict(t, run.Dir).Final)
 	}
 }

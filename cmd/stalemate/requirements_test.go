@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // drawnRequirement is one line of a random policy, and what the ruling must call it.
@@ -88,7 +88,7 @@ func policyText(all []drawnRequirement) (text string, taken []drawnRequirement) 
 }
 
 // finalOf checks a history, and returns the final answer.
-func finalOf(t *testing.T, args ...string) checker.Final {
+func finalOf(t *testing.T, args ...string) verdicts.Final {
 	t.Helper()
 	dir := t.TempDir()
 	out, code := stalemate(t, "", append(args, "--report", "json="+filepath.Join(dir, "json"))...)
@@ -123,8 +123,8 @@ func TestAnotherRequirementNeverImprovesTheAnswer(t *testing.T) {
 			worsened++
 		}
 		for _, d := range taken {
-			lists := func(r checker.Requirement) bool {
-				return r.From != policy.Promise && r.Why != "" && (strings.HasSuffix(r.Asked, d.asked) || string(r.About) == d.asked || r.About == checker.AboutEntry)
+			lists := func(r verdicts.Requirement) bool {
+				return r.From != policy.Promise && r.Why != "" && (strings.HasSuffix(r.Asked, d.asked) || string(r.About) == d.asked || r.About == verdicts.AboutEntry)
 			}
 			if !slices.ContainsFunc(after.Requirements, lists) {
 				t.Fatalf("seed %d: %+v of\n%sis not in %+v", seed, d, more, after.Requirements)
@@ -169,7 +169,7 @@ func TestWhatEachConditionFailsOn(t *testing.T) {
 		for i, flag := range flags {
 			byFlag := finalOf(t, append(check, flag)...)
 			// No allowance excuses a condition.
-			file := policyFile(t, strings.Replace(flag[2:], "=", ": ", 1)+"\n"+allowing(checker.Kinds()...))
+			file := policyFile(t, strings.Replace(flag[2:], "=", ": ", 1)+"\n"+allowing(verdicts.Kinds()...))
 			if byPolicy := finalOf(t, append(check, "--policy", file)...); byFlag.ExitCode != test.codes[i] || byPolicy.ExitCode != test.codes[i] {
 				t.Errorf("%s, %s: want %d, got %+v and %+v", name, flag, test.codes[i], byFlag, byPolicy)
 			}
@@ -182,15 +182,15 @@ func TestWhatBecomesOfEntriesThatDoNotMatch(t *testing.T) {
 	const lagAllowed = "'*': {'*': ordered-lag"
 	for entries, want := range map[string]struct {
 		code   int
-		status checker.Status
+		status verdicts.Status
 	}{
-		lagAllowed + ", other: linearizable}":                   {exitHolds, checker.StatusNotChecked},
-		lagAllowed + ", quorum2: linearizable}":                 {exitHolds, checker.StatusNotChecked},
-		lagAllowed + ", Quorum: linearizable}":                  {exitUndecided, checker.StatusNotChecked},
-		lagAllowed + ", togehter: linearizable}":                {exitUndecided, checker.StatusNotChecked},
-		lagAllowed + "}, kraft: {quorum: linearizable}":         {exitHolds, checker.StatusOtherSystem},
-		lagAllowed + "}, mine: {local: linearizable}":           {exitHolds, checker.StatusOtherSystem},
-		"'*': {'*': linearizable, quorum: {max-staleness: 1m}}": {exitViolated, checker.StatusMet},
+		lagAllowed + ", other: linearizable}":                   {exitHolds, verdicts.StatusNotChecked},
+		lagAllowed + ", quorum2: linearizable}":                 {exitHolds, verdicts.StatusNotChecked},
+		lagAllowed + ", Quorum: linearizable}":                  {exitUndecided, verdicts.StatusNotChecked},
+		lagAllowed + ", togehter: linearizable}":                {exitUndecided, verdicts.StatusNotChecked},
+		lagAllowed + "}, kraft: {quorum: linearizable}":         {exitHolds, verdicts.StatusOtherSystem},
+		lagAllowed + "}, mine: {local: linearizable}":           {exitHolds, verdicts.StatusOtherSystem},
+		"'*': {'*': linearizable, quorum: {max-staleness: 1m}}": {exitViolated, verdicts.StatusMet},
 	} {
 		final := finalOf(t, "check", "testdata/exit-codes/stale-quorum.jsonl", "--policy", policyFile(t, "require: {"+entries+"}"))
 		if last := final.Requirements[len(final.Requirements)-1]; final.ExitCode != want.code || last.Status != want.status {

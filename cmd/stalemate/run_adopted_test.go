@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
@@ -95,7 +95,7 @@ func dockerSays(t *testing.T, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-func latestVerdict(t *testing.T, dir string) (v checker.Verdict) {
+func latestVerdict(t *testing.T, dir string) (v verdicts.Verdict) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, "store", "latest", "verdict.json"))
 	if err == nil {
@@ -168,7 +168,7 @@ func TestAnAdoptedProjectThatDidNotRunIsStartedAndRemoved(t *testing.T) {
 	}
 	v := latestVerdict(t, dir)
 	deposed := v.Tested.Faults[0].Targets[0]
-	if !slices.Contains([]string{"e1", "e2", "e3"}, deposed) || !slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Node == deposed }) {
+	if !slices.Contains([]string{"e1", "e2", "e3"}, deposed) || !slices.ContainsFunc(v.Episodes, func(e verdicts.Episode) bool { return e.Node == deposed }) {
 		t.Errorf("%s was cut off, and is not found stale:\n%s", deposed, out)
 	}
 	if after := has(); after != before || len(strings.Fields(before)) != 2 {
@@ -186,7 +186,7 @@ func TestAdoptedContainersAreLeftAsTheyWereFound(t *testing.T) {
 		"at 1s for 3s kill-leader\nat 2s for 3s isolate-node leader\nat 2s for 1s pause-follower\n")
 	out, said, code := outcome(t, in(t, dir, "run", "etcd", "--containers", names, "--read", "linearizable", "--schedule", "overlap.txt", "--yes"))
 	faults := latestVerdict(t, dir).Tested.Faults
-	if code != exitHolds || len(faults) != 5 || slices.ContainsFunc(faults, func(f checker.TestedFault) bool { return !f.TookEffect }) {
+	if code != exitHolds || len(faults) != 5 || slices.ContainsFunc(faults, func(f verdicts.TestedFault) bool { return !f.TookEffect }) {
 		t.Fatalf("exit code %d\n%s%s", code, out, said)
 	}
 	eventually(t, func() string { return asFound(t, compose, before) })

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // holdings describes the containers, networks and volumes that have the name of a folder's project.
@@ -150,7 +150,7 @@ func TestComposeProjectWithItsDataOnTmpfs(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := runLeavingAll(t, dir, args, exitUndecided, "emptied the tmpfs /data of e1")
-	if v := latestVerdict(t, dir); strings.Contains(said, "had a crash") || v.Doubts[0].Code != checker.CodeTmpfsEmptied {
+	if v := latestVerdict(t, dir); strings.Contains(said, "had a crash") || v.Doubts[0].Code != verdicts.CodeTmpfsEmptied {
 		t.Error(said)
 	}
 }

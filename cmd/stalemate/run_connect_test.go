@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func runCommand(t *testing.T, args ...string) error {
@@ -68,8 +69,8 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 		t.Fatal(err)
 	}
 	const finalReads = 3 * 4 // of each broker and partition; how many others there are depends on the machine
-	if run.Info.Outcome != runs.Finished || run.Info.Deployment != "connect" || v.Answer() != checker.Holds || v.Reads <= finalReads {
-		t.Errorf("%+v: %s, promise %s, %d reads", run.Info, v.Verdict, v.Answer(), v.Reads)
+	if run.Info.Outcome != runs.Finished || run.Info.Deployment != "connect" || v.Answer() != verdicts.Holds || v.Reads <= finalReads {
+		t.Errorf("%+v: %s, promise %s, %d reads", run.Info, v.Class, v.Answer(), v.Reads)
 	}
 	if !strings.Contains(fmt.Sprint(v.Warnings()), "what the system committed is not known") {
 		t.Errorf("it is not said what cannot be judged: %q", v.Warnings())

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // expectDeposedBroker runs real Kafka, and fails unless it passes and names the deposed leader of a partition.
@@ -27,10 +27,10 @@ func expectDeposedBroker(t *testing.T, args ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := slices.IndexFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
+	i := slices.IndexFunc(v.Episodes, func(e verdicts.Episode) bool { return e.DeposedLeader })
 	// Two warnings are true of some runs: the isolated broker may be the controller, and a read may come between two partitions' updates.
-	isUnexpected := func(n checker.Note) bool {
-		return n.Code != checker.CodeDeposedController && n.Code != checker.CodeSkew
+	isUnexpected := func(n verdicts.Note) bool {
+		return n.Code != verdicts.CodeDeposedController && n.Code != verdicts.CodeSkew
 	}
 	if i < 0 || slices.ContainsFunc(v.Notes, isUnexpected) || v.Paths["broker"] == nil {
 		t.Fatalf("expected a deposed leader, the path broker and no other warning: %s", out)

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestToysRunAsProcesses(t *testing.T) {
@@ -77,8 +78,8 @@ func runForReal(t *testing.T, system, on string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Answer() != checker.Holds || v.Reads == 0 {
-		t.Errorf("%s, promise %s, %d reads", v.Verdict, v.Answer(), v.Reads)
+	if v.Answer() != verdicts.Holds || v.Reads == 0 {
+		t.Errorf("%s, promise %s, %d reads", v.Class, v.Answer(), v.Reads)
 	}
 	h, err := run.History()
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // addressesFile is an experiment whose nodes all listen on the same port.
@@ -51,14 +51,14 @@ func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
 			write(t, c.Dir, "schedule.txt", "at 500ms for 3s "+fault)
 			out, said, _ := outcome(t, c)
 			text, err := os.ReadFile(filepath.Join(c.Dir, "store", "latest", "verdict.json"))
-			var v checker.Verdict
+			var v verdicts.Verdict
 			if err == nil {
 				err = json.Unmarshal(text, &v)
 			}
 			if err != nil || len(v.Tested.Faults) != 1 || !v.Tested.Faults[0].TookEffect {
 				t.Fatalf("%v\n%s\n%s", err, out, said)
 			}
-			if strings.HasPrefix(fault, "isolate") && (v.Kept != checker.Violated || !strings.Contains(strings.Join(strings.Fields(out), " "), "n2 was cut off")) {
+			if strings.HasPrefix(fault, "isolate") && (v.Kept != verdicts.Violated || !strings.Contains(strings.Join(strings.Fields(out), " "), "n2 was cut off")) {
 				t.Errorf("the node that was cut off is not found stale:\n%s", out)
 			}
 		})

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // smallSimulation runs a small simulated cluster, and returns what was printed, in one line, and the
@@ -28,7 +28,7 @@ func smallSimulationWithCode(t *testing.T, line string, want int) (out, run stri
 	return strings.Join(strings.Fields(out), " "), filepath.Join(store, "latest")
 }
 
-func faultNames(v *checker.Verdict) (names []string) {
+func faultNames(v *verdicts.Verdict) (names []string) {
 	for _, f := range v.Tested.Faults {
 		names = append(names, f.Name)
 	}
@@ -41,12 +41,12 @@ func TestTheSimulatorDeposesTheLeaderThatItIsToIsolate(t *testing.T) {
 	for _, system := range []string{"push", "kraft --guards-on tie-break"} {
 		out, run := smallSimulation(t, system+" --faults isolate-leader --time 10s")
 		v := readVerdict(t, run)
-		if !slices.Equal(faultNames(v), []string{"isolate-leader"}) || !slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader }) {
+		if !slices.Equal(faultNames(v), []string{"isolate-leader"}) || !slices.ContainsFunc(v.Episodes, func(e verdicts.Episode) bool { return e.DeposedLeader }) {
 			t.Errorf("%s: %s", system, out)
 		}
 		first := fileIn(t, run, runs.VerdictFile)
 		saveTodaysVerdict(t, run)
-		if v.Warns(checker.CodeCausesUnchecked) || fileIn(t, run, runs.VerdictFile) != first {
+		if v.Warns(verdicts.CodeCausesUnchecked) || fileIn(t, run, runs.VerdictFile) != first {
 			t.Errorf("%s: the run cannot be repeated from its folder", system)
 		}
 	}

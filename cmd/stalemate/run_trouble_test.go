@@ -8,16 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // verdictOfRun runs the words after "stalemate run", and expects an exit code.
-func verdictOfRun(t *testing.T, line string, want int, more ...string) (v *checker.Verdict, dir string) {
+func verdictOfRun(t *testing.T, line string, want int, more ...string) (v *verdicts.Verdict, dir string) {
 	t.Helper()
 	store := runtest.Store(t)
 	out, said, code := outcome(t, program(t, slices.Concat(strings.Fields("run "+line), more, []string{"--store", store})...))
@@ -38,8 +38,8 @@ func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 	needZooKeeper(t)
 	// With many partitions, clients do not repair all that the brokers have missed before they see some of it.
 	v, _ := verdictOfRun(t, "push --on local --trouble write-then-crash --partitions 24 --depose-within 2m", exitViolated)
-	if !v.Tested.Trouble.MomentCame || !v.Warns(checker.CodeGuardsOff) || v.Paths["broker"].Verdict != checker.ClassDivergent {
-		t.Errorf("the path broker is %s, with %+v and %q", v.Paths["broker"].Verdict, v.Tested.Trouble, v.Warnings())
+	if !v.Tested.Trouble.MomentCame || !v.Warns(verdicts.CodeGuardsOff) || v.Paths["broker"].Class != verdicts.ClassDivergent {
+		t.Errorf("the path broker is %s, with %+v and %q", v.Paths["broker"].Class, v.Tested.Trouble, v.Warnings())
 	}
 }
 
@@ -48,12 +48,12 @@ func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
 	t.Parallel()
 	const kraft = "kraft --on local --settle 1m "
 	v, dir := verdictOfRun(t, kraft+"--trouble lost-push --depose-within 2m", exitHolds)
-	if !v.Tested.Trouble.MomentCame || v.Paths["broker"].Verdict != checker.ClassOrderedLag {
-		t.Errorf("the path broker is %s, with %+v", v.Paths["broker"].Verdict, v.Tested.Trouble)
+	if !v.Tested.Trouble.MomentCame || v.Paths["broker"].Class != verdicts.ClassOrderedLag {
+		t.Errorf("the path broker is %s, with %+v", v.Paths["broker"].Class, v.Tested.Trouble)
 	}
 	// That schedule kills nobody.
 	v, dir = verdictOfRun(t, kraft+"--trouble write-then-crash", exitUndecided, "--schedule", filepath.Join(dir, runs.ScheduleFile))
-	if v.Tested.Trouble.MomentCame || len(v.Tested.Faults) == 0 || !v.Warns(checker.CodeMomentMissed) {
+	if v.Tested.Trouble.MomentCame || len(v.Tested.Faults) == 0 || !v.Warns(verdicts.CodeMomentMissed) {
 		t.Errorf("got %+v and %q", v.Tested.Trouble, v.Warnings())
 	}
 	if out, code := stalemate(t, "", "check", dir, "--require", "none"); code != exitUndecided {
@@ -80,7 +80,7 @@ func TestKafkaOnRealServersLosesTheLastReplicaOnlyToAnUncleanElection(t *testing
 func TestASimulationPicksASeedThatTriggersItsRace(t *testing.T) {
 	t.Parallel()
 	missed, _ := verdictOfRun(t, "push --trouble zombie-controller --seed 1", exitUndecided)
-	if missed.Tested.Trouble.MomentCame || !missed.Warns(checker.CodeMomentMissed) {
+	if missed.Tested.Trouble.MomentCame || !missed.Warns(verdicts.CodeMomentMissed) {
 		t.Errorf("got %+v and %q", missed.Tested.Trouble, missed.Warnings())
 	}
 	if picked, _ := verdictOfRun(t, "push --trouble zombie-controller", exitViolated); !picked.Tested.Trouble.MomentCame {
@@ -95,7 +95,7 @@ func TestToysTakeTheFlagsOfOtherSystems(t *testing.T) {
 	verdictOfRun(t, "kraft"+lost+"--require linearizable --read quorum", exitUndecided) // only brokers show a lost update
 	verdictOfRun(t, "kraft"+lost+"--max-staleness 1m", exitHolds)
 	v, dir := verdictOfRun(t, "kraft"+lost+"--read broker,quorum --max-staleness 100ms", exitViolated)
-	if v.Paths["leader"] != nil || v.Paths["quorum"] == nil || v.Warns(checker.CodeCausesUnchecked) {
+	if v.Paths["leader"] != nil || v.Paths["quorum"] == nil || v.Warns(verdicts.CodeCausesUnchecked) {
 		t.Errorf("got the paths %v and %q", slices.Collect(maps.Keys(v.Paths)), v.Warnings())
 	}
 	if out, code := stalemate(t, "", "check", dir); code != exitViolated {

@@ -25,6 +25,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // runAsCommand makes the test binary be stalemate, for tests that need a process
@@ -253,7 +254,7 @@ func TestARunThroughAllPathsKeepsThePromisesOfWriteAndCheck(t *testing.T) {
 	if failed != nil {
 		t.Fatal(failed, err)
 	}
-	if code := exitCodeOf(err); (code == exitViolated) != (v.Answer() == checker.Violated) || code > exitViolated {
+	if code := exitCodeOf(err); (code == exitViolated) != (v.Answer() == verdicts.Violated) || code > exitViolated {
 		t.Errorf("exit code %d (%v) for a verdict that says %s", code, err, v.Answer())
 	}
 	if run.Info.Outcome != runs.Finished || run.Info.Ended.IsZero() || run.Info.Seed != 5 || run.Info.Versions["zookeeper"] == "" {
@@ -264,15 +265,15 @@ func TestARunThroughAllPathsKeepsThePromisesOfWriteAndCheck(t *testing.T) {
 		switch {
 		case p == nil || p.Reads == 0:
 			t.Errorf("nothing was read by %s", path.Name)
-		case p.Verdict == checker.ClassDivergent && path.Name != zookeeper.PathWatch: // two registers, two watches
+		case p.Class == verdicts.ClassDivergent && path.Name != zookeeper.PathWatch: // two registers, two watches
 			t.Errorf("%s is divergent: %+v", path.Name, p.Anomalies)
 		case path.Name == zookeeper.PathWrite || path.Name == zookeeper.PathCheck:
-			if p.StaleReads != 0 || p.Kept != checker.Holds {
+			if p.StaleReads != 0 || p.Kept != verdicts.Holds {
 				t.Errorf("%s: %d of %d reads stale, promise %s", path.Name, p.StaleReads, p.Reads, p.Kept)
 			}
 		}
 		if p != nil {
-			t.Logf("%-5s %v, %d of %d stale, worst %.0f ms", path.Name, p.Verdict, p.StaleReads, p.Reads, p.StalenessMS.Max)
+			t.Logf("%-5s %v, %d of %d stale, worst %.0f ms", path.Name, p.Class, p.StaleReads, p.Reads, p.StalenessMS.Max)
 		}
 	}
 	for _, node := range []string{"zk1", "zk2", "zk3"} {

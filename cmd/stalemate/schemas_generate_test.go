@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file generates the JSON Schemas in docs/reference from the Go types. It works on the source and not by
@@ -302,12 +302,12 @@ func (g schemaGenerator) enumeration(key string) *schema {
 	constants := g.constants[key]
 	switch key {
 	case "verdicts.Kind":
-		for _, kind := range checker.Kinds() {
+		for _, kind := range verdicts.Kinds() {
 			add(string(kind), kind.Text())
 		}
 	case "verdicts.Assumptions":
 		constants = nil // They are only the bits of the set.
-		for _, assumption := range (^checker.Assumptions(0)).Explain("") {
+		for _, assumption := range (^verdicts.Assumptions(0)).Explain("") {
 			add(assumption.Name, "It is assumed that "+assumption.Text+".")
 		}
 	}
@@ -317,7 +317,7 @@ func (g schemaGenerator) enumeration(key string) *schema {
 		}
 	}
 	if key == "verdicts.Level" { // Some levels of transactions have no constant.
-		for _, level := range checker.Levels() {
+		for _, level := range verdicts.Levels() {
 			add(string(level), "")
 		}
 	}

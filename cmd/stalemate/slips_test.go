@@ -23,6 +23,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -65,7 +66,7 @@ func setsOfNames() [][]string {
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
 		faults = append(faults, f.Name())
 	}
-	sets := [][]string{faults, plainly(checker.Levels()), plainly(checker.Kinds()), printed(checker.Models()), mapping.AllRoles(), own.Keys()}
+	sets := [][]string{faults, plainly(verdicts.Levels()), plainly(verdicts.Kinds()), printed(checker.Models()), mapping.AllRoles(), own.Keys()}
 	for _, s := range experiment.Systems() {
 		for _, w := range s.Describe().Workloads {
 			var paths []string

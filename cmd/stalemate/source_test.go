@@ -62,19 +62,11 @@ func assigns(pattern string) func(ast.Node) bool {
 	}
 }
 
-func TestEveryWarningHasACode(t *testing.T) {
-	t.Parallel()
-	forbid(t, "add a warning with Warn, which also records its code", assigns(`\.Warnings$`),
-		"checker/notes.go", "internal/runs/info.go", // which define Warn
-		"internal/histories/", "internal/reading/convert/", // which derive Warnings from Notes
-		"internal/forensics/", "internal/reports/html/") // whose Warnings are not those of a verdict
-}
-
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
 	t.Parallel()
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
-		"checker/", "internal/policy/deprecated.go", // Ruling.Applied makes a copy
-		"internal/judging/judge/subject.go") // whose Doubts are not those of a verdict
+		"checker/", "internal/verdicts/", // which has Doubt itself
+		"internal/forensics/", "internal/judging/judge/subject.go") // whose Doubts are not those of a verdict
 }
 
 func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
@@ -86,7 +78,7 @@ func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
 		c, ok := n.(*ast.CallExpr)
 		return ok && len(c.Args) == 2 && search.MatchString(types.ExprString(c.Fun)) &&
 			message.MatchString(types.ExprString(c.Args[0])) && words.MatchString(types.ExprString(c.Args[1]))
-	})
+	}, "internal/stored/migrate/") // whose input has only words, and no longer changes
 }
 
 func TestEveryCodeIsDocumented(t *testing.T) {
@@ -101,14 +93,11 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 		if !ok || s.Type == nil || strings.TrimPrefix(types.ExprString(s.Type), "histories.") != "Code" || len(s.Values) != 1 {
 			return false
 		}
-		if _, isLiteral := s.Values[0].(*ast.BasicLit); !isLiteral { // a public name for a code of an internal package
-			return false
-		}
 		code := strings.Trim(types.ExprString(s.Values[0]), `"`)
 		twice := seen[code]
 		seen[code] = true
 		return twice || !described[code]
-	}, "internal/histories/input_error.go", "internal/toys/", "internal/systems/", "internal/") // whose codes are in no verdict, or repeat a public one
+	}, "internal/histories/input_error.go", "internal/toys/", "internal/systems/") // whose codes are in no verdict
 	if !seen["cut-off"] || !seen["unsettled"] || !seen["skew"] {
 		t.Errorf("found only the codes %v", seen)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -90,7 +91,7 @@ func replaceInFile(t *testing.T, dir, name, was, is string) {
 }
 
 // causesByProof returns the causes in a verdict without their details, whose words may change.
-func causesByProof(path string, v *checker.Verdict) map[string]string {
+func causesByProof(path string, v *verdicts.Verdict) map[string]string {
 	causes := map[string]string{}
 	for _, a := range v.Anomalies {
 		proof := path + " " + string(a.Kind)
@@ -138,7 +139,7 @@ func nothingIsLost(t *testing.T, before, after string) {
 	}
 	fields := jsonFields("", []byte(fileIn(t, after, runs.VerdictFile)))
 	// This note is about one search for causes, and each check searches again.
-	if notes := readVerdict(t, before).Notes; len(notes) == 1 && notes[0].Code == checker.CodeCausesUnchecked {
+	if notes := readVerdict(t, before).Notes; len(notes) == 1 && notes[0].Code == verdicts.CodeCausesUnchecked {
 		maps.Copy(fields, map[string]bool{".notes": true, ".notes.code": true, ".notes.text": true})
 	}
 	for _, field := range correctedFields(readVerdict(t, before), readVerdict(t, after)) {
@@ -159,7 +160,7 @@ func nothingIsLost(t *testing.T, before, after string) {
 
 // correctedFields returns the fields that held a wrong result in a verdict about leaders. Releases up to bb4cd254 blamed
 // one broker for a change that none got, and counted that change as a lost write.
-func correctedFields(then, now *checker.Verdict) (fields []string) {
+func correctedFields(then, now *verdicts.Verdict) (fields []string) {
 	if now.Incident != nil && now.Incident.Divergence != nil && strings.HasPrefix(now.Incident.Divergence.Summary, "no broker") {
 		fields = append(fields, ".incident.divergence.blamed", ".episodes.divergence.blamed")
 	}
@@ -173,8 +174,8 @@ func correctedFields(then, now *checker.Verdict) (fields []string) {
 	return fields
 }
 
-func lossWasUnproven(then, now *checker.Verdict) bool {
-	return then.Model == checker.Leadership.String() && then.Lost != nil && now.Warns(checker.CodeMaybeLost)
+func lossWasUnproven(then, now *verdicts.Verdict) bool {
+	return then.Model == checker.Leadership.String() && then.Lost != nil && now.Warns(verdicts.CodeMaybeLost)
 }
 
 func TestStoredCausesOutliveTheSimulator(t *testing.T) {
@@ -221,7 +222,7 @@ func TestStoredRunsStayMarkedAsRecovered(t *testing.T) {
 	replaceInFile(t, run, runs.VerdictFile, `"warnings": []`, `"warnings": ["`+warning+`"]`)
 	for range 2 { // first without its code, then with it
 		saveTodaysVerdict(t, run)
-		if got := readVerdict(t, run).Notes; len(got) != 1 || got[0] != (checker.Note{Code: checker.CodeRecovered, Text: warning}) {
+		if got := readVerdict(t, run).Notes; len(got) != 1 || got[0] != (verdicts.Note{Code: verdicts.CodeRecovered, Text: warning}) {
 			t.Errorf("expected the warning once, found %v", got)
 		}
 	}
@@ -292,14 +293,14 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		answers := map[string]checker.Answer{}
+		answers := map[string]verdicts.Answer{}
 		for _, required := range v.Final.Requirements {
 			if strings.Contains(required.From, "stalemate.yaml:") {
 				answers[required.Name()] = required.Answer
 			}
 		}
-		isBroken := slices.Contains(slices.Collect(maps.Values(answers)), checker.Violated)
-		if isBroken || answers["quorum: linearizable"] != checker.Holds {
+		isBroken := slices.Contains(slices.Collect(maps.Values(answers)), verdicts.Violated)
+		if isBroken || answers["quorum: linearizable"] != verdicts.Holds {
 			t.Errorf("%s: %v", name, answers)
 		}
 	}
@@ -407,9 +408,9 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 		if err != nil || code != want.Answer().ExitCode() {
 			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
 		}
-		if got.Warns(checker.CodeNoClients) { // releases said that these held, although they could not have failed
-			want.Levels[checker.MonotonicReads] = checker.Undecided
-			want.Levels[checker.ReadYourWrites] = checker.Undecided
+		if got.Warns(verdicts.CodeNoClients) { // releases said that these held, although they could not have failed
+			want.Levels[verdicts.MonotonicReads] = verdicts.Undecided
+			want.Levels[verdicts.ReadYourWrites] = verdicts.Undecided
 		}
 		if diff := cmp.Diff(essence(want), essence(got)); diff != "" {
 			t.Errorf("%s (-then +now):\n%s", dir, diff)
@@ -536,8 +537,8 @@ func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err, out)
 		}
-		if got.Verdict != want.Verdict || got.StaleReads != want.StaleReads || !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
-			t.Errorf("%s was %s with %v, and is %s with %v", name, want.Verdict, want.AnomalyCounts, got.Verdict, got.AnomalyCounts)
+		if got.Class != want.Class || got.StaleReads != want.StaleReads || !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
+			t.Errorf("%s was %s with %v, and is %s with %v", name, want.Class, want.AnomalyCounts, got.Class, got.AnomalyCounts)
 		}
 	}
 }

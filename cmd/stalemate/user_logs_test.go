@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checkUserLog runs check on some files in testdata/user-logs, and returns the output on one line.
@@ -90,7 +90,7 @@ func TestAQuestionAboutAUserLogOffersTheFlagThatIsRight(t *testing.T) {
 func TestProofsKeepTheirReleasedFieldsBesideTheLogsOwnWords(t *testing.T) {
 	t.Parallel()
 	out, _ := checkUserLog(t, "client-names.csv", "--json")
-	var v checker.Verdict
+	var v verdicts.Verdict
 	if err := json.Unmarshal([]byte(out), &v); err != nil {
 		t.Fatal(err)
 	}

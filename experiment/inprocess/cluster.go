@@ -27,6 +27,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Cluster describes the system under test. S is whatever a running node is to you, such as a client. It needs Do,
@@ -298,7 +299,7 @@ func readPaths(reads map[string]stalemate.Level) (all []systems.Path, err error)
 		reads = map[string]stalemate.Level{"get": checker.Linearizable}
 	}
 	for _, name := range slices.Sorted(maps.Keys(reads)) {
-		level, err := checker.ParseLevel(string(reads[name]))
+		level, err := verdicts.ParseLevel(string(reads[name]))
 		if err != nil {
 			return nil, fmt.Errorf("the read path %q: %w", name, err)
 		}

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
@@ -19,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // sharded is Kafka in memory. A broker that is cut off keeps its state of that moment, and loses its
@@ -190,7 +190,7 @@ func (s *sharded) Call(_ context.Context, to protocol.ID, m protocol.Message, _ 
 
 // runSharded runs one schedule, which the run outlasts however slow the machine is. Without one,
 // nothing breaks.
-func runSharded(t *testing.T, workload, schedule string) (*sharded, *checker.Verdict) {
+func runSharded(t *testing.T, workload, schedule string) (*sharded, *verdicts.Verdict) {
 	t.Helper()
 	s := newSharded()
 	x := New(shardedSystem{kafka.NewKRaft(), s})
@@ -203,7 +203,7 @@ func runSharded(t *testing.T, workload, schedule string) (*sharded, *checker.Ver
 	}
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if r.Verdict.Answer() != checker.Holds || len(r.Verdict.Warnings()) > 0 {
+	if r.Verdict.Answer() != verdicts.Holds || len(r.Verdict.Warnings()) > 0 {
 		t.Errorf("%s: %s, with the warnings %q", r.Verdict.Answer(), r.Verdict.Reason, r.Verdict.Warnings())
 	}
 	return s, r.Verdict
@@ -215,8 +215,8 @@ func TestARunNamesTheDeposedLeaderOfAPartition(t *testing.T) {
 		t.Run(workload, func(t *testing.T) {
 			t.Parallel()
 			s, v := runSharded(t, workload, "at 200ms await write\nat 300ms for 600ms isolate-key-leader t-4\nat 310ms await failover")
-			deposed := slices.DeleteFunc(slices.Clone(v.Episodes), func(e checker.Episode) bool { return !e.DeposedLeader })
-			if !slices.ContainsFunc(deposed, func(e checker.Episode) bool { return e.Key == "t-4" }) || reports.Untested(v) != "" {
+			deposed := slices.DeleteFunc(slices.Clone(v.Episodes), func(e verdicts.Episode) bool { return !e.DeposedLeader })
+			if !slices.ContainsFunc(deposed, func(e verdicts.Episode) bool { return e.Key == "t-4" }) || reports.Untested(v) != "" {
 				t.Fatalf("got the episodes %+v, and %q", v.Episodes, reports.Untested(v))
 			}
 			for _, e := range deposed {

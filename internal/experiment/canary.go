@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -21,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
@@ -130,18 +130,18 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 
 // canaryPath returns what a canary requires of a read path.
 func canaryPath(system string, path systems.Path, allowances []policy.Allowance) canary.Path {
-	level := checker.Level(path.Promise)
+	level := verdicts.Level(path.Promise)
 	breaks := func(k canary.Kind) bool {
 		breaksSession := k == canary.Backwards || k == canary.Phantom // which is all that one writer's register shows
-		return checker.Kind(k).Breaks(level) || (level.IsAboutSessions() && breaksSession)
+		return verdicts.Kind(k).Breaks(level) || (level.IsAboutSessions() && breaksSession)
 	}
 	allows := func(k canary.Kind) bool {
-		kind := checker.Kind(k)
+		kind := verdicts.Kind(k)
 		if k == canary.Lost {
 			kind = policy.LostWrites
 		}
 		covers := func(a policy.Allowance) bool { return a.Covers(kind, system, path.Name) }
-		return level == checker.None || slices.ContainsFunc(allowances, covers)
+		return level == verdicts.None || slices.ContainsFunc(allowances, covers)
 	}
 	return canary.Path{Name: path.Name, Promise: path.Promise, Breaks: breaks, Allows: allows}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -14,10 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/scenarios"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // explainAnomalies gives the anomalies of a run the causes that the traces of its nodes show.
-func explainAnomalies(ctx context.Context, run *runs.Run, v *checker.Verdict) error {
+func explainAnomalies(ctx context.Context, run *runs.Run, v *verdicts.Verdict) error {
 	if run.Info.Settings[scenarios.Setting] != "" {
 		return nil // no experiment repeats it, so the causes are those of its stored verdict
 	}
@@ -30,12 +30,12 @@ func explainAnomalies(ctx context.Context, run *runs.Run, v *checker.Verdict) er
 // explaining is a System that can explain anomalies from what its nodes left
 // behind.
 type explaining interface {
-	Explain(dir string, began clock.Moment, v *checker.Verdict) error
+	Explain(dir string, began clock.Moment, v *verdicts.Verdict) error
 }
 
 var _ explaining = (*toys.System)(nil)
 
-func explainSimulated(ctx context.Context, run *runs.Run, v *checker.Verdict) error {
+func explainSimulated(ctx context.Context, run *runs.Run, v *verdicts.Verdict) error {
 	x, err := Repeat(run.Info)
 	if err != nil {
 		return fmt.Errorf("%s: %w", run.Path(runs.InfoFile), err)
@@ -47,7 +47,7 @@ func explainSimulated(ctx context.Context, run *runs.Run, v *checker.Verdict) er
 	return simulator.Explain(ctx, p, run, v)
 }
 
-func explainLeft(_ context.Context, run *runs.Run, v *checker.Verdict) error {
+func explainLeft(_ context.Context, run *runs.Run, v *verdicts.Verdict) error {
 	began, err := folder.BeginningOf(run)
 	if errors.Is(err, fs.ErrNotExist) || run.Info.Deployment == string(systems.Connected) {
 		return nil

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reports"
@@ -18,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -72,8 +72,8 @@ func endure(t *testing.T, system string, length time.Duration) {
 	must(t, err)
 	flat(t, heap)
 	nothingIsLost(t, r.Run, r.Counts)
-	t.Logf("verdict on %d reads: %s, promise %s", r.Verdict.Reads, r.Verdict.Verdict, r.Verdict.Answer())
-	if r.Verdict.Answer() != checker.Holds {
+	t.Logf("verdict on %d reads: %s, promise %s", r.Verdict.Reads, r.Verdict.Class, r.Verdict.Answer())
+	if r.Verdict.Answer() != verdicts.Holds {
 		var told strings.Builder
 		must(t, reports.Text(&told, r.Run.Dir, r.Verdict, reports.TextOptions{Verbose: true}))
 		t.Errorf("promise %s:\n%s", r.Verdict.Answer(), told.String())

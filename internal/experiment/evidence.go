@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // evidence keeps the minutes around the alarms of a watch as runs in a store. What the clients
@@ -61,7 +62,7 @@ func (e *evidence) create(info runs.Info, alarm string, file func(*runs.Run) (*o
 	}
 	info.Name, info.Deployment = e.name, string(systems.Connected)
 	info.Versions = map[string]string{"stalemate": Version(), "go": runtime.Version()}
-	info.Warn(checker.Note{Code: checker.CodeAlarm, Text: "alarm of stalemate watch: " + alarm})
+	info.Warn(verdicts.Note{Code: verdicts.CodeAlarm, Text: "alarm of stalemate watch: " + alarm})
 	run, err := runs.Create(e.store, info)
 	if err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -16,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/kafka"
 	"github.com/stalemate-io/stalemate/internal/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -82,7 +82,7 @@ func (e *KafkaEvidence) begin(a *watch.Alarm) (*exhibit, error) {
 	began := e.watcher.Began.Add(first)
 	promises := map[string]string{}
 	for _, p := range kafka.Paths() {
-		promises[string(p)] = string(checker.Linearizable)
+		promises[string(p)] = string(verdicts.Linearizable)
 	}
 	x, err := e.create(runs.Info{
 		System: string(mode), Model: "leadership", Promises: promises, Settings: map[string]string{"cluster": e.watcher.Cluster}, Started: began,

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/kafka"
 	"github.com/stalemate-io/stalemate/internal/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // watched is a watch of brokers that say what a test lets them say, one round a second.
@@ -49,7 +50,7 @@ func (w *watched) say(answers ...watch.Answer) map[string]string {
 }
 
 // verdict ends the evidence and checks the newest run.
-func (w *watched) verdict() (*runs.Run, *checker.Verdict) {
+func (w *watched) verdict() (*runs.Run, *verdicts.Verdict) {
 	w.t.Helper()
 	if err := w.evidence.Close(w.t.Context()); err != nil {
 		w.t.Fatal(err)
@@ -76,11 +77,11 @@ func TestTheEvidenceShowsWhatTheAlarmSays(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		rounds [][3]watch.Answer // each lasts 10 s
-		want   checker.Class
+		want   verdicts.Class
 	}{
-		{"a broker is behind", [][3]watch.Answer{{leads(1, 1, 5), leads(2, 1, 5), leads(3, 1, 5)}, {leads(1, 2, 6), leads(2, 2, 6), leads(3, 1, 5)}}, checker.ClassOrderedLag},
-		{"a broker went back", [][3]watch.Answer{{leads(1, 1, 5), leads(2, 1, 5), leads(3, 1, 5)}, {leads(1, 1, 5), leads(2, 1, 5), leads(3, 2, 3)}}, checker.ClassDivergent},
-		{"two leaders", [][3]watch.Answer{{leads(1, 1, 5), leads(2, 1, 5), leads(3, 1, 5)}, {leads(1, 2, 6), leads(2, 2, 6), leads(3, 3, 6)}}, checker.ClassDivergent},
+		{"a broker is behind", [][3]watch.Answer{{leads(1, 1, 5), leads(2, 1, 5), leads(3, 1, 5)}, {leads(1, 2, 6), leads(2, 2, 6), leads(3, 1, 5)}}, verdicts.ClassOrderedLag},
+		{"a broker went back", [][3]watch.Answer{{leads(1, 1, 5), leads(2, 1, 5), leads(3, 1, 5)}, {leads(1, 1, 5), leads(2, 1, 5), leads(3, 2, 3)}}, verdicts.ClassDivergent},
+		{"two leaders", [][3]watch.Answer{{leads(1, 1, 5), leads(2, 1, 5), leads(3, 1, 5)}, {leads(1, 2, 6), leads(2, 2, 6), leads(3, 3, 6)}}, verdicts.ClassDivergent},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWatched(t, 5*time.Second)
@@ -89,8 +90,8 @@ func TestTheEvidenceShowsWhatTheAlarmSays(t *testing.T) {
 					w.say(x[:]...)
 				}
 			}
-			if _, v := w.verdict(); v.Verdict != tt.want || v.Answer() != checker.Violated {
-				t.Errorf("%v, %v; want %v", v.Verdict, v.Answer(), tt.want)
+			if _, v := w.verdict(); v.Class != tt.want || v.Answer() != verdicts.Violated {
+				t.Errorf("%v, %v; want %v", v.Class, v.Answer(), tt.want)
 			}
 		})
 	}
@@ -106,8 +107,8 @@ func TestTheEvidenceKnowsWhoLedBefore(t *testing.T) {
 			folder = f["broker-2"]
 		}
 	}
-	if _, v := w.verdict(); folder == "" || v.Verdict != checker.ClassOrderedLag || v.StaleReads == 0 {
-		t.Errorf("folder %q: %v with %d stale reads", folder, v.Verdict, v.StaleReads)
+	if _, v := w.verdict(); folder == "" || v.Class != verdicts.ClassOrderedLag || v.StaleReads == 0 {
+		t.Errorf("folder %q: %v with %d stale reads", folder, v.Class, v.StaleReads)
 	}
 }
 

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -61,7 +61,7 @@ type Experiment struct {
 	// CheckTimeout limits the check that follows; 0 means the checker's default.
 	CheckTimeout time.Duration
 	// Engine decides linearizability in that check; empty means auto.
-	Engine checker.Engine
+	Engine verdicts.Engine
 
 	// DeposeWithin makes a fault that is aimed at the leader last until a successor has
 	// acknowledged writes, but no longer than this. If it is 0, it has a default unless

@@ -9,12 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // replicated is a fake whose second path has another promise.
 type replicated struct {
 	*fake
-	promise     checker.Level
+	promise     verdicts.Level
 	usualSettle time.Duration
 }
 
@@ -31,16 +32,16 @@ func TestFinalReadsTellAStuckReplicaFromASlowOne(t *testing.T) {
 	const never = time.Hour
 	for _, test := range []struct {
 		name      string
-		promise   checker.Level
+		promise   verdicts.Level
 		catchesUp time.Duration
-		want      checker.Answer
+		want      verdicts.Answer
 	}{
-		{"in time", checker.OrderedLag, time.Second, checker.Holds},
-		{"eventual", checker.Eventual, time.Second, checker.Holds},
-		{"slow", checker.OrderedLag, 8 * time.Second, checker.Undecided},
-		{"stuck", checker.OrderedLag, never, checker.Violated},
-		{"never converges", checker.Eventual, never, checker.Violated},
-		{"promises nothing", checker.None, never, checker.Holds},
+		{"in time", verdicts.OrderedLag, time.Second, verdicts.Holds},
+		{"eventual", verdicts.Eventual, time.Second, verdicts.Holds},
+		{"slow", verdicts.OrderedLag, 8 * time.Second, verdicts.Undecided},
+		{"stuck", verdicts.OrderedLag, never, verdicts.Violated},
+		{"never converges", verdicts.Eventual, never, verdicts.Violated},
+		{"promises nothing", verdicts.None, never, verdicts.Holds},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := replicated{&fake{}, test.promise, time.Minute}
@@ -54,7 +55,7 @@ func TestFinalReadsTellAStuckReplicaFromASlowOne(t *testing.T) {
 			must(t, err)
 			v, err := Judge(t.Context(), r.Run, checker.Options{})
 			must(t, err)
-			if v.Answer() != test.want || v.Warns(checker.CodeSettledLate) != (test.want == checker.Undecided) {
+			if v.Answer() != test.want || v.Warns(verdicts.CodeSettledLate) != (test.want == verdicts.Undecided) {
 				t.Errorf("%s: %s: %s, %v", test.name, v.Answer(), v.Reason, v.Notes)
 			}
 		})

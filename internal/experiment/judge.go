@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func init() {
@@ -44,13 +45,13 @@ func completeHistory(ctx context.Context, run *runs.Run) (bool, error) {
 // the error. Its Final considers what was required of the run.
 //
 // The history of a run that was killed is completed first.
-func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
+func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*verdicts.Verdict, error) {
 	r := judge.Judge(ctx, judge.Subject{Name: run.Dir, Run: run}, judge.Options{Check: o})
 	return r.Verdict, cmp.Or(r.Err, r.RunErr)
 }
 
 // causeOfDivergence leaves out lag, which makes no nodes diverge. It explains only one side of a proof.
-func causeOfDivergence(a *checker.Anomaly) string {
+func causeOfDivergence(a *verdicts.Anomaly) string {
 	if cause := toys.CauseOf(a); cause != toys.CauseLag {
 		return cause
 	}

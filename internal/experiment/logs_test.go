@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // logging is the fake with one log in memory, which may forget every tenth message.
@@ -86,8 +86,8 @@ func TestLogsAreHeldToTheirPromise(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}[forgets]
-		if v := r.Verdict; v.Promise != checker.AtLeastOnce || v.Kept != want || len(v.Warnings()) > 0 {
+		want := map[bool]verdicts.Answer{false: verdicts.Holds, true: verdicts.Violated}[forgets]
+		if v := r.Verdict; v.Promise != verdicts.AtLeastOnce || v.Kept != want || len(v.Warnings()) > 0 {
 			t.Errorf("forgets %v: %s %s, %v, %q", forgets, v.Promise, v.Kept, v.AnomalyCounts, v.Warnings())
 		}
 		x.Think = 0

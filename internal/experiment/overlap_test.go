@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func simulation(t *testing.T, system string) Experiment {
@@ -45,8 +45,8 @@ func TestASimulatedFaultLastsUntilItsOverlapIsMeasured(t *testing.T) {
 			x.FaultFor = c.faultFor
 			x.Required = &runs.Required{MaxOverlap: limit}
 			r := mustRun(t, x)
-			answer, why, _ := r.Verdict.JudgeLeaders(checker.AboutOverlap, limit)
-			if (answer == checker.Violated) != c.exceeds || (c.system == "kraft" && answer != checker.Holds) {
+			answer, why, _ := r.Verdict.JudgeLeaders(verdicts.AboutOverlap, limit)
+			if (answer == verdicts.Violated) != c.exceeds || (c.system == "kraft" && answer != verdicts.Holds) {
 				t.Errorf("%s: %s", answer, why)
 			}
 			if err := explainSimulated(t.Context(), r.Run, r.Verdict); err != nil {
@@ -74,11 +74,11 @@ func TestAMissedMomentIsUndecidedAndNamesABetterSeed(t *testing.T) {
 	x.Trouble = "failover-skew"
 	missed := mustRun(t, x)
 	advice := regexp.MustCompile(`try --seed (\d+)`).FindStringSubmatch(missed.Run.Info.Trouble.Text)
-	if advice == nil || missed.Verdict.Answer() != checker.Undecided {
+	if advice == nil || missed.Verdict.Answer() != verdicts.Undecided {
 		t.Fatalf("%+v", missed.Run.Info.Trouble)
 	}
 	x.Seed, _ = strconv.ParseInt(advice[1], 10, 64)
-	if hit := mustRun(t, x); !hit.Run.Info.Trouble.MomentCame || hit.Verdict.Warns(checker.CodeMomentMissed) {
+	if hit := mustRun(t, x); !hit.Run.Info.Trouble.MomentCame || hit.Verdict.Warns(verdicts.CodeMomentMissed) {
 		t.Errorf("seed %d: %+v", x.Seed, hit.Run.Info.Trouble)
 	}
 	hitting := x.Seed

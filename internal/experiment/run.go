@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Watch receives the progress of an experiment.
@@ -36,7 +37,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
 		ctx = context.WithoutCancel(ctx) // what was recorded is judged
 	}
 	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: x.CheckTimeout, Engine: x.Engine})
-	if err == nil && ctx.Err() == nil && x.Engine != "" && x.Engine != checker.EngineAuto {
+	if err == nil && ctx.Err() == nil && x.Engine != "" && x.Engine != verdicts.EngineAuto {
 		err = runcheck.SaveVerdict(r.Run, r.Verdict) // Judge takes it for a second opinion
 	}
 	return r, err

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // fakeExperiment is a short one on a fake.
@@ -29,8 +30,8 @@ func TestAnExperimentLeavesARunThatSaysAllAboutIt(t *testing.T) {
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	i := r.Run.Info
-	if r.Verdict.Answer() != checker.Holds || r.Verdict.Verdict != checker.ClassLinearizable || len(r.Verdict.Warnings()) > 0 {
-		t.Errorf("%s, %s, warnings %q", r.Verdict.Verdict, r.Verdict.Answer(), r.Verdict.Warnings())
+	if r.Verdict.Answer() != verdicts.Holds || r.Verdict.Class != verdicts.ClassLinearizable || len(r.Verdict.Warnings()) > 0 {
+		t.Errorf("%s, %s, warnings %q", r.Verdict.Class, r.Verdict.Answer(), r.Verdict.Warnings())
 	}
 	if i.System != "fake" || i.Deployment != "local" || i.Outcome != runs.Finished || i.Versions["fake"] != "1" ||
 		i.Settings["faults"] != "kill-node" || i.Settings["fault-for"] != "50ms" || i.Promises["get"] != "linearizable" {
@@ -60,12 +61,12 @@ func TestRunsThatAreNoPass(t *testing.T) {
 		fake   *fake
 		silent bool // n3, from settling on
 		failed error
-		answer checker.Answer // of the folder
+		answer verdicts.Answer // of the folder
 		why    string
 	}{
-		{"a node ended by itself", &fake{dies: died}, false, died, checker.Undecided, "the run failed: n1 ended by itself"},
-		{"a node fell silent", &fake{}, true, nil, checker.Undecided, "the system had not settled before the final reads"},
-		{"a broken promise stays one", &fake{stale: true}, true, nil, checker.Violated, "the system had not settled"},
+		{"a node ended by itself", &fake{dies: died}, false, died, verdicts.Undecided, "the run failed: n1 ended by itself"},
+		{"a node fell silent", &fake{}, true, nil, verdicts.Undecided, "the system had not settled before the final reads"},
+		{"a broken promise stays one", &fake{stale: true}, true, nil, verdicts.Violated, "the system had not settled"},
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
@@ -80,11 +81,11 @@ func TestRunsThatAreNoPass(t *testing.T) {
 			}
 			again, err := Judge(t.Context(), r.Run, checker.Options{})
 			must(t, err)
-			for _, v := range []*checker.Verdict{r.Verdict, again} {
+			for _, v := range []*verdicts.Verdict{r.Verdict, again} {
 				if v == nil {
 					continue
 				}
-				if v.Answer() != test.answer || v.Levels[checker.Linearizable] == checker.Holds || v.Paths["get"].Kept == checker.Holds {
+				if v.Answer() != test.answer || v.Levels[verdicts.Linearizable] == verdicts.Holds || v.Paths["get"].Kept == verdicts.Holds {
 					t.Errorf("%s, levels %v", v.Answer(), v.Levels)
 				}
 				if !strings.Contains(strings.Join(v.Warnings(), "\n"), test.why) {
@@ -102,11 +103,11 @@ func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
 		fake   *fake
 		change func(*Experiment)
 		want   string
-		answer checker.Answer
+		answer verdicts.Answer
 	}{
-		{"a rate", &fake{latency: 20 * time.Millisecond}, func(x *Experiment) { x.Rate, x.Load = 5000, 2500*time.Millisecond }, "the rate of 5000 operations per second was not reached", checker.Holds},
-		{"writes", &fake{noCAS: true}, func(*Experiment) {}, "were not sent", checker.Holds},
-		{"a kind of fault", &fake{}, func(x *Experiment) { x.Faults, x.Load = "kill-node,pause,kill-leader", 120*time.Millisecond }, "was never injected", checker.Undecided},
+		{"a rate", &fake{latency: 20 * time.Millisecond}, func(x *Experiment) { x.Rate, x.Load = 5000, 2500*time.Millisecond }, "the rate of 5000 operations per second was not reached", verdicts.Holds},
+		{"writes", &fake{noCAS: true}, func(*Experiment) {}, "were not sent", verdicts.Holds},
+		{"a kind of fault", &fake{}, func(x *Experiment) { x.Faults, x.Load = "kill-node,pause,kill-leader", 120*time.Millisecond }, "was never injected", verdicts.Undecided},
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
@@ -116,7 +117,7 @@ func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
 			must(t, err)
 			again, err := Judge(t.Context(), r.Run, checker.Options{})
 			must(t, err)
-			for _, v := range []*checker.Verdict{r.Verdict, again} {
+			for _, v := range []*verdicts.Verdict{r.Verdict, again} {
 				if !strings.Contains(strings.Join(v.Warnings(), "\n"), test.want) || v.Answer() != test.answer {
 					t.Errorf("%s, warnings %q", v.Answer(), v.Warnings())
 				}
@@ -162,7 +163,7 @@ func TestTheTimeForARestartIsASetting(t *testing.T) {
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	down := r.Verdict.Tested.NotRestarted
-	if len(down) != 1 || !strings.Contains(down[0].Why, "--restart-within") || r.Verdict.Answer() != checker.Undecided {
+	if len(down) != 1 || !strings.Contains(down[0].Why, "--restart-within") || r.Verdict.Answer() != verdicts.Undecided {
 		t.Errorf("%s, with %+v", r.Verdict.Answer(), down)
 	}
 	if got := r.Run.Info.Settings["restart-within"]; got != "10ms" {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -14,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func shortSimulation(system, trouble string, seed int64, settle time.Duration) Experiment {
@@ -46,7 +46,7 @@ func TestAShortTimeToSettleMakesNoNodeLookStuck(t *testing.T) {
 		patient.Settle = x.System.Describe().Usual.Settle
 		want := mustSimulate(t, patient).Verdict
 		for name, path := range mustSimulate(t, x).Verdict.Paths {
-			if path.Verdict == checker.ClassDivergent && want.Paths[name].Verdict != checker.ClassDivergent {
+			if path.Class == verdicts.ClassDivergent && want.Paths[name].Class != verdicts.ClassDivergent {
 				t.Errorf("%s under %s, seed %d: the path %s is divergent only with --settle %v", system, x.Trouble, n, name, x.Settle)
 			}
 		}
@@ -62,11 +62,11 @@ func TestASimulationThatSettlesLateIsUndecided(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := r.Verdict
-	isUnsettled := slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeUnsettled })
-	if v.Answer() != checker.Undecided || !isUnsettled || !v.Warns(checker.CodeSettledLate) {
+	isUnsettled := slices.ContainsFunc(v.Doubts, func(n verdicts.Note) bool { return n.Code == verdicts.CodeUnsettled })
+	if v.Answer() != verdicts.Undecided || !isUnsettled || !v.Warns(verdicts.CodeSettledLate) {
 		t.Errorf("%s, with the doubts %v and the warnings %v", v.Answer(), v.Doubts, v.Notes)
 	}
-	if v.Warns(checker.CodeCausesUnchecked) {
+	if v.Warns(verdicts.CodeCausesUnchecked) {
 		t.Errorf("the run cannot be repeated from its folder: %v", v.Warnings())
 	}
 	if got := r.Run.Info.Settings["settle"]; got != "0s" {
@@ -78,8 +78,8 @@ func TestAStuckNodeIsFoundWithAShortTimeToSettle(t *testing.T) {
 	t.Parallel()
 	for settle, wantAttempts := range map[time.Duration]int{0: 2, 8 * time.Second: 1} {
 		s := mustSimulate(t, shortSimulation("push", troubles.ReorderedPush, 1, settle))
-		if s.Verdict.Paths["broker"].AnomalyCounts[checker.KindStuck] == 0 || s.Verdict.Warns(checker.CodeUnsettled) {
-			t.Errorf("--settle %v: %s, with the warnings %v", settle, s.Verdict.Verdict, s.Verdict.Notes)
+		if s.Verdict.Paths["broker"].AnomalyCounts[verdicts.KindStuck] == 0 || s.Verdict.Warns(verdicts.CodeUnsettled) {
+			t.Errorf("--settle %v: %s, with the warnings %v", settle, s.Verdict.Class, s.Verdict.Notes)
 		}
 		attempts := slices.DeleteFunc(slices.Clone(s.History.Faults), func(e histories.Event) bool { return e.F != "final-reads" })
 		if len(attempts) != wantAttempts {

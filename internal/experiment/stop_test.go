@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestARunStopsSoonAfterAViolation(t *testing.T) {
@@ -18,7 +18,7 @@ func TestARunStopsSoonAfterAViolation(t *testing.T) {
 	x.Load, x.StopOnViolation, x.Rate = time.Hour, true, 200
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if r.Verdict.Answer() != checker.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings(), "\n"), "of 1h0m0s, because a promise was broken") {
+	if r.Verdict.Answer() != verdicts.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings(), "\n"), "of 1h0m0s, because a promise was broken") {
 		t.Errorf("%s, warnings %q", r.Verdict.Answer(), r.Verdict.Warnings())
 	}
 	h, err := r.Run.History()
@@ -39,7 +39,7 @@ func TestARunOnLeadersStopsToo(t *testing.T) {
 	x.Faults, x.FaultFor, x.FaultEvery, x.Think = "isolate-leader", 8*time.Second, 10*time.Second, 30*time.Millisecond
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if r.Verdict.Paths["quorum"].Kept != checker.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings(), "\n"), "of 5m0s, because a promise was broken") {
+	if r.Verdict.Paths["quorum"].Kept != verdicts.Violated || !strings.Contains(strings.Join(r.Verdict.Warnings(), "\n"), "of 5m0s, because a promise was broken") {
 		t.Errorf("%s, warnings %q", r.Verdict.Paths["quorum"].Kept, r.Verdict.Warnings())
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
@@ -18,14 +19,14 @@ func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
 		name, fault, node string
 		read              int64
 		crashed           bool
-		want              checker.Answer
+		want              verdicts.Answer
 		warned            bool
 	}{
-		{"a lost write", "kill", "n1", 1, false, checker.Undecided, true},
-		{"a crash", "kill", "n1", 2, true, checker.Undecided, true},
-		{"nothing wrong", "kill", "n1", 2, false, checker.Holds, true},
-		{"a kill of another node", "kill", "n2", 1, false, checker.Violated, false},
-		{"a pause", "pause", "n1", 1, false, checker.Violated, false},
+		{"a lost write", "kill", "n1", 1, false, verdicts.Undecided, true},
+		{"a crash", "kill", "n1", 2, true, verdicts.Undecided, true},
+		{"nothing wrong", "kill", "n1", 2, false, verdicts.Holds, true},
+		{"a kill of another node", "kill", "n2", 1, false, verdicts.Violated, false},
+		{"a pause", "pause", "n1", 1, false, verdicts.Violated, false},
 	} {
 		path := filepath.Join(t.TempDir(), "history.jsonl")
 		must(t, os.WriteFile(path, fmt.Appendf(nil, `{"process": 0, "type": "invoke", "f": "write", "value": 1}
@@ -46,11 +47,11 @@ func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
 		}
 		v, err := runcheck.JudgeHistory(t.Context(), info, h, nil, checker.Options{})
 		must(t, err)
-		if v.Answer() != test.want || v.Warns(checker.CodeTmpfsEmptied) != test.warned {
+		if v.Answer() != test.want || v.Warns(verdicts.CodeTmpfsEmptied) != test.warned {
 			t.Errorf("%s: %s, with the warnings %q", test.name, v.Answer(), v.Warnings())
 		}
 		blamed := len(v.Anomalies) + len(v.Tested.Crashes) + len(v.Tested.NotRestarted) + len(v.WeakestBroken)
-		if test.want == checker.Undecided && (blamed > 0 || !strings.Contains(v.Reason, "tmpfs /data of n1")) {
+		if test.want == verdicts.Undecided && (blamed > 0 || !strings.Contains(v.Reason, "tmpfs /data of n1")) {
 			t.Errorf("%s: %+v", test.name, v)
 		}
 	}

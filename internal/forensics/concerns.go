@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Most findings that are no divergence occur in healthy clusters too, such as a broker that was behind for a while, or
@@ -31,11 +31,11 @@ func Concerns() []Concern { return []Concern{LastingLag, PossibleLoss, Suspected
 const MaxLag = 45 * time.Second
 
 // Answer returns the answer for logs with a concern that nobody has allowed.
-func (c Concern) Answer() checker.Answer {
+func (c Concern) Answer() verdicts.Answer {
 	if c == LastingLag {
-		return checker.Violated
+		return verdicts.Violated
 	}
-	return checker.Undecided
+	return verdicts.Undecided
 }
 
 // FirstWith returns the first finding with a concern, or nil.
@@ -48,9 +48,9 @@ func (r *Report) FirstWith(c Concern) *Finding {
 }
 
 // DefaultAnswer returns the answer if no flag or policy requires or allows anything.
-func (r *Report) DefaultAnswer() checker.Answer {
+func (r *Report) DefaultAnswer() verdicts.Answer {
 	if r.Verdict == Divergent {
-		return checker.Violated
+		return verdicts.Violated
 	}
 	for _, c := range Concerns() {
 		if r.FirstWith(c) != nil {
@@ -58,9 +58,9 @@ func (r *Report) DefaultAnswer() checker.Answer {
 		}
 	}
 	if r.Verdict == Undecided {
-		return checker.Undecided
+		return verdicts.Undecided
 	}
-	return checker.Holds
+	return verdicts.Holds
 }
 
 // withConcernsFirst moves the first finding with each concern to the front. A report keeps only MaxFindings of a kind,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 type concernCase struct {
@@ -107,7 +107,7 @@ func TestRecordedClustersPassUnlessAFaultLasts(t *testing.T) {
 			name := fmt.Sprint(kafka, ", phases ", numbers)
 			expectConcerns(t, []concernCase{{name, recordedRun(t, kafka, phases(numbers)), ""}})
 		}
-		if r := judge(t, recordedRun(t, kafka, phases("1-8"))...); r.DefaultAnswer() != checker.Holds {
+		if r := judge(t, recordedRun(t, kafka, phases("1-8"))...); r.DefaultAnswer() != verdicts.Holds {
 			t.Errorf("%s: a broker that was cut off and came back gives %s: %v", kafka, r.DefaultAnswer(), r.Findings)
 		}
 	}

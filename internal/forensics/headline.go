@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func (r *Report) setSummaryAndReason() {
@@ -44,26 +44,26 @@ func joinClauses(texts ...string) string {
 }
 
 // episodeKinds has the kinds of findings that can be an incident.
-var episodeKinds = map[Kind]checker.EpisodeKind{
-	Conflict: checker.EpisodeContradiction, Zombie: checker.EpisodeContradiction, Regress: checker.EpisodeContradiction, Fork: checker.EpisodeContradiction,
-	LostRecords: checker.EpisodeRolledBack, StaleLeader: checker.EpisodeDeposedLeader, Deposed: checker.EpisodeDeposedLeader,
-	Lost: checker.EpisodeLag, Behind: checker.EpisodeLag,
+var episodeKinds = map[Kind]verdicts.EpisodeKind{
+	Conflict: verdicts.EpisodeContradiction, Zombie: verdicts.EpisodeContradiction, Regress: verdicts.EpisodeContradiction, Fork: verdicts.EpisodeContradiction,
+	LostRecords: verdicts.EpisodeRolledBack, StaleLeader: verdicts.EpisodeDeposedLeader, Deposed: verdicts.EpisodeDeposedLeader,
+	Lost: verdicts.EpisodeLag, Behind: verdicts.EpisodeLag,
 }
 
 // incidentOf tells the first such finding as a history's verdict would, or returns nil. Logs have no reads to count.
-func incidentOf(findings []Finding) *checker.Incident {
+func incidentOf(findings []Finding) *verdicts.Incident {
 	i := slices.IndexFunc(findings, func(f Finding) bool { return episodeKinds[f.Kind] != "" })
 	if i < 0 {
 		return nil
 	}
 	f := findings[i]
-	e := checker.Episode{Node: f.node, Kind: episodeKinds[f.Kind], Key: f.Partition, Text: f.Text}
-	if e.Kind == checker.EpisodeDeposedLeader {
+	e := verdicts.Episode{Node: f.node, Kind: episodeKinds[f.Kind], Key: f.Partition, Text: f.Text}
+	if e.Kind == verdicts.EpisodeDeposedLeader {
 		e.DeposedLeader = true
-		e.Evidence = checker.EvidenceClaimed
+		e.Evidence = verdicts.EvidenceClaimed
 	}
 	if f.successor != "" {
-		e.Successor = &checker.Term{Node: f.successor}
+		e.Successor = &verdicts.Term{Node: f.successor}
 	}
-	return &checker.Incident{Episode: e}
+	return &verdicts.Incident{Episode: e}
 }

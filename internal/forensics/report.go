@@ -4,10 +4,10 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ErrNothing is returned if no file contains anything that can be judged.
@@ -42,9 +42,9 @@ type Report struct {
 	Doubts []string `json:"doubts,omitempty"`
 	// Final is the answer that counts, as in the verdict on a history. Its class is OrderedLag also for the verdict OneOrder.
 	// In Go, it is nil until the command sets it.
-	Final *checker.Final `json:"final,omitempty"`
+	Final *verdicts.Final `json:"final,omitempty"`
 	// Incident is the most serious finding, in the form of an episode. Logs have no reads, so its counts are 0.
-	Incident *checker.Incident `json:"incident,omitempty"`
+	Incident *verdicts.Incident `json:"incident,omitempty"`
 	// Findings are the divergences and other noteworthy results, most serious first.
 	Findings []Finding `json:"findings,omitempty"`
 	// Differences are the items on which the copies of Kafka's metadata disagree: ZooKeeper, the metadata log, the

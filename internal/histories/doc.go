@@ -34,6 +34,7 @@
 //	            named_processes.go and final_reads.go
 //	reading     read*.go, parse_*.go, format.go, source.go, stream.go, scan.go, records.go, fields.go,
 //	            text_columns.go; errors are in input_error.go, misspelt.go and ambiguous_input.go
+//	releases    v1_leader_moves.go
 //	writing     recorder.go, writer.go, write_events.go; log.go has a system's own log of writes
 //
 // Why they are built as they are:

@@ -5,9 +5,9 @@ import (
 	"os"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // One bug shows in several ways. If a new leader lacks a write, clients may see that the write is lost,
@@ -25,11 +25,11 @@ const (
 )
 
 // culpritOf returns who served most episodes on a read path, or on all if path is empty.
-func culpritOf(v *checker.Verdict, path string, diverged bool) Culprit {
+func culpritOf(v *verdicts.Verdict, path string, diverged bool) Culprit {
 	episodes := map[Culprit]int{}
 	for _, e := range v.Episodes {
 		switch {
-		case path != "" && path != checker.Together && e.Path != path:
+		case path != "" && path != verdicts.Together && e.Path != path:
 		case e.DeposedLeader:
 			episodes[deposedLeader]++
 		case ledDuring(e, v.Leaders):
@@ -53,7 +53,7 @@ func culpritOf(v *checker.Verdict, path string, diverged bool) Culprit {
 const unnoticedMS = 1000
 
 // ledDuring reports whether the node of an episode may have been the leader at some time of it.
-func ledDuring(e checker.Episode, terms []checker.Term) bool {
+func ledDuring(e verdicts.Episode, terms []verdicts.Term) bool {
 	if e.FromMS == nil || e.ToMS == nil {
 		return false
 	}
@@ -68,7 +68,7 @@ func ledDuring(e checker.Episode, terms []checker.Term) bool {
 }
 
 // degrees are the symptoms that may differ only in how much clients happened to see, the worst first.
-var degrees = []string{lostWrites, string(checker.KindInconsistentOffsets), divergence, "not " + string(checker.Linearizable)}
+var degrees = []string{lostWrites, string(verdicts.KindInconsistentOffsets), divergence, "not " + string(verdicts.Linearizable)}
 
 // sameCulprit reports whether nothing shows that two symptoms have different culprits.
 func (s Symptom) sameCulprit(o Symptom) bool {
@@ -143,7 +143,7 @@ const maxFindingsOfSymptom = 4
 
 // mayNeedCrashPoint reports whether a symptom is one of damaged or lost data, unlike a stale read.
 func (s Symptom) mayNeedCrashPoint() bool {
-	return s.isUnproven() || s.Diverged() || slices.Contains([]string{lostWrites, string(checker.KindConflict), string(checker.KindInconsistentOffsets)}, s.What)
+	return s.isUnproven() || s.Diverged() || slices.Contains([]string{lostWrites, string(verdicts.KindConflict), string(verdicts.KindInconsistentOffsets)}, s.What)
 }
 
 // findingsLike returns the other findings whose symptom a finding repeats.

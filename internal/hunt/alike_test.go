@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -62,7 +61,7 @@ func TestOneBugIsOneFindingAndHidesNoOther(t *testing.T) {
 
 func TestTheCulpritIsWhoAnsweredWrongly(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		Leaders: []checker.Term{{Node: "n1"}, {Node: "n2", EarliestMS: new(9000.0), FromMS: new(9100.0)}},
+		Leaders: []verdicts.Term{{Node: "n1"}, {Node: "n2", EarliestMS: new(9000.0), FromMS: new(9100.0)}},
 	})
 	for _, c := range []struct {
 		node, path string
@@ -76,7 +75,7 @@ func TestTheCulpritIsWhoAnsweredWrongly(t *testing.T) {
 		{"n1", "get", 9500, false, otherNode},
 		{"n2", "local", 9150, false, ""},
 	} {
-		v.Episodes = []checker.Episode{{Node: c.node, Path: c.path, FromMS: &c.at, ToMS: &c.at, DeposedLeader: c.deposed}}
+		v.Episodes = []verdicts.Episode{{Node: c.node, Path: c.path, FromMS: &c.at, ToMS: &c.at, DeposedLeader: c.deposed}}
 		if got := culpritOf(v, "get", false); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}

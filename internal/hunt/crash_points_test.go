@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -279,10 +279,10 @@ func TestARouteHasWhatCameBeforeItsPointInItsMove(t *testing.T) {
 
 // The crash that loses a write comes after the write's answer, and must stay among the suspects.
 func TestOnlyAWitnessThatShowsTheLossDatesIt(t *testing.T) {
-	answered := []checker.Witness{{ReturnMS: new(1000.0)}, {ReturnMS: new(3000.0)}}
-	for want, anomalies := range map[time.Duration][]checker.Anomaly{
-		3 * time.Second: {{Kind: checker.KindConflict, Witness: answered}},
-		0:               {{Kind: checker.KindLogLost, Witness: answered}, {Kind: checker.KindConflict, Witness: append(answered, checker.Witness{})}},
+	answered := []verdicts.Witness{{ReturnMS: new(1000.0)}, {ReturnMS: new(3000.0)}}
+	for want, anomalies := range map[time.Duration][]verdicts.Anomaly{
+		3 * time.Second: {{Kind: verdicts.KindConflict, Witness: answered}},
+		0:               {{Kind: verdicts.KindLogLost, Witness: answered}, {Kind: verdicts.KindConflict, Witness: append(answered, verdicts.Witness{})}},
 	} {
 		for _, a := range anomalies {
 			if got := proofEnd(a); got != want {

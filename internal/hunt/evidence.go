@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/policy"
@@ -15,10 +14,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // describeRun describes a run and its verdict.
-func describeRun(run *runs.Run, v *checker.Verdict, r *policy.Ruling) string {
+func describeRun(run *runs.Run, v *verdicts.Verdict, r *policy.Ruling) string {
 	var text strings.Builder
 	judged := reports.Judged{Name: "the run", Verdict: v, Ruling: r}
 	_ = judged.Text(&text, reports.TextOptions{Width: 100}) // a Builder does not fail
@@ -38,7 +38,7 @@ func firstProofTime(s Symptom, r *policy.Ruling) (first time.Duration) {
 		return 0
 	}
 	for _, f := range r.Findings {
-		if f.Counts() != checker.Violated || f.Reads == nil || f.IsBrokenByMetadata() || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
+		if f.Counts() != verdicts.Violated || f.Reads == nil || f.IsBrokenByMetadata() || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
 			continue
 		}
 		isAboutIncident := f.Verdict != nil && f.Added() && f.Outage == nil
@@ -57,9 +57,9 @@ func firstProofTime(s Symptom, r *policy.Ruling) (first time.Duration) {
 
 // proofEnd returns when an anomaly had certainly happened, or 0 if its witness does not tell. A write that the system's log
 // lacks was lost at some time after its answer, and a write without an answer may take effect at any time.
-func proofEnd(a checker.Anomaly) (last time.Duration) {
+func proofEnd(a verdicts.Anomaly) (last time.Duration) {
 	for _, w := range a.Witness {
-		if w.ReturnMS == nil || a.Kind == checker.KindLogLost {
+		if w.ReturnMS == nil || a.Kind == verdicts.KindLogLost {
 			return 0
 		}
 		last = max(last, millisToDuration(*w.ReturnMS))
@@ -68,7 +68,7 @@ func proofEnd(a checker.Anomaly) (last time.Duration) {
 }
 
 // healTimeAfter returns when the faults around a moment had ended. Servers log most while they recover.
-func healTimeAfter(moment time.Duration, faults []checker.TestedFault) time.Duration {
+func healTimeAfter(moment time.Duration, faults []verdicts.TestedFault) time.Duration {
 	last := moment
 	for _, f := range faults {
 		if moment > 0 && f.FromMS != nil && f.ToMS != nil && millisToDuration(*f.FromMS) < moment+time.Second {
@@ -82,7 +82,7 @@ func millisToDuration(ms float64) time.Duration { return time.Duration(ms * floa
 
 // troubleStartTime returns when the trouble began whose proof was complete at a moment: at the start of that
 // proof, or with the first fault that may have caused an episode up to then.
-func troubleStartTime(moment time.Duration, v *checker.Verdict) time.Duration {
+func troubleStartTime(moment time.Duration, v *verdicts.Verdict) time.Duration {
 	first := moment
 	for _, of := range v.Parts() {
 		for _, a := range of.Anomalies {
@@ -129,7 +129,7 @@ func logsBetween(log serverlog.Log, from, to time.Duration) string {
 }
 
 // startOfIncident returns when the first wrong read of an incident returned, or 0 if that is not known. incident may be nil.
-func startOfIncident(incident *checker.Incident) time.Duration {
+func startOfIncident(incident *verdicts.Incident) time.Duration {
 	if incident == nil || incident.IsOnlyStory() || incident.FromMS == nil {
 		return 0
 	}

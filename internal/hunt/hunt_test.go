@@ -14,7 +14,6 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/hunt/servers"
@@ -234,19 +233,19 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 }
 
 func TestSymptoms(t *testing.T) {
-	broken := func(path string, class checker.Class, kinds ...checker.Kind) policy.Finding {
-		return policy.Finding{Path: path, Asked: "linearizable", Level: checker.Linearizable, Answer: checker.Violated, Kinds: kinds, Basis: policy.WholeOf(verdicttest.OfReads(verdicts.PathResult{Verdict: class}))}
+	broken := func(path string, class verdicts.Class, kinds ...verdicts.Kind) policy.Finding {
+		return policy.Finding{Path: path, Asked: "linearizable", Level: verdicts.Linearizable, Answer: verdicts.Violated, Kinds: kinds, Basis: policy.WholeOf(verdicttest.OfReads(verdicts.PathResult{Class: class}))}
 	}
-	stale, fork, lost := broken("sync", checker.ClassOrderedLag), broken("get", checker.ClassDivergent), broken("", "", checker.KindLogLost)
+	stale, fork, lost := broken("sync", verdicts.ClassOrderedLag), broken("get", verdicts.ClassDivergent), broken("", "", verdicts.KindLogLost)
 	excused := lost
 	excused.Excused = "by design"
 	for want, findings := range map[string][]policy.Finding{
 		"[]":            {excused},
 		"[lost writes]": {fork, lost},
 		"[divergence on get not linearizable on sync]":         {stale, fork, excused},
-		"[not linearizable on sync not linearizable on write]": {stale, broken("write", checker.ClassOrderedLag)},
+		"[not linearizable on sync not linearizable on write]": {stale, broken("write", verdicts.ClassOrderedLag)},
 	} {
-		if got := fmt.Sprint(Symptoms("zookeeper", &checker.Verdict{}, &policy.Ruling{Findings: findings}, false)); got != want {
+		if got := fmt.Sprint(Symptoms("zookeeper", &verdicts.Verdict{}, &policy.Ruling{Findings: findings}, false)); got != want {
 			t.Errorf("found %s, expected %s", got, want)
 		}
 	}
@@ -254,9 +253,9 @@ func TestSymptoms(t *testing.T) {
 
 func TestASlowRestartIsNotAFailedOne(t *testing.T) {
 	for ended, want := range map[bool]string{false: noRecovery, true: notRestarted} {
-		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Ended: ended}}}})
+		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{NotRestarted: []verdicts.NotRestarted{{Ended: ended}}}})
 		if ended {
-			v.Tested.Crashes = []checker.Crash{{Fault: "kill"}}
+			v.Tested.Crashes = []verdicts.Crash{{Fault: "kill"}}
 		}
 		if got := Symptoms("etcd", v, &policy.Ruling{}, false); len(got) != 1 || got[0].What != want {
 			t.Errorf("ended %v: found %v, expected %s", ended, got, want)
@@ -265,8 +264,8 @@ func TestASlowRestartIsNotAFailedOne(t *testing.T) {
 }
 
 func TestSymptomsOfLogsAreTheirAnomalies(t *testing.T) {
-	for _, kind := range []checker.Kind{"poll-skip", "nonmonotonic-poll"} {
-		r := &policy.Ruling{Findings: []policy.Finding{{Asked: "exactly-once", Answer: checker.Violated, Kinds: []checker.Kind{kind}}}}
+	for _, kind := range []verdicts.Kind{"poll-skip", "nonmonotonic-poll"} {
+		r := &policy.Ruling{Findings: []policy.Finding{{Asked: "exactly-once", Answer: verdicts.Violated, Kinds: []verdicts.Kind{kind}}}}
 		if got := Symptoms("etcd", verdicttest.OfReads(verdicts.PathResult{Model: "log"}), r, false); len(got) != 1 || got[0].What != string(kind) {
 			t.Errorf("found %v, expected %s", got, kind)
 		}

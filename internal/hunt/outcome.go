@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -124,25 +125,25 @@ func (h *Hunt) assessTrial(ctx context.Context, o *trialOutcome, x lab.Experimen
 }
 
 // setResult classifies a trial once its symptoms are known.
-func (o *trialOutcome) setResult(v *checker.Verdict, ruling *policy.Ruling, leftOut counts) {
+func (o *trialOutcome) setResult(v *verdicts.Verdict, ruling *policy.Ruling, leftOut counts) {
 	isSuspicion := func(f policy.Finding) bool {
-		isAboutData := f.About == checker.AboutLostWrites || f.About == checker.AboutLastingLag
-		return f.From == policy.Default && isAboutData && f.Counts() == checker.Undecided
+		isAboutData := f.About == verdicts.AboutLostWrites || f.About == verdicts.AboutLastingLag
+		return f.From == policy.Default && isAboutData && f.Counts() == verdicts.Undecided
 	}
 	switch {
-	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
+	case v.Warns(verdicts.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
 		o.symptoms = nil
 		o.result = misread
 		o.why = v.Reason
 	case o.symptoms != nil:
 		o.result = found
 	case o.result == failed:
-	case ruling.Answer == checker.Holds:
+	case ruling.Answer == verdicts.Holds:
 		o.result = passed
 	case slices.ContainsFunc(ruling.Findings, isSuspicion):
 		o.result = suspected
 		o.why = v.Final.Reason
-	case len(v.Doubts) > 0 && v.Doubts[0].Code == checker.CodeScheduleUnplayed:
+	case len(v.Doubts) > 0 && v.Doubts[0].Code == verdicts.CodeScheduleUnplayed:
 		o.result, o.why = partly, leftOut.String()
 	default:
 		o.result = undecided
@@ -151,7 +152,7 @@ func (o *trialOutcome) setResult(v *checker.Verdict, ruling *policy.Ruling, left
 }
 
 // recordCoverage notes what a trial has tested, and how long its failovers took.
-func (o *trialOutcome) recordCoverage(v *checker.Verdict, x lab.Experiment, leftOut counts) {
+func (o *trialOutcome) recordCoverage(v *verdicts.Verdict, x lab.Experiment, leftOut counts) {
 	o.covered = Coverage{Operations: v.Operations, Events: v.Tested.Activity, Faults: counts{}, LeftOut: leftOut, Untested: gapsOf(v)}
 	if v.NamesLeaders() && v.WhyUntested() == "" {
 		o.covered.StaleLeaderTrials = 1
@@ -202,7 +203,7 @@ func (o *trialOutcome) setAside(known lab.Ignored, r lab.Ended) {
 // addUnchecked makes findings of the crashes and the broken invariant of a run that has no verdict.
 func (o *trialOutcome) addUnchecked(r lab.Ended) {
 	run := r.Run
-	crashed := xslices.ConvertAll(run.Info.Crashes, func(c runs.Crash) checker.Crash { return checker.Crash(c) })
+	crashed := xslices.ConvertAll(run.Info.Crashes, func(c runs.Crash) verdicts.Crash { return verdicts.Crash(c) })
 	o.symptoms = append(symptomsOfInvariant(r.Invariant), symptomsOfCrashes(crashed, nil)...)
 	if o.symptoms != nil {
 		o.markUnchecked(run)

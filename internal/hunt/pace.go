@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -43,8 +43,8 @@ func (p *measuredPace) fixedLeader() bool {
 }
 
 // countMissedFailovers returns how often a run awaited a failover, if faults at its leader never led to one.
-func countMissedFailovers(played []Fault, t *checker.Tested) int {
-	stayed := func(f checker.TestedFault) bool {
+func countMissedFailovers(played []Fault, t *verdicts.Tested) int {
+	stayed := func(f verdicts.TestedFault) bool {
 		return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil && !*f.LeaderChanged
 	}
 	if len(t.LeaderChanges) > 0 || !slices.ContainsFunc(t.Faults, stayed) {
@@ -146,7 +146,7 @@ func (p *measuredPace) setTimes(d *scheduleGenerator, usual systems.Usual) {
 
 // measureFailovers returns the failovers of a run, as measuredPace keeps them, and the time from its
 // first fault to the end of its last. Faults that overlap with others say nothing about a failover.
-func measureFailovers(faults []checker.TestedFault, leaders []checker.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
+func measureFailovers(faults []verdicts.TestedFault, leaders []verdicts.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
 	var last float64
 	for i, f := range faults {
 		if f.FromMS == nil || f.ToMS == nil {
@@ -166,7 +166,7 @@ func measureFailovers(faults []checker.TestedFault, leaders []checker.Term, usua
 
 // leaderlessMillis returns for how many milliseconds after a moment no new leader had taken over. Writes
 // may succeed meanwhile: Kafka's brokers take messages without a controller.
-func leaderlessMillis(fromMS float64, leaders []checker.Term) float64 {
+func leaderlessMillis(fromMS float64, leaders []verdicts.Term) float64 {
 	for _, t := range leaders {
 		if t.FromMS != nil && *t.FromMS > fromMS {
 			return *t.FromMS - fromMS

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The moves that cover faults are much shorter than the moves that follow them.
@@ -33,11 +33,11 @@ func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 }
 
 func TestAFailoverLastsUntilThereAreALeaderAndWrites(t *testing.T) {
-	leaders := []checker.Term{{FromMS: new(0.0)}, {FromMS: new(2500.0)}, {FromMS: new(9000.0)}}
+	leaders := []verdicts.Term{{FromMS: new(0.0)}, {FromMS: new(2500.0)}, {FromMS: new(9000.0)}}
 	for withoutWrites, want := range map[float64]float64{20: 0.75, 1800: 0.9} {
-		f := checker.TestedFault{AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: withoutWrites}
+		f := verdicts.TestedFault{AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: withoutWrites}
 		f.FromMS, f.ToMS = new(1000.0), new(3000.0)
-		got, _ := measureFailovers([]checker.TestedFault{f}, leaders, systems.Usual{FaultFor: 2 * time.Second})
+		got, _ := measureFailovers([]verdicts.TestedFault{f}, leaders, systems.Usual{FaultFor: 2 * time.Second})
 		if len(got) != 1 || got[0] != want {
 			t.Errorf("with no writes for %v ms: %v of a fault, want %v", withoutWrites, got, want)
 		}

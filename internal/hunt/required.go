@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A finding may be one only because of a flag or a policy. So a play of it requires what its trial required.
@@ -38,7 +38,7 @@ func (f *Finding) requiringFlags(dir string) (flags []Flag) {
 	if r == nil {
 		return nil
 	}
-	ofWholeHunt := func(name string) bool { return checker.About(name) == checker.AboutUntested }
+	ofWholeHunt := func(name string) bool { return verdicts.About(name) == verdicts.AboutUntested }
 	if conditions := slices.DeleteFunc(slices.Clone(r.FailOn), ofWholeHunt); len(conditions) > 0 {
 		flags = append(flags, Flag{Name: "fail-on", Value: strings.Join(conditions, ",")})
 	}

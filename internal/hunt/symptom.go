@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
@@ -100,13 +99,13 @@ func (s Symptom) sharesPath(o Symptom) bool {
 }
 
 // Symptoms returns what is wrong with a run, the worst first.
-func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (all []Symptom) {
+func Symptoms(system string, v *verdicts.Verdict, r *policy.Ruling, died bool) (all []Symptom) {
 	for _, f := range r.Findings {
-		if f.Counts() != checker.Violated {
+		if f.Counts() != verdicts.Violated {
 			continue
 		}
-		isDefaultAgainstLoss := f.About == checker.AboutLostWrites && f.From == policy.Default
-		if isDefaultAgainstLoss || slices.Contains(f.Kinds, checker.KindLost) || slices.Contains(f.Kinds, checker.KindLogLost) {
+		isDefaultAgainstLoss := f.About == verdicts.AboutLostWrites && f.From == policy.Default
+		if isDefaultAgainstLoss || slices.Contains(f.Kinds, verdicts.KindLost) || slices.Contains(f.Kinds, verdicts.KindLogLost) {
 			all = []Symptom{{What: lostWrites, Culprit: presentLeader}} // which explains the rest
 			break
 		}
@@ -121,12 +120,12 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		}
 		if slices.Contains(byKind, v.Model) && len(f.Kinds) > 0 {
 			s.What = string(f.Kinds[0])
-		} else if f.Level != "" && f.Reads != nil && f.Reads.Verdict == checker.ClassDivergent {
+		} else if f.Level != "" && f.Reads != nil && f.Reads.Class == verdicts.ClassDivergent {
 			s.What = divergence
 			causes = causesOf(f.Reads)
-		} else if f.Level == checker.Linearizable && f.Path != "" {
+		} else if f.Level == verdicts.Linearizable && f.Path != "" {
 			// A stale read on one path is stale among all paths too.
-			isExplained := f.Path == checker.Together && slices.ContainsFunc(all, func(o Symptom) bool { return o.Known })
+			isExplained := f.Path == verdicts.Together && slices.ContainsFunc(all, func(o Symptom) bool { return o.Known })
 			s.Known = knownStale(system, f.Path) || isExplained
 		}
 		if !s.Known {
@@ -136,10 +135,10 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			all = withSymptom(all, s, f.Path)
 		}
 	}
-	if all == nil && r.Answer == checker.Violated {
+	if all == nil && r.Answer == verdicts.Violated {
 		all = []Symptom{{What: "a broken promise"}}
 	}
-	var down []checker.NotRestarted
+	var down []verdicts.NotRestarted
 	if v.Tested != nil {
 		down = v.Tested.NotRestarted
 	}
@@ -151,7 +150,7 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 	case died:
 		all = append(all, Symptom{What: exited})
 	case !slices.ContainsFunc(all, func(s Symptom) bool { return s.What == lostWrites || s.What == divergence }) &&
-		(v.Warns(checker.CodeNeverResumed) || v.Warns(checker.CodeUnsettled)):
+		(v.Warns(verdicts.CodeNeverResumed) || v.Warns(verdicts.CodeUnsettled)):
 		all = append(all, Symptom{What: noRecovery})
 	}
 	return all
@@ -185,7 +184,7 @@ func withSymptom(all []Symptom, s Symptom, path string) []Symptom {
 func causesOf(v *verdicts.PathResult) (causes []string) {
 	for i := range v.Anomalies {
 		a := &v.Anomalies[i]
-		if cause := runcheck.CauseOfDivergence(a); a.Kind.Breaks(checker.OrderedLag) && !slices.Contains(causes, cause) && cause != "" {
+		if cause := runcheck.CauseOfDivergence(a); a.Kind.Breaks(verdicts.OrderedLag) && !slices.Contains(causes, cause) && cause != "" {
 			causes = append(causes, cause)
 		}
 	}
@@ -196,7 +195,7 @@ func causesOf(v *verdicts.PathResult) (causes []string) {
 }
 
 // crashSymptomsOfRun returns a symptom for each different crash of a run.
-func crashSymptomsOfRun(v *checker.Verdict) (all []Symptom) {
+func crashSymptomsOfRun(v *verdicts.Verdict) (all []Symptom) {
 	if len(reports.Crashes(v)) == 0 {
 		return nil
 	}
@@ -211,7 +210,7 @@ func crashSymptomsOfRun(v *checker.Verdict) (all []Symptom) {
 }
 
 // symptomsOfCrashes is like crashSymptomsOfRun. nodes are further names that may differ between alike lines.
-func symptomsOfCrashes(crashed []checker.Crash, nodes []string) (all []Symptom) {
+func symptomsOfCrashes(crashed []verdicts.Crash, nodes []string) (all []Symptom) {
 	for _, c := range crashed {
 		nodes = append(nodes, c.Node)
 	}

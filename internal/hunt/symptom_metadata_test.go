@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -14,13 +13,13 @@ func TestALastingDifferenceIsASymptomUnlessNothingIsRequired(t *testing.T) {
 	difference := kafkameta.Difference{
 		Item: kafkameta.Item{Field: kafkameta.FieldTopic, Topic: "x"}, Differing: []kafkameta.Source{{Kind: kafkameta.Broker, Name: "b3"}},
 	}
-	for level, want := range map[checker.Level]string{checker.None: "", checker.OrderedLag: "divergence: a lasting difference in topics"} {
-		v := &checker.Verdict{
+	for level, want := range map[verdicts.Level]string{verdicts.None: "", verdicts.OrderedLag: "divergence: a lasting difference in topics"} {
+		v := &verdicts.Verdict{
 			Additions: verdicts.Additions{Metadata: &kafkameta.Settled{Differences: []kafkameta.Difference{difference}}},
 			HistoryResult: verdicts.HistoryResult{
 				PathResult: verdicts.PathResult{
-					Verdict: checker.ClassLinearizable, Promise: level, Kept: checker.Holds,
-					Levels: map[checker.Level]checker.Answer{level: checker.Holds},
+					Class: verdicts.ClassLinearizable, Promise: level, Kept: verdicts.Holds,
+					Levels: map[verdicts.Level]verdicts.Answer{level: verdicts.Holds},
 				},
 			},
 		}

@@ -6,26 +6,25 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-func crashSymptoms(all ...checker.Crash) []Symptom {
-	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{Crashes: all}})
-	v.Nodes = []checker.Share{{Name: "east"}, {Name: "west"}}
+func crashSymptoms(all ...verdicts.Crash) []Symptom {
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{Crashes: all}})
+	v.Nodes = []verdicts.Share{{Name: "east"}, {Name: "west"}}
 	return Symptoms("etcd", v, &policy.Ruling{}, true)
 }
 
 func TestCrashesAreFindingsByTheirLine(t *testing.T) {
 	long := "panic: " + strings.Repeat("very ", 55)
 	found := crashSymptoms(
-		checker.Crash{Node: "east", Line: "panic: west lacks entry 7 of /a/wal"},
-		checker.Crash{Node: "west", Line: "panic: east lacks entry 123 of /b/wal", Fault: "kill-node"},
-		checker.Crash{Node: "east", Line: long + "old"},
-		checker.Crash{Node: "east", Line: long + "new"},
+		verdicts.Crash{Node: "east", Line: "panic: west lacks entry 7 of /a/wal"},
+		verdicts.Crash{Node: "west", Line: "panic: east lacks entry 123 of /b/wal", Fault: "kill-node"},
+		verdicts.Crash{Node: "east", Line: long + "old"},
+		verdicts.Crash{Node: "east", Line: long + "new"},
 	)
 	s, names := &State{}, map[string]bool{}
 	for _, symptom := range found {
@@ -49,15 +48,15 @@ func TestAKnownStaleReadIsNoNewFindingOfThePathsTogether(t *testing.T) {
 		broken []string
 		isNew  bool
 	}{
-		{[]string{"sync", checker.Together}, false},
-		{[]string{checker.Together}, true},
-		{[]string{"sync", "check", checker.Together}, true},
+		{[]string{"sync", verdicts.Together}, false},
+		{[]string{verdicts.Together}, true},
+		{[]string{"sync", "check", verdicts.Together}, true},
 	} {
 		var ruling policy.Ruling
 		for _, path := range c.broken {
-			ruling.Findings = append(ruling.Findings, policy.Finding{Path: path, Level: checker.Linearizable, Asked: "linearizable", Answer: checker.Violated})
+			ruling.Findings = append(ruling.Findings, policy.Finding{Path: path, Level: verdicts.Linearizable, Asked: "linearizable", Answer: verdicts.Violated})
 		}
-		found := Symptoms("zookeeper", &checker.Verdict{}, &ruling, false)
+		found := Symptoms("zookeeper", &verdicts.Verdict{}, &ruling, false)
 		if slices.ContainsFunc(found, func(s Symptom) bool { return !s.Known }) != c.isNew {
 			t.Errorf("with %v broken: %+v", c.broken, found)
 		}
@@ -67,13 +66,13 @@ func TestAKnownStaleReadIsNoNewFindingOfThePathsTogether(t *testing.T) {
 // diverged returns the symptoms of a run whose path broker has a fork with each of the causes.
 func diverged(causes ...string) []Symptom {
 	v := verdicttest.OfReads(verdicts.PathResult{
-		Verdict:   checker.ClassDivergent,
-		Anomalies: []checker.Anomaly{{Kind: checker.KindStale, Cause: toys.CauseIgnored}},
+		Class:     verdicts.ClassDivergent,
+		Anomalies: []verdicts.Anomaly{{Kind: verdicts.KindStale, Cause: toys.CauseIgnored}},
 	})
 	for _, cause := range causes {
-		v.Anomalies = append(v.Anomalies, checker.Anomaly{Kind: checker.KindFork, Cause: cause})
+		v.Anomalies = append(v.Anomalies, verdicts.Anomaly{Kind: verdicts.KindFork, Cause: cause})
 	}
-	broken := policy.Finding{Path: "broker", Level: checker.OrderedLag, Answer: checker.Violated, Basis: policy.WholeOf(v)}
+	broken := policy.Finding{Path: "broker", Level: verdicts.OrderedLag, Answer: verdicts.Violated, Basis: policy.WholeOf(v)}
 	return Symptoms("push", v, &policy.Ruling{Findings: []policy.Finding{broken}}, false)
 }
 
@@ -111,7 +110,7 @@ func TestAStoredCrashWithoutALineStillRepeats(t *testing.T) {
 	if err := json.Unmarshal([]byte(`{"what": "a node does not restart"}`), &f); err != nil {
 		t.Fatal(err)
 	}
-	again := crashSymptoms(checker.Crash{Node: "east", Fault: "kill-node", Line: "panic: torn"})
+	again := crashSymptoms(verdicts.Crash{Node: "east", Fault: "kill-node", Line: "panic: torn"})
 	if !f.isRepeatedBy(again[0]) || !f.Crash() || f.name() != "a-node-does-not-restart" {
 		t.Errorf("%v in %s is not like %v", f.Symptom, f.name(), again)
 	}

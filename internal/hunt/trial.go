@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -140,12 +140,12 @@ func Lines(steps nemesis.Script) (lines []Fault) {
 }
 
 // suspectFaults returns the faults of a run that took effect, and began before a moment unless that is 0.
-func suspectFaults(played []Fault, tested []checker.TestedFault, moment time.Duration, settings nemesis.Settings) (faults []Fault) {
+func suspectFaults(played []Fault, tested []verdicts.TestedFault, moment time.Duration, settings nemesis.Settings) (faults []Fault) {
 	tested = slices.Clone(tested)
 	for _, line := range played {
 		steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: []Fault{line}}.scheduleText()), "", settings)
 		// Lines and faults of one name are in the same order.
-		i := slices.IndexFunc(tested, func(f checker.TestedFault) bool { return len(steps) > 0 && f.Name == steps[0].Fault().Name() })
+		i := slices.IndexFunc(tested, func(f verdicts.TestedFault) bool { return len(steps) > 0 && f.Name == steps[0].Fault().Name() })
 		if i < 0 {
 			continue
 		}

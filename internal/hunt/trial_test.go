@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -27,10 +27,10 @@ at 2s for 1s slow-disk-node 200ms follower-1 # zk2 is on a disk that is slow
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	began := func(name string, ms float64, effect bool) checker.TestedFault {
-		return checker.TestedFault{Fault: checker.Fault{Name: name, FromMS: &ms}, TookEffect: effect}
+	began := func(name string, ms float64, effect bool) verdicts.TestedFault {
+		return verdicts.TestedFault{Fault: verdicts.Fault{Name: name, FromMS: &ms}, TookEffect: effect}
 	}
-	tested := []checker.TestedFault{began("mine", 1500, true), began("slow-disk-node", 2500, false), began("kill-node", 9000, true)}
+	tested := []verdicts.TestedFault{began("mine", 1500, true), began("slow-disk-node", 2500, false), began("kill-node", 9000, true)}
 	if got := suspectFaults(want, tested, 5*time.Second, settings); !slices.Equal(got, want[:1]) {
 		t.Errorf("of one fault in time, one without effect and one too late, the suspects are %v", got)
 	}

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Gap is something that trials could not test. Text is what the last of them said about it.
@@ -18,22 +18,22 @@ type Gap struct {
 }
 
 // Gaps has them by the code of their warning.
-type Gaps map[checker.Code]Gap
+type Gaps map[verdicts.Code]Gap
 
 // staleLeaders stands for the trials that tested no stale-leader reads, which is no warning of theirs.
-const staleLeaders checker.Code = "stale-leader-reads"
+const staleLeaders verdicts.Code = "stale-leader-reads"
 
 // gapCodes are the warnings that say what a trial left untested. Faults that were left out or had no
 // effect are counted apart.
-var gapCodes = []checker.Code{
-	checker.CodePowerLossMild, checker.CodeFaultLeaked, checker.CodeFaultMissed, checker.CodeFaultUnplayed, checker.CodeTmpfsEmptied,
-	checker.CodeNoRecoverySeen, checker.CodeLeadersAsSeen, checker.CodeVersionsUnused, checker.CodeNothingTested, checker.CodeNoOverlap,
-	checker.CodeNoFinalReads, checker.CodeNoFinalAnswer, checker.CodeGuardsOff, checker.CodeUnsent,
-	checker.CodePathUntested, checker.CodePromiseUntested, checker.CodeDoubtfulAnswers,
+var gapCodes = []verdicts.Code{
+	verdicts.CodePowerLossMild, verdicts.CodeFaultLeaked, verdicts.CodeFaultMissed, verdicts.CodeFaultUnplayed, verdicts.CodeTmpfsEmptied,
+	verdicts.CodeNoRecoverySeen, verdicts.CodeLeadersAsSeen, verdicts.CodeVersionsUnused, verdicts.CodeNothingTested, verdicts.CodeNoOverlap,
+	verdicts.CodeNoFinalReads, verdicts.CodeNoFinalAnswer, verdicts.CodeGuardsOff, verdicts.CodeUnsent,
+	verdicts.CodePathUntested, verdicts.CodePromiseUntested, verdicts.CodeDoubtfulAnswers,
 }
 
 // gapsOf returns what one trial could not test.
-func gapsOf(v *checker.Verdict) Gaps {
+func gapsOf(v *verdicts.Verdict) Gaps {
 	gaps := Gaps{}
 	for _, n := range v.Notes {
 		if !slices.Contains(gapCodes, n.Code) {

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -12,13 +11,13 @@ import (
 
 func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
 	s := &State{Finished: true}
-	trial := func(v *checker.Verdict) string {
+	trial := func(v *verdicts.Verdict) string {
 		s.Covered.add(Coverage{Trials: counts{passed: 1}, Untested: gapsOf(v)})
 		return strings.Join(strings.Fields(s.Summary(reports.TextOptions{})), " ")
 	}
-	spared := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
-	spared.Warn(checker.CodePowerLossMild, "a file was spared")
-	spared.Warn(checker.CodeRateMissed, "the rate was missed")
+	spared := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})
+	spared.Warn(verdicts.CodePowerLossMild, "a file was spared")
+	spared.Warn(verdicts.CodeRateMissed, "the rate was missed")
 	trial(spared)
 	got := trial(spared)
 	for _, want := range []string{"but not all was tested", "In 2 of 2 trials: a file was spared.", "In 2 of 2 trials: Stale-leader reads were not tested"} {
@@ -26,7 +25,7 @@ func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
 			t.Errorf("want %q in %s", want, got)
 		}
 	}
-	got = trial(verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 1}}}}))
+	got = trial(verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{{Reads: 1}}}}))
 	if !strings.Contains(got, "In 2 of 3 trials: a file was spared.") || strings.Contains(got, "Stale-leader") {
 		t.Errorf("after a trial that tested all: %s", got)
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An allowance accepts a known weakness. It comes from a policy, from --allow, or from a built-in system whose makers
@@ -18,15 +18,15 @@ import (
 // These names allow several kinds of anomalies at once.
 const (
 	// LostWrites allows acknowledged writes to be lost.
-	LostWrites = checker.Kind(checker.AboutLostWrites)
+	LostWrites = verdicts.Kind(verdicts.AboutLostWrites)
 	// Divergence allows results that no single order explains, but no lost writes.
-	Divergence = checker.Kind(checker.AboutDivergence)
+	Divergence = verdicts.Kind(verdicts.AboutDivergence)
 )
 
 // Allowance excuses anomalies of one kind.
 type Allowance struct {
 	// Kind is the kind of anomaly, as in verdict.json, or LostWrites or Divergence.
-	Kind checker.Kind
+	Kind verdicts.Kind
 	// System and Path limit where the allowance applies; Every, the default, means
 	// everywhere.
 	System, Path string
@@ -60,21 +60,21 @@ func (a Allowance) String() string {
 }
 
 // parseKind returns the kind that can be allowed under a name.
-func parseKind(name string) (checker.Kind, error) {
+func parseKind(name string) (verdicts.Kind, error) {
 	kinds := Allowable()
-	if !slices.Contains(kinds, checker.Kind(name)) {
+	if !slices.Contains(kinds, verdicts.Kind(name)) {
 		return "", fmt.Errorf("unknown anomaly %q; %s", name, suggest.Listed(name, kinds, "stalemate help anomalies"))
 	}
-	return checker.Kind(name), nil
+	return verdicts.Kind(name), nil
 }
 
 // Allowable lists every kind that can be allowed: those of histories and those of
 // Kafka's logs, which share most of their names.
-func Allowable() []checker.Kind {
-	all := append([]checker.Kind{LostWrites, Divergence}, checker.Kinds()...)
+func Allowable() []verdicts.Kind {
+	all := append([]verdicts.Kind{LostWrites, Divergence}, verdicts.Kinds()...)
 	for _, k := range forensics.Kinds() {
-		if k.Divergence() && !slices.Contains(all, checker.Kind(k)) {
-			all = append(all, checker.Kind(k))
+		if k.Divergence() && !slices.Contains(all, verdicts.Kind(k)) {
+			all = append(all, verdicts.Kind(k))
 		}
 	}
 	return all
@@ -94,7 +94,7 @@ func (a Allowance) outlasts(other Allowance) bool {
 }
 
 // Covers reports whether the allowance applies to a kind of anomaly in a system and path.
-func (a Allowance) Covers(kind checker.Kind, system, path string) bool {
+func (a Allowance) Covers(kind verdicts.Kind, system, path string) bool {
 	isKind := a.Kind == kind || a.Kind == groupOf(kind)
 	isSystem := a.System == Every || a.System == system
 	isPath := a.Path == Every || a.Path == path
@@ -112,16 +112,16 @@ func (a Allowance) excuse() string {
 	return fmt.Sprintf("%s is allowed until %s: %s", a.Kind, a.Expires.Format(time.DateOnly), a.Reason)
 }
 
-var lossKinds = []checker.Kind{
-	checker.KindLost, checker.KindLostCommit, checker.KindLogLost, checker.KindRolledBack, checker.KindLostWrite, checker.KindOffsetReused,
-	checker.Kind(forensics.LostRecords),
+var lossKinds = []verdicts.Kind{
+	verdicts.KindLost, verdicts.KindLostCommit, verdicts.KindLogLost, verdicts.KindRolledBack, verdicts.KindLostWrite, verdicts.KindOffsetReused,
+	verdicts.Kind(forensics.LostRecords),
 }
 
 // ShowsLoss reports whether an anomaly of a kind is a lost write.
-func ShowsLoss(kind checker.Kind) bool { return slices.Contains(lossKinds, kind) }
+func ShowsLoss(kind verdicts.Kind) bool { return slices.Contains(lossKinds, kind) }
 
 // groupOf returns LostWrites or Divergence if that name covers a kind, and otherwise "".
-func groupOf(kind checker.Kind) checker.Kind {
+func groupOf(kind verdicts.Kind) verdicts.Kind {
 	switch {
 	case ShowsLoss(kind):
 		return LostWrites
@@ -146,7 +146,7 @@ func allowancesOf(p *Policy, r Request) []Allowance {
 	if p != nil {
 		all = append(all, p.Allow...)
 	}
-	failsOnDivergence := slices.Contains(r.Flags.FailOn, checker.AboutDivergence) || hasRequirement(p.historyRequirements(r.System), checker.AboutDivergence)
+	failsOnDivergence := slices.Contains(r.Flags.FailOn, verdicts.AboutDivergence) || hasRequirement(p.historyRequirements(r.System), verdicts.AboutDivergence)
 	if !failsOnDivergence {
 		all = append(all, BuiltInAllowances(r.System)...)
 	}

@@ -3,20 +3,20 @@ package policy
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The clients' reads may fit one order, and yet disagree with the order in the system's own log.
 func TestALogThatContradictsTheHistoryIsDivergence(t *testing.T) {
-	v := lagging(checker.OrderedLag)
-	v.WithLog = &checker.WithLog{Kept: checker.Holds}
-	if got, why := checkNoDivergence(v); got != checker.Holds {
-		t.Errorf("with a log that agrees: got %s (%s), want %s", got, why, checker.Holds)
+	v := lagging(verdicts.OrderedLag)
+	v.WithLog = &verdicts.WithLog{Kept: verdicts.Holds}
+	if got, why := checkNoDivergence(v); got != verdicts.Holds {
+		t.Errorf("with a log that agrees: got %s (%s), want %s", got, why, verdicts.Holds)
 	}
-	for _, kind := range []checker.Kind{checker.KindLogFailed, checker.KindLogVersion, checker.KindLogTwice, checker.KindLogUnwritten} {
-		v.WithLog = &checker.WithLog{Kept: checker.Violated, AnomalyCounts: map[checker.Kind]int{kind: 1}}
-		if got, why := checkNoDivergence(v); got != checker.Violated || why != logContradicts {
-			t.Errorf("with %s: got %s (%s), want %s (%s)", kind, got, why, checker.Violated, logContradicts)
+	for _, kind := range []verdicts.Kind{verdicts.KindLogFailed, verdicts.KindLogVersion, verdicts.KindLogTwice, verdicts.KindLogUnwritten} {
+		v.WithLog = &verdicts.WithLog{Kept: verdicts.Violated, AnomalyCounts: map[verdicts.Kind]int{kind: 1}}
+		if got, why := checkNoDivergence(v); got != verdicts.Violated || why != logContradicts {
+			t.Errorf("with %s: got %s (%s), want %s (%s)", kind, got, why, verdicts.Violated, logContradicts)
 		}
 	}
 }

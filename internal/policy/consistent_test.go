@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAResultNeverContradictsItself(t *testing.T) {
@@ -21,7 +22,7 @@ func TestAResultNeverContradictsItself(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
+		v, err := checker.Check(t.Context(), h, checker.Options{Promise: verdicts.None})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,9 +35,9 @@ func TestAResultNeverContradictsItself(t *testing.T) {
 	}
 }
 
-func contradictions(v *checker.Verdict, limit time.Duration) map[string]bool {
-	is := func(about checker.About, answer checker.Answer) bool {
-		return policy.Measure(checker.Requirement{About: about, Limit: limit}, v) == answer
+func contradictions(v *verdicts.Verdict, limit time.Duration) map[string]bool {
+	is := func(about verdicts.About, answer verdicts.Answer) bool {
+		return policy.Measure(verdicts.Requirement{About: about, Limit: limit}, v) == answer
 	}
 	limitMS := float64(limit.Milliseconds())
 	hasDeposed := false
@@ -49,15 +50,15 @@ func contradictions(v *checker.Verdict, limit time.Duration) map[string]bool {
 	}
 	worst := v.WorstFailover()
 	hasLongOverlap := worst != nil && *worst.OverlapMS > limitMS
-	wider := policy.Measure(checker.Requirement{About: checker.AboutOverlap, Limit: 2 * limit}, v)
+	wider := policy.Measure(verdicts.Requirement{About: verdicts.AboutOverlap, Limit: 2 * limit}, v)
 	return map[string]bool{
-		"the overlap holds beside a longer episode":       is(checker.AboutOverlap, checker.Holds) && longestMS > limitMS,
-		"the overlap does not follow the failovers":       is(checker.AboutOverlap, checker.Violated) != hasLongOverlap,
-		"a limit holds, and a wider one does not":         is(checker.AboutOverlap, checker.Holds) && wider != checker.Holds,
-		"stale-leader does not follow the episodes":       is(checker.AboutStaleLeader, checker.Violated) != hasDeposed,
-		"a deposed leader was found, but was not tested":  hasDeposed && !is(checker.AboutUntested, checker.Holds),
-		"writes are lost without a divergence":            is(checker.AboutLostWrites, checker.Violated) && !is(checker.AboutDivergence, checker.Violated),
-		"a divergent history does not break divergence":   v.Verdict == checker.ClassDivergent && !is(checker.AboutDivergence, checker.Violated),
-		"no write is lost, although some appear to be so": is(checker.AboutLostWrites, checker.Holds) && v.Warns(checker.CodeMaybeLost),
+		"the overlap holds beside a longer episode":       is(verdicts.AboutOverlap, verdicts.Holds) && longestMS > limitMS,
+		"the overlap does not follow the failovers":       is(verdicts.AboutOverlap, verdicts.Violated) != hasLongOverlap,
+		"a limit holds, and a wider one does not":         is(verdicts.AboutOverlap, verdicts.Holds) && wider != verdicts.Holds,
+		"stale-leader does not follow the episodes":       is(verdicts.AboutStaleLeader, verdicts.Violated) != hasDeposed,
+		"a deposed leader was found, but was not tested":  hasDeposed && !is(verdicts.AboutUntested, verdicts.Holds),
+		"writes are lost without a divergence":            is(verdicts.AboutLostWrites, verdicts.Violated) && !is(verdicts.AboutDivergence, verdicts.Violated),
+		"a divergent history does not break divergence":   v.Class == verdicts.ClassDivergent && !is(verdicts.AboutDivergence, verdicts.Violated),
+		"no write is lost, although some appear to be so": is(verdicts.AboutLostWrites, verdicts.Holds) && v.Warns(verdicts.CodeMaybeLost),
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A level says how old reads may be, and in which orders they may come. This file has what is required besides, without
@@ -21,14 +21,14 @@ const Default = "default"
 
 // judgeDefaults adds a finding for each default that is not met. It must run after all other requirements, because it
 // leaves out what would only repeat them.
-func (j *judge) judgeDefaults(v *checker.Verdict) {
+func (j *judge) judgeDefaults(v *verdicts.Verdict) {
 	if len(j.requiredLevels()) == 0 {
 		return
 	}
 	for _, f := range slices.Concat(j.checkMetadata(v), j.checkLosses(v), j.checkLastingLags(v)) {
 		j.ruling.settle()
 		changesAnswer := Worse(f.Counts(), j.ruling.Answer)
-		isAllowedInPass := f.Excused != "" && j.ruling.Answer == checker.Holds
+		isAllowedInPass := f.Excused != "" && j.ruling.Answer == verdicts.Holds
 		if changesAnswer || isAllowedInPass {
 			j.add(f)
 		}
@@ -36,9 +36,9 @@ func (j *judge) judgeDefaults(v *checker.Verdict) {
 }
 
 // requiredLevels returns the levels that are required of any reads. It is empty if nothing is required.
-func (j *judge) requiredLevels() (levels []checker.Level) {
+func (j *judge) requiredLevels() (levels []verdicts.Level) {
 	for i := range j.ruling.Findings {
-		if level := j.ruling.Findings[i].Level; level != "" && level != checker.None {
+		if level := j.ruling.Findings[i].Level; level != "" && level != verdicts.None {
 			levels = xslices.AppendNew(levels, level)
 		}
 	}
@@ -51,41 +51,41 @@ func (j *judge) requireOneOrder(set *readSet) {
 	isBuiltIn := j.KnownPaths[j.System] != nil
 	isNamedByUser := set.required.level != "" || j.RunNamesLevel
 	required := &set.required
-	isImplied := set.level().Implies(checker.OrderedLag) || required.extraLevel.level != ""
+	isImplied := set.level().Implies(verdicts.OrderedLag) || required.extraLevel.level != ""
 	if isBuiltIn && !isNamedByUser && !isImplied {
-		required.extraLevel = requirement{level: checker.OrderedLag, source: Default}
+		required.extraLevel = requirement{level: verdicts.OrderedLag, source: Default}
 	}
 }
 
 // newDefaultFinding returns the finding for a default that is not met.
-func newDefaultFinding(about checker.About, basis Basis, answer checker.Answer, why string) Finding {
+func newDefaultFinding(about verdicts.About, basis Basis, answer verdicts.Answer, why string) Finding {
 	return Finding{Asked: conditions[about].text, About: about, From: Default, Answer: answer, Why: why, Basis: basis}
 }
 
 // checkMetadata returns a finding if the copies of Kafka's metadata differ at the end of a run, or if a copy is missing.
-func (j *judge) checkMetadata(v *checker.Verdict) []Finding {
+func (j *judge) checkMetadata(v *verdicts.Verdict) []Finding {
 	answer, why := checkMetadataAgrees(v)
-	if v.Metadata == nil || answer == checker.Holds {
+	if v.Metadata == nil || answer == verdicts.Holds {
 		return nil
 	}
-	f := newDefaultFinding(checker.AboutMetadata, WholeOf(v), answer, why)
-	f.Excused = j.allowanceReasons([]checker.Kind{Divergence}, []string{f.Path})
+	f := newDefaultFinding(verdicts.AboutMetadata, WholeOf(v), answer, why)
+	f.Excused = j.allowanceReasons([]verdicts.Kind{Divergence}, []string{f.Path})
 	return []Finding{f}
 }
 
 // checkLosses returns a finding if an acknowledged write is lost, or is suspected to be.
-func (j *judge) checkLosses(v *checker.Verdict) []Finding {
+func (j *judge) checkLosses(v *verdicts.Verdict) []Finding {
 	decisions := xslices.ConvertAll(j.requiredLevels(), v.JudgeLossUnder)
-	withStatus := func(status checker.LossStatus) checker.LossDecision {
-		return xslices.Find(decisions, func(d checker.LossDecision) bool { return d.Status == status })
+	withStatus := func(status verdicts.LossStatus) verdicts.LossDecision {
+		return xslices.Find(decisions, func(d verdicts.LossDecision) bool { return d.Status == status })
 	}
-	worst := cmp.Or(withStatus(checker.LossProven), withStatus(checker.LossSuspected))
+	worst := cmp.Or(withStatus(verdicts.LossProven), withStatus(verdicts.LossSuspected))
 	if worst.Status == "" {
 		return nil
 	}
-	f := newDefaultFinding(checker.AboutLostWrites, WholeOf(v), checker.Undecided, worst.Reason)
-	if worst.Status == checker.LossProven {
-		f.Answer = checker.Violated
+	f := newDefaultFinding(verdicts.AboutLostWrites, WholeOf(v), verdicts.Undecided, worst.Reason)
+	if worst.Status == verdicts.LossProven {
+		f.Answer = verdicts.Violated
 	}
 	f.Excused = j.excuseForLoss(v)
 	return []Finding{f}
@@ -93,12 +93,12 @@ func (j *judge) checkLosses(v *checker.Verdict) []Finding {
 
 // excuseForLoss returns why the lost writes of v are allowed, or "". They are if the user allows LostWrites, or else
 // each kind of anomaly that shows a loss, on the path that has it.
-func (j *judge) excuseForLoss(v *checker.Verdict) (excuse string) {
-	if excuse = j.allowanceReasons([]checker.Kind{LostWrites}, append(pathsIn(j.judged), "")); excuse != "" {
+func (j *judge) excuseForLoss(v *verdicts.Verdict) (excuse string) {
+	if excuse = j.allowanceReasons([]verdicts.Kind{LostWrites}, append(pathsIn(j.judged), "")); excuse != "" {
 		return excuse
 	}
 	type source struct {
-		counts map[checker.Kind]int
+		counts map[verdicts.Kind]int
 		paths  []string
 	}
 	var sources []source
@@ -121,10 +121,10 @@ func (j *judge) excuseForLoss(v *checker.Verdict) (excuse string) {
 }
 
 // checkLastingLags returns a finding for each node that was still behind, or deposed, long after it should have caught up.
-func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
+func (j *judge) checkLastingLags(v *verdicts.Verdict) (findings []Finding) {
 	for _, lag := range j.lastingLagsThatCount(v) {
-		f := newDefaultFinding(checker.AboutLastingLag, WholeOf(v), answerFor(lag), lag.Text)
-		f.Excused = j.allowanceReasons([]checker.Kind{checker.KindStuck}, []string{lag.Path})
+		f := newDefaultFinding(verdicts.AboutLastingLag, WholeOf(v), answerFor(lag), lag.Text)
+		f.Excused = j.allowanceReasons([]verdicts.Kind{verdicts.KindStuck}, []string{lag.Path})
 		isRepeated := func(other Finding) bool { return other.Answer == f.Answer && other.Excused == f.Excused }
 		if !slices.ContainsFunc(findings, isRepeated) {
 			findings = append(findings, f)
@@ -135,10 +135,10 @@ func (j *judge) checkLastingLags(v *checker.Verdict) (findings []Finding) {
 
 // lastingLagsThatCount returns the lasting lags on the paths of which a level is required, unless that level explains
 // them or a limit on staleness allows them.
-func (j *judge) lastingLagsThatCount(v *checker.Verdict) (lags []checker.LastingLag) {
+func (j *judge) lastingLagsThatCount(v *verdicts.Verdict) (lags []verdicts.LastingLag) {
 	for _, set := range j.judged {
 		level := cmp.Or(set.required.extraLevel.level, set.level())
-		if level == checker.None {
+		if level == verdicts.None {
 			continue
 		}
 		for _, lag := range v.LastingLagsUnder(level) {
@@ -151,9 +151,9 @@ func (j *judge) lastingLagsThatCount(v *checker.Verdict) (lags []checker.Lasting
 }
 
 // limitAllows reports whether the user has set a limit on the staleness of a path, and a lag on it is within that limit.
-func (j *judge) limitAllows(lag checker.LastingLag) bool {
+func (j *judge) limitAllows(lag verdicts.LastingLag) bool {
 	allows := func(req requirement) bool {
-		return req.about == checker.AboutStaleness && !exceeds(&lag.LengthMS, req.limit)
+		return req.about == verdicts.AboutStaleness && !exceeds(&lag.LengthMS, req.limit)
 	}
 	return slices.ContainsFunc(j.judged, func(set *readSet) bool {
 		return set.covers(lag.Path) && slices.ContainsFunc(set.required.limits, allows)

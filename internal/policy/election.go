@@ -3,8 +3,8 @@ package policy
 import (
 	"cmp"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file has the requirements for a test of an application's leader election. Such a history has
@@ -21,16 +21,16 @@ const noReadsReason = "an election has no reads or writes"
 // that every election must show: only one leader at a time, and at least one change of leader.
 // given has the user's own requirements. A limit on overlaps replaces the first default, and
 // --fail-on untested replaces the second.
-func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
-	if !hasRequirement(given, checker.AboutOverlap) {
-		j.add(requirement{about: checker.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", WholeOf(v)))
+func (j *judge) checkElectionDefaults(v *verdicts.Verdict, given []requirement) {
+	if !hasRequirement(given, verdicts.AboutOverlap) {
+		j.add(requirement{about: verdicts.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", WholeOf(v)))
 	}
-	if hasRequirement(given, checker.AboutUntested) {
+	if hasRequirement(given, verdicts.AboutUntested) {
 		return
 	}
-	leaderChange := requirement{about: checker.AboutUntested, source: Promise}.check("", WholeOf(v))
-	if leaderChange.Answer == checker.Violated { // the run tested nothing, which is not the application's fault
-		leaderChange.Answer = checker.Undecided
+	leaderChange := requirement{about: verdicts.AboutUntested, source: Promise}.check("", WholeOf(v))
+	if leaderChange.Answer == verdicts.Violated { // the run tested nothing, which is not the application's fault
+		leaderChange.Answer = verdicts.Undecided
 	}
 	j.add(leaderChange)
 }
@@ -44,25 +44,25 @@ func (f *Finding) checkElection(byWork bool) {
 	v := f.Verdict
 	f.Asked = cmp.Or(conditions[f.About].electionText, f.Asked)
 	check := v.JudgeLeaders
-	if byWork && f.About != checker.AboutUntested {
+	if byWork && f.About != verdicts.AboutUntested {
 		f.ByWork = true
 		f.Asked += ", by work"
 		check = v.JudgeWork
 	}
 	f.Answer, f.Why, f.Assumes = check(f.About, f.Limit)
-	if f.About != checker.AboutUntested || f.From != Promise {
+	if f.About != verdicts.AboutUntested || f.From != Promise {
 		return
 	}
 	// --fail-on untested demands that a leader was replaced while it was still alive. The default
 	// is weaker: any change of leader is enough, so that a run which only kills leaders can pass.
 	f.Asked = "a change of leader"
 	if v.Election.Changes > 0 {
-		f.setAnswer(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")
+		f.setAnswer(verdicts.Holds, english.Count(v.Election.Changes, "change")+" of leader")
 	}
 }
 
 // isBrokenBy reports whether the change of leader t violates f's requirement.
-func (f *Finding) isBrokenBy(t checker.Takeover) bool {
+func (f *Finding) isBrokenBy(t verdicts.Takeover) bool {
 	if f.ByWork {
 		t = t.ByWork()
 	}

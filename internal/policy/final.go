@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -23,15 +22,15 @@ import (
 
 // Final returns the overall result for v, which must be the verdict that r was made from. All
 // reports show this result, and the exit code follows from it.
-func (r *Ruling) Final(v *checker.Verdict) checker.Final {
+func (r *Ruling) Final(v *verdicts.Verdict) verdicts.Final {
 	basis := r.DecidedOn(v)
-	final := checker.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Verdict, Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
+	final := verdicts.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Class, Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
 	if basis != &v.HistoryResult {
 		final.Reason = byLogPrefix + basis.Reason
 	}
 	// Each of the next three cases replaces the reason with a more relevant one. First, if the user
 	// has said which overlaps count in an election, that finding explains the result best.
-	definesOverlap := func(f Finding) bool { return f.About == checker.AboutOverlap || f.ByWork }
+	definesOverlap := func(f Finding) bool { return f.About == verdicts.AboutOverlap || f.ByWork }
 	if i := slices.IndexFunc(r.Findings, definesOverlap); i >= 0 && v.Election != nil {
 		final.Reason = r.Findings[i].Why
 	}
@@ -47,8 +46,8 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	}
 	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence
 	// anywhere in the history decides the class, whatever the policy required.
-	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
-		final.Class = checker.ClassDivergent
+	if v.Class == verdicts.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
+		final.Class = verdicts.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))
 	return final
@@ -56,7 +55,7 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 
 // collectAssumptions returns the assumptions about leaders that the findings rest on. It adds the
 // incident's assumptions if the incident blames a deposed leader.
-func (r *Ruling) collectAssumptions(v *checker.Verdict) (all checker.Assumptions) {
+func (r *Ruling) collectAssumptions(v *verdicts.Verdict) (all verdicts.Assumptions) {
 	for i := range r.Findings {
 		all |= r.Findings[i].Assumes
 	}
@@ -68,14 +67,14 @@ func (r *Ruling) collectAssumptions(v *checker.Verdict) (all checker.Assumptions
 
 // Requirements lists every requirement with its status: first the checked ones, and then the ones
 // that were not applied.
-func (r *Ruling) Requirements() []checker.Requirement {
-	all := make([]checker.Requirement, 0, len(r.Findings)+len(r.Unapplied))
-	statuses := map[checker.Answer]checker.Status{checker.Holds: checker.StatusMet, checker.Violated: checker.StatusBroken}
+func (r *Ruling) Requirements() []verdicts.Requirement {
+	all := make([]verdicts.Requirement, 0, len(r.Findings)+len(r.Unapplied))
+	statuses := map[verdicts.Answer]verdicts.Status{verdicts.Holds: verdicts.StatusMet, verdicts.Violated: verdicts.StatusBroken}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		all = append(all, checker.Requirement{
+		all = append(all, verdicts.Requirement{
 			Path: f.Path, Asked: f.Asked, About: f.About, Limit: f.Limit, ByWork: f.ByWork, From: f.From,
-			Status: cmp.Or(statuses[f.Answer], checker.StatusNotChecked), Answer: f.Counts(), Why: cmp.Or(f.Excused, f.Why), Assumes: f.Assumes,
+			Status: cmp.Or(statuses[f.Answer], verdicts.StatusNotChecked), Answer: f.Counts(), Why: cmp.Or(f.Excused, f.Why), Assumes: f.Assumes,
 		})
 	}
 	return append(all, r.Unapplied...)
@@ -86,7 +85,7 @@ const byLogPrefix = "with the system's own log: "
 
 // DecidedOn returns the result that the ruling rests on. That is v, unless some requirement was
 // decided with the help of the system's own log. Then it is v.CompletedByLog().
-func (r *Ruling) DecidedOn(v *checker.Verdict) *verdicts.HistoryResult {
+func (r *Ruling) DecidedOn(v *verdicts.Verdict) *verdicts.HistoryResult {
 	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.byLog }) {
 		return v.CompletedByLog()
 	}
@@ -96,18 +95,18 @@ func (r *Ruling) DecidedOn(v *checker.Verdict) *verdicts.HistoryResult {
 // Deciding returns the finding that determines the ruling's answer, or nil for a pass. If several
 // levels are violated, it prefers a finding on a divergent path, and then a finding on the
 // incident's path. Otherwise it returns the first finding with the ruling's answer.
-func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
-	if r.Answer == checker.Holds {
+func (r *Ruling) Deciding(v *verdicts.Verdict) (deciding *Finding) {
+	if r.Answer == verdicts.Holds {
 		return nil
 	}
 	incident := v.IncidentBy(r.IncidentRank)
 	// Only a violated consistency level has weight. f.Reads is the result for the reads that the level
 	// was checked on. A divergent path counts 2, so that it outweighs the incident's path.
 	weight := func(f *Finding) (weight int) {
-		if f.Answer != checker.Violated || f.Level == "" {
+		if f.Answer != verdicts.Violated || f.Level == "" {
 			return 0
 		}
-		if cmp.Or(f.Reads, &v.PathResult).Verdict == checker.ClassDivergent {
+		if cmp.Or(f.Reads, &v.PathResult).Class == verdicts.ClassDivergent {
 			weight += 2
 		}
 		if incident != nil && incident.Path == f.Path {
@@ -125,31 +124,31 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 
 // adjustClass returns the class to report if f is the deciding finding. class is the class of the
 // whole history's verdict.
-func (f *Finding) adjustClass(class checker.Class) checker.Class {
+func (f *Finding) adjustClass(class verdicts.Class) verdicts.Class {
 	switch {
-	case f.About == checker.AboutLog: // the system's own log contradicts the clients
-		return checker.ClassDivergent
-	case f.About == checker.AboutRun || f.About == checker.AboutReads: // the run went wrong, or no read on a path succeeded
-		return checker.ClassUndecided
+	case f.About == verdicts.AboutLog: // the system's own log contradicts the clients
+		return verdicts.ClassDivergent
+	case f.About == verdicts.AboutRun || f.About == verdicts.AboutReads: // the run went wrong, or no read on a path succeeded
+		return verdicts.ClassUndecided
 	case f.Level == "": // f is not about a consistency level
 		return class
 	}
 	// The policy may have had several paths checked together, which can show more than the whole
 	// history's verdict. So f.Reads may have a worse class. Use that class in the two cases in which
 	// it cannot be an improvement: the history has the best class, or f.Reads has the worst.
-	if class == checker.ClassLinearizable || f.Reads.Verdict == checker.ClassDivergent {
-		return f.Reads.Verdict
+	if class == verdicts.ClassLinearizable || f.Reads.Class == verdicts.ClassDivergent {
+		return f.Reads.Class
 	}
 	return class
 }
 
 // explainAnswer returns the reason to report if f is the deciding finding. That is usually the
 // finding's own sentence, f.Why. A verdict's Reason takes its place where that says more.
-func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
-	if f.About == checker.AboutLog { // the system's own log contradicts the clients
+func (r *Ruling) explainAnswer(f *Finding, v *verdicts.Verdict) string {
+	if f.About == verdicts.AboutLog { // the system's own log contradicts the clients
 		// v.Kept says whether the history met its required level. If the clients alone saw a divergence
 		// that violates the level, report that. Otherwise report what the log shows.
-		clientsSawDivergence := v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent
+		clientsSawDivergence := v.Kept == verdicts.Violated && v.Class == verdicts.ClassDivergent
 		if clientsSawDivergence {
 			return v.Reason
 		}
@@ -159,12 +158,12 @@ func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	if !isAboutReads {
 		return f.Why
 	}
-	if f.About.IsStaleness() && f.Answer == checker.Violated {
+	if f.About.IsStaleness() && f.Answer == verdicts.Violated {
 		return r.addContext(f.Reads.Reason, f, v) // f.Why has only the measured staleness
 	}
 	// Without a policy file, an undecided finding may just repeat that the whole verdict is undecided.
 	// The verdict's reason is then better, since it also says what the other paths proved.
-	isUndecidedLikeVerdict := r.Policy == "" && f.Answer == checker.Undecided && v.Kept == checker.Undecided
+	isUndecidedLikeVerdict := r.Policy == "" && f.Answer == verdicts.Undecided && v.Kept == verdicts.Undecided
 	if isUndecidedLikeVerdict || f.Why == v.Reason {
 		return v.Reason
 	}
@@ -173,7 +172,7 @@ func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 
 // addContext puts f's path before a reason if levels were checked on other paths too. It also
 // mentions lost writes that the whole history shows, but f's own verdict does not.
-func (r *Ruling) addContext(reason string, f *Finding, v *checker.Verdict) string {
+func (r *Ruling) addContext(reason string, f *Finding, v *verdicts.Verdict) string {
 	if slices.ContainsFunc(r.Findings, func(other Finding) bool { return other.Level != "" && other.Path != f.Path }) {
 		reason = "path " + f.Path + ": " + reason
 	}
@@ -185,8 +184,8 @@ func (r *Ruling) addContext(reason string, f *Finding, v *checker.Verdict) strin
 
 // worstAnswerOnPath returns the worst answer among the levels and staleness limits that apply to
 // the reads over a path.
-func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
-	answer := checker.Holds
+func (r *Ruling) worstAnswerOnPath(path string) verdicts.Answer {
+	answer := verdicts.Holds
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		if f.Level == "" && !f.About.IsStaleness() {
@@ -195,7 +194,7 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 		// A finding covers a path if it names no path, names this path, or was checked on a group of
 		// paths that includes this one. The group of all paths, checker.Together, is an exception. It is
 		// ranked as a path of its own, so its findings do not count for the single paths.
-		involvesTogether := path == checker.Together || f.Path == checker.Together
+		involvesTogether := path == verdicts.Together || f.Path == verdicts.Together
 		isInGroup := !involvesTogether && f.Reads != nil && slices.Contains(f.Reads.ReadPaths, path)
 		covers := f.Path == "" || f.Path == path || isInGroup
 		if covers && Worse(f.Counts(), answer) {
@@ -208,20 +207,20 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 // Incident returns the incident that reports should describe, or nil. For an election that failed,
 // it prefers an overlap that violates the deciding requirement. For example, if only overlaps with
 // work count, a longer overlap without work would not explain the failure.
-func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
+func (r *Ruling) Incident(v *verdicts.Verdict) *verdicts.Incident {
 	incident := v.IncidentBy(r.IncidentRank)
-	if v.Election == nil || incident == nil || r.Answer != checker.Violated {
+	if v.Election == nil || incident == nil || r.Answer != verdicts.Violated {
 		return incident
 	}
 	deciding := r.Deciding(v)
-	i := slices.IndexFunc(v.Episodes, func(e checker.Episode) bool { return deciding.Concerns(&e) })
+	i := slices.IndexFunc(v.Episodes, func(e verdicts.Episode) bool { return deciding.Concerns(&e) })
 	switch {
 	case i <= 0: // no episode concerns the requirement, or the first one does anyway
 		return incident
 	case v.Incident != nil && v.Incident.Node == v.Episodes[i].Node && v.Incident.FirstEvent == v.Episodes[i].FirstEvent:
 		return v.Incident // the same episode, but it may have quotes from logs
 	}
-	return &checker.Incident{Episode: v.Episodes[i]}
+	return &verdicts.Incident{Episode: v.Episodes[i]}
 }
 
 // IncidentRank says how badly the reads over a path did, so that the incident can be taken from the
@@ -230,11 +229,11 @@ func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
 // But a ruling may fail only because of a condition, such as fail-on divergence, while every path
 // keeps its level. A path whose reads violate that condition then counts as violated, so that the
 // incident explains the failure.
-func (r *Ruling) IncidentRank(path string) checker.Answer {
-	isViolatedOnPath := func(f Finding) bool { return f.Answer == checker.Violated && f.isShownByPath(path) }
+func (r *Ruling) IncidentRank(path string) verdicts.Answer {
+	isViolatedOnPath := func(f Finding) bool { return f.Answer == verdicts.Violated && f.isShownByPath(path) }
 	// WithoutAdded is the ruling without the conditions and limits on the whole history.
-	if slices.ContainsFunc(r.Findings, isViolatedOnPath) && r.WithoutAdded().Answer != checker.Violated {
-		return checker.Violated
+	if slices.ContainsFunc(r.Findings, isViolatedOnPath) && r.WithoutAdded().Answer != verdicts.Violated {
+		return verdicts.Violated
 	}
 	return r.worstAnswerOnPath(path)
 }
@@ -242,25 +241,25 @@ func (r *Ruling) IncidentRank(path string) checker.Answer {
 // isShownByPath reports whether the reads over a path are evidence for f, which is a finding about
 // a condition or a limit on overlaps. It returns false for other findings.
 func (f *Finding) isShownByPath(path string) bool {
-	if f.About == checker.AboutOverlap { // leaders can overlap without a stale read, so there may be no episode
-		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool { return c.Path == path && exceeds(c.OverlapMS, f.Limit) })
+	if f.About == verdicts.AboutOverlap { // leaders can overlap without a stale read, so there may be no episode
+		return slices.ContainsFunc(f.Verdict.Failovers, func(c verdicts.Failover) bool { return c.Path == path && exceeds(c.OverlapMS, f.Limit) })
 	}
 	if conditions[f.About].concernsEpisode == nil {
 		return false
 	}
-	showsIt := func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) }
+	showsIt := func(e verdicts.Episode) bool { return e.Path == path && f.Concerns(&e) }
 	return slices.ContainsFunc(f.Verdict.Episodes, showsIt) || slices.ContainsFunc(f.Verdict.OtherDivergences, showsIt)
 }
 
 // Concerns reports whether an episode is relevant to the finding's requirement.
-func (f *Finding) Concerns(e *checker.Episode) bool {
-	if e.Takeover != nil && f.Answer == checker.Violated { // the episode is an overlap in an election
+func (f *Finding) Concerns(e *verdicts.Episode) bool {
+	if e.Takeover != nil && f.Answer == verdicts.Violated { // the episode is an overlap in an election
 		return f.isBrokenBy(*e.Takeover)
 	}
 	if c, isCondition := conditions[f.About]; isCondition {
 		return c.concernsEpisode != nil && c.concernsEpisode(e, f.Answer)
 	}
-	if f.About == checker.AboutOutages || f.About == checker.AboutEntry { // neither an outage nor an unchecked policy entry is about wrong values
+	if f.About == verdicts.AboutOutages || f.About == verdicts.AboutEntry { // neither an outage nor an unchecked policy entry is about wrong values
 		return false
 	}
 	return f.Path == "" || e.Path == f.Path

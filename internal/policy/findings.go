@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -51,7 +50,7 @@ func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 	// Drop a limit on staleness that was undecided for the clients, if the log has no finding for it.
 	// checkUnstatedLimit omits the finding for a limit that was kept, so the log has settled the question.
 	merged := slices.DeleteFunc(fromClients, func(f Finding) bool {
-		isUndecidedLimit := f.Level == "" && f.Answer == checker.Undecided
+		isUndecidedLimit := f.Level == "" && f.Answer == verdicts.Undecided
 		return isUndecidedLimit && indexOfRequirement(fromLog, f) < 0
 	})
 	for _, f := range fromLog {
@@ -60,7 +59,7 @@ func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 		// If the clients have no finding on this requirement, add only a violation. Otherwise keep
 		// whichever finding says more.
 		i := indexOfRequirement(merged, f)
-		if i < 0 && f.Answer == checker.Violated {
+		if i < 0 && f.Answer == verdicts.Violated {
 			merged = append(merged, f)
 		} else if i >= 0 && logSaysMore(&f, &merged[i]) {
 			merged[i] = f
@@ -72,13 +71,13 @@ func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 // logSaysMore reports whether the finding that uses the system's log should replace the clients'
 // finding on the same requirement.
 func logSaysMore(fromLog, fromClients *Finding) bool {
-	showsNewViolation := fromLog.Counts() == checker.Violated && fromClients.Counts() != checker.Violated
-	settlesUndecided := fromLog.Counts() == checker.Holds && fromClients.Answer == checker.Undecided
+	showsNewViolation := fromLog.Counts() == verdicts.Violated && fromClients.Counts() != verdicts.Violated
+	settlesUndecided := fromLog.Counts() == verdicts.Holds && fromClients.Answer == verdicts.Undecided
 	// Suppose that the clients saw nothing wrong, and the log shows an anomaly that the policy
 	// allows. Both findings count as Holds, but the report must still mention the anomaly. If the
 	// clients' finding is excused too, the log adds nothing.
 	bothExcused := fromClients.Excused != "" && fromLog.Excused != ""
-	addsAnomalies := len(fromLog.Kinds) > 0 && fromClients.Counts() == checker.Holds && !bothExcused
+	addsAnomalies := len(fromLog.Kinds) > 0 && fromClients.Counts() == verdicts.Holds && !bothExcused
 	return showsNewViolation || settlesUndecided || addsAnomalies
 }
 
@@ -92,16 +91,16 @@ func (j *judge) checkRequirements(set *readSet, basis Basis) []Finding {
 	return slices.Concat(out, j.checkLimits(set, basis), j.checkUnstatedLimit(set, basis))
 }
 
-var sessionGuarantees = []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads}
+var sessionGuarantees = []verdicts.Level{verdicts.MonotonicReads, verdicts.ReadYourWrites, verdicts.MonotonicWrites, verdicts.WritesFollowReads}
 
 // checkLevel checks a consistency level on a basis, or its promise (the level that the system claims) if
 // level is empty. from says where the requirement comes from. Some levels are computed only on
 // request, and the others get only a short search unless they are promised. So the history is checked
 // again if basis has no answer for such a level.
-func (j *judge) checkLevel(set *readSet, basis Basis, level checker.Level, from string) Finding {
+func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from string) Finding {
 	f := levelFinding(set.name, cmp.Or(level, basis.Reads.Promise), from, basis)
 	isMissing := level.IsOnRequest() && basis.Reads.Levels[level] == ""
-	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && f.Answer == checker.Undecided && level != basis.Reads.Promise
+	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && f.Answer == verdicts.Undecided && level != basis.Reads.Promise
 	if isMissing || wasSearchedBriefly {
 		switch found, err := j.recheckAsPromised(set, level); {
 		case err == nil && basis == set.logged:
@@ -113,7 +112,7 @@ func (j *judge) checkLevel(set *readSet, basis Basis, level checker.Level, from 
 		}
 	}
 	// A Go caller may have told the check itself to allow some anomalies. Only Kept takes these into account.
-	if f.Answer == checker.Violated && f.Level == basis.Reads.Promise && basis.Reads.Kept == checker.Holds {
+	if f.Answer == verdicts.Violated && f.Level == basis.Reads.Promise && basis.Reads.Kept == verdicts.Holds {
 		f.Excused = "the check allowed " + Names(f.Kinds, ", ")
 	}
 	j.applyAllowancesToLevel(&f, set)
@@ -124,10 +123,10 @@ func (j *judge) checkLevel(set *readSet, basis Basis, level checker.Level, from 
 func (j *judge) checkLimits(set *readSet, basis Basis) (out []Finding) {
 	for _, req := range set.required.limits {
 		f := req.check(set.name, basis)
-		if f.Answer == checker.Undecided {
+		if f.Answer == verdicts.Undecided {
 			f = j.recheckLimit(f, req, set)
 		}
-		if n := basis.Reads.AnomalyCounts[checker.KindTooStale]; n > 0 && f.Answer == checker.Violated && req == j.Flags.stalenessLimit() {
+		if n := basis.Reads.AnomalyCounts[verdicts.KindTooStale]; n > 0 && f.Answer == verdicts.Violated && req == j.Flags.stalenessLimit() {
 			f.Why = tooStaleText(n, basis.Reads)
 		}
 		j.applyAllowances(&f, set.allowancePaths...)
@@ -139,12 +138,12 @@ func (j *judge) checkLimits(set *readSet, basis Basis) (out []Finding) {
 // recheckLimit tries to decide an undecided finding by a check that knows the limit. Such a check measures more, and
 // searches for an order that keeps the limit. It leaves out the allowed anomalies, which may be why there is no order.
 func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
-	allowed := slices.DeleteFunc(j.allowedKinds(set.allowancePaths), func(k checker.Kind) bool { return k == checker.KindTooStale })
+	allowed := slices.DeleteFunc(j.allowedKinds(set.allowancePaths), func(k verdicts.Kind) bool { return k == verdicts.KindTooStale })
 	if f.Reads.BoundUndecided && req.limit == j.Flags.MaxStaleness && len(allowed) == 0 {
 		return f // the verdict comes from just that check
 	}
 	if j.KeepsStaleness != nil && j.KeepsStaleness(set.paths, req.limit) {
-		f.setAnswer(checker.Holds, "it was at least "+ms(f.Reads.StalenessMS.Max)+", and within the limit")
+		f.setAnswer(verdicts.Holds, "it was at least "+ms(f.Reads.StalenessMS.Max)+", and within the limit")
 		return f
 	}
 	if j.RecheckStaleness == nil {
@@ -159,7 +158,7 @@ func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 		rechecked = Basis{Reads: &v.WithLog.Judgement.PathResult}
 	}
 	again := req.check(set.name, rechecked)
-	if again.Answer != checker.Violated {
+	if again.Answer != verdicts.Violated {
 		again.Basis = f.Basis // only a violation needs the new verdict, for its proof
 	}
 	return again
@@ -168,19 +167,19 @@ func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 // checkUnstatedLimit reports the checker's answer to a limit on staleness whose value neither the flags nor the verdict
 // have, such as that of a canary. A limit that was kept gets no finding.
 func (j *judge) checkUnstatedLimit(set *readSet, basis Basis) []Finding {
-	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Basis: basis}
+	f := Finding{Path: set.name, Asked: "the bound on staleness", About: verdicts.AboutStaleness, From: Promise, Basis: basis}
 	// If the promised level holds and the verdict is still undecided, the limit is taken to be the
 	// cause, unless a path was not tested.
 	hasOtherCause := basis.Verdict != nil && len(basis.Verdict.Facts.UntestedPromises) > 0
-	isUndecided := basis.Reads.BoundUndecided || (basis.Reads.Kept == checker.Undecided && basis.Reads.Levels[basis.Reads.Promise] == checker.Holds && !hasOtherCause)
-	switch n := basis.Reads.AnomalyCounts[checker.KindTooStale]; {
+	isUndecided := basis.Reads.BoundUndecided || (basis.Reads.Kept == verdicts.Undecided && basis.Reads.Levels[basis.Reads.Promise] == verdicts.Holds && !hasOtherCause)
+	switch n := basis.Reads.AnomalyCounts[verdicts.KindTooStale]; {
 	case j.Flags.MaxStaleness > 0:
 		return nil
 	case n > 0:
-		f.setAnswer(checker.Violated, tooStaleText(n, basis.Reads))
-		f.Kinds = []checker.Kind{checker.KindTooStale}
+		f.setAnswer(verdicts.Violated, tooStaleText(n, basis.Reads))
+		f.Kinds = []verdicts.Kind{verdicts.KindTooStale}
 	case isUndecided:
-		f.setAnswer(checker.Undecided, "staleness could not be measured of every read")
+		f.setAnswer(verdicts.Undecided, "staleness could not be measured of every read")
 	default:
 		return nil
 	}
@@ -197,17 +196,17 @@ func tooStaleText(count int, v *verdicts.PathResult) string {
 }
 
 // levelFinding turns the verdict's answer for a level into a finding.
-func levelFinding(path string, level checker.Level, from string, basis Basis) Finding {
-	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: basis.Reads.Levels[level], Basis: basis, Why: strings.TrimSuffix(basis.Reads.Reason, ".")}
+func levelFinding(path string, level verdicts.Level, from string, basis Basis) Finding {
+	f := Finding{Path: path, Asked: string(level), About: verdicts.AboutLevel, Level: level, From: from, Answer: basis.Reads.Levels[level], Basis: basis, Why: strings.TrimSuffix(basis.Reads.Reason, ".")}
 	if f.Answer == "" && level == basis.Reads.Promise { // a verdict from another program may have only the answer to its promise
 		f.Answer = basis.Reads.Kept
 	}
 	switch f.Answer {
-	case checker.Violated:
+	case verdicts.Violated:
 		f.Kinds = Breaking(level, basis.Reads)
-	case checker.Holds, checker.Undecided: // nothing to add
+	case verdicts.Holds, verdicts.Undecided: // nothing to add
 	default:
-		f.Answer = checker.Undecided // the level was not checked
+		f.Answer = verdicts.Undecided // the level was not checked
 	}
 	return f
 }

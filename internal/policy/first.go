@@ -7,14 +7,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // FirstWithHistory returns the text of a first policy for a system, under which each read path has to keep the level that it
 // kept in one run. It requires no level that the operations of the run could not have broken. h may be nil.
-func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) string {
+func FirstWithHistory(v *verdicts.Verdict, h *histories.History, system string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Requirements of a CI pipeline, created from one run. Raise a level, limit the\n"+
 		"# staleness, or allow a known anomaly for a while: see docs/reference/policies.md.\n"+
@@ -31,17 +30,17 @@ func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) s
 		path := paths[name]
 		level, why := path.Promise, "as promised"
 		clients := findAccessPatterns(h, name)
-		if path.Kept == checker.Holds && level != checker.None && !clients.couldBreak(level) {
+		if path.Kept == verdicts.Holds && level != verdicts.None && !clients.couldBreak(level) {
 			fmt.Fprintf(&b, "# The path %s is left to its promise (%s), which this run could not have broken.\n", yamlName(name), level)
 			continue
 		}
-		if path.Kept != checker.Holds || level == checker.None {
+		if path.Kept != verdicts.Holds || level == verdicts.None {
 			level, why = strongest(path, clients), "as it was"
-			if path.Promise != checker.None {
+			if path.Promise != verdicts.None {
 				why = fmt.Sprintf("%s was promised", path.Promise)
 			}
 		}
-		if level == checker.None {
+		if level == verdicts.None {
 			why += "; it kept no level that this run tested, so nothing is required"
 		}
 		fmt.Fprintf(&entries, "    %s: %s # %s\n", yamlName(name), level, why)
@@ -55,11 +54,11 @@ func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) s
 
 // strongest returns a level that a path satisfied and could have broken, such that it satisfied no stronger
 // one.
-func strongest(v *verdicts.PathResult, clients *accessPatterns) checker.Level {
+func strongest(v *verdicts.PathResult, clients *accessPatterns) verdicts.Level {
 	if i := slices.IndexFunc(v.StrongestHeld, clients.couldBreak); i >= 0 {
 		return v.StrongestHeld[i]
 	}
-	return checker.None
+	return verdicts.None
 }
 
 // yamlName quotes a name if YAML could interpret it as something else.

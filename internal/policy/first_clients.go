@@ -3,8 +3,8 @@ package policy
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // FirstWithHistory writes an initial policy from one run, and should require only levels that the
@@ -46,16 +46,16 @@ func findAccessPatterns(h *histories.History, path string) *accessPatterns {
 
 // couldBreak reports whether reads with these patterns could have violated a level. If p is nil,
 // the patterns are unknown, and it returns true.
-func (p *accessPatterns) couldBreak(level checker.Level) bool {
+func (p *accessPatterns) couldBreak(level verdicts.Level) bool {
 	switch {
 	case p == nil:
 		return true
-	case level == checker.MonotonicReads:
+	case level == verdicts.MonotonicReads:
 		return p.readsAgain
-	case level == checker.ReadYourWrites:
+	case level == verdicts.ReadYourWrites:
 		return p.readsAfterWrite
-	case level == checker.WritesFollowReads:
+	case level == verdicts.WritesFollowReads:
 		return p.writesAfterRead
 	}
-	return level != checker.MonotonicWrites // this level is about writes, so no read path can break it
+	return level != verdicts.MonotonicWrites // this level is about writes, so no read path can break it
 }

@@ -13,12 +13,12 @@ import (
 // What a run showed meets the policy that is made from it, whatever its paths are called.
 func TestAFirstPolicyIsMetByItsRun(t *testing.T) {
 	broken := verdicttest.OfReads(verdicts.PathResult{
-		Promise: checker.Linearizable, Kept: checker.Violated,
-		StrongestHeld: []checker.Level{checker.OrderedLag},
-		Levels:        map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds},
+		Promise: verdicts.Linearizable, Kept: verdicts.Violated,
+		StrongestHeld: []verdicts.Level{verdicts.OrderedLag},
+		Levels:        map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: verdicts.Violated, verdicts.OrderedLag: verdicts.Holds},
 	})
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		PathResult: verdicts.PathResult{Kept: checker.Violated}, Paths: map[string]*verdicts.PathResult{},
+		PathResult: verdicts.PathResult{Kept: verdicts.Violated}, Paths: map[string]*verdicts.PathResult{},
 	})
 	for _, name := range []string{"get", "*", "a: b", "yes", "7", "ü\"\n#", "-"} {
 		v.Paths[name] = &broken.PathResult
@@ -28,21 +28,21 @@ func TestAFirstPolicyIsMetByItsRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name := range v.Paths {
-		if got := p.Require["on"][name].Level; got != checker.OrderedLag {
+		if got := p.Require["on"][name].Level; got != verdicts.OrderedLag {
 			t.Errorf("%q has to be %q, want what held", name, got)
 		}
 	}
-	if r := p.Judge(v, "on", time.Now()); r.Answer != checker.Holds {
+	if r := p.Judge(v, "on", time.Now()); r.Answer != verdicts.Holds {
 		t.Errorf("%+v", r)
 	}
 }
 
 func TestAFirstPolicyRequiresOnlyWhatItsRunCouldHaveBroken(t *testing.T) {
 	const goesBack = "0: a write 1 version=1; 0: a write 2 version=2; 1: b read 2 version=2; 2: b read 1 version=1"
-	for story, want := range map[string]checker.Level{
-		goesBack:                             checker.None,
-		goesBack + "; 2: b read 2 version=2": checker.MonotonicReads,
-		goesBack + "; 0: a read 2 version=2": checker.ReadYourWrites,
+	for story, want := range map[string]verdicts.Level{
+		goesBack:                             verdicts.None,
+		goesBack + "; 2: b read 2 version=2": verdicts.MonotonicReads,
+		goesBack + "; 0: a read 2 version=2": verdicts.ReadYourWrites,
 	} {
 		h := script.History(t, story)
 		v, err := checker.Check(t.Context(), h, checker.Options{})

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Idle returns a warning for each entry under require or allow that has no effect on one history of
@@ -46,7 +46,7 @@ func (p *Policy) Idle(system string, rule func(*Policy) *Ruling) (warnings []str
 // effect: it would still apply if the promise changed.
 type findingSummary struct {
 	name     string
-	answer   checker.Answer
+	answer   verdicts.Answer
 	promised bool
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file checks the requirements that need only a finished verdict, and no second check of the
@@ -25,7 +25,7 @@ type OutageLimit = Limit
 // OutageLimitOf returns the limit for a system, or the zero OutageLimit. p may be nil.
 func (p *Policy) OutageLimitOf(system string) OutageLimit {
 	for _, req := range p.historyRequirements(system) {
-		if req.about == checker.AboutOutages {
+		if req.about == verdicts.AboutOutages {
 			return OutageLimit{Limit: req.limit, Line: req.line}
 		}
 	}
@@ -34,9 +34,9 @@ func (p *Policy) OutageLimitOf(system string) OutageLimit {
 
 // OutageRequirement returns the requirement that --max-outage makes. Its answer is Undecided until
 // the caller checks it with Measure.
-func OutageRequirement(limit time.Duration) checker.Requirement {
-	req := requirement{about: checker.AboutOutages, limit: limit}
-	return checker.Requirement{Asked: req.text(), About: req.about, Limit: limit, Answer: checker.Undecided}
+func OutageRequirement(limit time.Duration) verdicts.Requirement {
+	req := requirement{about: verdicts.AboutOutages, limit: limit}
+	return verdicts.Requirement{Asked: req.text(), About: req.about, Limit: limit, Answer: verdicts.Undecided}
 }
 
 // Measure checks whether the verdict v meets the limit or condition r. r may come from another run, as
@@ -44,10 +44,10 @@ func OutageRequirement(limit time.Duration) checker.Requirement {
 //
 // It returns "" if r is of another kind, such as a level, or is about a read path that v does not have.
 // The path checker.Together stands for all reads.
-func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
+func Measure(r verdicts.Requirement, v *verdicts.Verdict) verdicts.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
 	// A limit on one path's staleness needs that path's verdict, unless v is about that path alone.
-	isAboutOnePath := r.About.IsStaleness() && r.Path != "" && r.Path != checker.Together
+	isAboutOnePath := r.About.IsStaleness() && r.Path != "" && r.Path != verdicts.Together
 	basis := WholeOf(v)
 	if isAboutOnePath && !slices.Equal(v.ReadPaths, []string{r.Path}) {
 		basis = Basis{Reads: v.Paths[r.Path]}
@@ -63,20 +63,20 @@ func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 // check checks a limit or a condition. path is the read path that the basis is about, or "" for the
 // whole history.
 func (req requirement) check(path string, basis Basis) Finding {
-	f := Finding{Path: path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Answer: checker.Holds, Basis: basis}
+	f := Finding{Path: path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Answer: verdicts.Holds, Basis: basis}
 	switch req.about {
-	case checker.AboutStaleness, checker.AboutP99Staleness:
+	case verdicts.AboutStaleness, verdicts.AboutP99Staleness:
 		f.setAnswer(basis.Reads.JudgeStaleness(req.about, req.limit))
-		if f.Answer == checker.Violated {
-			f.Kinds = []checker.Kind{checker.KindTooStale}
+		if f.Answer == verdicts.Violated {
+			f.Kinds = []verdicts.Kind{verdicts.KindTooStale}
 		}
-	case checker.AboutOutages:
+	case verdicts.AboutOutages:
 		f.Outage = basis.Verdict.LimitOutages(req.limit)
 		f.setAnswer(f.Outage.Kept, f.Outage.Reason)
-	case checker.AboutOverlap, checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader,
-		checker.AboutMetadata, checker.AboutLastingLag:
+	case verdicts.AboutOverlap, verdicts.AboutStaleLeader, verdicts.AboutDivergence, verdicts.AboutLostWrites, verdicts.AboutUntested, verdicts.AboutOneLeader,
+		verdicts.AboutMetadata, verdicts.AboutLastingLag:
 		f.checkCondition(req.byWork)
-	case checker.AboutLevel, checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
+	case verdicts.AboutLevel, verdicts.AboutLog, verdicts.AboutRun, verdicts.AboutInvariant, verdicts.AboutReads, verdicts.AboutEntry:
 		fallthrough // only a Go caller can put these into FailOn
 	default:
 		f.checkCondition(req.byWork)
@@ -90,13 +90,13 @@ func (f *Finding) downgradeIfRefused() {
 	if f.Verdict == nil { // the verifier answers only for whole histories
 		return
 	}
-	if verification, _ := f.Verdict.Verification(f.About); f.Answer == checker.Holds && verification.Refusal != "" {
-		f.setAnswer(checker.Undecided, verification.Refusal)
+	if verification, _ := f.Verdict.Verification(f.About); f.Answer == verdicts.Holds && verification.Refusal != "" {
+		f.setAnswer(verdicts.Undecided, verification.Refusal)
 	}
 }
 
 // setAnswer replaces the finding's answer and reason, and clears the assumptions of the old answer.
-func (f *Finding) setAnswer(answer checker.Answer, why string) {
+func (f *Finding) setAnswer(answer verdicts.Answer, why string) {
 	f.Answer = answer
 	f.Why = why
 	f.Assumes = 0
@@ -107,7 +107,7 @@ func (f *Finding) setAnswer(answer checker.Answer, why string) {
 // violation of fail-on untested is downgraded too, since the run's own failure may be why nothing
 // was tested. Other violations are proven, and stay.
 func (f *Finding) downgradeIfRunInDoubt() {
-	if f.Verdict.CompletedByLog().IsInDoubt() && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
-		f.setAnswer(checker.Undecided, "the run did not go as it should; see the warnings")
+	if f.Verdict.CompletedByLog().IsInDoubt() && (f.Answer == verdicts.Holds || f.About == verdicts.AboutUntested) {
+		f.setAnswer(verdicts.Undecided, "the run did not go as it should; see the warnings")
 	}
 }

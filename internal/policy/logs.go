@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/forensics"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Logs is the system name that stands for Kafka's logs in a policy.
@@ -24,16 +24,16 @@ func AskedOfLogs(k forensics.Kind) string {
 
 // concernRules says which default requirement each concern is against, and under which name it can be allowed.
 var concernRules = map[forensics.Concern]struct {
-	about     checker.About
-	allowedAs checker.Kind
+	about     verdicts.About
+	allowedAs verdicts.Kind
 }{
-	forensics.LastingLag:          {checker.AboutLastingLag, checker.KindStuck},
-	forensics.SuspectedLastingLag: {checker.AboutLastingLag, checker.KindStuck},
-	forensics.PossibleLoss:        {checker.AboutLostWrites, LostWrites},
+	forensics.LastingLag:          {verdicts.AboutLastingLag, verdicts.KindStuck},
+	forensics.SuspectedLastingLag: {verdicts.AboutLastingLag, verdicts.KindStuck},
+	forensics.PossibleLoss:        {verdicts.AboutLostWrites, LostWrites},
 }
 
 // NameToAllow returns the name with which --allow or a policy accepts a concern.
-func NameToAllow(c forensics.Concern) checker.Kind { return concernRules[c].allowedAs }
+func NameToAllow(c forensics.Concern) verdicts.Kind { return concernRules[c].allowedAs }
 
 // JudgeLogs checks the findings in servers' logs against a policy, which may be nil, and against the flags of a request.
 //
@@ -46,12 +46,12 @@ func (p *Policy) JudgeLogs(r *forensics.Report, request Request) *Ruling {
 	j := newJudge(p, request)
 	j.addPolicyOnLogs(r)
 	for _, f := range j.defaultsOnLogs(r) {
-		if j.Flags.Level == checker.None && f.Answer != checker.Holds {
+		if j.Flags.Level == verdicts.None && f.Answer != verdicts.Holds {
 			f.Excused = "--require none requires nothing"
 		}
 		j.add(f)
 	}
-	for _, a := range j.Flags.requirements(&checker.Verdict{}) {
+	for _, a := range j.Flags.requirements(&verdicts.Verdict{}) {
 		if conditions[a.about].defaultForLogs != nil {
 			j.add(a.measureLogs(r))
 		} else {
@@ -67,11 +67,11 @@ func (j *judge) addPolicyOnLogs(r *forensics.Report) {
 	for _, a := range j.policy.requirements() {
 		switch {
 		case a.system != Logs && a.system != Every:
-			j.addUnapplied(a, checker.StatusOtherSystem, "these are logs of Kafka")
+			j.addUnapplied(a, verdicts.StatusOtherSystem, "these are logs of Kafka")
 		case conditions[a.about].defaultForLogs != nil:
 			j.add(a.measureLogs(r))
 		case a.path != "" && a.system == Every: // as for any path that was not read
-			j.addUnapplied(a, checker.StatusNotChecked, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
+			j.addUnapplied(a, verdicts.StatusNotChecked, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
 		default:
 			j.add(beyondLogs(a))
 		}
@@ -93,11 +93,11 @@ func (j *judge) defaultsOnLogs(r *forensics.Report) (findings []Finding) {
 			continue
 		}
 		f := newDefaultFinding(concernRules[c].about, Basis{}, c.Answer(), found.Summary)
-		f.Excused = j.allowanceReasons([]checker.Kind{NameToAllow(c)}, []string{""})
+		f.Excused = j.allowanceReasons([]verdicts.Kind{NameToAllow(c)}, []string{""})
 		findings = append(findings, f)
 	}
 	if r.Verdict == forensics.Undecided && r.Counts[forensics.Differ] == 0 {
-		findings = append(findings, Finding{Asked: OneOrder, From: Promise, Answer: checker.Undecided, Why: r.Because})
+		findings = append(findings, Finding{Asked: OneOrder, From: Promise, Answer: verdicts.Undecided, Why: r.Because})
 	}
 	return findings
 }
@@ -112,15 +112,15 @@ func beyondLogs(a requirement) Finding {
 		remedy = "leave it out of " + a.source
 	}
 	why := "it was not checked, because logs contain no operations of clients; " + remedy
-	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.source, Answer: checker.Undecided, Why: why}
+	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.source, Answer: verdicts.Undecided, Why: why}
 }
 
 // measureLogs checks a condition, which no allowance excuses.
 func (a requirement) measureLogs(r *forensics.Report) Finding {
 	f := Finding{Asked: a.text(), About: a.about, Limit: a.limit, From: a.source}
 	f.setAnswer(conditions[a.about].defaultForLogs(r))
-	if i := slices.IndexFunc(r.Findings, f.IsBrokenInLogs); i >= 0 && f.Answer != checker.Violated {
-		f.setAnswer(checker.Violated, r.Findings[i].Text)
+	if i := slices.IndexFunc(r.Findings, f.IsBrokenInLogs); i >= 0 && f.Answer != verdicts.Violated {
+		f.setAnswer(verdicts.Violated, r.Findings[i].Text)
 	}
 	return f
 }
@@ -133,32 +133,32 @@ func (f *Finding) IsBrokenInLogs(found forensics.Finding) bool {
 	if breaks := conditions[f.About].isBrokenByLogFinding; breaks != nil {
 		return breaks(found, f.Limit)
 	}
-	return slices.Contains(f.Kinds, checker.Kind(found.Kind))
+	return slices.Contains(f.Kinds, verdicts.Kind(found.Kind))
 }
 
-func noDivergenceInLogs(r *forensics.Report) (checker.Answer, string) {
+func noDivergenceInLogs(r *forensics.Report) (verdicts.Answer, string) {
 	switch r.Verdict {
 	case forensics.Divergent:
-		return checker.Violated, r.Reason
+		return verdicts.Violated, r.Reason
 	case forensics.Undecided:
-		return checker.Undecided, r.Reason
+		return verdicts.Undecided, r.Reason
 	}
-	return checker.Holds, r.Reason
+	return verdicts.Holds, r.Reason
 }
 
 // onKind checks that there is no finding of a kind. Answers that differ but have no
 // epochs decide nothing; any other finding is a violation.
 func (j *judge) onKind(r *forensics.Report, k forensics.Kind) Finding {
 	f := Finding{
-		Asked: AskedOfLogs(k), From: Promise, Answer: checker.Holds,
+		Asked: AskedOfLogs(k), From: Promise, Answer: verdicts.Holds,
 		Why: fmt.Sprintf("%d found, comparisons: %d", r.Counts[k], r.Compared[k]),
 	}
 	switch {
 	case r.Counts[k] == 0:
 	case k == forensics.Differ:
-		f.Answer = checker.Undecided
+		f.Answer = verdicts.Undecided
 	default:
-		f.Answer, f.Kinds = checker.Violated, []checker.Kind{checker.Kind(k)}
+		f.Answer, f.Kinds = verdicts.Violated, []verdicts.Kind{verdicts.Kind(k)}
 		j.applyAllowances(&f)
 	}
 	return f

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/forensics"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestJudgeLogs(t *testing.T) {
@@ -18,24 +18,24 @@ func TestJudgeLogs(t *testing.T) {
 	for name, test := range map[string]struct {
 		policy          string // beside its version; none where empty
 		found, compared counts
-		answer          checker.Answer
+		answer          verdicts.Answer
 		findings        int
 		note            string
 	}{
-		"nothing found where there was something to compare": {"", nil, counts{conflict: 3, fork: 2}, checker.Holds, 2, ""},
-		"a divergence":                                  {"", counts{conflict: 1}, counts{conflict: 3, fork: 2}, checker.Violated, 2, ""},
-		"answers that differ decide nothing":            {"", counts{differ: 1}, counts{differ: 3}, checker.Undecided, 1, ""},
-		"nor where nothing could be compared":           {"", nil, nil, checker.Undecided, 1, ""},
-		"a divergence wins over what is undecided":      {"", counts{differ: 1, fork: 1}, counts{differ: 3, fork: 2}, checker.Violated, 2, ""},
-		"lag and guards are no faults":                  {"", counts{lost: 4, fenced: 1}, counts{lost: 9, fork: 2}, checker.Holds, 1, ""},
-		"a kind that is allowed":                        {"allow: [{anomaly: zombie, system: kafka-logs, reason: r, expires: 2027-03-31}]", counts{zombie: 1}, counts{zombie: 3}, checker.Holds, 1, ""},
-		"a kind that is allowed everywhere":             {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Holds, 1, ""},
-		"a kind that is allowed beside one that is not": {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, fork: 1}, counts{conflict: 3, fork: 3}, checker.Violated, 2, ""},
-		"a kind that is allowed of another system":      {"allow: [{anomaly: conflict, system: zookeeper, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, ""},
-		"a kind that is allowed for a read path":        {"allow: [{anomaly: conflict, path: get, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, ""},
-		"a kind that was allowed":                       {"allow: [{anomaly: conflict, reason: r, expires: 2026-11-30}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, "no longer"},
-		"an allowance leaves open what is open":         {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, differ: 1}, counts{conflict: 3, differ: 2}, checker.Undecided, 2, ""},
-		"a level that is asked of logs cannot be met":   {"require: {kafka-logs: {get: linearizable}}", nil, counts{fork: 2}, checker.Undecided, 2, ""},
+		"nothing found where there was something to compare": {"", nil, counts{conflict: 3, fork: 2}, verdicts.Holds, 2, ""},
+		"a divergence":                                  {"", counts{conflict: 1}, counts{conflict: 3, fork: 2}, verdicts.Violated, 2, ""},
+		"answers that differ decide nothing":            {"", counts{differ: 1}, counts{differ: 3}, verdicts.Undecided, 1, ""},
+		"nor where nothing could be compared":           {"", nil, nil, verdicts.Undecided, 1, ""},
+		"a divergence wins over what is undecided":      {"", counts{differ: 1, fork: 1}, counts{differ: 3, fork: 2}, verdicts.Violated, 2, ""},
+		"lag and guards are no faults":                  {"", counts{lost: 4, fenced: 1}, counts{lost: 9, fork: 2}, verdicts.Holds, 1, ""},
+		"a kind that is allowed":                        {"allow: [{anomaly: zombie, system: kafka-logs, reason: r, expires: 2027-03-31}]", counts{zombie: 1}, counts{zombie: 3}, verdicts.Holds, 1, ""},
+		"a kind that is allowed everywhere":             {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, verdicts.Holds, 1, ""},
+		"a kind that is allowed beside one that is not": {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, fork: 1}, counts{conflict: 3, fork: 3}, verdicts.Violated, 2, ""},
+		"a kind that is allowed of another system":      {"allow: [{anomaly: conflict, system: zookeeper, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, verdicts.Violated, 1, ""},
+		"a kind that is allowed for a read path":        {"allow: [{anomaly: conflict, path: get, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, verdicts.Violated, 1, ""},
+		"a kind that was allowed":                       {"allow: [{anomaly: conflict, reason: r, expires: 2026-11-30}]", counts{conflict: 1}, counts{conflict: 3}, verdicts.Violated, 1, "no longer"},
+		"an allowance leaves open what is open":         {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, differ: 1}, counts{conflict: 3, differ: 2}, verdicts.Undecided, 2, ""},
+		"a level that is asked of logs cannot be met":   {"require: {kafka-logs: {get: linearizable}}", nil, counts{fork: 2}, verdicts.Undecided, 2, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var p *Policy

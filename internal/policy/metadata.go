@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A run against Kafka ends by comparing all copies of the cluster's metadata, and stores the result
@@ -12,31 +12,31 @@ import (
 
 // checkMetadataAgrees checks that the copies agree. The answer is undecided if the comparison was
 // incomplete.
-func checkMetadataAgrees(v *checker.Verdict) (checker.Answer, string) {
+func checkMetadataAgrees(v *verdicts.Verdict) (verdicts.Answer, string) {
 	switch m := v.Metadata; {
 	case m == nil:
-		return checker.Undecided, "no metadata was compared"
+		return verdicts.Undecided, "no metadata was compared"
 	case m.Differs():
-		return checker.Violated, m.Finding()
+		return verdicts.Violated, m.Finding()
 	case m.HasGaps():
-		return checker.Undecided, strings.Join(m.Gaps, "; ")
+		return verdicts.Undecided, strings.Join(m.Gaps, "; ")
 	default:
-		return checker.Holds, "no lasting difference in the metadata (" + m.CopyNames() + ")"
+		return verdicts.Holds, "no lasting difference in the metadata (" + m.CopyNames() + ")"
 	}
 }
 
 // checkNoDivergence checks the condition divergence on both the history and the metadata, and
 // returns the worse answer. If both diverge, the reason names the difference in the metadata,
 // because that difference still exists.
-func checkNoDivergence(v *checker.Verdict) (checker.Answer, string) {
+func checkNoDivergence(v *verdicts.Verdict) (verdicts.Answer, string) {
 	answer, why := checkNoDivergenceInHistory(v)
 	if v.Metadata == nil {
 		return answer, why
 	}
 	switch metadataAnswer, metadataReason := checkMetadataAgrees(v); {
-	case metadataAnswer == checker.Violated, Worse(metadataAnswer, answer):
+	case metadataAnswer == verdicts.Violated, Worse(metadataAnswer, answer):
 		return metadataAnswer, metadataReason
-	case answer == checker.Holds:
+	case answer == verdicts.Holds:
 		return answer, why + ", and there is " + metadataReason
 	}
 	return answer, why
@@ -45,6 +45,6 @@ func checkNoDivergence(v *checker.Verdict) (checker.Answer, string) {
 // IsBrokenByMetadata reports whether the finding is violated because of a difference in Kafka's
 // metadata.
 func (f *Finding) IsBrokenByMetadata() bool {
-	coversMetadata := slices.Contains([]checker.About{checker.AboutDivergence, checker.AboutMetadata}, f.About)
-	return coversMetadata && f.Answer == checker.Violated && f.Verdict != nil && f.Verdict.Metadata.Differs()
+	coversMetadata := slices.Contains([]verdicts.About{verdicts.AboutDivergence, verdicts.AboutMetadata}, f.About)
+	return coversMetadata && f.Answer == verdicts.Violated && f.Verdict != nil && f.Verdict.Metadata.Differs()
 }

@@ -11,9 +11,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/text/yamltext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Error is a fault in a policy file.
@@ -222,12 +222,12 @@ func (p *parser) requirement(n *yaml.Node) (r Requirement, err error) {
 	return r, err
 }
 
-func (p *parser) level(n *yaml.Node, into *checker.Level) error {
+func (p *parser) level(n *yaml.Node, into *verdicts.Level) error {
 	var name string
 	if err := p.scalar(n, "a level", &name); err != nil {
 		return err
 	}
-	level, err := checker.ParseLevel(name)
+	level, err := verdicts.ParseLevel(name)
 	if err != nil {
 		return p.fail(n, "%v", err)
 	}
@@ -250,7 +250,7 @@ func (p *parser) bySystem(n *yaml.Node, read func(system string, value *yaml.Nod
 		return read(Every, n)
 	}
 	return p.entries(n, func(system, value *yaml.Node) error {
-		if system.Value == string(checker.Writes) || system.Value == string(checker.Reads) {
+		if system.Value == string(verdicts.Writes) || system.Value == string(verdicts.Reads) {
 			return p.fail(system, "expected the name of a system, found %q; one limit applies to both writes and reads", system.Value)
 		}
 		return read(system.Value, value)
@@ -327,7 +327,7 @@ func (p *parser) allowance(n *yaml.Node) (a Allowance, err error) {
 	return a, err
 }
 
-func (p *parser) kind(n *yaml.Node, into *checker.Kind) error {
+func (p *parser) kind(n *yaml.Node, into *verdicts.Kind) error {
 	var name string
 	if err := p.scalar(n, "a kind of anomaly", &name); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const example = `version: 1
@@ -42,10 +42,10 @@ func TestParse(t *testing.T) {
 		Name: "stalemate.yaml",
 		Require: map[string]map[string]Requirement{
 			"zookeeper": {
-				"get":  {Level: checker.OrderedLag, MaxStaleness: 5 * time.Second, P99Staleness: 500 * time.Millisecond, Line: 4},
-				"sync": {Level: checker.Linearizable, Line: 5},
+				"get":  {Level: verdicts.OrderedLag, MaxStaleness: 5 * time.Second, P99Staleness: 500 * time.Millisecond, Line: 4},
+				"sync": {Level: verdicts.Linearizable, Line: 5},
 			},
-			"*": {"*": {Level: checker.OrderedLag, Line: 7}},
+			"*": {"*": {Level: verdicts.OrderedLag, Line: 7}},
 		},
 		Allow: []Allowance{
 			{Kind: "stale", System: "zookeeper", Path: "sync", Reason: "sync through a deposed leader", Expires: day(2027, 3, 31), Line: 10},

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -29,7 +28,7 @@ import (
 // Recheck checks a verdict's history again, with these values for Paths, Promise and Allowed in its
 // checker.Options. It is needed when a policy asks something that the verdict does not answer:
 // whether some paths keep a level together, or whether a level holds apart from allowed anomalies.
-type Recheck func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error)
+type Recheck func(paths []string, level verdicts.Level, allowed []verdicts.Kind) (*verdicts.Verdict, error)
 
 // readSet is the reads over one path, or over several paths taken as one history.
 type readSet struct {
@@ -43,12 +42,12 @@ type readSet struct {
 	allowancePaths []string
 	// answer is the answer for the required level, once the set has been judged. excused is true if
 	// the level holds only because of an allowance.
-	answer  checker.Answer
+	answer  verdicts.Answer
 	excused bool
 }
 
 // level returns the level that the set must keep: the policy's, or else the system's own promise.
-func (set *readSet) level() checker.Level {
+func (set *readSet) level() verdicts.Level {
 	return cmp.Or(set.required.level, set.seen.Reads.Promise)
 }
 
@@ -67,7 +66,7 @@ func (set *readSet) covers(path string) bool {
 //     together is nil if there is no verdict on several paths.
 //   - The checker judged all reads as one history. Then alone has a single set, which may cover
 //     several paths.
-func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
+func readSetsOf(v *verdicts.Verdict) (alone []*readSet, together *readSet) {
 	// withLog is the verdict that also uses the system's own log. It is empty if there is none.
 	withLog := &verdicts.HistoryResult{}
 	if hasLogVerdict(v) {
@@ -83,7 +82,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 			if len(withLog.Paths) == 0 && withLog.Levels != nil { // with the log, it is one history too
 				set.logged = Basis{Reads: &withLog.PathResult}
 			}
-		case name == checker.Together:
+		case name == verdicts.Together:
 			together = set
 			continue
 		default:
@@ -93,8 +92,8 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	}
 	// The clients' verdict may have no result for the paths together, while the verdict with the
 	// system's log shows that they contradict each other. That violation must be judged too.
-	if t := withLog.Paths[checker.Together]; together == nil && t != nil && t.Kept == checker.Violated {
-		together = &readSet{name: checker.Together, paths: t.ReadPaths, seen: Basis{Reads: t}, logged: Basis{Reads: t}}
+	if t := withLog.Paths[verdicts.Together]; together == nil && t != nil && t.Kept == verdicts.Violated {
+		together = &readSet{name: verdicts.Together, paths: t.ReadPaths, seen: Basis{Reads: t}, logged: Basis{Reads: t}}
 	}
 	if together != nil && together.paths == nil {
 		together.paths = pathsIn(alone)
@@ -103,7 +102,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 }
 
 // hasLogVerdict reports whether the system's own log has led to a second verdict beside v.
-func hasLogVerdict(v *checker.Verdict) bool { return v.WithLog != nil && v.WithLog.Judgement != nil }
+func hasLogVerdict(v *verdicts.Verdict) bool { return v.WithLog != nil && v.WithLog.Judgement != nil }
 
 // pathsIn returns the paths of all the sets, sorted.
 func pathsIn(sets []*readSet) (all []string) {
@@ -123,7 +122,7 @@ func containsAll(all, some []string) bool {
 }
 
 // judgeAllPaths adds the findings for each path alone, and then for the paths together.
-func (j *judge) judgeAllPaths(v *checker.Verdict) {
+func (j *judge) judgeAllPaths(v *verdicts.Verdict) {
 	alone, together := readSetsOf(v)
 	// Step 1: the checker may have given one verdict on several paths, of which the policy requires
 	// different things. Then split that set into smaller ones. The original set now stands for the
@@ -131,7 +130,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	if len(alone) == 1 {
 		if groups := j.splitByRequirements(alone[0]); len(groups) > 1 {
 			alone, together = groups, alone[0]
-			together.name = checker.Together
+			together.name = verdicts.Together
 		}
 	}
 	for _, set := range alone {
@@ -152,7 +151,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	// Step 3: judge the checker's verdict on several paths, if there is one. These paths must keep
 	// the level in the policy's entry "together". If that entry has no level, they must keep the
 	// strongest level that is required of every one of them.
-	togetherEntry := j.readRequirementsFor("", checker.Together)
+	togetherEntry := j.readRequirementsFor("", verdicts.Together)
 	if together != nil {
 		members := slices.DeleteFunc(slices.Clone(alone), func(set *readSet) bool { return !containsAll(together.paths, set.paths) })
 		together.required = readRequirements{level: togetherEntry.level, source: togetherEntry.source}
@@ -214,7 +213,7 @@ func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 }
 
 // recheckAsPromised checks the whole history as --require would, and returns the part that is about a set.
-func (j *judge) recheckAsPromised(set *readSet, level checker.Level) (*readSet, error) {
+func (j *judge) recheckAsPromised(set *readSet, level verdicts.Level) (*readSet, error) {
 	if j.Recheck != nil && j.asPromised[level] == nil {
 		v, err := j.Recheck(nil, level, nil)
 		if err != nil {
@@ -232,7 +231,7 @@ func (j *judge) recheckAsPromised(set *readSet, level checker.Level) (*readSet, 
 
 // recheckPaths runs the checker again on the reads of the paths as one history, ignoring the
 // allowed kinds of anomalies. It fails if the caller has given no Recheck function.
-func (j *judge) recheckPaths(readPaths []string, level checker.Level, allowed []checker.Kind) (*readSet, error) {
+func (j *judge) recheckPaths(readPaths []string, level verdicts.Level, allowed []verdicts.Kind) (*readSet, error) {
 	if j.Recheck == nil {
 		return nil, errNoHistory
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -37,7 +36,7 @@ import (
 // If c is excused, the anomalies that the policy allows for c are also allowed in its group. That
 // could hide a contradiction between a and b. So each group is judged a second time without its
 // excused paths.
-func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, together *readSet) {
+func (j *judge) judgePassingGroups(v *verdicts.Verdict, alone []*readSet, together *readSet) {
 	isChangedByPolicy := func(set *readSet) bool { return set.excused || set.required.level != "" }
 	isTogetherExcused := together != nil && together.excused
 	if !slices.ContainsFunc(alone, isChangedByPolicy) && !isTogetherExcused {
@@ -45,13 +44,13 @@ func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, togethe
 	}
 	for _, set := range alone {
 		passing := slices.DeleteFunc(slices.Clone(alone), func(other *readSet) bool {
-			return other.answer != checker.Holds || !other.level().Implies(set.level())
+			return other.answer != verdicts.Holds || !other.level().Implies(set.level())
 		})
 		required := readRequirements{level: set.level(), source: set.required.source}
 		j.judgeGroup(v, passing, required)
 		unexcused := slices.DeleteFunc(passing, func(other *readSet) bool { return other.excused })
 		j.judgeGroup(v, unexcused, required)
-		if set.answer == checker.Undecided {
+		if set.answer == verdicts.Undecided {
 			j.findViolationOfUndecided(v, alone, required)
 		}
 	}
@@ -59,33 +58,33 @@ func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, togethe
 
 // findViolationOfUndecided is for a path that is undecided alone, and may still contradict other paths that must keep
 // its level. It adds findings only if they show that, since the answer is already undecided.
-func (j *judge) findViolationOfUndecided(v *checker.Verdict, alone []*readSet, required readRequirements) {
+func (j *judge) findViolationOfUndecided(v *verdicts.Verdict, alone []*readSet, required readRequirements) {
 	members := slices.DeleteFunc(slices.Clone(alone), func(set *readSet) bool {
-		return set.answer == checker.Violated || !set.level().Implies(required.level)
+		return set.answer == verdicts.Violated || !set.level().Implies(required.level)
 	})
 	findingsBefore := len(j.ruling.Findings)
 	j.judgeGroup(v, members, required)
-	if !slices.ContainsFunc(j.ruling.Findings[findingsBefore:], func(f Finding) bool { return f.Answer == checker.Violated }) {
+	if !slices.ContainsFunc(j.ruling.Findings[findingsBefore:], func(f Finding) bool { return f.Answer == verdicts.Violated }) {
 		j.ruling.Findings = j.ruling.Findings[:findingsBefore]
 	}
 }
 
 // keepsLevel reports whether the level holds in each of the set's verdicts.
-func (set *readSet) keepsLevel(level checker.Level) bool {
-	holdsIn := func(basis Basis) bool { return basis.Reads.Levels[level] == checker.Holds }
+func (set *readSet) keepsLevel(level verdicts.Level) bool {
+	holdsIn := func(basis Basis) bool { return basis.Reads.Levels[level] == verdicts.Holds }
 	return holdsIn(set.seen) && (!set.hasLog() || holdsIn(set.logged))
 }
 
 // judgeTogetherLevel checks the level in the policy's entry "together" on the reads of all paths.
 // The entry gets a finding even if there is only one path.
-func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, together *readSet, togetherEntry readRequirements) {
+func (j *judge) judgeTogetherLevel(v *verdicts.Verdict, alone []*readSet, together *readSet, togetherEntry readRequirements) {
 	required := readRequirements{level: togetherEntry.level, source: togetherEntry.source}
 	findingsBefore := len(j.ruling.Findings)
 	if len(alone) > 1 {
 		j.judgeGroup(v, alone, required)
 	} else if only := alone[0]; !only.keepsLevel(required.level) {
 		j.judgeReadSet(&readSet{
-			name: checker.Together, paths: only.paths, seen: only.seen, logged: only.logged,
+			name: verdicts.Together, paths: only.paths, seen: only.seen, logged: only.logged,
 			required: required, allowancePaths: groupAllowancePaths(alone),
 		})
 	}
@@ -93,7 +92,7 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 	// needs one. If together is not nil, judgeAllPaths has added that finding.
 	if together == nil && len(j.ruling.Findings) == findingsBefore {
 		j.add(Finding{
-			Path: checker.Together, Asked: string(togetherEntry.level), About: checker.AboutLevel, From: togetherEntry.source, Answer: checker.Holds,
+			Path: verdicts.Together, Asked: string(togetherEntry.level), About: verdicts.AboutLevel, From: togetherEntry.source, Answer: verdicts.Holds,
 			Why: "all reads keep it", Basis: WholeOf(v),
 		})
 	}
@@ -102,17 +101,17 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 // judgeTogetherLimits checks the staleness limits in the policy's entry "together". The results of
 // the single paths are not enough. A read can be staler among all reads than on its own path,
 // because a read on another path may have shown the newer value earlier.
-func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits []requirement) {
+func (j *judge) judgeTogetherLimits(v *verdicts.Verdict, alone []*readSet, limits []requirement) {
 	all, err := j.combinedReadSet(pathsIn(alone))
 	if err != nil {
 		all.seen = WholeOf(v) // it can show a violation, but no pass
 	}
-	all.name = checker.Together
+	all.name = verdicts.Together
 	all.required = readRequirements{limits: limits}
 	all.allowancePaths = groupAllowancePaths(alone)
 	for _, f := range j.checkWithAndWithoutLog(&all, j.checkLimits) {
-		if err != nil && f.Answer != checker.Violated {
-			f.setAnswer(checker.Undecided, notTogetherPrefix+err.Error())
+		if err != nil && f.Answer != verdicts.Violated {
+			f.setAnswer(verdicts.Undecided, notTogetherPrefix+err.Error())
 		}
 		j.add(f)
 	}
@@ -121,11 +120,11 @@ func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits
 // judgeCommonLimit checks all reads as one history against the loosest of their limits on staleness, if every path has one.
 // A value that was read on one path is then known on the others too. It adds a finding only if that says more than the
 // findings on the single paths.
-func (j *judge) judgeCommonLimit(v *checker.Verdict, alone []*readSet) {
+func (j *judge) judgeCommonLimit(v *verdicts.Verdict, alone []*readSet) {
 	byLimit := func(a, b requirement) int { return cmp.Compare(a.limit, b.limit) }
 	var strictest []requirement // of each set
 	for _, set := range alone {
-		limits := slices.DeleteFunc(slices.Clone(set.required.limits), func(req requirement) bool { return req.about != checker.AboutStaleness })
+		limits := slices.DeleteFunc(slices.Clone(set.required.limits), func(req requirement) bool { return req.about != verdicts.AboutStaleness })
 		if len(limits) == 0 || len(alone) < 2 {
 			return
 		}
@@ -134,7 +133,7 @@ func (j *judge) judgeCommonLimit(v *checker.Verdict, alone []*readSet) {
 	common := slices.MaxFunc(strictest, byLimit)
 	answer, _ := v.JudgeStaleness(common.about, common.limit)
 	isReported := func(f Finding) bool { return f.About == common.about && !Worse(answer, f.Answer) }
-	if answer != checker.Holds && !slices.ContainsFunc(j.ruling.Findings, isReported) {
+	if answer != verdicts.Holds && !slices.ContainsFunc(j.ruling.Findings, isReported) {
 		j.judgeTogetherLimits(v, alone, []requirement{common})
 	}
 }
@@ -145,7 +144,7 @@ func (j *judge) combinedReadSet(readPaths []string) (readSet, error) {
 	if i := slices.IndexFunc(j.judged, func(set *readSet) bool { return slices.Equal(set.paths, readPaths) }); i >= 0 {
 		return *j.judged[i], nil
 	}
-	set, err := j.recheckPaths(readPaths, checker.None, nil)
+	set, err := j.recheckPaths(readPaths, verdicts.None, nil)
 	if err != nil {
 		return readSet{}, err
 	}
@@ -166,15 +165,15 @@ func commonRequirement(members []*readSet) readRequirements {
 	first := members[i] // the first member whose level the policy sets
 	// A level is a candidate if the verdict has an answer for it. Some levels are computed only on
 	// request, and these are candidates too if a member must keep exactly that level.
-	isCandidate := func(level checker.Level) bool {
+	isCandidate := func(level verdicts.Level) bool {
 		isMembersLevel := func(set *readSet) bool { return set.level() == level }
 		return first.seen.Reads.Levels[level] != "" || (level.IsOnRequest() && slices.ContainsFunc(members, isMembersLevel))
 	}
-	isRequiredOfAll := func(level checker.Level) bool {
+	isRequiredOfAll := func(level verdicts.Level) bool {
 		return !slices.ContainsFunc(members, func(set *readSet) bool { return !set.level().Implies(level) })
 	}
-	strongest := checker.None
-	for _, level := range checker.Levels() {
+	strongest := verdicts.None
+	for _, level := range verdicts.Levels() {
 		if isCandidate(level) && level.Implies(strongest) && isRequiredOfAll(level) {
 			strongest = level
 		}
@@ -186,7 +185,7 @@ func commonRequirement(members []*readSet) readRequirements {
 // group. The entry "together" always applies. So does the entry of each excused member, because the
 // member's anomaly shows up in the group too.
 func groupAllowancePaths(members []*readSet) []string {
-	names := []string{checker.Together}
+	names := []string{verdicts.Together}
 	for _, set := range members {
 		if set.excused {
 			names = append(names, set.allowancePaths...)
@@ -197,11 +196,11 @@ func groupAllowancePaths(members []*readSet) []string {
 
 // judgeGroup checks the members' reads as one history, and adds the findings. It does nothing if
 // that has been done already, or if v shows that the level holds for them.
-func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required readRequirements) {
+func (j *judge) judgeGroup(v *verdicts.Verdict, members []*readSet, required readRequirements) {
 	readPaths := pathsIn(members)
 	level := required.level
 	coversGroup := func(set *readSet) bool { return slices.Equal(set.paths, readPaths) && set.level().Implies(level) }
-	if len(readPaths) < 2 || level == checker.None || slices.ContainsFunc(j.judged, coversGroup) {
+	if len(readPaths) < 2 || level == verdicts.None || slices.ContainsFunc(j.judged, coversGroup) {
 		return
 	}
 	showsLevel := func(v *verdicts.HistoryResult) bool { return showsLevelTogether(v, readPaths, level) }
@@ -210,7 +209,7 @@ func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required read
 	}
 	set, err := j.recheckPaths(readPaths, level, nil)
 	if err != nil {
-		undecided := &verdicts.PathResult{Verdict: checker.ClassUndecided, Promise: level, Reason: notTogetherPrefix + err.Error()}
+		undecided := &verdicts.PathResult{Class: verdicts.ClassUndecided, Promise: level, Reason: notTogetherPrefix + err.Error()}
 		set = &readSet{seen: Basis{Reads: undecided}}
 	}
 	set.name = strings.Join(readPaths, "+")
@@ -221,13 +220,13 @@ func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required read
 }
 
 // showsLevelTogether reports whether v already shows that the paths keep a level together.
-func showsLevelTogether(v *verdicts.HistoryResult, readPaths []string, level checker.Level) bool {
+func showsLevelTogether(v *verdicts.HistoryResult, readPaths []string, level verdicts.Level) bool {
 	if len(v.Paths) == 0 { // all reads were checked as one history
-		return v.Levels[level] == checker.Holds
+		return v.Levels[level] == verdicts.Holds
 	}
-	if t := v.Paths[checker.Together]; t != nil {
+	if t := v.Paths[verdicts.Together]; t != nil {
 		coversPaths := t.ReadPaths == nil || containsAll(t.ReadPaths, readPaths) // nil means all paths
-		return t.Levels[level] == checker.Holds && coversPaths
+		return t.Levels[level] == verdicts.Holds && coversPaths
 	}
 	// v has no verdict on combined paths. That can still mean that they passed, because the checker
 	// tries some groups on its own, and keeps the verdict only if a group fails. These three groups are
@@ -238,16 +237,16 @@ func showsLevelTogether(v *verdicts.HistoryResult, readPaths []string, level che
 	// the level alone. This works only for the levels that the checker tests for every group:
 	// linearizability, ordered lag, and a level that all paths promise.
 	promisesAnother := func(p *verdicts.PathResult) bool { return p.Promise != level }
-	if level != checker.Linearizable && level != checker.OrderedLag && v.HasPath(promisesAnother) {
+	if level != verdicts.Linearizable && level != verdicts.OrderedLag && v.HasPath(promisesAnother) {
 		return false
 	}
-	for _, promise := range []checker.Level{checker.Linearizable, checker.OrderedLag, checker.None} {
+	for _, promise := range []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag, verdicts.None} {
 		var group []string
 		eachKeepsLevel := true
 		for name, pathVerdict := range v.Paths {
 			if pathVerdict.Promise.Implies(promise) {
 				group = append(group, name)
-				eachKeepsLevel = eachKeepsLevel && pathVerdict.Levels[level] == checker.Holds
+				eachKeepsLevel = eachKeepsLevel && pathVerdict.Levels[level] == verdicts.Holds
 			}
 		}
 		if eachKeepsLevel && containsAll(group, readPaths) {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -43,7 +42,7 @@ type Policy struct {
 // Requirement is what is required of the reads over one path.
 type Requirement struct {
 	// Level is the level that must hold; empty if only staleness is limited.
-	Level checker.Level
+	Level verdicts.Level
 	// MaxStaleness limits the staleness of every read and P99Staleness that of 99 in 100
 	// stale ones; zero means no limit.
 	MaxStaleness, P99Staleness time.Duration
@@ -52,13 +51,13 @@ type Requirement struct {
 }
 
 // found returns the kinds in counts that are wanted, the most serious first.
-func found(counts map[checker.Kind]int, wanted func(checker.Kind) bool) []checker.Kind {
-	return slices.DeleteFunc(checker.Kinds(), func(k checker.Kind) bool { return counts[k] == 0 || !wanted(k) })
+func found(counts map[verdicts.Kind]int, wanted func(verdicts.Kind) bool) []verdicts.Kind {
+	return slices.DeleteFunc(verdicts.Kinds(), func(k verdicts.Kind) bool { return counts[k] == 0 || !wanted(k) })
 }
 
 // Breaking lists the kinds of anomalies in a verdict that may have caused a violation of
 // a level. If in doubt it includes a kind: a violation is excused only if all kinds
 // present are allowed.
-func Breaking(l checker.Level, v *verdicts.PathResult) []checker.Kind {
-	return found(v.AnomalyCounts, func(k checker.Kind) bool { return k.Breaks(l) })
+func Breaking(l verdicts.Level, v *verdicts.PathResult) []verdicts.Kind {
+	return found(v.AnomalyCounts, func(k verdicts.Kind) bool { return k.Breaks(l) })
 }

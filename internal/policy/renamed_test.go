@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Epochs that fall were once called dual-leader, and are now a conflict.
@@ -18,18 +19,18 @@ func TestAllowanceOfDualLeaderCoversConflictsAmongLeaders(t *testing.T) {
 	for _, c := range []struct {
 		name, story string
 		model       checker.Model
-		want        checker.Answer
+		want        verdicts.Answer
 	}{
-		{"epochs fall", epochsFall, checker.Leadership, checker.Holds},
-		{"versions of a register fall", epochsFall, checker.Register, checker.Violated},
-		{"another anomaly is not allowed", epochsFall + `b1 read y b7 version=7`, checker.Leadership, checker.Violated},
+		{"epochs fall", epochsFall, checker.Leadership, verdicts.Holds},
+		{"versions of a register fall", epochsFall, checker.Register, verdicts.Violated},
+		{"another anomaly is not allowed", epochsFall + `b1 read y b7 version=7`, checker.Leadership, verdicts.Violated},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := script.History(t, c.story)
-			check := func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+			check := func(paths []string, level verdicts.Level, allowed []verdicts.Kind) (*verdicts.Verdict, error) {
 				return checker.Check(t.Context(), h, checker.Options{Model: c.model, Paths: paths, Promise: level, Allowed: allowed})
 			}
-			v, err := check(nil, checker.OrderedLag, nil)
+			v, err := check(nil, verdicts.OrderedLag, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file turns a policy file and the command line's flags into lists of single requirements, and
@@ -22,8 +22,8 @@ type requirement struct {
 	// system is empty if a flag made the requirement, and path is empty if it concerns the whole
 	// history. Both may be Every, the wildcard "*".
 	system, path string
-	about        checker.About // the kind of requirement
-	level        checker.Level
+	about        verdicts.About // the kind of requirement
+	level        verdicts.Level
 	limit        time.Duration
 	line         int    // in the policy file
 	source       string // for reports, such as "stalemate.yaml:12" or "--fail-on"
@@ -33,20 +33,20 @@ type requirement struct {
 // text describes the requirement for reports, as in "staleness at most 1s".
 func (req requirement) text() string {
 	switch req.about {
-	case checker.AboutLevel:
+	case verdicts.AboutLevel:
 		return string(req.level)
-	case checker.AboutStaleness:
+	case verdicts.AboutStaleness:
 		return "staleness at most " + req.limit.String()
-	case checker.AboutP99Staleness:
+	case verdicts.AboutP99Staleness:
 		return "p99 staleness at most " + req.limit.String()
-	case checker.AboutOutages:
+	case verdicts.AboutOutages:
 		return "outage at most " + req.limit.String()
-	case checker.AboutOverlap:
+	case verdicts.AboutOverlap:
 		return conditions[req.about].text + req.limit.String()
-	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader, checker.AboutMetadata,
-		checker.AboutLastingLag:
+	case verdicts.AboutStaleLeader, verdicts.AboutDivergence, verdicts.AboutLostWrites, verdicts.AboutUntested, verdicts.AboutOneLeader, verdicts.AboutMetadata,
+		verdicts.AboutLastingLag:
 		return conditions[req.about].text
-	case checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
+	case verdicts.AboutLog, verdicts.AboutRun, verdicts.AboutInvariant, verdicts.AboutReads, verdicts.AboutEntry:
 		// No policy or flag asks for these.
 	}
 	return ""
@@ -63,10 +63,10 @@ func (p *Policy) requirements() (all []requirement) {
 		}
 	}
 	for _, system := range slices.Sorted(maps.Keys(p.MaxOutage)) {
-		all = append(all, p.limitRequirement(system, checker.AboutOutages, p.MaxOutage[system]))
+		all = append(all, p.limitRequirement(system, verdicts.AboutOutages, p.MaxOutage[system]))
 	}
 	for _, system := range slices.Sorted(maps.Keys(p.MaxOverlap)) {
-		all = append(all, p.limitRequirement(system, checker.AboutOverlap, p.MaxOverlap[system]))
+		all = append(all, p.limitRequirement(system, verdicts.AboutOverlap, p.MaxOverlap[system]))
 	}
 	for _, c := range p.FailOn {
 		all = append(all, p.limitRequirement(c.System, c.About, Limit{Line: c.Line}))
@@ -75,7 +75,7 @@ func (p *Policy) requirements() (all []requirement) {
 	return all
 }
 
-func (p *Policy) limitRequirement(system string, about checker.About, l Limit) requirement {
+func (p *Policy) limitRequirement(system string, about verdicts.About, l Limit) requirement {
 	return requirement{system: system, about: about, limit: l.Limit, line: l.Line, source: p.location(l.Line)}
 }
 
@@ -87,9 +87,9 @@ func (p *Policy) location(line int) string { return fmt.Sprintf("%s:%d", p.Name,
 func (p *Policy) entryRequirements(system, path string) (all []requirement) {
 	r := p.Require[system][path]
 	for _, req := range []requirement{
-		{about: checker.AboutLevel, level: r.Level},
-		{about: checker.AboutStaleness, limit: r.MaxStaleness},
-		{about: checker.AboutP99Staleness, limit: r.P99Staleness},
+		{about: verdicts.AboutLevel, level: r.Level},
+		{about: verdicts.AboutStaleness, limit: r.MaxStaleness},
+		{about: verdicts.AboutP99Staleness, limit: r.P99Staleness},
 	} {
 		if req.level != "" || req.limit > 0 {
 			req.system = system
@@ -118,7 +118,7 @@ func (p *Policy) pathRequirements(system string, names ...string) (all []require
 	}
 	for _, s := range []string{system, Every} {
 		for _, name := range names {
-			if p.Require[s][name].Level != "" && hasRequirement(all, checker.AboutLevel) {
+			if p.Require[s][name].Level != "" && hasRequirement(all, verdicts.AboutLevel) {
 				continue
 			}
 			for _, req := range p.entryRequirements(s, name) {
@@ -131,7 +131,7 @@ func (p *Policy) pathRequirements(system string, names ...string) (all []require
 	return all
 }
 
-func hasRequirement(all []requirement, about checker.About) bool {
+func hasRequirement(all []requirement, about verdicts.About) bool {
 	return slices.ContainsFunc(all, func(req requirement) bool { return req.about == about })
 }
 
@@ -149,13 +149,13 @@ func (p *Policy) historyRequirements(system string) []requirement {
 type Flags struct {
 	// Level and MaxStaleness are the values with which the history was checked, if flags set them.
 	// Level replaces all levels in the policy.
-	Level        checker.Level
+	Level        verdicts.Level
 	MaxStaleness time.Duration
 	// MaxOverlap, if positive, limits how long the old and the new leader may both act in any
 	// failover.
 	MaxOverlap time.Duration
 	// FailOn lists the conditions that fail a history. Each is one of [Conditions].
-	FailOn []checker.About
+	FailOn []verdicts.About
 	// Allow has the known weaknesses that --allow accepts.
 	Allow []Allowance
 	// ByWork applies to tests of an application's leader election. If it is set, requirements on
@@ -170,26 +170,26 @@ func (j *judge) pathRequirements(names ...string) []requirement {
 	if j.Flags.Level == "" {
 		return all
 	}
-	all = slices.DeleteFunc(all, func(req requirement) bool { return req.about == checker.AboutLevel })
+	all = slices.DeleteFunc(all, func(req requirement) bool { return req.about == verdicts.AboutLevel })
 	if !slices.Contains(names, Every) {
 		return all
 	}
-	return slices.Insert(all, 0, requirement{path: Every, about: checker.AboutLevel, level: j.Flags.Level, source: "--require"})
+	return slices.Insert(all, 0, requirement{path: Every, about: verdicts.AboutLevel, level: j.Flags.Level, source: "--require"})
 }
 
 // stalenessLimit returns the requirement that --max-staleness makes.
 func (f Flags) stalenessLimit() requirement {
-	return requirement{about: checker.AboutStaleness, limit: f.MaxStaleness, source: "--max-staleness"}
+	return requirement{about: verdicts.AboutStaleness, limit: f.MaxStaleness, source: "--max-staleness"}
 }
 
 // requirements returns what the flags require of the whole history. The value of --max-outage is
 // taken from the verdict v.
-func (f Flags) requirements(v *checker.Verdict) (all []requirement) {
+func (f Flags) requirements(v *verdicts.Verdict) (all []requirement) {
 	if v.OutageLimit != nil {
-		all = append(all, requirement{about: checker.AboutOutages, limit: v.OutageLimit.Limit, source: "--max-outage"})
+		all = append(all, requirement{about: verdicts.AboutOutages, limit: v.OutageLimit.Limit, source: "--max-outage"})
 	}
 	if f.MaxOverlap > 0 {
-		all = append(all, requirement{about: checker.AboutOverlap, limit: f.MaxOverlap, source: "--max-overlap"})
+		all = append(all, requirement{about: verdicts.AboutOverlap, limit: f.MaxOverlap, source: "--max-overlap"})
 	}
 	for _, about := range f.FailOn {
 		if !hasRequirement(all, about) {
@@ -202,7 +202,7 @@ func (f Flags) requirements(v *checker.Verdict) (all []requirement) {
 // readRequirements is everything that is required of the reads over one or more paths.
 type readRequirements struct {
 	// level is the level that the policy requires. It is empty if the promise applies.
-	level  checker.Level
+	level  verdicts.Level
 	source string
 	// extraLevel is a second level that must hold too. It is the zero value if there is none.
 	extraLevel requirement
@@ -222,13 +222,13 @@ type readRequirements struct {
 // The entry for "*" is the only one that matches "get", so "get" needs only ordered lag. "sync" has
 // an entry of its own without a level. So "sync" must keep its promise, its limit, and also the
 // level from "*".
-func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (required readRequirements) {
+func (j *judge) readRequirementsFor(promise verdicts.Level, names ...string) (required readRequirements) {
 	for i, req := range j.pathRequirements(names...) {
 		// An entry's level comes before its limits, so a level at a later index is from a less
 		// specific entry.
 		isLessSpecific := i > 0
 		switch {
-		case req.about != checker.AboutLevel:
+		case req.about != verdicts.AboutLevel:
 			required.limits = append(required.limits, req)
 		case isLessSpecific && promise.Implies(req.level): // the promise is at least as strong, and stays the main level
 			required.extraLevel = req

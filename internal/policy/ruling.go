@@ -20,10 +20,10 @@ type Ruling struct {
 	Policy string `json:"policy,omitempty"`
 	// Answer is violated if any finding is, otherwise undecided if any is, and holds if
 	// every one holds or is excused.
-	Answer   checker.Answer `json:"answer"`
-	Findings []Finding      `json:"findings"`
+	Answer   verdicts.Answer `json:"answer"`
+	Findings []Finding       `json:"findings"`
 	// Unapplied are the requirements that do not count for this history, such as those of other systems.
-	Unapplied []checker.Requirement `json:"unapplied,omitempty"`
+	Unapplied []verdicts.Requirement `json:"unapplied,omitempty"`
 	// Notes report expired allowances and requirements for paths that the history does
 	// not have.
 	Notes []string `json:"notes,omitempty"`
@@ -36,30 +36,30 @@ type Finding struct {
 	// Asked is the requirement: a level, or a limit such as "staleness at most 500ms".
 	Asked string `json:"asked"`
 	// About says what kind of requirement it is.
-	About checker.About `json:"about,omitempty"`
+	About verdicts.About `json:"about,omitempty"`
 	// Limit is set if it limits a time.
 	Limit time.Duration `json:"limit_ns,omitempty"`
 	// ByWork is as in Flags.
 	ByWork bool `json:"by_work,omitempty"`
 	// Level is set if the requirement is a level.
-	Level checker.Level `json:"level,omitempty"`
+	Level verdicts.Level `json:"level,omitempty"`
 	// From is the source of the requirement: the file and line, a flag, Promise or Default.
-	From   string         `json:"from"`
-	Answer checker.Answer `json:"answer"`
+	From   string          `json:"from"`
+	Answer verdicts.Answer `json:"answer"`
 	// Why explains the answer in one sentence.
 	Why string `json:"why"`
 	// Assumes is what the answer takes for granted about leaders.
-	Assumes checker.Assumptions `json:"assumes,omitempty"`
+	Assumes verdicts.Assumptions `json:"assumes,omitempty"`
 	// Kinds are the kinds of anomalies that caused a violation.
-	Kinds []checker.Kind `json:"kinds,omitempty"`
+	Kinds []verdicts.Kind `json:"kinds,omitempty"`
 	// AllowedKinds are the further causes of a violation, which are allowed but do not explain all of it.
-	AllowedKinds []checker.Kind `json:"-"`
+	AllowedKinds []verdicts.Kind `json:"-"`
 	// Excused explains why a violation counts as held; empty if it does not.
 	Excused string `json:"excused,omitempty"`
 	// Basis has the result that the finding is about. It is empty for a finding on Kafka's logs.
 	Basis `json:"-"`
 	// Outage is set if the requirement is a limit on outages.
-	Outage *checker.OutageLimit `json:"-"`
+	Outage *verdicts.OutageLimit `json:"-"`
 
 	byLog bool // the answer is that of the history as completed by the log
 }
@@ -69,19 +69,19 @@ const Promise = "promise"
 
 // Name returns the requirement with its path: "sync: linearizable".
 func (f *Finding) Name() string {
-	return (&checker.Requirement{Path: f.Path, Asked: f.Asked}).Name()
+	return (&verdicts.Requirement{Path: f.Path, Asked: f.Asked}).Name()
 }
 
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
 func (f *Finding) Added() bool {
 	_, isCondition := conditions[f.About]
-	return isCondition || f.Outage != nil || f.About == checker.AboutEntry || f.About == checker.AboutInvariant
+	return isCondition || f.Outage != nil || f.About == verdicts.AboutEntry || f.About == verdicts.AboutInvariant
 }
 
 // Counts is the answer with excuses taken into account.
-func (f *Finding) Counts() checker.Answer {
+func (f *Finding) Counts() verdicts.Answer {
 	if f.Excused != "" {
-		return checker.Holds
+		return verdicts.Holds
 	}
 	return f.Answer
 }
@@ -92,7 +92,7 @@ func (r *Ruling) HasExcuses() bool {
 }
 
 // Excuses returns the excuse for an anomaly of one path, if it has a valid one.
-func (r *Ruling) Excuses(path string, kind checker.Kind) string {
+func (r *Ruling) Excuses(path string, kind verdicts.Kind) string {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		if f.Path == path && f.Excused != "" && slices.Contains(f.Kinds, kind) {
@@ -103,9 +103,9 @@ func (r *Ruling) Excuses(path string, kind checker.Kind) string {
 }
 
 // Breaks reports whether an anomaly of one path is part of a violation that counts.
-func (r *Ruling) Breaks(path string, kind checker.Kind) bool {
+func (r *Ruling) Breaks(path string, kind verdicts.Kind) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool {
-		return f.Path == path && f.Counts() == checker.Violated && slices.Contains(f.Kinds, kind)
+		return f.Path == path && f.Counts() == verdicts.Violated && slices.Contains(f.Kinds, kind)
 	})
 }
 
@@ -114,13 +114,13 @@ func (r *Ruling) Breaks(path string, kind checker.Kind) bool {
 // true for the whole verdict. now decides which allowances have expired.
 //
 // What the verdict alone cannot answer is undecided; JudgeWith decides more.
-func (p *Policy) Judge(v *checker.Verdict, system string, now time.Time) *Ruling {
+func (p *Policy) Judge(v *verdicts.Verdict, system string, now time.Time) *Ruling {
 	return p.JudgeWith(v, system, now, nil)
 }
 
 // JudgeWith is like Judge, but has the history checked again where the verdict does not
 // answer what the policy asks.
-func (p *Policy) JudgeWith(v *checker.Verdict, system string, now time.Time, recheck Recheck) *Ruling {
+func (p *Policy) JudgeWith(v *verdicts.Verdict, system string, now time.Time, recheck Recheck) *Ruling {
 	return p.Rule(v, Request{System: system, Now: now, Recheck: recheck})
 }
 
@@ -132,7 +132,7 @@ type Request struct {
 	Recheck Recheck
 	// RecheckStaleness checks the history again, with these values for Paths, MaxStaleness and Allowed in its
 	// checker.Options. It is asked if a verdict does not decide a limit, as with sets or deletes.
-	RecheckStaleness func(paths []string, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error)
+	RecheckStaleness func(paths []string, limit time.Duration, allowed []verdicts.Kind) (*verdicts.Verdict, error)
 	// KeepsStaleness is like RecheckStaleness, but can only report that the limit was kept.
 	KeepsStaleness func(paths []string, limit time.Duration) bool
 	Flags          Flags
@@ -148,13 +148,13 @@ type Request struct {
 
 // Rule is like JudgeWith, for all that can be required. Each requirement of the flags, the policy and the
 // promises is in the ruling.
-func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
+func (p *Policy) Rule(v *verdicts.Verdict, r Request) *Ruling {
 	j := newJudge(p, r)
 	if model, err := checker.ParseModel(v.Model); err == nil {
 		j.hasLostRegisters = model.IsRegister() && hasCountedLosses(v)
 	}
 	if v.Tested != nil && v.Tested.BrokenInvariant != "" {
-		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Basis: WholeOf(v)})
+		j.add(Finding{Asked: "intact invariants", About: verdicts.AboutInvariant, From: Promise, Answer: verdicts.Violated, Why: v.Tested.BrokenInvariant, Basis: WholeOf(v)})
 	}
 	ofWhole := slices.Concat(r.Flags.requirements(v), p.historyRequirements(r.System))
 	if v.Election != nil {
@@ -169,14 +169,14 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		j.log(v)
 	}
 	if v.Unfinished != nil {
-		j.add(Finding{Asked: "a complete run", About: checker.AboutRun, From: Promise, Answer: checker.Undecided, Why: v.Unfinished.String(), Basis: WholeOf(v)})
+		j.add(Finding{Asked: "a complete run", About: verdicts.AboutRun, From: Promise, Answer: verdicts.Undecided, Why: v.Unfinished.String(), Basis: WholeOf(v)})
 	}
 	for _, a := range ofWhole {
 		switch {
 		case v.Election != nil && a.isAboutData():
-			j.addUnapplied(a, checker.StatusNotChecked, noReadsReason)
-		case a.about == checker.AboutUntested && r.OneOfMany:
-			j.addUnapplied(a, checker.StatusNotChecked, "it applies to all runs together")
+			j.addUnapplied(a, verdicts.StatusNotChecked, noReadsReason)
+		case a.about == verdicts.AboutUntested && r.OneOfMany:
+			j.addUnapplied(a, verdicts.StatusNotChecked, "it applies to all runs together")
 		default:
 			a.byWork = j.isByWork()
 			j.add(a.check("", WholeOf(v)))
@@ -189,7 +189,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 }
 
 func newJudge(p *Policy, r Request) *judge {
-	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}, asPromised: map[checker.Level][]*readSet{}}
+	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}, asPromised: map[verdicts.Level][]*readSet{}}
 	j.allowances = allowancesOf(p, r)
 	if p != nil {
 		j.ruling.Policy = p.Name
@@ -206,7 +206,7 @@ func (j *judge) note(text string) {
 
 // settle derives the answer from the findings: the worst that counts.
 func (r *Ruling) settle() {
-	r.Answer = checker.Holds
+	r.Answer = verdicts.Holds
 	for i := range r.Findings {
 		if f := &r.Findings[i]; Worse(f.Counts(), r.Answer) {
 			r.Answer = f.Counts()
@@ -215,7 +215,7 @@ func (r *Ruling) settle() {
 }
 
 // OutageLimit returns the limit on outages with the worst answer, or nil.
-func (r *Ruling) OutageLimit() (worst *checker.OutageLimit) {
+func (r *Ruling) OutageLimit() (worst *verdicts.OutageLimit) {
 	for _, f := range r.Findings {
 		if f.Outage != nil && (worst == nil || Worse(f.Answer, worst.Kept)) {
 			worst = f.Outage
@@ -237,11 +237,11 @@ func (r *Ruling) WithoutAdded() *Ruling {
 }
 
 // rank orders answers from best to worst.
-var rank = map[checker.Answer]int{checker.Holds: 0, checker.Undecided: 1, checker.Violated: 2}
+var rank = map[verdicts.Answer]int{verdicts.Holds: 0, verdicts.Undecided: 1, verdicts.Violated: 2}
 
 // Worse reports whether one answer is worse than another: a violation is worst, since
 // nothing can refute it, and undecided is worse than holds.
-func Worse(a, b checker.Answer) bool { return rank[a] > rank[b] }
+func Worse(a, b verdicts.Answer) bool { return rank[a] > rank[b] }
 
 // paths returns the read paths of a verdict, or just the empty name if it has none.
 func paths(v *verdicts.HistoryResult) []string {
@@ -263,27 +263,27 @@ type judge struct {
 	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
 	asSystem map[string]*Ruling
 	// asPromised caches the checks of recheckAsPromised.
-	asPromised map[checker.Level][]*readSet
+	asPromised map[verdicts.Level][]*readSet
 }
 
 const logContradicts = "the system's own log contradicts what clients were told"
 
 // log judges whether the system's own log contradicts what clients were told.
-func (j *judge) log(v *checker.Verdict) {
-	f := Finding{Asked: "a log that agrees with the clients", About: checker.AboutLog, From: Promise, Answer: checker.Holds, Basis: WholeOf(v), Why: "log and clients agree"}
-	if kinds := found(v.WithLog.AnomalyCounts, checker.Kind.OfLog); len(kinds) > 0 || len(v.WithLog.Anomalies) > 0 {
-		f.Answer, f.Kinds = checker.Violated, kinds
+func (j *judge) log(v *verdicts.Verdict) {
+	f := Finding{Asked: "a log that agrees with the clients", About: verdicts.AboutLog, From: Promise, Answer: verdicts.Holds, Basis: WholeOf(v), Why: "log and clients agree"}
+	if kinds := found(v.WithLog.AnomalyCounts, verdicts.Kind.OfLog); len(kinds) > 0 || len(v.WithLog.Anomalies) > 0 {
+		f.Answer, f.Kinds = verdicts.Violated, kinds
 		f.Why = logContradicts + ": " + Names(kinds, ", ")
-	} else if v.WithLog.Judgement == nil && v.WithLog.Kept == checker.Violated && v.Kept != checker.Violated { // a verdict without details
-		f.setAnswer(checker.Violated, logContradicts)
+	} else if v.WithLog.Judgement == nil && v.WithLog.Kept == verdicts.Violated && v.Kept != verdicts.Violated { // a verdict without details
+		f.setAnswer(verdicts.Violated, logContradicts)
 	}
 	j.applyAllowances(&f)
 	j.add(f)
 }
 
 // Names joins the names of some kinds.
-func Names(kinds []checker.Kind, separator string) string {
-	names := xslices.ConvertAll(kinds, func(k checker.Kind) string { return string(k) })
+func Names(kinds []verdicts.Kind, separator string) string {
+	names := xslices.ConvertAll(kinds, func(k verdicts.Kind) string { return string(k) })
 	return strings.Join(names, separator)
 }
 

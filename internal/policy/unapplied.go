@@ -7,9 +7,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file handles the requirements of a policy that were not checked on a history, so that none is
@@ -25,12 +25,12 @@ import (
 
 // accountForUnapplied gives a status to every requirement of the policy that has no Finding, which is
 // the result of checking one requirement. It must run after all other requirements have been checked.
-func (j *judge) accountForUnapplied(v *checker.Verdict) {
+func (j *judge) accountForUnapplied(v *verdicts.Verdict) {
 	// First find the requirements that were applied. Besides real paths, a policy may name Every ("*"),
 	// which stands for each path, and checker.Together, which stands for all paths checked as one
 	// history.
 	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(&v.HistoryResult), pathsIn(j.judged)))))
-	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == checker.Together })
+	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == verdicts.Together })
 	applied := j.appliedRequirements(readPaths)
 	unanswered := slices.Concat(v.SilentPaths, v.HardlyTriedPaths) // the paths on which no read succeeded
 	for _, path := range unanswered {
@@ -38,19 +38,19 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 	}
 	for _, req := range j.policy.requirements() {
 		// A requirement with an empty path is about the whole history.
-		matchesHistory := req.path == "" || req.path == Every || req.path == checker.Together || slices.Contains(readPaths, req.path)
+		matchesHistory := req.path == "" || req.path == Every || req.path == verdicts.Together || slices.Contains(readPaths, req.path)
 		switch {
 		case req.system != j.System && req.system != Every:
 			j.accountForOtherSystem(req, v)
 		case v.Election != nil && req.path != "":
-			j.addUnapplied(req, checker.StatusNotChecked, noReadsReason)
-		case req.about == checker.AboutLevel && j.Flags.Level != "":
-			j.addUnapplied(req, checker.StatusNotChecked, "--require replaces it")
+			j.addUnapplied(req, verdicts.StatusNotChecked, noReadsReason)
+		case req.about == verdicts.AboutLevel && j.Flags.Level != "":
+			j.addUnapplied(req, verdicts.StatusNotChecked, "--require replaces it")
 		case slices.Contains(applied, req): // it has a finding already
 		case slices.Contains(unanswered, req.path):
-			j.addUnapplied(req, checker.StatusNotChecked, "no read on the path "+req.path+" succeeded")
+			j.addUnapplied(req, verdicts.StatusNotChecked, "no read on the path "+req.path+" succeeded")
 		case matchesHistory:
-			j.addUnapplied(req, checker.StatusNotChecked, "more specific entries replace it")
+			j.addUnapplied(req, verdicts.StatusNotChecked, "more specific entries replace it")
 		default:
 			j.accountForOtherPath(req, v, slices.Concat(readPaths, unanswered))
 		}
@@ -60,7 +60,7 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 // appliedRequirements returns the policy's requirements that are in effect for a history with these
 // read paths. If its reads have no paths, readPaths has just the empty name.
 func (j *judge) appliedRequirements(readPaths []string) []requirement {
-	applied := slices.Concat(j.policy.historyRequirements(j.System), j.policy.pathRequirements(j.System, checker.Together))
+	applied := slices.Concat(j.policy.historyRequirements(j.System), j.policy.pathRequirements(j.System, verdicts.Together))
 	for _, path := range readPaths {
 		if path != "" || len(readPaths) == 1 { // beside real paths, "" is only the name of their combined verdict
 			applied = append(applied, j.policy.pathRequirements(j.System, path, Every)...)
@@ -70,9 +70,9 @@ func (j *judge) appliedRequirements(readPaths []string) []requirement {
 }
 
 // addUnapplied lists a requirement that does not affect the answer.
-func (j *judge) addUnapplied(req requirement, status checker.Status, why string) {
-	r := checker.Requirement{Path: req.path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Status: status, Why: why}
-	if status == checker.StatusOtherSystem {
+func (j *judge) addUnapplied(req requirement, status verdicts.Status, why string) {
+	r := verdicts.Requirement{Path: req.path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Status: status, Why: why}
+	if status == verdicts.StatusOtherSystem {
 		r.System = req.system
 	}
 	j.ruling.Unapplied = append(j.ruling.Unapplied, r)
@@ -80,8 +80,8 @@ func (j *judge) addUnapplied(req requirement, status checker.Status, why string)
 
 // addUndecidedEntry adds an undecided finding for a requirement that was not checked, but may have
 // been meant for this history.
-func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why string) {
-	j.add(Finding{Path: req.path, Asked: req.text(), About: checker.AboutEntry, From: req.source, Answer: checker.Undecided, Why: why, Basis: WholeOf(v)})
+func (j *judge) addUndecidedEntry(req requirement, v *verdicts.Verdict, why string) {
+	j.add(Finding{Path: req.path, Asked: req.text(), About: verdicts.AboutEntry, From: req.source, Answer: verdicts.Undecided, Why: why, Basis: WholeOf(v)})
 	j.note(req.source + ": " + why)
 }
 
@@ -91,31 +91,31 @@ func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why strin
 // policy or the system's promise requires anything of the path. Fewer reads may all have failed by
 // bad luck, for example during one election. They make the answer undecided only if the policy names
 // the path explicitly.
-func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
+func (j *judge) accountForUnansweredPath(v *verdicts.Verdict, path string) {
 	// Find a requirement that needed these reads: the policy's if it has one, and otherwise the
 	// level that the system itself promises. The level None needs no reads.
 	req := requirement{path: path, source: Promise}
 	own := j.pathRequirements(path, Every)
-	candidates := slices.Concat(own, j.pathRequirements(checker.Together))
-	if i := slices.IndexFunc(candidates, func(req requirement) bool { return req.level != checker.None }); i >= 0 {
+	candidates := slices.Concat(own, j.pathRequirements(verdicts.Together))
+	if i := slices.IndexFunc(candidates, func(req requirement) bool { return req.level != verdicts.None }); i >= 0 {
 		req = candidates[i]
 	}
 	const asked = "a read that succeeds"
 	why := "no read on path " + path + " succeeded, so its requirement could not be checked"
-	isOfKey := func(change checker.LeaderChange) bool { return change.Key != "" }
+	isOfKey := func(change verdicts.LeaderChange) bool { return change.Key != "" }
 	if path == known.BySystem[j.System].PathNeedingNewLeader && path != "" && v.Tested != nil && !slices.ContainsFunc(v.Tested.LeaderChanges, isOfKey) {
 		why = "no partition's leader was moved, and path " + path + " answers only after that; run for longer, or add --faults isolate-key-leader"
 	}
 	isSilent := slices.Contains(v.SilentPaths, path)
 	isNamedInPolicy := req.system != "" && req.path == path
-	isPromised := slices.Contains(v.Facts.UntestedPromises, path) && (!hasRequirement(own, checker.AboutLevel) || j.Flags.MaxStaleness > 0)
+	isPromised := slices.Contains(v.Facts.UntestedPromises, path) && (!hasRequirement(own, verdicts.AboutLevel) || j.Flags.MaxStaleness > 0)
 	isRequired := req.about != "" || isPromised
 	switch {
 	case isNamedInPolicy || (isSilent && isRequired):
-		j.add(Finding{Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Answer: checker.Undecided, Why: why, Basis: WholeOf(v)})
+		j.add(Finding{Path: path, Asked: asked, About: verdicts.AboutReads, From: req.source, Answer: verdicts.Undecided, Why: why, Basis: WholeOf(v)})
 	case !isSilent:
-		j.ruling.Unapplied = append(j.ruling.Unapplied, checker.Requirement{
-			Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Status: checker.StatusNotChecked, Why: "too few reads were tried",
+		j.ruling.Unapplied = append(j.ruling.Unapplied, verdicts.Requirement{
+			Path: path, Asked: asked, About: verdicts.AboutReads, From: req.source, Status: verdicts.StatusNotChecked, Why: "too few reads were tried",
 		})
 	}
 }
@@ -123,7 +123,7 @@ func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 // accountForOtherPath handles a requirement for a path that the history does not have. tried lists
 // the history's own paths. The answer becomes undecided if the name looks like a typo for one of
 // them, or if the entry is for a built-in system that has no such path.
-func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried []string) {
+func (j *judge) accountForOtherPath(req requirement, v *verdicts.Verdict, tried []string) {
 	why := "there were no reads on the path " + req.path + ", so its requirement was not checked"
 	builtInPaths := j.KnownPaths[req.system] // nil unless the system is built in
 	if req.system == Every {
@@ -132,7 +132,7 @@ func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried [
 	// A similar path that has this kind of requirement itself is no candidate for a typo. The
 	// policy then really means two different paths.
 	candidates := slices.DeleteFunc(tried, func(path string) bool { return hasRequirement(j.policy.entryRequirements(req.system, path), req.about) })
-	intended := likelyIntendedName(req.path, append(candidates, checker.Together))
+	intended := likelyIntendedName(req.path, append(candidates, verdicts.Together))
 	switch {
 	case slices.Contains(builtInPaths, req.path): // a real path, which this run did not use
 	case intended != "":
@@ -142,14 +142,14 @@ func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried [
 		j.addUndecidedEntry(req, v, fmt.Sprintf("%s has no path %s; %s", req.system, req.path, suggest.Among(req.path, builtInPaths)))
 		return
 	}
-	j.addUnapplied(req, checker.StatusNotChecked, why)
+	j.addUnapplied(req, verdicts.StatusNotChecked, why)
 	j.note(req.source + ": " + why)
 }
 
 // accountForOtherSystem handles a requirement for another system than the history's. The answer
 // becomes undecided if the name looks like a typo for the history's system, or if the history names
 // no system and would violate the requirement. Neither applies to the name of a built-in system.
-func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
+func (j *judge) accountForOtherSystem(req requirement, v *verdicts.Verdict) {
 	_, builtIn := j.KnownPaths[req.system]
 	switch {
 	case builtIn || req.system == Logs: // a real name (Logs stands for servers' log files), so it is no typo
@@ -160,7 +160,7 @@ func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
 		j.addUndecidedEntry(req, v, fmt.Sprintf("the history would break this entry for %s, but names no system; only entries under %q apply to it", req.system, Every))
 		return
 	}
-	j.addUnapplied(req, checker.StatusOtherSystem, "this history is not one of "+req.system)
+	j.addUnapplied(req, verdicts.StatusOtherSystem, "this history is not one of "+req.system)
 }
 
 // hasOwnCounterpart reports whether the policy has a requirement like req for the history's own
@@ -180,14 +180,14 @@ func (j *judge) hasOwnCounterpart(req requirement) bool {
 
 // wouldBreak reports whether the history would violate req if it came from req's system. It caches
 // one ruling for each system.
-func (j *judge) wouldBreak(req requirement, v *checker.Verdict) bool {
+func (j *judge) wouldBreak(req requirement, v *verdicts.Verdict) bool {
 	if j.asSystem[req.system] == nil {
 		request := j.Request
 		request.System = req.system
 		j.asSystem[req.system] = j.policy.Rule(v, request)
 	}
 	return slices.ContainsFunc(j.asSystem[req.system].Findings, func(f Finding) bool {
-		return f.From == req.source && f.Asked == req.text() && f.Counts() == checker.Violated
+		return f.From == req.source && f.Asked == req.text() && f.Counts() == verdicts.Violated
 	})
 }
 

@@ -5,26 +5,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAPathWithoutASuccessfulReadSaysWhyItIsUndecided(t *testing.T) {
-	moved := []checker.LeaderChange{{Key: "partition 0"}}
+	moved := []verdicts.LeaderChange{{Key: "partition 0"}}
 	for _, test := range []struct {
 		system  string
-		changes []checker.LeaderChange
+		changes []verdicts.LeaderChange
 		want    string
 	}{
-		{"kafka-kraft", []checker.LeaderChange{{}}, "no partition's leader was moved"},
+		{"kafka-kraft", []verdicts.LeaderChange{{}}, "no partition's leader was moved"},
 		{"kafka-kraft", moved, "no read on path role succeeded"},
 		{"etcd", nil, "no read on path role succeeded"},
 	} {
-		v := lagging(checker.OrderedLag)
+		v := lagging(verdicts.OrderedLag)
 		v.SilentPaths = []string{"role"}
-		v.Facts = checker.Facts{UntestedPromises: v.SilentPaths}
-		v.Tested = &checker.Tested{LeaderChanges: test.changes}
+		v.Facts = verdicts.Facts{UntestedPromises: v.SilentPaths}
+		v.Tested = &verdicts.Tested{LeaderChanges: test.changes}
 		r := new(Policy).Judge(v, test.system, time.Now())
-		if f := r.Deciding(v); r.Answer != checker.Undecided || f == nil || !strings.HasPrefix(f.Why, test.want) {
+		if f := r.Deciding(v); r.Answer != verdicts.Undecided || f == nil || !strings.HasPrefix(f.Why, test.want) {
 			t.Errorf("%s with %v: got %s, %+v", test.system, test.changes, r.Answer, r.Findings)
 		}
 	}

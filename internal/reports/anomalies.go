@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // anomalies lists what went wrong, each with the operations that prove it.
@@ -34,7 +34,7 @@ func (p *printer) anomalies(j *Judged, found *finding.Result) {
 func (j *Judged) examples(proofs []finding.Finding) (shown []finding.Finding) {
 	for n, f := range proofs {
 		kind := f.Proof.Kind
-		addsKind := (f.Kind >= finding.Divergence || j.Ruling.Breaks(f.Path, kind)) && kind != checker.KindStale && kind != checker.KindNotLinearizable
+		addsKind := (f.Kind >= finding.Divergence || j.Ruling.Breaks(f.Path, kind)) && kind != verdicts.KindStale && kind != verdicts.KindNotLinearizable
 		isCovered := slices.ContainsFunc(proofs[:n], func(other finding.Finding) bool {
 			isSame := other.Proof.Kind == kind && SameOperations(other.Proof, f.Proof)
 			return isSame || (other.Path == f.Path && (other.Proof.Kind == kind || !addsKind))
@@ -47,8 +47,8 @@ func (j *Judged) examples(proofs []finding.Finding) (shown []finding.Finding) {
 }
 
 // SameOperations reports whether two anomalies are proven by the same operations.
-func SameOperations(a, b *checker.Anomaly) bool {
-	return slices.EqualFunc(a.Witness, b.Witness, func(x, y checker.Witness) bool { return x.Index == y.Index })
+func SameOperations(a, b *verdicts.Anomaly) bool {
+	return slices.EqualFunc(a.Witness, b.Witness, func(x, y verdicts.Witness) bool { return x.Index == y.Index })
 }
 
 func (p *printer) anomaly(f *finding.Finding) {
@@ -62,7 +62,7 @@ func (p *printer) anomalyTitle(f *finding.Finding) {
 	p.title(bold, strings.TrimSuffix(Wrap(heading(f), p.TextOptions), "\n"))
 }
 
-func (p *printer) causeAndProof(a *checker.Anomaly) {
+func (p *printer) causeAndProof(a *verdicts.Anomaly) {
 	if a.Cause != "" {
 		p.wrap("  cause: ", len("  cause: "), a.Cause)
 	}
@@ -70,7 +70,7 @@ func (p *printer) causeAndProof(a *checker.Anomaly) {
 }
 
 // titleInSentence returns the title of a kind, beginning in lower case.
-func titleInSentence(kind checker.Kind) string {
+func titleInSentence(kind verdicts.Kind) string {
 	title := kind.Title()
 	return strings.ToLower(title[:1]) + title[1:]
 }
@@ -87,7 +87,7 @@ func heading(f *finding.Finding) string {
 	if !strings.Contains(strings.ToLower(head), strings.ReplaceAll(string(a.Kind), "-", " ")) {
 		more = append(more, string(a.Kind))
 	}
-	if f.Count > 1 && a.Kind != checker.KindLost { // that also counts what only one node lacks
+	if f.Count > 1 && a.Kind != verdicts.KindLost { // that also counts what only one node lacks
 		more = append(more, fmt.Sprintf("one of %d", f.Count))
 	}
 	return head + inBrackets(strings.Join(more, ", "))
@@ -95,7 +95,7 @@ func heading(f *finding.Finding) string {
 
 // WithoutTitle returns the text of an anomaly for a place below its title. It leaves out the title
 // if the text begins with it.
-func WithoutTitle(a *checker.Anomaly) string {
+func WithoutTitle(a *verdicts.Anomaly) string {
 	title := a.Kind.Title() + ": "
 	if n := len(title); len(a.Text) > n && strings.EqualFold(a.Text[:n], title) {
 		return a.Text[n:]
@@ -104,25 +104,25 @@ func WithoutTitle(a *checker.Anomaly) string {
 }
 
 // whatHappened describes an anomaly. For a cycle, the proof contains the rest.
-func whatHappened(a *checker.Anomaly) string {
+func whatHappened(a *verdicts.Anomaly) string {
 	switch {
 	case len(a.Cycle) > 0:
 		return BeforeSteps(a) + "."
-	case a.DeadEnd != nil && a.Kind == checker.KindNotLinearizable: // other kinds say more by themselves
+	case a.DeadEnd != nil && a.Kind == verdicts.KindNotLinearizable: // other kinds say more by themselves
 		return WithoutTitle(a) + ". " + a.DeadEnd.Ending
 	}
 	return WithoutTitle(a) + "."
 }
 
 // BeforeSteps returns the text of an anomaly for a place where the steps of its cycle follow. It has no final full stop.
-func BeforeSteps(a *checker.Anomaly) string {
+func BeforeSteps(a *verdicts.Anomaly) string {
 	claim := cmp.Or(a.Claim, strings.TrimSuffix(a.Kind.Text(), "."))
 	return claim + ". No order is possible: each step must come before the next, and the last before the first"
 }
 
 // proof returns the steps of an anomaly and the operations that prove it: transactions as a list, all
 // others as a table.
-func proof(a *checker.Anomaly, o TextOptions, indent string) string {
+func proof(a *verdicts.Anomaly, o TextOptions, indent string) string {
 	if len(a.Witness) > 0 && a.Witness[0].F == "txn" {
 		return cycleSteps(a, o, indent) + transactions(a, o, indent)
 	}
@@ -150,7 +150,7 @@ const maxProof = 20
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
 // returned. A key and a value together get width characters.
-func WitnessTable(v *checker.Verdict, a *checker.Anomaly, width int) *Table {
+func WitnessTable(v *verdicts.Verdict, a *verdicts.Anomaly, width int) *Table {
 	ops := a.Witness
 	place := "event"
 	if len(ops) > 0 {
@@ -172,7 +172,7 @@ func WitnessTable(v *checker.Verdict, a *checker.Anomaly, width int) *Table {
 }
 
 // markInDeadEnd points at the operation that cannot be placed, and at the write that it missed. end may be nil.
-func markInDeadEnd(op *checker.Witness, end *checker.DeadEnd) string {
+func markInDeadEnd(op *verdicts.Witness, end *verdicts.DeadEnd) string {
 	switch {
 	case end == nil:
 	case op.Index == end.Operation && end.Missed != nil:
@@ -186,7 +186,7 @@ func markInDeadEnd(op *checker.Witness, end *checker.DeadEnd) string {
 }
 
 // PlaceHeading says what PlaceCell returns for an operation: "line" or "event".
-func PlaceHeading(op *checker.Witness) string {
+func PlaceHeading(op *verdicts.Witness) string {
 	if op.Line > 0 {
 		return "line"
 	}
@@ -194,7 +194,7 @@ func PlaceHeading(op *checker.Witness) string {
 }
 
 // PlaceCell returns where an operation stands: its line in the user's log, or else its position in the history.
-func PlaceCell(op *checker.Witness) string {
+func PlaceCell(op *verdicts.Witness) string {
 	switch {
 	case op.Line == 0:
 		return strconv.Itoa(op.Index)
@@ -214,7 +214,7 @@ func secondsCell(ms *float64) string {
 // Deed returns what an operation did: write r1 57, read r1 -> 41, cas r1 41 -> 57.
 // show formats values. If keys is not empty, the steps of a transaction for other keys are only
 // counted.
-func Deed(op *checker.Witness, arrow string, show func(histories.Value) string, keys map[histories.Value]bool) string {
+func Deed(op *verdicts.Witness, arrow string, show func(histories.Value) string, keys map[histories.Value]bool) string {
 	text := cmp.Or(op.Function, op.F)
 	if op.Key != "" {
 		text += " " + op.Key

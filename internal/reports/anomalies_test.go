@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
@@ -16,27 +15,27 @@ import (
 
 // paths are three read paths: one that broke its promise with a stale read, one
 // that promises nothing and diverged, and one that broke its promise by diverging.
-func paths() *checker.Verdict {
-	of := func(promise checker.Level, holds checker.Answer, class checker.Class, kinds ...checker.Kind) *checker.Verdict {
+func paths() *verdicts.Verdict {
+	of := func(promise verdicts.Level, holds verdicts.Answer, class verdicts.Class, kinds ...verdicts.Kind) *verdicts.Verdict {
 		v := verdicttest.OfReads(verdicts.PathResult{
-			Verdict: class, Promise: promise, Kept: holds, Reads: 1, AnomalyCounts: map[checker.Kind]int{},
-			Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds, checker.None: checker.Holds},
+			Class: class, Promise: promise, Kept: holds, Reads: 1, AnomalyCounts: map[verdicts.Kind]int{},
+			Levels: map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: verdicts.Violated, verdicts.OrderedLag: verdicts.Holds, verdicts.None: verdicts.Holds},
 		})
-		if class == checker.ClassDivergent {
-			v.Levels[checker.OrderedLag] = checker.Violated
+		if class == verdicts.ClassDivergent {
+			v.Levels[verdicts.OrderedLag] = verdicts.Violated
 		}
 		for _, kind := range kinds {
-			v.Anomalies = append(v.Anomalies, checker.Anomaly{Kind: kind, Text: "text"})
+			v.Anomalies = append(v.Anomalies, verdicts.Anomaly{Kind: kind, Text: "text"})
 			v.AnomalyCounts[kind]++
 		}
 		return v
 	}
 	return verdicttest.OfHistory(verdicts.HistoryResult{
-		PathResult: verdicts.PathResult{Verdict: checker.ClassDivergent, Kept: checker.Violated},
+		PathResult: verdicts.PathResult{Class: verdicts.ClassDivergent, Kept: verdicts.Violated},
 		Paths: map[string]*verdicts.PathResult{
-			"a": &of(checker.Linearizable, checker.Violated, checker.ClassOrderedLag, "monotonic-reads", "stale", "not-linearizable").PathResult,
-			"b": &of(checker.None, checker.Holds, checker.ClassDivergent, "fork", "stale").PathResult,
-			"c": &of(checker.OrderedLag, checker.Violated, checker.ClassDivergent, "conflict", "regress", "stuck", "stale").PathResult,
+			"a": &of(verdicts.Linearizable, verdicts.Violated, verdicts.ClassOrderedLag, "monotonic-reads", "stale", "not-linearizable").PathResult,
+			"b": &of(verdicts.None, verdicts.Holds, verdicts.ClassDivergent, "fork", "stale").PathResult,
+			"c": &of(verdicts.OrderedLag, verdicts.Violated, verdicts.ClassDivergent, "conflict", "regress", "stuck", "stale").PathResult,
 		},
 	})
 }
@@ -57,7 +56,7 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 	headings := func(kinds ...string) []string { // each after its path
 		for i, x := range kinds {
 			path, kind, _ := strings.Cut(x, " ")
-			kinds[i] = heading(&finding.Finding{Path: path, Proof: &checker.Anomaly{Kind: checker.Kind(kind)}})
+			kinds[i] = heading(&finding.Finding{Path: path, Proof: &verdicts.Anomaly{Kind: verdicts.Kind(kind)}})
 		}
 		return kinds
 	}
@@ -79,7 +78,7 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 
 func TestAPromiseIsNotColouredAsIfItWereKept(t *testing.T) {
 	v := paths()
-	v.Paths["d"] = &verdicts.PathResult{Verdict: checker.ClassLinearizable, Promise: checker.Linearizable, Kept: checker.Holds, Reads: 1}
+	v.Paths["d"] = &verdicts.PathResult{Class: verdicts.ClassLinearizable, Promise: verdicts.Linearizable, Kept: verdicts.Holds, Reads: 1}
 	var text strings.Builder
 	if err := Text(&text, "x", v, TextOptions{Color: true}); err != nil {
 		t.Fatal(err)

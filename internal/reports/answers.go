@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -14,28 +13,28 @@ import (
 // the reason from Judged.Final, and what was required of each path from Judged.Paths.
 
 // ByPromises returns a verdict as judged by its own promises.
-func ByPromises(name string, v *checker.Verdict) *Judged {
+func ByPromises(name string, v *verdicts.Verdict) *Judged {
 	var none *policy.Policy
 	return &Judged{Name: name, Verdict: v, Ruling: none.Judge(v, "", time.Time{})}
 }
 
 // Final returns the one answer. There has to be a verdict.
-func (j *Judged) Final() checker.Final { return j.Ruling.Final(j.Verdict) }
+func (j *Judged) Final() verdicts.Final { return j.Ruling.Final(j.Verdict) }
 
 // Incident returns the incident that the reports begin with. If their finding has none, it returns the worst, or nil.
-func (j *Judged) Incident() *checker.Incident {
+func (j *Judged) Incident() *verdicts.Incident {
 	return cmp.Or(j.findings().Incident, j.Ruling.Incident(j.Verdict))
 }
 
 // Episodes returns the episodes in the order in which reports show them. The first is the incident's.
-func (j *Judged) Episodes() []checker.Episode {
+func (j *Judged) Episodes() []verdicts.Episode {
 	all := j.Verdict.RankedEpisodes(j.Ruling.IncidentRank)
 	n := j.findings().Episode
 	return slices.Concat(all[n:min(n+1, len(all))], all[:n], all[min(n+1, len(all)):])
 }
 
 // WithCopies returns the episode of each finding that has a table of copies, beginning with the main finding.
-func (j *Judged) WithCopies() (shown []checker.Episode) {
+func (j *Judged) WithCopies() (shown []verdicts.Episode) {
 	found := j.findings()
 	for _, f := range slices.Insert(found.Others, 0, found.Finding) {
 		if f.Incident != nil && f.Incident.Copies != nil {
@@ -48,9 +47,9 @@ func (j *Judged) WithCopies() (shown []checker.Episode) {
 // PathAnswer is what was required of the reads over a path, and the answer to that.
 type PathAnswer struct {
 	PathVerdict
-	Required checker.Level
+	Required verdicts.Level
 	// Answer includes the limits on staleness. It is Holds if the policy excuses a violation.
-	Answer checker.Answer
+	Answer verdicts.Answer
 }
 
 // Paths returns the answer for each read path, and for the paths that were judged together, by name.
@@ -59,7 +58,7 @@ func (j *Judged) Paths() (all []PathAnswer) {
 		f := &j.Ruling.Findings[i]
 		answer := f.Counts()
 		// The checker's own answer to a promise also covers a limit on staleness that it was given.
-		isHeldPromise := f.Answer == checker.Holds && f.Level != "" && f.Level == f.Reads.Promise
+		isHeldPromise := f.Answer == verdicts.Holds && f.Level != "" && f.Level == f.Reads.Promise
 		if j.Ruling.Policy == "" && isHeldPromise && !j.Ruling.HasExcuses() {
 			answer = cmp.Or(f.Reads.Kept, answer)
 		}
@@ -86,10 +85,10 @@ func (j *Judged) Paths() (all []PathAnswer) {
 func promisedBy(p PathVerdict) PathAnswer { return PathAnswer{p, p.Verdict.Promise, p.Verdict.Kept} }
 
 // breaksLevel reports whether the required level is violated, even if that is excused.
-func (p PathAnswer) breaksLevel() bool { return p.Verdict.Levels[p.Required] == checker.Violated }
+func (p PathAnswer) breaksLevel() bool { return p.Verdict.Levels[p.Required] == verdicts.Violated }
 
 // ClassWord returns the class of the path in words.
-func (p PathAnswer) ClassWord() string { return classWord(p.Verdict.Verdict, p.Answer, p.Verdict) }
+func (p PathAnswer) ClassWord() string { return classWord(p.Verdict.Class, p.Answer, p.Verdict) }
 
 // hasPaths reports whether the reads were judged by path.
 func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
@@ -104,11 +103,11 @@ func (j *Judged) ClassWord() string {
 
 // classWord returns a class in words. A history with an answer is not called undecided only because
 // its class is open.
-func classWord(class checker.Class, answer checker.Answer, v *verdicts.PathResult) string {
+func classWord(class verdicts.Class, answer verdicts.Answer, v *verdicts.PathResult) string {
 	switch {
-	case class != checker.ClassUndecided || answer == checker.Undecided:
+	case class != verdicts.ClassUndecided || answer == verdicts.Undecided:
 		return ClassWord(class)
-	case v.Levels[checker.Linearizable] == checker.Violated:
+	case v.Levels[verdicts.Linearizable] == verdicts.Violated:
 		return notLinearizable
 	}
 	return notClassified
@@ -122,19 +121,19 @@ const (
 // PassesDivergent reports whether a history passes although nodes contradicted each other, because
 // the required level or an allowance accepts that.
 func (j *Judged) PassesDivergent() bool {
-	return j.answer() == checker.Holds && j.Final().Class == checker.ClassDivergent
+	return j.answer() == verdicts.Holds && j.Final().Class == verdicts.ClassDivergent
 }
 
 // Excused reports whether a history passes only because its anomalies are allowed.
-func (j *Judged) Excused() bool { return j.answer() == checker.Holds && j.Ruling.HasExcuses() }
+func (j *Judged) Excused() bool { return j.answer() == verdicts.Holds && j.Ruling.HasExcuses() }
 
 // NothingPromised reports whether no level is required of any read path.
 func (j *Judged) NothingPromised() bool {
-	return !slices.ContainsFunc(j.Paths(), func(p PathAnswer) bool { return p.Required != checker.None })
+	return !slices.ContainsFunc(j.Paths(), func(p PathAnswer) bool { return p.Required != verdicts.None })
 }
 
 // decidedBy reports whether the answer follows from a finding about something.
-func (j *Judged) decidedBy(about checker.About) bool {
+func (j *Judged) decidedBy(about verdicts.About) bool {
 	f := j.Ruling.Deciding(j.Verdict)
 	return f != nil && f.About == about
 }
@@ -148,12 +147,12 @@ func (j *Judged) decidingAdded() *policy.Finding {
 }
 
 // firstDoubt returns the doubt that is the reason for an undecided answer, or nil.
-func (j *Judged) firstDoubt() *checker.Note {
+func (j *Judged) firstDoubt() *verdicts.Note {
 	v := &j.Verdict.PathResult
-	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Reads != nil && v.Kept != checker.Undecided {
+	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Reads != nil && v.Kept != verdicts.Undecided {
 		v = f.Reads
 	}
-	if j.answer() != checker.Undecided || len(v.Doubts) == 0 {
+	if j.answer() != verdicts.Undecided || len(v.Doubts) == 0 {
 		return nil
 	}
 	return &v.Doubts[0]
@@ -161,5 +160,5 @@ func (j *Judged) firstDoubt() *checker.Note {
 
 // hasTogether reports whether the reads of all paths have an answer of their own.
 func (j *Judged) hasTogether() bool {
-	return slices.ContainsFunc(j.Paths(), func(p PathAnswer) bool { return p.Name == checker.Together })
+	return slices.ContainsFunc(j.Paths(), func(p PathAnswer) bool { return p.Name == verdicts.Together })
 }

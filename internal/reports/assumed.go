@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // assumedText names the assumptions about leaders that an answer rests on, and says how to replace them by facts.
 // That advice is left out if only the incident rests on them, and no requirement does.
-func assumedText(final checker.Final) string {
+func assumedText(final verdicts.Final) string {
 	assumptions := final.Assumptions
-	matters := slices.ContainsFunc(final.Requirements, func(r checker.Requirement) bool { return r.Assumes != 0 })
+	matters := slices.ContainsFunc(final.Requirements, func(r verdicts.Requirement) bool { return r.Assumes != 0 })
 	if len(assumptions) == 0 {
 		return ""
 	}

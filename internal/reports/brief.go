@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // writeBrief writes what follows the opening on one screen: one table, one proof, what was
@@ -19,7 +19,7 @@ func (p *printer) writeBrief(j *Judged, f *finding.Finding) {
 		p.briefProof(f)
 	}
 	// The only path of a failure has no figures to add to the story.
-	if j.hasPaths() || j.answer() != checker.Violated || (v.StaleReads > 0 && (f.Incident == nil || f.Requirement.About.IsStaleness())) {
+	if j.hasPaths() || j.answer() != verdicts.Violated || (v.StaleReads > 0 && (f.Incident == nil || f.Requirement.About.IsStaleness())) {
 		p.tables(j, p.pathTable(j))
 	}
 	if f.Incident != nil {
@@ -29,7 +29,7 @@ func (p *printer) writeBrief(j *Judged, f *finding.Finding) {
 	p.writeLabelled("verdict", j.verdictText())
 	p.writeLabelled("proof", j.confirmedBroken())
 	p.writeLabelled("proof", j.verified())
-	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && !j.hasPaths() && isAbout(f, checker.AboutLevel))) {
+	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && !j.hasPaths() && isAbout(f, verdicts.AboutLevel))) {
 		p.writeLabelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
 	}
 	if v.Tested != nil {
@@ -73,7 +73,7 @@ func (p *printer) briefProof(f *finding.Finding) {
 		p.anomaly(f)
 		return
 	}
-	if a.Kind == checker.KindNotLinearizable { // the story says more, and linearizability may not be required
+	if a.Kind == verdicts.KindNotLinearizable { // the story says more, and linearizability may not be required
 		p.title(bold, "The operations that prove it")
 	} else {
 		p.anomalyTitle(f)
@@ -81,24 +81,24 @@ func (p *printer) briefProof(f *finding.Finding) {
 	p.causeAndProof(naming.Anomaly(p.named, &a))
 }
 
-func isAboutWrites(a *checker.Anomaly) bool {
-	return len(a.Witness) > 0 && !slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.F != "write" && op.F != "cas" })
+func isAboutWrites(a *verdicts.Anomaly) bool {
+	return len(a.Witness) > 0 && !slices.ContainsFunc(a.Witness, func(op verdicts.Witness) bool { return op.F != "write" && op.F != "cas" })
 }
 
 // speaksForItself reports whether the table of an anomaly's operations needs no words beside the story. A story of
 // a divergence explains any kind of anomaly, and other stories only an old value.
-func speaksForItself(a *checker.Anomaly, isDivergenceTold bool) bool {
+func speaksForItself(a *verdicts.Anomaly, isDivergenceTold bool) bool {
 	_, show := naming.ShortenOperations(a.Witness, maxKeyAndValueWidth)
-	needsWords := func(op checker.Witness) bool {
+	needsWords := func(op verdicts.Witness) bool {
 		return op.F == "txn" || Deed(&op, "", show, nil) != Deed(&op, "", histories.Value.Display, nil)
 	}
-	isOld := a.Kind == checker.KindStale || a.Kind == checker.KindStuck || a.Kind == checker.KindRegress
+	isOld := a.Kind == verdicts.KindStale || a.Kind == verdicts.KindStuck || a.Kind == verdicts.KindRegress
 	return len(a.Cycle) == 0 && (isDivergenceTold || (isOld && !slices.ContainsFunc(a.Witness, needsWords)))
 }
 
 // foldUnplayed returns the texts of some warnings. Of many lines of a schedule that were not carried out, it names the first.
-func foldUnplayed(all []checker.Note) []string {
-	isUnplayed := func(n checker.Note) bool { return n.Code == checker.CodeScheduleUnplayed }
+func foldUnplayed(all []verdicts.Note) []string {
+	isUnplayed := func(n verdicts.Note) bool { return n.Code == verdicts.CodeScheduleUnplayed }
 	others := slices.DeleteFunc(slices.Clone(all), isUnplayed)
 	unplayed := len(all) - len(others)
 	if unplayed <= maxIdleFaults {
@@ -116,18 +116,18 @@ func (p *printer) writeLabelled(label, text string) {
 }
 
 // WarningsAfterOpening returns the warnings that the opening does not have.
-func (j *Judged) WarningsAfterOpening() []checker.Note {
+func (j *Judged) WarningsAfterOpening() []verdicts.Note {
 	v := j.Verdict
 	reason := j.firstDoubt()
 	found := j.findings()
 	tellsLoss := found.Kind == finding.Loss && found.Story() != nil
-	inOpening := func(n checker.Note) bool {
+	inOpening := func(n verdicts.Note) bool {
 		isReason := reason != nil && n == *reason && !j.isUndecidedAfterCrash()
-		return isReason || (tellsLoss && n.Code == checker.CodeRolledBack) || isCondition(n) || n.Code == checker.CodeMomentMissed || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+		return isReason || (tellsLoss && n.Code == verdicts.CodeRolledBack) || isCondition(n) || n.Code == verdicts.CodeMomentMissed || (n.Code == verdicts.CodeUnfinished && v.Unfinished != nil)
 	}
 	notes := slices.DeleteFunc(warningNotes(v), inOpening)
 	for i := range notes {
-		if j.InGo && notes[i].Code == checker.CodeTryInitial {
+		if j.InGo && notes[i].Code == verdicts.CodeTryInitial {
 			notes[i].Text += "; in Go, set Options.Initial"
 		}
 	}
@@ -135,9 +135,9 @@ func (j *Judged) WarningsAfterOpening() []checker.Note {
 }
 
 // describeOperationCounts says how many writes and reads a run had.
-func describeOperationCounts(v *checker.Verdict) string {
+func describeOperationCounts(v *verdicts.Verdict) string {
 	t := v.Tested
-	if subjectOf(v) == checker.OfTransactions { // the table of paths counts each transaction that reads
+	if subjectOf(v) == verdicts.OfTransactions { // the table of paths counts each transaction that reads
 		return outcomesText(t.Writes, "writing transaction") + " and " + outcomesText(t.Reads, "read-only transaction")
 	}
 	return outcomesText(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomesText(t.Reads, "read")
@@ -162,7 +162,7 @@ func (p *printer) printTested(j *Judged, f *finding.Finding) {
 }
 
 // printFaults names the faults, and says why some had no effect.
-func (p *printer) printFaults(t *checker.Tested) {
+func (p *printer) printFaults(t *verdicts.Tested) {
 	p.writeLabelled("faults", effectiveFaults(t))
 	var leaks, idle []string
 	for _, f := range t.Faults {
@@ -196,7 +196,7 @@ const (
 )
 
 // outcomesText says how many operations there were, and how many did not succeed.
-func outcomesText(o checker.Outcomes, what string) string {
+func outcomesText(o verdicts.Outcomes, what string) string {
 	bad := withoutEmpty(ifAny(o.Failed, "failed"), ifAny(o.Unknown, "of unknown outcome"))
 	return counted(o.OK+o.Failed+o.Unknown, what) + inBrackets(strings.Join(bad, ", "))
 }
@@ -204,7 +204,7 @@ func outcomesText(o checker.Outcomes, what string) string {
 // effectiveFaults says how many faults took effect, and names them. It leaves out their nodes if
 // they are many, or if the text about the trouble's trigger (see momentText) already names the nodes
 // that matter.
-func effectiveFaults(t *checker.Tested) string {
+func effectiveFaults(t *verdicts.Tested) string {
 	if len(t.Faults) == 0 {
 		return "none"
 	}

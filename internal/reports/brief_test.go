@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -16,7 +15,7 @@ const staleAtOldLeader = "a leads; 1: a invoke write x 1; 2: a invoke write x 2;
 	"start-isolate a; b leads; 1: b invoke write y 4; 1: b ok write y 4; 3: a invoke read y nil path=get; 3: a ok read y 3 path=get; " +
 	"3: a invoke read x nil path=get; 3: a ok read x 1 path=get; 4: a invoke read y nil path=sync; 4: a ok read y 3 path=sync; 4: a invoke read x nil path=sync; 4: a ok read x 1 path=sync"
 
-func briefText(t *testing.T, v *checker.Verdict) string {
+func briefText(t *testing.T, v *verdicts.Verdict) string {
 	t.Helper()
 	var b strings.Builder
 	if err := Text(&b, "run", v, TextOptions{Width: 100, Brief: true}); err != nil {
@@ -28,10 +27,10 @@ func briefText(t *testing.T, v *checker.Verdict) string {
 func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
 	for i := range 50 {
-		v.Tested.Faults = append(v.Tested.Faults, checker.TestedFault{Fault: checker.Fault{Name: "pause"}, Why: fmt.Sprint("reason ", i)})
+		v.Tested.Faults = append(v.Tested.Faults, verdicts.TestedFault{Fault: verdicts.Fault{Name: "pause"}, Why: fmt.Sprint("reason ", i)})
 	}
-	v.Tested.Faults = append(v.Tested.Faults, checker.TestedFault{Fault: checker.Fault{Name: "halves"}, Leaked: true, Why: "a reached b"})
-	v.Warn(checker.CodeOther, "some data was spared")
+	v.Tested.Faults = append(v.Tested.Faults, verdicts.TestedFault{Fault: verdicts.Fault{Name: "halves"}, Leaked: true, Why: "a reached b"})
+	v.Warn(verdicts.CodeOther, "some data was spared")
 	v.Advice = []string{"use sync", strings.Repeat("or wait ", 99), "or give up"}
 	text := briefText(t, v)
 	if lines := strings.Count(text, "\n"); lines > 35 {
@@ -51,16 +50,16 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 func TestTheHeadlineOfAViolationIsNotUndecided(t *testing.T) {
 	staleBound := verdicttest.OfHistory(verdicts.HistoryResult{
 		PathResult: verdicts.PathResult{
-			Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual,
+			Class: verdicts.ClassUndecided, Kept: verdicts.Violated, Promise: verdicts.Eventual,
 			Reason: "path open: the search was not decided",
 		},
 		Paths: map[string]*verdicts.PathResult{
-			"open": {Verdict: checker.ClassUndecided, Kept: checker.Undecided, Promise: checker.Linearizable, Reason: "the search was not decided"},
-			"late": {Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual, Reason: "a read was too old",
-				AnomalyCounts: map[checker.Kind]int{checker.KindTooStale: 1}},
+			"open": {Class: verdicts.ClassUndecided, Kept: verdicts.Undecided, Promise: verdicts.Linearizable, Reason: "the search was not decided"},
+			"late": {Class: verdicts.ClassUndecided, Kept: verdicts.Violated, Promise: verdicts.Eventual, Reason: "a read was too old",
+				AnomalyCounts: map[verdicts.Kind]int{verdicts.KindTooStale: 1}},
 		},
 	})
-	for _, v := range []*checker.Verdict{judgedSteps(t, staleAtOldLeader), staleBound} {
+	for _, v := range []*verdicts.Verdict{judgedSteps(t, staleAtOldLeader), staleBound} {
 		headline, _, _ := strings.Cut(briefText(t, v), "\n\n")
 		if all := headline + " " + VerdictWord(&v.PathResult) + " " + Reason(v); !strings.HasPrefix(all, "FAIL") || strings.Contains(all, "decided") {
 			t.Error(all)
@@ -69,13 +68,13 @@ func TestTheHeadlineOfAViolationIsNotUndecided(t *testing.T) {
 }
 
 func TestPathsDoNotRepeatAWarning(t *testing.T) {
-	get, sync := &checker.Verdict{}, &checker.Verdict{}
-	get.Warn(checker.CodeOpenClass, "no order: key a")
-	get.Warn(checker.CodeNotMeasured, "not measured: no order: key a")
-	sync.Warn(checker.CodeOpenClass, "no order: key b")
-	sync.Warn(checker.CodeLateWrite, "late")
+	get, sync := &verdicts.Verdict{}, &verdicts.Verdict{}
+	get.Warn(verdicts.CodeOpenClass, "no order: key a")
+	get.Warn(verdicts.CodeNotMeasured, "not measured: no order: key a")
+	sync.Warn(verdicts.CodeOpenClass, "no order: key b")
+	sync.Warn(verdicts.CodeLateWrite, "late")
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		PathResult: verdicts.PathResult{Notes: []checker.Note{{Code: checker.CodeOther, Text: "run: one"}, {Code: checker.CodeOther, Text: "run: two"}}},
+		PathResult: verdicts.PathResult{Notes: []verdicts.Note{{Code: verdicts.CodeOther, Text: "run: one"}, {Code: verdicts.CodeOther, Text: "run: two"}}},
 		Paths:      map[string]*verdicts.PathResult{"get": &get.PathResult, "sync": &sync.PathResult},
 	})
 	if got := strings.Join(warnings(v), "|"); got != "run: one|run: two|not measured: no order: key a|late" {
@@ -85,7 +84,7 @@ func TestPathsDoNotRepeatAWarning(t *testing.T) {
 
 func TestEveryReportSaysThatARunWasInterrupted(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
-	v.Unfinished = &checker.Unfinished{RanMS: 4120, PlannedMS: 30000}
+	v.Unfinished = &verdicts.Unfinished{RanMS: 4120, PlannedMS: 30000}
 	all := everyReport(t, v)
 	all["headline"], _, _ = strings.Cut(briefText(t, v), "\n\n")
 	all["ending"] = ByPromises("", v).Ending(TextOptions{})
@@ -101,7 +100,7 @@ func TestEveryReportSaysThatARunWasInterrupted(t *testing.T) {
 
 func TestABriefTextHasTheWarningsOfPaths(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
-	v.Paths["get"].Warn(checker.CodeLateWrite, "a write was late")
+	v.Paths["get"].Warn(verdicts.CodeLateWrite, "a write was late")
 	if text := briefText(t, v); !strings.Contains(text, "warning: a write was late") {
 		t.Error(text)
 	}
@@ -122,9 +121,9 @@ func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 		v := judgedSteps(t, staleAtOldLeader)
 		v.Tested.LeaderChanges[0].AtMS = &test.takeoverMS
 		v.Tested.SessionTimeoutMS = test.sessionMS
-		fault := checker.OutageFault{Fault: checker.Fault{Name: "isolate", Targets: []string{test.hit}}, Majority: checker.MajorityYes}
-		v.Outages = []checker.Outage{{
-			Of: checker.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []checker.OutageFault{fault}, Text: "its story",
+		fault := verdicts.OutageFault{Fault: verdicts.Fault{Name: "isolate", Targets: []string{test.hit}}, Majority: verdicts.MajorityYes}
+		v.Outages = []verdicts.Outage{{
+			Of: verdicts.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []verdicts.OutageFault{fault}, Text: "its story",
 		}}
 		text := strings.Join(strings.Fields(briefText(t, v)), " ")
 		if more := ByPromises("run", v).Opening().Scope; strings.Contains(more, "No write succeeded") != test.isOutage {
@@ -141,9 +140,9 @@ func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 func TestABriefTextCountsTheUnplayedLinesOfALongSchedule(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
 	for line := range 30 {
-		v.Warn(checker.CodeScheduleUnplayed, fmt.Sprint("skipped line ", 10+line))
+		v.Warn(verdicts.CodeScheduleUnplayed, fmt.Sprint("skipped line ", 10+line))
 	}
-	v.Warn(checker.CodeSystemRemark, "the topic stays")
+	v.Warn(verdicts.CodeSystemRemark, "the topic stays")
 	text := briefText(t, v)
 	if strings.Count(text, "skipped line") != 1 || !strings.Contains(text, "skipped line 10; and 29 more") || !strings.Contains(text, "the topic stays") {
 		t.Error(text)
@@ -152,11 +151,11 @@ func TestABriefTextCountsTheUnplayedLinesOfALongSchedule(t *testing.T) {
 
 func TestABriefTextShowsAnOutageWithoutExcuseBeforeLongerOnes(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
-	noMajority := []checker.OutageFault{{Fault: checker.Fault{Name: "kill-all"}, Majority: checker.MajorityNo}}
+	noMajority := []verdicts.OutageFault{{Fault: verdicts.Fault{Name: "kill-all"}, Majority: verdicts.MajorityNo}}
 	for range briefOutages {
-		v.Outages = append(v.Outages, checker.Outage{Of: checker.Writes, LengthMS: 60_000, Faults: noMajority, Text: "all were down"})
+		v.Outages = append(v.Outages, verdicts.Outage{Of: verdicts.Writes, LengthMS: 60_000, Faults: noMajority, Text: "all were down"})
 	}
-	v.Outages = append(v.Outages, checker.Outage{Of: checker.Writes, LengthMS: 20_000, Text: "nothing was broken"})
+	v.Outages = append(v.Outages, verdicts.Outage{Of: verdicts.Writes, LengthMS: 20_000, Text: "nothing was broken"})
 	if text := briefText(t, v); !strings.Contains(text, "outage  nothing was broken") {
 		t.Error(text)
 	}
@@ -168,9 +167,9 @@ func TestAMedianThatEqualsTheWorstIsNotRepeated(t *testing.T) {
 		"worst overlap 900 ms":                        {300, 900},
 		"worst overlap 900 ms, median overlap 500 ms": {300, 900, 500},
 	} {
-		v := &checker.Verdict{}
+		v := &verdicts.Verdict{}
 		for _, ms := range overlaps {
-			v.Failovers = append(v.Failovers, checker.Failover{OverlapMS: &ms})
+			v.Failovers = append(v.Failovers, verdicts.Failover{OverlapMS: &ms})
 		}
 		if got := overlapsByPath(v)[0].text; got != want {
 			t.Errorf("%v: got %q, want %q", overlaps, got, want)

@@ -5,14 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheLabelIsColouredWhereverLinesBreak(t *testing.T) {
 	v := verdicttest.OfReads(verdicts.PathResult{
-		Verdict: checker.ClassOrderedLag, Promise: checker.OrderedLag, Kept: checker.Holds,
+		Class: verdicts.ClassOrderedLag, Promise: verdicts.OrderedLag, Kept: verdicts.Holds,
 		Reason: "1 read stale",
 	})
 	const name = "what has ordered lag\u00a0\x1b"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Compare writes the table of many runs: one block for each kind of trouble, with a
@@ -36,7 +36,7 @@ func writeRowGroups(w io.Writer, rows []CompareRow, groups []rowGroup, o TextOpt
 		p.compared(group)
 	}
 	first := "\n"
-	for _, kind := range checker.Kinds() {
+	for _, kind := range verdicts.Kinds() {
 		if slices.ContainsFunc(rows, func(r CompareRow) bool { return r.Anomalies[string(kind)] > 0 }) {
 			p.WriteString(first)
 			p.wrap(string(kind)+": ", 2, kind.Text())

@@ -6,9 +6,9 @@ import (
 	"io"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // CompareJUnit writes many runs as test results: a suite for each kind of trouble,
@@ -26,7 +26,7 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 		a := &c.Ruling.Answers[i]
 		name := a.name()
 		excuse := ""
-		if a.Counts() == checker.Holds && a.Allowed > 0 {
+		if a.Counts() == verdicts.Holds && a.Allowed > 0 {
 			excuse = a.Excused
 		}
 		system := a.System

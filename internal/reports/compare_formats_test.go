@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // surveyed are the rows of two kinds of trouble, one of them evil.
@@ -15,7 +15,7 @@ func surveyed() []CompareRow {
 	return []CompareRow{
 		{Trouble: "storm", System: "push", Path: "broker", Promise: "none", Runs: 3, Divergent: 3, Anomalies: map[string]int{"fork": 3}},
 		{Trouble: "storm", System: "kraft", Path: "quorum", Promise: "linearizable", Runs: 3, Linearizable: 2, OrderedLag: 1, Broken: 1},
-		{Trouble: evil, System: "kraft", Path: evil, Promise: checker.OrderedLag, Runs: 3, OrderedLag: 2, Undecided: 1},
+		{Trouble: evil, System: "kraft", Path: evil, Promise: verdicts.OrderedLag, Runs: 3, OrderedLag: 2, Undecided: 1},
 	}
 }
 
@@ -40,7 +40,7 @@ func TestAComparisonAsASummary(t *testing.T) {
 
 // askedOf is what a policy asked of these runs.
 func askedOf() *CompareRuling {
-	return &CompareRuling{Policy: evil, Answer: checker.Violated, Notes: []string{evil}, Answers: []CompareAnswer{
+	return &CompareRuling{Policy: evil, Answer: verdicts.Violated, Notes: []string{evil}, Answers: []CompareAnswer{
 		{Trouble: "storm", System: "push", Path: "broker", Asked: "ordered-lag", From: "p.yaml:7", Runs: 3, Broken: 2, Seed: 4, Why: "an observer went back"},
 		{Trouble: "storm", System: "kraft", Path: "quorum", Asked: "linearizable", From: "promise", Runs: 3},
 		{Trouble: evil, System: evil, Path: evil, Asked: "ordered-lag", From: evil, Runs: 3, Open: 1, Seed: 1, Why: evil},
@@ -102,9 +102,9 @@ func TestTheRunThatIsToldOfIsTheLeastOfTheWorst(t *testing.T) {
 	var a CompareAnswer
 	for _, run := range []struct {
 		seed   uint64
-		answer checker.Answer
+		answer verdicts.Answer
 		why    string
-	}{{3, checker.Undecided, "3"}, {1, checker.Undecided, "1"}, {9, checker.Violated, "9"}, {7, checker.Violated, "7"}, {2, checker.Holds, "2"}} {
+	}{{3, verdicts.Undecided, "3"}, {1, verdicts.Undecided, "1"}, {9, verdicts.Violated, "9"}, {7, verdicts.Violated, "7"}, {2, verdicts.Holds, "2"}} {
 		a.Add(run.seed, &policy.Finding{Answer: run.answer, Why: run.why})
 	}
 	if a.Seed != 7 || a.Why != "7" || a.Runs != 5 || a.Broken != 2 || a.Open != 2 {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // CompareOpening is what the reports on a comparison begin with.
@@ -49,7 +49,7 @@ func (c *Comparison) summarizeResult() string {
 	switch unmet := c.unmetRequirements(); {
 	case len(unmet) > 0:
 		return result + ", " + unmet[0].describeUnmet()
-	case c.Ruling.Answer != checker.Holds:
+	case c.Ruling.Answer != verdicts.Holds:
 		return result
 	case slices.ContainsFunc(c.Ruling.Answers, hasAllowed):
 		return result + ", all that was found is allowed"
@@ -61,7 +61,7 @@ func (c *Comparison) unmetRequirements() (unmet []CompareAnswer) {
 	if c.Ruling == nil {
 		return nil
 	}
-	for _, answer := range []checker.Answer{checker.Violated, checker.Undecided} {
+	for _, answer := range []verdicts.Answer{verdicts.Violated, verdicts.Undecided} {
 		for _, a := range c.Ruling.Answers {
 			if a.Counts() == answer {
 				unmet = append(unmet, a)

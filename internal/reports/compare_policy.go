@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // CompareRuling is the result of comparing many runs with a policy.
@@ -17,7 +17,7 @@ type CompareRuling struct {
 	Policy string `json:"policy"`
 	// Answer is violated if a run violated a request, and undecided if a run is undecided
 	// and none violated one.
-	Answer  checker.Answer  `json:"answer"`
+	Answer  verdicts.Answer `json:"answer"`
 	Answers []CompareAnswer `json:"answers"`
 	Notes   []string        `json:"notes,omitempty"`
 }
@@ -44,7 +44,7 @@ type CompareAnswer struct {
 	// Excused says why violations are allowed.
 	Excused string `json:"excused,omitempty"`
 	// About is as in a policy.Finding.
-	About checker.About `json:"about,omitempty"`
+	About verdicts.About `json:"about,omitempty"`
 	// GuardOff is the guard that the trouble had switched off, if any.
 	GuardOff string `json:"guard_off,omitempty"`
 }
@@ -57,30 +57,30 @@ func (a *CompareAnswer) Add(seed uint64, f *policy.Finding) {
 	case f.Excused != "":
 		a.Allowed++
 		a.Excused = f.Excused
-	case now == checker.Violated:
+	case now == verdicts.Violated:
 		a.Broken++
-	case now == checker.Undecided:
+	case now == verdicts.Undecided:
 		a.Open++
 	}
-	if policy.Worse(now, before) || now != checker.Holds && now == before && seed < a.Seed {
+	if policy.Worse(now, before) || now != verdicts.Holds && now == before && seed < a.Seed {
 		a.Seed, a.Why = seed, f.Why
 	}
 }
 
 // Counts returns the answer of all runs, not counting violations that are allowed.
-func (a *CompareAnswer) Counts() checker.Answer {
+func (a *CompareAnswer) Counts() verdicts.Answer {
 	switch {
 	case a.Broken > 0:
-		return checker.Violated
+		return verdicts.Violated
 	case a.Open > 0:
-		return checker.Undecided
+		return verdicts.Undecided
 	}
-	return checker.Holds
+	return verdicts.Holds
 }
 
 // word returns the answer in one word.
 func (a *CompareAnswer) word() string {
-	if w := a.Counts(); w != checker.Holds || a.Allowed == 0 {
+	if w := a.Counts(); w != verdicts.Holds || a.Allowed == 0 {
 		return answerWord(w)
 	}
 	return "allowed"
@@ -132,7 +132,7 @@ func (p *printer) compareRequirements(c *Comparison) {
 
 // name returns the requirement with its path.
 func (a *CompareAnswer) name() string {
-	return (&checker.Requirement{Path: a.Path, Asked: a.Asked}).Name()
+	return (&verdicts.Requirement{Path: a.Path, Asked: a.Asked}).Name()
 }
 
 // column returns the system as the table of troubles names it.

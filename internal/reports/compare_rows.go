@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -33,12 +32,12 @@ type Comparison struct {
 // CompareRow is the result for one read path of one system over many runs under one kind
 // of trouble.
 type CompareRow struct {
-	Trouble string        `json:"family"`
-	System  string        `json:"system"`
-	Path    string        `json:"path"`
-	Off     []string      `json:"guards_off,omitempty"`
-	Promise checker.Level `json:"promise"`
-	Runs    int           `json:"runs"`
+	Trouble string         `json:"family"`
+	System  string         `json:"system"`
+	Path    string         `json:"path"`
+	Off     []string       `json:"guards_off,omitempty"`
+	Promise verdicts.Level `json:"promise"`
+	Runs    int            `json:"runs"`
 	// The number of runs with each verdict, and of those that broke the promise.
 	Linearizable int `json:"linearizable"`
 	OrderedLag   int `json:"ordered_lag"`
@@ -70,12 +69,12 @@ type CompareRow struct {
 // Add adds the result of one run for the path.
 func (r *CompareRow) Add(seed uint64, v *verdicts.PathResult) {
 	r.Runs++
-	switch v.Verdict {
-	case checker.ClassLinearizable:
+	switch v.Class {
+	case verdicts.ClassLinearizable:
 		r.Linearizable++
-	case checker.ClassOrderedLag:
+	case verdicts.ClassOrderedLag:
 		r.OrderedLag++
-	case checker.ClassDivergent:
+	case verdicts.ClassDivergent:
 		r.Divergent++
 		if r.FirstDivergent == nil || seed < *r.FirstDivergent {
 			r.FirstDivergent = &seed
@@ -83,7 +82,7 @@ func (r *CompareRow) Add(seed uint64, v *verdicts.PathResult) {
 	default:
 		r.Undecided++
 	}
-	if v.Kept == checker.Violated {
+	if v.Kept == verdicts.Violated {
 		r.Broken++
 	}
 	r.Reads += v.Reads
@@ -124,7 +123,7 @@ func (r *CompareRow) AddOffsets(behind map[string]int64) {
 
 // promise returns the promise in a readable form.
 func (r *CompareRow) promise() string {
-	if r.Promise == checker.OrderedLag {
+	if r.Promise == verdicts.OrderedLag {
 		return "ordered lag"
 	}
 	return string(r.Promise)

@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file tells why a comparison found a divergence, in the formats that have no pictures: the
@@ -50,7 +50,7 @@ func CompareConclusion(w io.Writer, c *Comparison, o TextOptions) error {
 // divergenceStory returns the story of a cell's example run, or nil if that run did not diverge
 // or has no story. The cell may be nil.
 func divergenceStory(cell *CompareCell) *grid.Story {
-	if cell == nil || cell.Example == nil || cell.Example.Verdict != checker.ClassDivergent || cell.Example.Episode == nil {
+	if cell == nil || cell.Example == nil || cell.Example.Verdict != verdicts.ClassDivergent || cell.Example.Episode == nil {
 		return nil
 	}
 	return new(grid.StoryOf(cell))
@@ -59,7 +59,7 @@ func divergenceStory(cell *CompareCell) *grid.Story {
 // divergenceStoryFor returns the story of the runs that a requirement was judged on. It returns
 // nil unless these runs broke the requirement by diverging.
 func (c *Comparison) divergenceStoryFor(a *CompareAnswer) *grid.Story {
-	if a.About != checker.AboutDivergence || a.Broken == 0 {
+	if a.About != verdicts.AboutDivergence || a.Broken == 0 {
 		return nil
 	}
 	return c.divergenceStoryOf(a.Trouble, a.System, a.GuardOff)

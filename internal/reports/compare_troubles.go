@@ -4,10 +4,10 @@ import (
 	"io"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/grid"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // CompareCell is what the brokers of one system answered under one trouble, over all runs.
@@ -69,7 +69,7 @@ func (m *markdown) troubleTable(g grid.Grid) {
 		row := []string{inline(r.Trouble) + "<br>" + r.Where()}
 		for _, e := range r.Entries {
 			verdict := e.Verdict()
-			if e.Class() == checker.ClassDivergent {
+			if e.Class() == verdicts.ClassDivergent {
 				verdict = "**" + verdict + "**"
 			}
 			row = append(row, strings.Join(withoutEmpty(verdict, inline(e.Figures()), inline(e.Guards())), "<br>"))
@@ -87,7 +87,7 @@ func (m *markdown) troubleStories(r grid.Row) {
 	for _, s := range append(r.Stories(), r.FurtherStories()...) {
 		m.part("#### " + inline(s.Subject+": "+s.Word) + "\n\n")
 		m.paragraphs(s.Text, s.Cause, s.MomentText)
-		if s.Copies != nil && s.Verdict == checker.ClassDivergent {
+		if s.Copies != nil && s.Verdict == verdicts.ClassDivergent {
 			m.writeCopies(s.Episode)
 		}
 		m.part("To repeat it: " + code(s.Command) + "\n\n")

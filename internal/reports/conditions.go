@@ -1,14 +1,12 @@
 package reports
 
-import (
-	"github.com/stalemate-io/stalemate/checker"
-)
+import "github.com/stalemate-io/stalemate/internal/verdicts"
 
 // isCondition reports whether the verdict on a run would mislead without a warning: a guard was switched off, a fault
 // that was asked for was not played, a read path never answered, or a value was read with another type than it was
 // written with. Such warnings belong in the headline.
-func isCondition(n checker.Note) bool {
-	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed || n.Code == checker.CodePathUntested || n.Code == checker.CodeChangedType
+func isCondition(n verdicts.Note) bool {
+	return n.Code == verdicts.CodeGuardsOff || n.Code == verdicts.CodeFaultUnplayed || n.Code == verdicts.CodePathUntested || n.Code == verdicts.CodeChangedType
 }
 
 // conditionSentences returns the conditions, with a missed trouble unless that is the finding.

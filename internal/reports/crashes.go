@@ -3,15 +3,15 @@ package reports
 import (
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Crashed is the result of an undecided run in which a server ended by itself.
 const Crashed = "CRASHED"
 
 // Crashes returns the servers of a run that ended by themselves.
-func Crashes(v *checker.Verdict) []checker.Crash {
+func Crashes(v *verdicts.Verdict) []verdicts.Crash {
 	if v == nil || v.Tested == nil {
 		return nil
 	}
@@ -19,8 +19,8 @@ func Crashes(v *checker.Verdict) []checker.Crash {
 }
 
 // ResultOf is like Result for an answer about a verdict. It may also be Crashed.
-func ResultOf(a checker.Answer, v *checker.Verdict) string {
-	if a == checker.Undecided && len(Crashes(v)) > 0 {
+func ResultOf(a verdicts.Answer, v *verdicts.Verdict) string {
+	if a == verdicts.Undecided && len(Crashes(v)) > 0 {
 		return Crashed
 	}
 	return Result(a)
@@ -29,7 +29,7 @@ func ResultOf(a checker.Answer, v *checker.Verdict) string {
 func (j *Judged) isUndecidedAfterCrash() bool { return ResultOf(j.answer(), j.Verdict) == Crashed }
 
 // crashText returns a sentence for each crash, which ends with its fatal line.
-func crashText(v *checker.Verdict) string {
+func crashText(v *verdicts.Verdict) string {
 	var all []string
 	for _, c := range Crashes(v) {
 		all = append(all, sentenceEnd(c.String()+prefixed(": ", c.Line)))
@@ -38,12 +38,12 @@ func crashText(v *checker.Verdict) string {
 }
 
 // crashClause names the crashes within a sentence, without their lines.
-func crashClause(v *checker.Verdict) string {
-	return strings.Join(xslices.ConvertAll(Crashes(v), checker.Crash.String), ", and ")
+func crashClause(v *verdicts.Verdict) string {
+	return strings.Join(xslices.ConvertAll(Crashes(v), verdicts.Crash.String), ", and ")
 }
 
 // fatalLines writes the line of each crash unbroken, so that it can be searched for.
-func (p *printer) fatalLines(v *checker.Verdict) {
+func (p *printer) fatalLines(v *verdicts.Verdict) {
 	before := "\n"
 	for _, c := range Crashes(v) {
 		if c.Line != "" {
@@ -55,7 +55,7 @@ func (p *printer) fatalLines(v *checker.Verdict) {
 
 // brokenInvariant returns a clause that says when and how the nodes of a run broke an invariant, or
 // "" if they broke none.
-func brokenInvariant(v *checker.Verdict) string {
+func brokenInvariant(v *verdicts.Verdict) string {
 	if v.Tested == nil {
 		return ""
 	}
@@ -63,7 +63,7 @@ func brokenInvariant(v *checker.Verdict) string {
 }
 
 // fatalText is like fatalLines, for a paragraph.
-func fatalText(v *checker.Verdict) string {
+func fatalText(v *verdicts.Verdict) string {
 	var lines []string
 	for _, c := range Crashes(v) {
 		lines = append(lines, sentenceEnd(prefixed(c.Node+": ", c.Line)))

@@ -4,27 +4,27 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Confirmed says on which paths porcupine confirmed that the reads are not linearizable. It is
 // empty if it did so on none.
-func Confirmed(v *checker.Verdict) string { return confirmedAmong(v, Paths(&v.HistoryResult)) }
+func Confirmed(v *verdicts.Verdict) string { return confirmedAmong(v, Paths(&v.HistoryResult)) }
 
 // confirmedBroken is Confirmed for the paths that had to be linearizable. On other paths it would be no violation.
 func (j *Judged) confirmedBroken() string {
 	var broken []PathVerdict
 	for _, path := range j.Paths() {
-		if path.Answer == checker.Violated && path.Required == checker.Linearizable {
+		if path.Answer == verdicts.Violated && path.Required == verdicts.Linearizable {
 			broken = append(broken, path.PathVerdict)
 		}
 	}
 	return confirmedAmong(j.Verdict, broken)
 }
 
-func confirmedAmong(v *checker.Verdict, paths []PathVerdict) string {
+func confirmedAmong(v *verdicts.Verdict, paths []PathVerdict) string {
 	var names []string
 	for _, path := range paths {
 		if path.Verdict.ConfirmedBy != "" {

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file has what reports say about an election, in place of what they say about reads.
@@ -19,14 +19,14 @@ const giveUpInTime = "Let an instance give up its role before its lease or sessi
 // adviceOnElection says what to do about the overlap f, or what a pass rests on.
 func (j *Judged) adviceOnElection(f *finding.Finding) advice {
 	v := j.Verdict
-	switch isViolated := j.answer() == checker.Violated; {
-	case j.answer() == checker.Holds:
+	switch isViolated := j.answer() == verdicts.Violated; {
+	case j.answer() == verdicts.Holds:
 		return advice{nextStep: j.electionCaveat()}
-	case isViolated && f.Incident != nil && isAbout(f, checker.AboutOneLeader):
+	case isViolated && f.Incident != nil && isAbout(f, verdicts.AboutOneLeader):
 		return advice{fix: j.overlapAdvice(f.Incident.Takeover)}
 	case isViolated && f.Incident != nil:
 		return advice{fix: giveUpInTime}
-	case isAbout(f, checker.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
+	case isAbout(f, verdicts.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
 		return advice{fix: "A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time."}
 	}
 	return advice{}
@@ -39,10 +39,10 @@ func (j *Judged) isByWork() bool {
 // electionCaveat says what a pass rests on, or returns "".
 func (j *Judged) electionCaveat() string {
 	v := j.Verdict
-	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
+	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == verdicts.AboutOverlap })
 	switch {
 	case !isLimited && j.needsExcuse():
-		return "That is safe only if each resource checks the token. " + j.howToFailOn(checker.AboutStaleLeader)
+		return "That is safe only if each resource checks the token. " + j.howToFailOn(verdicts.AboutStaleLeader)
 	case j.isByWork() && len(v.Episodes) > 0:
 		return "It was judged by work alone. That is safe only if works shows all that a leader does."
 	}
@@ -53,20 +53,20 @@ func (j *Judged) electionCaveat() string {
 func (j *Judged) electionGaps() (gaps []string) {
 	v := j.Verdict
 	if v.WhyUntested() != "" {
-		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+j.howToFailOn(checker.AboutUntested))
+		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+j.howToFailOn(verdicts.AboutUntested))
 	}
-	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {
+	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f verdicts.TestedFault) bool { return testsStandby(f, v.Election) }) {
 		gaps = append(gaps, "The waiting instances were not tested: none took over after its own lease had expired. The fault expire-standbys tests that.")
 	}
 	return gaps
 }
 
 // testsStandby reports whether a fault kept the next leader away while it waited, for longer than its takeover took.
-func testsStandby(f checker.TestedFault, e *checker.Election) bool {
+func testsStandby(f verdicts.TestedFault, e *verdicts.Election) bool {
 	if f.AimedAtLeader || f.Leaked || f.ToMS == nil || !f.Traits.Any(histories.Cuts|histories.Pauses) {
 		return false
 	}
-	next := slices.IndexFunc(e.Takeovers, func(t checker.Takeover) bool { return t.AtMS > *f.FromMS })
+	next := slices.IndexFunc(e.Takeovers, func(t verdicts.Takeover) bool { return t.AtMS > *f.FromMS })
 	if next < 0 {
 		return false
 	}
@@ -76,18 +76,18 @@ func testsStandby(f checker.TestedFault, e *checker.Election) bool {
 
 // needsExcuse reports whether an election can pass only by its tokens, or by a limit on overlaps.
 func (j *Judged) needsExcuse() bool {
-	return !meetsRequirement(j.Verdict, checker.Requirement{About: checker.AboutStaleLeader, ByWork: j.isByWork()})
+	return !meetsRequirement(j.Verdict, verdicts.Requirement{About: verdicts.AboutStaleLeader, ByWork: j.isByWork()})
 }
 
-func meetsRequirement(v *checker.Verdict, r checker.Requirement) bool {
-	return policy.Measure(r, v) == checker.Holds
+func meetsRequirement(v *verdicts.Verdict, r verdicts.Requirement) bool {
+	return policy.Measure(r, v) == verdicts.Holds
 }
 
 // briefOverlapMS is how long a careful leader on a busy machine may need to resign when it wakes.
 const briefOverlapMS = 2000
 
 // overlapAdvice names a setting only if this very election would pass with it.
-func (j *Judged) overlapAdvice(worst *checker.Takeover) string {
+func (j *Judged) overlapAdvice(worst *verdicts.Takeover) string {
 	v := j.Verdict
 	if worst.NewWasCutOff {
 		return "An instance must not take the lead while it cannot reach its store."
@@ -97,11 +97,13 @@ func (j *Judged) overlapAdvice(worst *checker.Takeover) string {
 		advice = []string{"No election can prevent a brief overlap after a pause: a leader that wakes needs time to notice that it was replaced."}
 	}
 	switch {
-	case meetsRequirement(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
+	case meetsRequirement(v, verdicts.Requirement{About: verdicts.AboutOneLeader, ByWork: true}):
 		return strings.Join(append(advice, "If an old leader may keep its role as long as it does no work, add "+j.setting("--by-work", "Options{ByWork: true}")+"."), " ")
-	case meetsRequirement(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
+	case meetsRequirement(v, verdicts.Requirement{About: verdicts.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
 		advice = append(advice, "If that is acceptable, allow it with "+j.setting("--max-overlap", "Options.MaxOverlap")+".")
-	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.Overlapped && t.CutBy == checker.CutByHeal && !t.NewWasCutOff }):
+	case slices.ContainsFunc(v.Election.Takeovers, func(t verdicts.Takeover) bool {
+		return t.Overlapped && t.CutBy == verdicts.CutByHeal && !t.NewWasCutOff
+	}):
 		advice = append(advice, "The old leader went on for as long as the fault did. It has to stop by itself when it cannot reach its store.")
 	}
 	if v.Election.Work == 0 {
@@ -140,7 +142,7 @@ func (p *printer) writeElection(j *Judged, f *finding.Finding) {
 }
 
 // ElectionTested counts the instances of an election, and what they did.
-func ElectionTested(e *checker.Election) string {
+func ElectionTested(e *verdicts.Election) string {
 	text := counted(len(e.Instances), "instance") + ", " + counted(e.Changes, "change") + " of leader"
 	if e.Work > 0 {
 		text += ", " + counted(e.Work, "piece") + " of work"
@@ -148,7 +150,7 @@ func ElectionTested(e *checker.Election) string {
 	return text
 }
 
-func takeoverTable(e *checker.Election, limit int) *Table {
+func takeoverTable(e *verdicts.Election, limit int) *Table {
 	t := NewTable("old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
 	for _, c := range e.Takeovers {
 		t.Row(c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
@@ -158,7 +160,7 @@ func takeoverTable(e *checker.Election, limit int) *Table {
 	return t
 }
 
-func takeoverOverlapCell(c checker.Takeover) string {
+func takeoverOverlapCell(c verdicts.Takeover) string {
 	least, most := secondsToHundredths(&c.OverlapMS), secondsToHundredths(new(c.MostOverlapMS+5)) // rounded up
 	switch {
 	case c.MarginMS != nil:
@@ -177,7 +179,7 @@ func takeoverOverlapCell(c checker.Takeover) string {
 	return "none"
 }
 
-func takeoverWorkCell(c checker.Takeover) string {
+func takeoverWorkCell(c verdicts.Takeover) string {
 	switch {
 	case c.IsDoubleWork():
 		return "both"
@@ -187,12 +189,12 @@ func takeoverWorkCell(c checker.Takeover) string {
 	return ""
 }
 
-func takeoverNotes(e *checker.Election) []string {
+func takeoverNotes(e *verdicts.Election) []string {
 	notes := []string{"A failover lasts from the fault to the takeover."}
-	if slices.ContainsFunc(e.Takeovers, func(c checker.Takeover) bool { return c.MarginMS != nil }) {
+	if slices.ContainsFunc(e.Takeovers, func(c verdicts.Takeover) bool { return c.MarginMS != nil }) {
 		notes = append(notes, "The margin is how long before that the old leader had stopped.")
 	}
-	if slices.ContainsFunc(e.Takeovers, func(c checker.Takeover) bool { return c.Crowd != nil }) {
+	if slices.ContainsFunc(e.Takeovers, func(c verdicts.Takeover) bool { return c.Crowd != nil }) {
 		notes = append(notes, "An overlap of three or more stands in the row of each pair.")
 	}
 	return []string{strings.Join(notes, " ")}

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
@@ -26,7 +26,7 @@ func Seconds(ms *float64) string {
 }
 
 // Oldest formats the staleness of an episode in milliseconds.
-func Oldest(e *checker.Episode) string {
+func Oldest(e *verdicts.Episode) string {
 	if e.StalenessMS == nil {
 		return "-"
 	}
@@ -40,7 +40,7 @@ const maxEpisodeRows = 5
 // several.
 func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 	v := j.Verdict
-	all := slices.DeleteFunc(j.Episodes(), func(e checker.Episode) bool { return e.IsOnlyStory() })
+	all := slices.DeleteFunc(j.Episodes(), func(e verdicts.Episode) bool { return e.IsOnlyStory() })
 	t = NewTable("node", "path", "kind", "from s", "to s", "stale", "oldest ms", "fault")
 	if len(all) < 2 {
 		return "", t
@@ -60,9 +60,9 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 }
 
 // nodeCell names the node of an episode, or the two that contradict each other if neither is to blame.
-func nodeCell(e *checker.Episode) string {
+func nodeCell(e *verdicts.Episode) string {
 	var nodes []string
-	if e.Kind == checker.EpisodeContradiction && e.Divergence.IsTold() && e.Divergence.Blamed == "" {
+	if e.Kind == verdicts.EpisodeContradiction && e.Divergence.IsTold() && e.Divergence.Blamed == "" {
 		for _, fact := range e.Divergence.Facts {
 			if fact.Role == divergence.Conflicting {
 				nodes = append(nodes, fact.Node)
@@ -72,18 +72,18 @@ func nodeCell(e *checker.Episode) string {
 	return cmp.Or(strings.Join(unique(withoutEmpty(nodes...)), " or "), e.Node, "(unknown)")
 }
 
-func kindCell(e *checker.Episode) string {
-	if e.Kind == checker.EpisodeContradiction && e.Divergence.IsTold() {
+func kindCell(e *verdicts.Episode) string {
+	if e.Kind == verdicts.EpisodeContradiction && e.Divergence.IsTold() {
 		return strings.ReplaceAll(string(e.Divergence.Kind), "-", " ")
 	}
-	if e.Open != nil && e.Kind == checker.EpisodeLag {
+	if e.Open != nil && e.Kind == verdicts.EpisodeLag {
 		return "maybe deposed"
 	}
 	return strings.ReplaceAll(string(e.Kind), "-", " ")
 }
 
 // faultNames names the faults that may have caused an episode, each name once.
-func faultNames(e *checker.Episode) string {
+func faultNames(e *verdicts.Episode) string {
 	var names []string
 	for _, f := range e.Faults() {
 		names = xslices.AppendNew(names, f.Name)
@@ -103,7 +103,7 @@ func (p *printer) writeEpisodes(j *Judged) {
 const maxTerms = 8
 
 // Leaders says who led when, and how exact the times are. It is empty if that is not recorded.
-func Leaders(v *checker.Verdict) string {
+func Leaders(v *verdicts.Verdict) string {
 	var terms []string
 	doubt := 0.0
 	for i, t := range v.Leaders[:min(len(v.Leaders), maxTerms)] {
@@ -119,7 +119,7 @@ func Leaders(v *checker.Verdict) string {
 	}
 	text := strings.Join(terms, ", ")
 	switch n := len(v.Leaders); {
-	case n == 1 && (v.MissingLeader != "" || slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Open != nil })):
+	case n == 1 && (v.MissingLeader != "" || slices.ContainsFunc(v.Episodes, func(e verdicts.Episode) bool { return e.Open != nil })):
 		text += "; no other is recorded"
 	case n == 1 && v.Tested != nil && v.Tested.LedKeys > 0:
 		text += "; the cluster's leader never changed"

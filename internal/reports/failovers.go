@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // FailoverCaption is the sentence above a FailoverTable.
@@ -20,7 +20,7 @@ const FailoverCaption = "failovers, with the overlap of each old leader and its 
 
 // FailoverTable returns a table of the first failovers of a verdict. If none was measured, it
 // has the changes of leader, without paths and overlaps.
-func FailoverTable(v *checker.Verdict, limit int) *Table {
+func FailoverTable(v *verdicts.Verdict, limit int) *Table {
 	if v.Election != nil {
 		return takeoverTable(v.Election, limit)
 	}
@@ -33,7 +33,7 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 			readsCell(f, f.Reads), strconv.Itoa(f.Answered+f.Writes), readsCell(f, f.StaleReads))
 	}
 	t.keepFirst(limit)
-	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return pathCell(f) != "" }) {
+	if !slices.ContainsFunc(v.Failovers, func(f verdicts.Failover) bool { return pathCell(f) != "" }) {
 		t.fit(0, "path")
 	}
 	return t
@@ -42,14 +42,14 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 // writesCell stands in the place of a path for the writes that an old leader acknowledged.
 const writesCell = "(writes)"
 
-func pathCell(f checker.Failover) string {
+func pathCell(f verdicts.Failover) string {
 	if f.OfWrites {
 		return writesCell
 	}
 	return f.Path
 }
 
-func readsCell(f checker.Failover, count int) string {
+func readsCell(f verdicts.Failover, count int) string {
 	if f.OfWrites {
 		return "-"
 	}
@@ -64,11 +64,11 @@ func secondsToHundredths(ms *float64) string {
 }
 
 // isWideOpen reports whether an open read could change the overlap by more than a tenth.
-func isWideOpen(f checker.Failover) bool {
+func isWideOpen(f verdicts.Failover) bool {
 	return f.Open != nil && f.Open.OverlapMS != nil && (f.OverlapMS == nil || *f.Open.OverlapMS > *f.OverlapMS*1.1)
 }
 
-func overlapCell(f checker.Failover) string {
+func overlapCell(f verdicts.Failover) string {
 	if isWideOpen(f) {
 		return secondsToHundredths(cmp.Or(f.OverlapMS, new(0.0))) + " to " + secondsToHundredths(f.Open.OverlapMS)
 	}
@@ -80,14 +80,14 @@ func overlapCell(f checker.Failover) string {
 
 // FailoverNotes returns the sentences below a FailoverTable: how to read it, the worst and the median
 // of each path, and what bounds the overlap.
-func FailoverNotes(v *checker.Verdict) []string {
+func FailoverNotes(v *verdicts.Verdict) []string {
 	if v.Election != nil {
 		return takeoverNotes(v.Election)
 	}
 	if len(v.Failovers) == 0 {
 		return nil
 	}
-	has := func(what func(checker.Failover) bool, text string) string {
+	has := func(what func(verdicts.Failover) bool, text string) string {
 		if slices.ContainsFunc(v.Failovers, what) {
 			return text
 		}
@@ -95,9 +95,9 @@ func FailoverNotes(v *checker.Verdict) []string {
 	}
 	legend := withoutEmpty(
 		"The overlap runs from the successor's first write to the old leader's last answer. Asked and answered count the reads that were sent to the old leader after that write.",
-		has(func(f checker.Failover) bool { return f.StaleReads > f.Answered }, "Stale also counts earlier reads, which missed an earlier write."),
-		has(func(f checker.Failover) bool { return f.OverlapMS != nil && *f.OverlapMS < 0 }, "A negative overlap is the margin by which it stopped in time."),
-		has(func(f checker.Failover) bool { return f.UntilHealed && !isWideOpen(f) }, "With +, it still answered when the fault was healed, so a longer fault may give a longer overlap."),
+		has(func(f verdicts.Failover) bool { return f.StaleReads > f.Answered }, "Stale also counts earlier reads, which missed an earlier write."),
+		has(func(f verdicts.Failover) bool { return f.OverlapMS != nil && *f.OverlapMS < 0 }, "A negative overlap is the margin by which it stopped in time."),
+		has(func(f verdicts.Failover) bool { return f.UntilHealed && !isWideOpen(f) }, "With +, it still answered when the fault was healed, so a longer fault may give a longer overlap."),
 		has(isWideOpen, "A range ends at an answer that may have been a deposed leader's."),
 	)
 	notes := []string{strings.Join(legend, " ")}
@@ -109,7 +109,7 @@ func FailoverNotes(v *checker.Verdict) []string {
 
 // overlapOnPath returns the overlaps on the path of a finding's deposed leader, or else on the worst one. It is empty if
 // none was measured.
-func overlapOnPath(v *checker.Verdict, f *finding.Finding) string {
+func overlapOnPath(v *verdicts.Verdict, f *finding.Finding) string {
 	all := overlapsByPath(v)
 	if len(all) == 0 {
 		return ""
@@ -121,16 +121,16 @@ type pathOverlap struct{ path, text string }
 
 // overlapsByPath says for each path on which an overlap or a margin was measured how bad it was, the
 // worst path first.
-func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
-	byPath := map[string][]checker.Failover{}
-	worstFirst := func(a, b checker.Failover) int { return cmp.Compare(*b.OverlapMS, *a.OverlapMS) }
+func overlapsByPath(v *verdicts.Verdict) (overlaps []pathOverlap) {
+	byPath := map[string][]verdicts.Failover{}
+	worstFirst := func(a, b verdicts.Failover) int { return cmp.Compare(*b.OverlapMS, *a.OverlapMS) }
 	for _, f := range v.Failovers {
 		if f.OverlapMS != nil {
 			byPath[pathCell(f)] = append(byPath[pathCell(f)], f)
 		}
 	}
 	for _, f := range v.Failovers {
-		hasOverlap := slices.ContainsFunc(byPath[pathCell(f)], func(known checker.Failover) bool { return *known.OverlapMS > 0 })
+		hasOverlap := slices.ContainsFunc(byPath[pathCell(f)], func(known verdicts.Failover) bool { return *known.OverlapMS > 0 })
 		if f.Open != nil && !hasOverlap { // no margin is the worst, then
 			delete(byPath, pathCell(f))
 		}
@@ -160,7 +160,7 @@ func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
 }
 
 // overlapText returns an overlap or a margin in words.
-func overlapText(f checker.Failover) string {
+func overlapText(f verdicts.Failover) string {
 	switch overlap := *f.OverlapMS; {
 	case overlap <= 0:
 		return "margin " + spanText(-overlap)
@@ -176,7 +176,7 @@ func spanText(ms float64) string { return timetext.Length(timetext.FromMS(ms)) }
 // maxFailoverRows is how many rows the table has, unless all are asked for.
 const maxFailoverRows = 15
 
-func (p *printer) writeFailovers(v *checker.Verdict) {
+func (p *printer) writeFailovers(v *verdicts.Verdict) {
 	t := FailoverTable(v, p.limit(maxFailoverRows, math.MaxInt))
 	if t.Len() == 0 {
 		return

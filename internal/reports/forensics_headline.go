@@ -5,24 +5,24 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // finalOfLogs returns the answer in a report. If no command has set one, the defaults decide.
-func finalOfLogs(r *forensics.Report) checker.Final {
+func finalOfLogs(r *forensics.Report) verdicts.Final {
 	if r.Final != nil {
 		return *r.Final
 	}
-	return checker.Final{Answer: r.DefaultAnswer()}
+	return verdicts.Final{Answer: r.DefaultAnswer()}
 }
 
 // logsHeadline returns the sentence that follows the result, and the reservations.
-func logsHeadline(r *forensics.Report, final checker.Final) (summary string, reservations []string) {
+func logsHeadline(r *forensics.Report, final verdicts.Final) (summary string, reservations []string) {
 	summary = cmp.Or(r.Summary, r.Reason, r.Because, "the verdict is "+logsVerdict(r))
-	if final.Answer == checker.Undecided && r.Verdict == forensics.OneOrder && !hasConcern(r) {
+	if final.Answer == verdicts.Undecided && r.Verdict == forensics.OneOrder && !hasConcern(r) {
 		summary += ", but that does not show what was required"
 	}
 	isTold := map[string]bool{r.Summary: true}
@@ -61,7 +61,7 @@ var concernAdvice = map[forensics.Concern]string{
 }
 
 // conditionsOnLogs says which requirements decide the answer, what was allowed, and which flag would change the answer.
-func conditionsOnLogs(r *forensics.Report, final checker.Final) (clauses []string) {
+func conditionsOnLogs(r *forensics.Report, final verdicts.Final) (clauses []string) {
 	for _, required := range final.Requirements {
 		clauses = append(clauses, requirementOnLogs(r, required, final.Answer))
 	}
@@ -70,9 +70,9 @@ func conditionsOnLogs(r *forensics.Report, final checker.Final) (clauses []strin
 }
 
 // requirementOnLogs says what a requirement contributes to the answer. It returns "" if the headline needs no such clause.
-func requirementOnLogs(r *forensics.Report, required checker.Requirement, answer checker.Answer) string {
+func requirementOnLogs(r *forensics.Report, required verdicts.Requirement, answer verdicts.Answer) string {
 	name := fmt.Sprintf("the requirement %q (%s)", required.Name(), required.From)
-	isAllowed := required.Answer == checker.Holds && required.Status != checker.StatusMet
+	isAllowed := required.Answer == verdicts.Holds && required.Status != verdicts.StatusMet
 	switch {
 	case isAllowed:
 		return fmt.Sprintf("the requirement %q is not met, but %s", required.Name(), required.Why)
@@ -80,16 +80,16 @@ func requirementOnLogs(r *forensics.Report, required checker.Requirement, answer
 		return ""
 	case required.From == policy.Default:
 		return adviceOnConcern(r, required)
-	case answer == checker.Violated:
+	case answer == verdicts.Violated:
 		return name + " is broken"
-	case answer == checker.Undecided && required.About != checker.AboutDivergence: // the doubts explain that one
+	case answer == verdicts.Undecided && required.About != verdicts.AboutDivergence: // the doubts explain that one
 		return name + " is undecided: " + required.Why
 	}
 	return ""
 }
 
 // adviceOnConcern explains a default requirement that is not met, and says how to allow that.
-func adviceOnConcern(r *forensics.Report, required checker.Requirement) string {
+func adviceOnConcern(r *forensics.Report, required verdicts.Requirement) string {
 	judged := policy.Finding{About: required.About, From: required.From, Answer: required.Answer}
 	i := slices.IndexFunc(r.Findings, judged.IsBrokenInLogs)
 	if i < 0 {
@@ -100,19 +100,19 @@ func adviceOnConcern(r *forensics.Report, required checker.Requirement) string {
 }
 
 // lagOnLogs says why a stale leader or other lag is no failure. It returns "" if there is none, or if something worse was found.
-func lagOnLogs(r *forensics.Report, answer checker.Answer) string {
-	toFail := ". " + howToFailOn(checker.AboutStaleLeader)
+func lagOnLogs(r *forensics.Report, answer verdicts.Answer) string {
+	toFail := ". " + howToFailOn(verdicts.AboutStaleLeader)
 	hasLag := r.Verdict == forensics.OrderedLag || r.Counts[forensics.DroppedRecords] > 0
 	switch {
-	case answer == checker.Violated:
+	case answer == verdicts.Violated:
 		return ""
-	case answer == checker.Undecided && r.Counts[forensics.StaleLeader] > 0:
+	case answer == verdicts.Undecided && r.Counts[forensics.StaleLeader] > 0:
 		return "a stale leader may hold other data, which these files do not show" + toFail
 	case hasConcern(r), r.Divergences() > 0:
 		return ""
 	case r.Counts[forensics.Deposed] > 0:
 		return "a leader that was deposed only for a while counts as lag, which is allowed" + toFail
-	case answer == checker.Holds && hasLag:
+	case answer == verdicts.Holds && hasLag:
 		return "that proves no divergence: one order of changes explains what these nodes wrote"
 	}
 	return ""
@@ -120,7 +120,7 @@ func lagOnLogs(r *forensics.Report, answer checker.Answer) string {
 
 // headline is like logsHeadline, by the ruling.
 func (j *JudgedLogs) headline() (summary string, reservations []string) {
-	return logsHeadline(j.Report, checker.Final{Answer: j.Ruling.Answer, Requirements: j.Ruling.Requirements()})
+	return logsHeadline(j.Report, verdicts.Final{Answer: j.Ruling.Answer, Requirements: j.Ruling.Requirements()})
 }
 
 // introLines returns the lines with which a report for machines begins.
@@ -130,4 +130,4 @@ func (j *JudgedLogs) introLines() []string {
 }
 
 // logsVerdict returns the verdict in words.
-func logsVerdict(r *forensics.Report) string { return ClassWord(checker.Class(r.Verdict)) }
+func logsVerdict(r *forensics.Report) string { return ClassWord(verdicts.Class(r.Verdict)) }

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // JudgedLogs is the result of judging Kafka's logs, for the reports that pipelines
@@ -96,7 +96,7 @@ func (j *JudgedLogs) word(k forensics.Kind) string {
 	f := cmp.Or(j.worstAgainstKind(k), j.judged(k))
 	switch {
 	case f == nil && ofRoles(k) && j.Report.Counts[k] > 0:
-		return answerWord(checker.Undecided)
+		return answerWord(verdicts.Undecided)
 	case f == nil && !askedOfLogs(k):
 		return "no fault"
 	case f == nil:

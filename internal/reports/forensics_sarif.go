@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ForensicsSARIF writes what Kafka's logs show as SARIF 2.1.0: each finding is a
@@ -29,10 +29,10 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 		if f.Asked == policy.OneOrder {
 			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Why + ".")}}, f.Asked)
 		}
-		if f.About != "" && f.Asked != policy.OneOrder && f.Answer == checker.Undecided {
+		if f.About != "" && f.Asked != policy.OneOrder && f.Answer == verdicts.Undecided {
 			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Name() + ": " + f.Why + ".")}}, f.Name())
 		}
-		if f.Added() && f.Answer == checker.Violated {
+		if f.Added() && f.Answer == verdicts.Violated {
 			s.notify("error", f.Name()+", required by "+f.From+", is broken: "+f.Why+".")
 		}
 	}
@@ -62,7 +62,7 @@ func (s *sarifMaker) forensic(j *JudgedLogs, f forensics.Finding) {
 		switch {
 		case judged.Excused != "":
 			r.Suppressions = []sarifSuppression{{"external", inert.SARIF(judged.Excused)}}
-		case judged.Answer == checker.Undecided:
+		case judged.Answer == verdicts.Undecided:
 			r.Kind, r.Level = "open", "none"
 		default:
 			r.Level = "error"

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Opening is what every report for people begins with, in this order. All of it is about one finding: the worst that
@@ -26,10 +26,10 @@ type Opening struct {
 	// Advice follows NextStep, except in a list of several results. It may be empty too.
 	Advice string
 	// Incident has the story of the finding, and may be nil. Why says why the system behaves so, if that is known.
-	Incident *checker.Incident
+	Incident *verdicts.Incident
 	Why      string
 	// Proof has the operations that prove the finding. It may be nil.
-	Proof *checker.Anomaly
+	Proof *verdicts.Anomaly
 	// Assumed names the assumptions about leaders that the result rests on, and what would replace them.
 	Assumed string
 	// Scope gives the class, what was required, and what was tested under which faults.
@@ -89,7 +89,7 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 }
 
 // causeBesideStory returns the cause that a simulation has found, unless the story of a divergence has it as a step.
-func causeBesideStory(v *checker.Verdict, f *finding.Finding) string {
+func causeBesideStory(v *verdicts.Verdict, f *finding.Finding) string {
 	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Incident.Steps != nil) {
 		return ""
 	}
@@ -97,7 +97,7 @@ func causeBesideStory(v *checker.Verdict, f *finding.Finding) string {
 }
 
 // story returns the steps of the finding's story.
-func (o Opening) story() []checker.Step {
+func (o Opening) story() []verdicts.Step {
 	if e := o.Incident; e == nil || (e.IsOnlyStory() && !e.Divergence.IsTold()) { // it has only a picture to add
 		return nil
 	}
@@ -120,23 +120,23 @@ func (j *Judged) reservations(f *finding.Finding) []string {
 			all = append(all, sentenceEnd(c.String())) // it begins with a name
 		}
 	}
-	if !isAbout(f, checker.AboutInvariant) {
+	if !isAbout(f, verdicts.AboutInvariant) {
 		add(brokenInvariant(v))
 	}
-	if limit := j.Ruling.OutageLimit(); !isAbout(f, checker.AboutOutages) && (j.answer() != checker.Violated || (limit != nil && limit.Kept != checker.Holds)) {
+	if limit := j.Ruling.OutageLimit(); !isAbout(f, verdicts.AboutOutages) && (j.answer() != verdicts.Violated || (limit != nil && limit.Kept != verdicts.Holds)) {
 		add(j.outageSentence())
 	}
 	add(j.conditionSentences()...)
 	add(j.unfinishedSentence())
 	add(j.metadataReservations(f)...)
 	switch final := j.Final(); {
-	case final.Answer == checker.Holds:
+	case final.Answer == verdicts.Holds:
 		add(j.reservationsOfPass(f)...)
-	case final.Answer == checker.Violated && final.Class == checker.ClassUndecided && hasOwnClause(f):
+	case final.Answer == verdicts.Violated && final.Class == verdicts.ClassUndecided && hasOwnClause(f):
 		all = append(all, reasonSentence(final.Reason, v)) // it says why lag and divergence cannot be told apart
 	}
 	for _, n := range v.Notes {
-		if IsInOpening(n) && n.Code != checker.CodeAssumed {
+		if IsInOpening(n) && n.Code != verdicts.CodeAssumed {
 			add(n.Text)
 		}
 	}
@@ -144,19 +144,19 @@ func (j *Judged) reservations(f *finding.Finding) []string {
 }
 
 // isAbout reports whether a finding concerns a requirement of some kind.
-func isAbout(f *finding.Finding, about ...checker.About) bool {
+func isAbout(f *finding.Finding, about ...verdicts.About) bool {
 	return f.Requirement != nil && slices.Contains(about, f.Requirement.About)
 }
 
 // IsInOpening reports whether the opening of every report has a warning.
-func IsInOpening(n checker.Note) bool {
-	return n.Code == checker.CodeMaybeLost || n.Code == checker.CodeDeposedController || n.Code == checker.CodeAssumed
+func IsInOpening(n verdicts.Note) bool {
+	return n.Code == verdicts.CodeMaybeLost || n.Code == verdicts.CodeDeposedController || n.Code == verdicts.CodeAssumed
 }
 
 // assumptionSentences returns a sentence for each thing that a pass assumes about its files.
-func assumptionSentences(v *checker.Verdict) (sentences []string) {
+func assumptionSentences(v *verdicts.Verdict) (sentences []string) {
 	for _, n := range v.Notes {
-		if n.Code == checker.CodeAssumed {
+		if n.Code == verdicts.CodeAssumed {
 			sentences = append(sentences, asSentence(n.Text))
 		}
 	}
@@ -183,7 +183,7 @@ func (p *printer) writeOpening(j *Judged, o Opening) {
 }
 
 // writeStory writes a line for each step, with the times in a column.
-func (p *printer) writeStory(steps []checker.Step) {
+func (p *printer) writeStory(steps []verdicts.Step) {
 	width := 0
 	for _, step := range steps {
 		width = max(width, len(step.When))

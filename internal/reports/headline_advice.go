@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // advice is what to do about a finding. nextStep, fix and more become NextStep, Advice and MoreAdvice of an Opening.
@@ -34,9 +35,9 @@ func (j *Judged) adviceOn(f *finding.Finding) advice {
 		a.nextStep = j.missedTroubleAdvice()
 	case v.Election != nil:
 		a = j.adviceOnElection(f)
-	case answer == checker.Holds:
+	case answer == verdicts.Holds:
 		a = j.adviceOnPass(f)
-	case answer == checker.Violated:
+	case answer == verdicts.Violated:
 		a.nextStep = j.lowerPromiseAdvice()
 		if a.nextStep == "" {
 			a.fix = joinSentences(j.fixFor(f), j.weakerLevelThatPasses(f))
@@ -57,14 +58,14 @@ func (j *Judged) adviceOnPass(f *finding.Finding) advice {
 	switch {
 	case j.Ruling.HasExcuses(): // the table of requirements has the allowance
 		return advice{recognition: allowed}
-	case f.Kind == finding.Loss && j.Verdict.JudgeLoss().Status == checker.LossProven:
-		return advice{recognition: allowed, nextStep: j.howToFailOn(checker.AboutLostWrites), fix: j.fixFor(f)}
+	case f.Kind == finding.Loss && j.Verdict.JudgeLoss().Status == verdicts.LossProven:
+		return advice{recognition: allowed, nextStep: j.howToFailOn(verdicts.AboutLostWrites), fix: j.fixFor(f)}
 	case j.PassesDivergent():
-		return advice{recognition: allowed, nextStep: j.howToFailOn(checker.AboutDivergence), fix: j.fixFor(f)}
+		return advice{recognition: allowed, nextStep: j.howToFailOn(verdicts.AboutDivergence), fix: j.fixFor(f)}
 	case HadDeposedLeader(j.Verdict):
-		return advice{recognition: allowed, nextStep: j.howToFailOn(checker.AboutStaleLeader), fix: j.fixFor(f)}
+		return advice{recognition: allowed, nextStep: j.howToFailOn(verdicts.AboutStaleLeader), fix: j.fixFor(f)}
 	case f.Kind == finding.Lag && f.Incident != nil && !breaksStrongerLevel(j.Verdict): // most healthy systems show it
-		return advice{fix: "To fail on stale reads, add " + j.requireSetting(checker.Linearizable) + "."}
+		return advice{fix: "To fail on stale reads, add " + j.requireSetting(verdicts.Linearizable) + "."}
 	}
 	return advice{}
 }
@@ -80,7 +81,7 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 	case f.Kind == finding.None, f.Kind >= finding.Conflict, hasTwoWriters(f.Story()):
 	case path != nil && len(path.Advice) > 0:
 		return path.Advice[0]
-	case len(v.Advice) > 0 && j.answer() == checker.Violated && !slices.ContainsFunc(Paths(&v.HistoryResult), hasAdvice): // the advice is for all reads
+	case len(v.Advice) > 0 && j.answer() == verdicts.Violated && !slices.ContainsFunc(Paths(&v.HistoryResult), hasAdvice): // the advice is for all reads
 		return v.Advice[0]
 	}
 	return ""
@@ -91,14 +92,14 @@ func hasTwoWriters(story *divergence.Story) bool {
 }
 
 func isAboutLoss(f *finding.Finding) bool {
-	return f.Kind == finding.Loss || (f.Incident != nil && f.Incident.Kind == checker.EpisodeRolledBack)
+	return f.Kind == finding.Loss || (f.Incident != nil && f.Incident.Kind == verdicts.EpisodeRolledBack)
 }
 
 // fixFor says how to prevent a finding, or else where to look for its cause.
 func (j *Judged) fixFor(f *finding.Finding) string {
 	v := j.Verdict
 	switch story := f.Story(); {
-	case f.Kind == finding.None && !isAbout(f, checker.AboutStaleLeader, checker.AboutOverlap):
+	case f.Kind == finding.None && !isAbout(f, verdicts.AboutStaleLeader, verdicts.AboutOverlap):
 		return ""
 	case j.systemsAdvice(f) != "":
 		return asSentence(j.systemsAdvice(f))
@@ -106,15 +107,15 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 		return "Store a message before acknowledging it, and delete it only after a consumer has confirmed it."
 	case isAboutLoss(f):
 		return "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it."
-	case f.Kind == finding.StaleLeader, isAbout(f, checker.AboutStaleLeader, checker.AboutOverlap):
+	case f.Kind == finding.StaleLeader, isAbout(f, verdicts.AboutStaleLeader, verdicts.AboutOverlap):
 		return cmp.Or(known.BySystem[j.System].StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
-	case isAbout(f, checker.AboutStaleness, checker.AboutP99Staleness):
+	case isAbout(f, verdicts.AboutStaleness, verdicts.AboutP99Staleness):
 		return "Let a node refuse reads while it is further behind than the limit, or read from the leader."
 	case story != nil:
 		return fixForStory(f)
-	case f.Kind == finding.Anomaly && subjectOf(v) == checker.OfTransactions:
+	case f.Kind == finding.Anomaly && subjectOf(v) == verdicts.OfTransactions:
 		return "Run these transactions at a stricter isolation level, or lock what they read."
-	case f.Kind == finding.Lag && v.JudgeLoss().Status == checker.LossSuspected:
+	case f.Kind == finding.Lag && v.JudgeLoss().Status == verdicts.LossSuspected:
 		return "The history does not show whether that is lag or a lost write. Search the logs for a restart or a failover before the read."
 	case f.Kind == finding.Lag && j.onlyLags():
 		return "Serve reads from the newest state, not from a cache or a lagging replica."
@@ -163,7 +164,7 @@ func fixForStory(f *finding.Finding) string {
 }
 
 // briefDeed returns what an operation did if that is short, and else only "the operation".
-func briefDeed(op *checker.Witness) string {
+func briefDeed(op *verdicts.Witness) string {
 	if text := Deed(op, " -> ", histories.Value.Display, nil); len(text) <= maxKeyAndValueWidth {
 		return text
 	}
@@ -181,10 +182,10 @@ func (j *Judged) weakerLevelThatPasses(f *finding.Finding) string {
 	switch {
 	case j.breaksDefault(), isAboutLoss(f): // no level excuses that
 	case j.onlyLags() && !HadDeposedLeader(v):
-		return "If stale reads are allowed, add " + j.requireSetting(checker.OrderedLag) + "."
-	case subjectOf(v) == checker.OfMessages && v.Levels[checker.AtLeastOnce] == checker.Holds:
-		return "If a message may be delivered again, add " + j.requireSetting(checker.AtLeastOnce) + "."
-	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0 && v.StrongestHeld[0] != checker.None:
+		return "If stale reads are allowed, add " + j.requireSetting(verdicts.OrderedLag) + "."
+	case subjectOf(v) == verdicts.OfMessages && v.Levels[verdicts.AtLeastOnce] == verdicts.Holds:
+		return "If a message may be delivered again, add " + j.requireSetting(verdicts.AtLeastOnce) + "."
+	case subjectOf(v) == verdicts.OfTransactions && len(v.StrongestHeld) > 0 && v.StrongestHeld[0] != verdicts.None:
 		return fmt.Sprintf("If only %s is promised, add %s.", v.StrongestHeld[0], j.requireSetting(v.StrongestHeld[0]))
 	}
 	return ""
@@ -198,15 +199,15 @@ func (j *Judged) setting(flag, option string) string {
 	return flag
 }
 
-func (j *Judged) requireSetting(level checker.Level) string {
+func (j *Judged) requireSetting(level verdicts.Level) string {
 	return j.setting("--require "+string(level), fmt.Sprintf("Options{Require: %q}", level))
 }
 
 // howToFailOn returns the sentence that names the flag with which the finding of a pass is a failure.
-func howToFailOn(condition checker.About) string {
+func howToFailOn(condition verdicts.About) string {
 	return "Add --fail-on " + string(condition) + " to fail on this."
 }
 
-func (j *Judged) howToFailOn(condition checker.About) string {
+func (j *Judged) howToFailOn(condition verdicts.About) string {
 	return j.setting(howToFailOn(condition), fmt.Sprintf("Add Options{FailOn: %q} to fail on this.", condition))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/text/known"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func judgedScript(t *testing.T, steps string, o checker.Options) *Judged {
@@ -37,7 +38,7 @@ func TestAFailureGetsAdviceThatFitsItsKind(t *testing.T) {
 			t.Errorf("%s:\ngot  %q\nwant %q", steps, got, want)
 		}
 	}
-	if j := judgedScript(t, laggingReplica, checker.Options{Promise: checker.OrderedLag}); j.answer() != checker.Holds {
+	if j := judgedScript(t, laggingReplica, checker.Options{Promise: verdicts.OrderedLag}); j.answer() != verdicts.Holds {
 		t.Error("the history does not pass with the level that the advice names")
 	}
 }

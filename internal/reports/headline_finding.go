@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file puts a finding into one clause, for the headline or for a line of its own.
@@ -35,26 +35,26 @@ func (j *Judged) headlineClause(f *finding.Finding) string {
 // hasOwnClause reports whether a finding says more than its requirement does. A broken limit does not, because its
 // reason has the figures that are compared.
 func hasOwnClause(f *finding.Finding) bool {
-	isLimit := isAbout(f, checker.AboutStaleness, checker.AboutP99Staleness, checker.AboutOverlap)
-	return f.Kind != finding.None && f.Requirement.Answer == checker.Violated && !isLimit
+	isLimit := isAbout(f, verdicts.AboutStaleness, verdicts.AboutP99Staleness, verdicts.AboutOverlap)
+	return f.Kind != finding.None && f.Requirement.Answer == verdicts.Violated && !isLimit
 }
 
 // requirementClause says why a requirement was not met.
 func (j *Judged) requirementClause(r *policy.Finding) string {
 	v := j.Verdict
-	ofRun := slices.IndexFunc(v.Doubts, func(n checker.Note) bool { return n.Code != checker.CodeNotDecided })
+	ofRun := slices.IndexFunc(v.Doubts, func(n verdicts.Note) bool { return n.Code != verdicts.CodeNotDecided })
 	switch {
-	case v.Election != nil && r.Answer == checker.Undecided && ofRun >= 0:
+	case v.Election != nil && r.Answer == verdicts.Undecided && ofRun >= 0:
 		return v.Doubts[ofRun].Text
 	case r.Outage != nil:
 		return j.outageLimitReason()
-	case r.Answer == checker.Violated && r.About.IsStaleness():
+	case r.Answer == verdicts.Violated && r.About.IsStaleness():
 		return "reads" + prefixed(" on path ", r.Path) + " were staler than allowed" + inBrackets(r.Asked)
-	case r.Answer == checker.Violated && r.About == checker.AboutUntested && v.Election == nil:
+	case r.Answer == verdicts.Violated && r.About == verdicts.AboutUntested && v.Election == nil:
 		return "stale-leader reads were not tested: " + r.Why
 	case r != j.Ruling.Deciding(v):
 		return r.Why
-	case r.Answer == checker.Undecided && r.Level != "" && v.LostText() != "": // the final reason repeats the line on the loss
+	case r.Answer == verdicts.Undecided && r.Level != "" && v.LostText() != "": // the final reason repeats the line on the loss
 		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + cmp.Or(WithoutLost(r.Reads), r.Why)
 	}
 	return j.Final().Reason
@@ -65,7 +65,7 @@ func (j *Judged) passClause(f *finding.Finding) string {
 	v := j.Verdict
 	final := j.Final()
 	keptOneLevel := !j.hasPaths() && !j.Excused() && !j.NothingPromised()
-	keptOrderedLag := final.Class == checker.ClassOrderedLag && !j.Excused()
+	keptOrderedLag := final.Class == verdicts.ClassOrderedLag && !j.Excused()
 	isAllowedDefault := func(r policy.Finding) bool { return r.From == policy.Default && r.Level == "" && r.Excused != "" }
 	switch allowed := slices.IndexFunc(j.Ruling.Findings, isAllowedDefault); {
 	case v.Election != nil:
@@ -91,7 +91,7 @@ func (j *Judged) findingClause(f *finding.Finding) string {
 		return j.lossClause(f)
 	case f.Incident == nil, f.IsAboutProof:
 		return j.proofClause(f)
-	case f.Kind == finding.StaleLeader, isAbout(f, checker.AboutStaleLeader):
+	case f.Kind == finding.StaleLeader, isAbout(f, verdicts.AboutStaleLeader):
 		return f.Incident.Summary()
 	case story != nil && f.HasDeposedLeader() && story.Kind != divergence.Lost:
 		return story.Summary + ", while " + cmp.Or(f.Incident.Node, "a node") + " was a deposed leader"
@@ -99,7 +99,7 @@ func (j *Judged) findingClause(f *finding.Finding) string {
 		return story.Summary
 	case f.Kind >= finding.Divergence && f.Proof != nil:
 		return j.proofClause(f)
-	case f.Incident.Kind == checker.EpisodeFormerLeader:
+	case f.Incident.Kind == verdicts.EpisodeFormerLeader:
 		return f.Incident.Summary() + " of partitions"
 	}
 	return f.Incident.Summary()
@@ -124,9 +124,9 @@ func (j *Judged) lossClause(f *finding.Finding) string {
 func (j *Judged) proofClause(f *finding.Finding) string {
 	proof := naming.Anomaly(j.Verdict, f.Proof)
 	switch {
-	case proof.DeadEnd != nil && proof.Kind == checker.KindNotLinearizable:
+	case proof.DeadEnd != nil && proof.Kind == verdicts.KindNotLinearizable:
 		return proof.DeadEnd.Summary
-	case proof.Kind == checker.KindNotLinearizable:
+	case proof.Kind == verdicts.KindNotLinearizable:
 		return "no order of the operations explains their results" + j.whereAndWhen(f)
 	case j.Ruling.DecidedOn(j.Verdict) != &j.Verdict.HistoryResult:
 		return titleInSentence(proof.Kind) + j.whereAndWhen(f) + ", according to the system's own log"
@@ -142,7 +142,7 @@ func (j *Judged) whereAndWhen(f *finding.Finding) string {
 	proof := naming.Anomaly(j.Verdict, f.Proof)
 	op := &proof.Witness[len(proof.Witness)-1]
 	what := prefixed("key ", cmp.Or(proof.Key, keysOfCycle(proof)))
-	if subjectOf(j.Verdict) == checker.OfMessages {
+	if subjectOf(j.Verdict) == verdicts.OfMessages {
 		op = &proof.Witness[0]
 		what = briefDeed(op)
 	}
@@ -154,7 +154,7 @@ func (j *Judged) whereAndWhen(f *finding.Finding) string {
 }
 
 // keysOfCycle names the keys of a cycle of transactions, unless they are many.
-func keysOfCycle(a *checker.Anomaly) string {
+func keysOfCycle(a *verdicts.Anomaly) string {
 	var keys []string
 	for _, link := range a.Cycle {
 		if !link.Key.IsNil() {

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/known"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // adviceOnKnownCause says that a finding is a known bug or known behaviour of its system, and how to avoid it. Readers
@@ -27,7 +27,7 @@ func (j *Judged) adviceOnKnownCause(f *finding.Finding) (_ advice, isKnown bool)
 	case f.Kind == finding.StaleLeader:
 		// In a pass, the fix replaces the advice to add --fail-on stale-leader, which would fail every healthy Kafka.
 		a.nextStep = system.StaleLeaderFix
-		return a, j.answer() != checker.Undecided && j.showsOnlyStaleLeader(system.StaleLeaderPaths)
+		return a, j.answer() != verdicts.Undecided && j.showsOnlyStaleLeader(system.StaleLeaderPaths)
 	}
 	a.nextStep = system.LossFix
 	return a, f.Kind == finding.Loss && system.LosesInFailover && j.failsOnlyByLossInFailover()
@@ -54,7 +54,7 @@ func (j *Judged) bugThatFits(f *finding.Finding) (known.Bug, bool) {
 // these, and breaks only what such a leader breaks.
 func (j *Judged) showsOnlyStaleLeader(paths []string) bool {
 	loss := j.Verdict.JudgeLoss().Status
-	if j.Final().Class != checker.ClassOrderedLag || loss == checker.LossProven || loss == checker.LossSuspected {
+	if j.Final().Class != verdicts.ClassOrderedLag || loss == verdicts.LossProven || loss == verdicts.LossSuspected {
 		return false
 	}
 	hasDeposedLeader := map[string]bool{}
@@ -66,9 +66,9 @@ func (j *Judged) showsOnlyStaleLeader(paths []string) bool {
 	}
 	return j.allBrokenAre(func(f policy.Finding) bool {
 		if f.Level == "" {
-			return f.About == checker.AboutStaleLeader
+			return f.About == verdicts.AboutStaleLeader
 		}
-		return f.Level == checker.Linearizable && hasDeposedLeader[PathName(PathVerdict{f.Path, f.Reads}, "")]
+		return f.Level == verdicts.Linearizable && hasDeposedLeader[PathName(PathVerdict{f.Path, f.Reads}, "")]
 	})
 }
 
@@ -76,20 +76,20 @@ func (j *Judged) showsOnlyStaleLeader(paths []string) bool {
 // possible cause. After a fault that restarts a node, its disk may have lost them instead.
 func (j *Judged) failsOnlyByLossInFailover() bool {
 	v := j.Verdict
-	if j.answer() != checker.Violated || v.Tested == nil || len(v.Tested.LeaderChanges) == 0 || v.LostText() == "" {
+	if j.answer() != verdicts.Violated || v.Tested == nil || len(v.Tested.LeaderChanges) == 0 || v.LostText() == "" {
 		return false
 	}
-	mayLoseData := func(f checker.TestedFault) bool {
+	mayLoseData := func(f verdicts.TestedFault) bool {
 		return f.Traits.Any(histories.Restarts | histories.Kills | histories.CutsPower | histories.Tears | histories.Wipes)
 	}
-	if slices.ContainsFunc(v.Tested.Faults, mayLoseData) || v.AnomalyCounts[checker.KindPhantom] > 0 {
+	if slices.ContainsFunc(v.Tested.Faults, mayLoseData) || v.AnomalyCounts[verdicts.KindPhantom] > 0 {
 		return false
 	}
-	followsFromLoss := []checker.About{checker.AboutLevel, checker.AboutLostWrites, checker.AboutDivergence, checker.AboutStaleLeader}
+	followsFromLoss := []verdicts.About{verdicts.AboutLevel, verdicts.AboutLostWrites, verdicts.AboutDivergence, verdicts.AboutStaleLeader}
 	return j.allBrokenAre(func(f policy.Finding) bool { return slices.Contains(followsFromLoss, f.About) })
 }
 
 // allBrokenAre reports whether every broken requirement fits.
 func (j *Judged) allBrokenAre(fits func(policy.Finding) bool) bool {
-	return !slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.Counts() == checker.Violated && !fits(f) })
+	return !slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.Counts() == verdicts.Violated && !fits(f) })
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
@@ -19,17 +20,17 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 		return "default every=1s; a leads; 0: a write x 1 version=1; 0: a write x 2 version=2; start-isolate a; b leads; " +
 			"1: b read x 1 version=1 path=" + path + "; 1: b write x 3 version=2; 1: b read x 3 version=2 path=" + path
 	}
-	failOnStaleLeader := policy.Flags{FailOn: []checker.About{checker.AboutStaleLeader}}
+	failOnStaleLeader := policy.Flags{FailOn: []verdicts.About{verdicts.AboutStaleLeader}}
 	for _, test := range []struct {
 		name, system, steps string
-		promise             checker.Level
+		promise             verdicts.Level
 		flags               policy.Flags
 		faultTraits         histories.Traits
 		wantFix             string // empty if the failure is not known behaviour
 	}{
 		{name: "sync at a deposed leader", system: "zookeeper", steps: deposedOn("sync"), wantFix: "version check"},
-		{name: "a stale leader of a partition", system: "kafka-kraft", steps: deposedOn("fetch"), promise: checker.OrderedLag, flags: failOnStaleLeader, wantFix: "leader epoch"},
-		{name: "a serializable read", system: "etcd", steps: deposedOn("serializable"), promise: checker.OrderedLag, flags: failOnStaleLeader, wantFix: "linearizable reads"},
+		{name: "a stale leader of a partition", system: "kafka-kraft", steps: deposedOn("fetch"), promise: verdicts.OrderedLag, flags: failOnStaleLeader, wantFix: "leader epoch"},
+		{name: "a serializable read", system: "etcd", steps: deposedOn("serializable"), promise: verdicts.OrderedLag, flags: failOnStaleLeader, wantFix: "linearizable reads"},
 		{name: "an old primary", system: "postgres", steps: deposedOn("primary"), wantFix: "fence"},
 		{name: "a write lost in a failover", system: "redis", steps: lostOn("master"), wantFix: "WAIT"},
 
@@ -49,7 +50,7 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			v.Tested = checker.Model{}.Tested(h)
+			v.Tested = checker.NewTested(h, checker.Model{})
 			v.Tested.Faults[0].Traits |= test.faultTraits
 			j := Judged{System: test.system, Verdict: v, Ruling: (*policy.Policy)(nil).Rule(v, policy.Request{Flags: test.flags})}
 			o := j.Opening()
@@ -63,7 +64,7 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 
 func TestAPassDoesNotAdviseFailingOnKnownBehaviour(t *testing.T) {
 	h := script.History(t, "default every=1s; a leads; 0: a write x 1; start-isolate a; b leads; 0: b write x 2; 1: a read x 1 path=fetch; a claims")
-	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.OrderedLag})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: verdicts.OrderedLag})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +92,7 @@ func TestAKnownBugIsNamedOnlyIfVersionAndSymptomFit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v.Tested = checker.Model{}.Tested(h)
+		v.Tested = checker.NewTested(h, checker.Model{})
 		j := ByPromises("run", v)
 		j.System = "nats"
 		j.Run = &runs.Info{Versions: map[string]string{"nats": test.version}}

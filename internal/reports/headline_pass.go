@@ -3,19 +3,19 @@ package reports
 import (
 	"cmp"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ToleratedFinding reports whether a history passes with something that its headline must name: a divergence, a lost
 // write, two leaders or a stale leader. The required level or an allowance accepts it.
 func (j *Judged) ToleratedFinding() bool {
 	v := j.Verdict
-	if j.answer() != checker.Holds {
+	if j.answer() != verdicts.Holds {
 		return false
 	}
-	isLoss := v.JudgeLoss().Status == checker.LossProven
-	hasTwoLeaders := v.Verdict == checker.ClassTwoLeaders || HadDeposedLeader(v)
+	isLoss := v.JudgeLoss().Status == verdicts.LossProven
+	hasTwoLeaders := v.Class == verdicts.ClassTwoLeaders || HadDeposedLeader(v)
 	return j.PassesDivergent() || isLoss || hasTwoLeaders
 }
 
@@ -25,8 +25,8 @@ func labelColor(label string) string { return cmp.Or(wordColor(label), yellow) }
 // withoutFaults returns the words with which the headline of a run says that nothing went wrong on purpose, or "".
 func (j *Judged) withoutFaults() string {
 	tested := j.Verdict.Tested
-	isExperiment := tested != nil && !j.Verdict.Warns(checker.CodeAlarm) // nobody knows what a watched cluster went through
-	if !isExperiment || len(tested.Faults) > 0 || j.answer() == checker.Undecided {
+	isExperiment := tested != nil && !j.Verdict.Warns(verdicts.CodeAlarm) // nobody knows what a watched cluster went through
+	if !isExperiment || len(tested.Faults) > 0 || j.answer() == verdicts.Undecided {
 		return ""
 	}
 	return "without faults, "
@@ -35,7 +35,7 @@ func (j *Judged) withoutFaults() string {
 // reservationsOfPass returns what a pass with the finding f has not tested.
 func (j *Judged) reservationsOfPass(f *finding.Finding) (clauses []string) {
 	v := j.Verdict
-	if v.Warns(checker.CodePowerLossMild) {
+	if v.Warns(verdicts.CodePowerLossMild) {
 		clauses = append(clauses, "the loss of unsynced data was not fully tested")
 	}
 	switch {

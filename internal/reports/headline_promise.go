@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lowerPromiseAdvice explains a failure that users do not expect. Flags such as --max-staleness add to the promises
@@ -21,9 +21,9 @@ func (j *Judged) lowerPromiseAdvice() string {
 	for _, f := range j.Ruling.Findings {
 		isDefault := f.From == policy.Promise
 		switch {
-		case isDefault && f.Level != "" && f.Counts() == checker.Violated:
+		case isDefault && f.Level != "" && f.Counts() == verdicts.Violated:
 			broken = append(broken, string(f.Level))
-		case f.Counts() != checker.Holds:
+		case f.Counts() != verdicts.Holds:
 			return ""
 		case !isDefault && f.Level == "":
 			held = append(held, strconv.Quote(f.Asked))
@@ -42,7 +42,7 @@ func (j *Judged) lowerPromiseAdvice() string {
 	if j.hasPaths() {
 		where = " on every path"
 	}
-	return fmt.Sprintf("%s Add %s to allow stale reads%s.", why, j.requireSetting(checker.OrderedLag), where)
+	return fmt.Sprintf("%s Add %s to allow stale reads%s.", why, j.requireSetting(verdicts.OrderedLag), where)
 }
 
 // breaksDefault reports whether a history shows or suggests a lost write or lag that does not end. A weaker level would
@@ -50,18 +50,18 @@ func (j *Judged) lowerPromiseAdvice() string {
 func (j *Judged) breaksDefault() bool {
 	v := j.Verdict
 	loss := v.JudgeLoss().Status
-	return loss == checker.LossProven || loss == checker.LossSuspected || len(v.Facts.LastingLags) > 0
+	return loss == verdicts.LossProven || loss == verdicts.LossSuspected || len(v.Facts.LastingLags) > 0
 }
 
 // onlyLags reports whether all reads keep ordered lag, on each path and together, and also by the system's own log.
 func (j *Judged) onlyLags() bool {
 	v := j.Verdict
-	if j.Final().Class != checker.ClassOrderedLag || breaksStrongerLevel(v) {
+	if j.Final().Class != verdicts.ClassOrderedLag || breaksStrongerLevel(v) {
 		return false
 	}
 	paths := Paths(&v.HistoryResult)
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
 		paths = append(paths, Paths(v.WithLog.Judgement)...)
 	}
-	return !slices.ContainsFunc(paths, func(p PathVerdict) bool { return p.Verdict.Levels[checker.OrderedLag] != checker.Holds })
+	return !slices.ContainsFunc(paths, func(p PathVerdict) bool { return p.Verdict.Levels[verdicts.OrderedLag] != verdicts.Holds })
 }

@@ -9,13 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 	named := 0
 	for seed := range uint64(scale.Count(t, 3000)) {
-		v, err := checkRandomTransactions(t, seed, checker.Linearizable)
-		if err != nil || v.Answer() != checker.Violated { // some histories have no read to check
+		v, err := checkRandomTransactions(t, seed, verdicts.Linearizable)
+		if err != nil || v.Answer() != verdicts.Violated { // some histories have no read to check
 			continue
 		}
 		text := briefText(t, v)
@@ -40,8 +41,8 @@ func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 	passes := 0
 	for seed := range uint64(scale.Count(t, 3000)) {
-		v, err := checkRandomTransactions(t, seed, checker.ReadUncommitted)
-		if err != nil || v.Answer() != checker.Holds || v.Verdict != checker.ClassDivergent {
+		v, err := checkRandomTransactions(t, seed, verdicts.ReadUncommitted)
+		if err != nil || v.Answer() != verdicts.Holds || v.Class != verdicts.ClassDivergent {
 			continue
 		}
 		passes++
@@ -51,8 +52,8 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 		if found == "" || strings.Contains(found, ":") || !strings.Contains("\n"+rest, "\n"+titleOfProof(v, found)) || !strings.Contains(rest, "levels  weakest broken: ") {
 			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
 		}
-		isOfIsolation := func(a checker.Anomaly) bool { return a.Kind.Breaks(checker.Serializable) }
-		if strings.HasPrefix(found, titleInSentence(checker.KindFork)) && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
+		isOfIsolation := func(a verdicts.Anomaly) bool { return a.Kind.Breaks(verdicts.Serializable) }
+		if strings.HasPrefix(found, titleInSentence(verdicts.KindFork)) && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
 			t.Fatalf("seed %d: want an anomaly of isolation as the proof:\n%s", seed, text)
 		}
 	}
@@ -61,7 +62,7 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 	}
 }
 
-func checkRandomTransactions(t *testing.T, seed uint64, promise checker.Level) (*checker.Verdict, error) {
+func checkRandomTransactions(t *testing.T, seed uint64, promise verdicts.Level) (*verdicts.Verdict, error) {
 	transactions := reference.RandomTransactions(rand.New(rand.NewPCG(seed, 91)))
 	h, err := reference.Build(transactions.Events())
 	if err != nil {
@@ -78,7 +79,7 @@ func asTitle(clause string) string { return strings.TrimSuffix(asSentence(clause
 
 // titleOfProof returns the title of the proof that a clause of a headline calls for. The clause is a story, or a title
 // with its place in brackets.
-func titleOfProof(v *checker.Verdict, clause string) string {
+func titleOfProof(v *verdicts.Verdict, clause string) string {
 	if o := ByPromises("", v).Opening(); o.Incident != nil && o.Incident.Divergence.IsTold() && o.Incident.Divergence.Summary == clause {
 		return o.Incident.Proof.Kind.Title()
 	}

@@ -9,22 +9,23 @@ import (
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // judgedSteps judges a run of steps that are 100 ms apart.
-func judgedSteps(t *testing.T, steps string) *checker.Verdict {
+func judgedSteps(t *testing.T, steps string) *verdicts.Verdict {
 	t.Helper()
 	h := script.History(t, "default every=100ms", steps)
 	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.Tested = checker.Model{}.Tested(h)
+	v.Tested = checker.NewTested(h, checker.Model{})
 	return v
 }
 
 // everyReport returns the reports of a verdict by their names, each in one line.
-func everyReport(t *testing.T, v *checker.Verdict) map[string]string {
+func everyReport(t *testing.T, v *verdicts.Verdict) map[string]string {
 	t.Helper()
 	one := []Judged{{Name: "run", Verdict: v, Ruling: (*policy.Policy)(nil).Judge(v, "", time.Time{})}}
 	all := map[string]string{}
@@ -74,7 +75,7 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 		v := judgedSteps(t, steps)
 		all := everyReport(t, v)
 		for name, text := range all {
-			if v.Answer() != checker.Holds || !strings.Contains(strings.ToLower(text), want) || (want == "" && strings.Contains(text, "not tested")) {
+			if v.Answer() != verdicts.Holds || !strings.Contains(strings.ToLower(text), want) || (want == "" && strings.Contains(text, "not tested")) {
 				t.Errorf("%s of %s: %s", name, steps, text)
 			}
 		}
@@ -92,19 +93,19 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 		fresh   = "1: a invoke write x 1; 1: a ok write x 1; 2: a invoke read x nil; 2: a ok read x 1"
 		regress = fresh + "; 1: a invoke write x 2; 1: a ok write x 2; 2: a invoke read x nil; 2: a ok read x 2; 2: a invoke read x nil; 2: a ok read x 1"
 	)
-	unpromised := func(v *checker.Verdict) {
-		v.Promise = checker.None
-		v.Kept = checker.Holds
+	unpromised := func(v *verdicts.Verdict) {
+		v.Promise = verdicts.None
+		v.Kept = verdicts.Holds
 	}
-	crash := func(v *checker.Verdict) {
-		v.Tested.Crashes = []checker.Crash{{Node: "a", Line: "panic"}}
-		v.Doubt(checker.CodeRunFailed, "the run failed")
+	crash := func(v *verdicts.Verdict) {
+		v.Tested.Crashes = []verdicts.Crash{{Node: "a", Line: "panic"}}
+		v.Doubt(verdicts.CodeRunFailed, "the run failed")
 	}
 	// outage lasts from 5 s to 25 s, and its fault ends at some time.
-	outage := func(majority checker.Majority, healedMS float64) func(*checker.Verdict) {
-		fault := checker.OutageFault{Fault: checker.Fault{Name: "kill", ToMS: &healedMS}, Majority: majority}
-		return func(v *checker.Verdict) {
-			v.Outages = []checker.Outage{{Of: checker.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []checker.OutageFault{fault}}}
+	outage := func(majority verdicts.Majority, healedMS float64) func(*verdicts.Verdict) {
+		fault := verdicts.OutageFault{Fault: verdicts.Fault{Name: "kill", ToMS: &healedMS}, Majority: majority}
+		return func(v *verdicts.Verdict) {
+			v.Outages = []verdicts.Outage{{Of: verdicts.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []verdicts.OutageFault{fault}}}
 		}
 	}
 	const passes = "PASS: without faults, every read saw the newest acknowledged write."
@@ -116,22 +117,22 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
-		change func(*checker.Verdict)
+		change func(*verdicts.Verdict)
 		want   string
 	}{
 		{fresh, nil, passes},
 		{"a leads; " + fresh, nil, passes + "\n  - Stale-leader reads were not tested: the leader never changed."},
-		{fresh, func(v *checker.Verdict) { v.Warn(checker.CodePowerLossMild, "spared") },
+		{fresh, func(v *verdicts.Verdict) { v.Warn(verdicts.CodePowerLossMild, "spared") },
 			passes + "\n  - The loss of unsynced data was not fully tested."},
-		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
-		{fresh, outage(checker.MajorityNo, 7000), withOutage},
-		{fresh, outage(checker.MajorityNo, 24000), passes},
+		{fresh, outage(verdicts.MajorityUnknown, 24000), withOutage},
+		{fresh, outage(verdicts.MajorityNo, 7000), withOutage},
+		{fresh, outage(verdicts.MajorityNo, 24000), passes},
 		{regress, unpromised, divergent},
 		{regress, nil, fails + maybeLost},
 		{regress, crash, fails + "\n  - a ended by itself." + maybeLost},
 		{fresh, crash, "UNDECIDED: a ended by itself.\n  - No broken promise was found."},
-		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect."},
-		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
+		{fresh, func(v *verdicts.Verdict) { v.Doubt(verdicts.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect."},
+		{fresh, func(v *verdicts.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
 			"FAIL: without faults, no write, or no read, succeeded for 100 ms."},
 	} {
 		v := judgedSteps(t, test.steps)
@@ -156,7 +157,7 @@ func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.Tested = checker.Model{}.Tested(h)
+	v.Tested = checker.NewTested(h, checker.Model{})
 	v.Tested.Topic = "stalemate-dnygnv0"
 	text := strings.Join(strings.Fields(briefText(t, v)), " ")
 	if strings.Count(text, v.Tested.Topic) != 1 {

@@ -1,14 +1,14 @@
 package reports
 
 import (
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file names the trouble of a run, and explains a run whose faults did not trigger it.
 
 // troubleOf returns the trouble that was run, or nil.
-func troubleOf(v *checker.Verdict) *checker.TestedTrouble {
+func troubleOf(v *verdicts.Verdict) *verdicts.TestedTrouble {
 	if v == nil || v.Tested == nil {
 		return nil
 	}
@@ -16,7 +16,7 @@ func troubleOf(v *checker.Verdict) *checker.TestedTrouble {
 }
 
 // troubleNote follows the name of a run. It is empty if the run had no trouble.
-func troubleNote(v *checker.Verdict) string {
+func troubleNote(v *verdicts.Verdict) string {
 	if trouble := troubleOf(v); trouble != nil {
 		return " (trouble " + trouble.Name + ")"
 	}
@@ -26,7 +26,7 @@ func troubleNote(v *checker.Verdict) string {
 func (j *Judged) nameWithTrouble() string { return j.Name + troubleNote(j.Verdict) }
 
 // missedTrouble returns the trouble of a run if its faults did not hit at the right moment, or else nil.
-func missedTrouble(v *checker.Verdict) *checker.TestedTrouble {
+func missedTrouble(v *verdicts.Verdict) *verdicts.TestedTrouble {
 	if trouble := troubleOf(v); trouble != nil && !trouble.MomentCame {
 		return trouble
 	}
@@ -36,16 +36,16 @@ func missedTrouble(v *checker.Verdict) *checker.TestedTrouble {
 // isMissedTroubleTheFinding reports whether a run missed its trouble, and has nothing more important to report.
 func (j *Judged) isMissedTroubleTheFinding() bool {
 	switch {
-	case missedTrouble(j.Verdict) == nil, j.isUndecidedAfterCrash(), j.answer() == checker.Holds:
+	case missedTrouble(j.Verdict) == nil, j.isUndecidedAfterCrash(), j.answer() == verdicts.Holds:
 		return false
 	case j.decidingAdded() != nil:
-		return j.decidedBy(checker.AboutUntested)
+		return j.decidedBy(verdicts.AboutUntested)
 	}
 	doubt := j.firstDoubt()
-	return doubt != nil && doubt.Code == checker.CodeMomentMissed
+	return doubt != nil && doubt.Code == verdicts.CodeMomentMissed
 }
 
-func missedTroubleClause(v *checker.Verdict) string {
+func missedTroubleClause(v *verdicts.Verdict) string {
 	return "the faults did not trigger the trouble " + missedTrouble(v).Name
 }
 

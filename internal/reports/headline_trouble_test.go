@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestEveryReportNamesTheTroubleAndSaysIfItWasMissed(t *testing.T) {
@@ -12,15 +12,15 @@ func TestEveryReportNamesTheTroubleAndSaysIfItWasMissed(t *testing.T) {
 	const missed = "the run shows no moment at which an update is lost"
 	for _, test := range []struct {
 		name   string
-		change func(*checker.Verdict)
+		change func(*verdicts.Verdict)
 		want   []string
 	}{
-		{"triggered", func(v *checker.Verdict) { v.Tested.Trouble.MomentCame = true }, nil},
-		{"missed", func(v *checker.Verdict) { v.Doubt(checker.CodeMomentMissed, missed) },
+		{"triggered", func(v *verdicts.Verdict) { v.Tested.Trouble.MomentCame = true }, nil},
+		{"missed", func(v *verdicts.Verdict) { v.Doubt(verdicts.CodeMomentMissed, missed) },
 			[]string{"UNDECIDED: the faults did not trigger the trouble lost-push", "shows no moment"}},
 	} {
 		v := judgedSteps(t, steps)
-		v.Tested.Trouble = &checker.TestedTrouble{Name: "lost-push", Text: missed}
+		v.Tested.Trouble = &verdicts.TestedTrouble{Name: "lost-push", Text: missed}
 		test.change(v)
 		for format, text := range everyReport(t, v) {
 			for _, want := range append(test.want, "(trouble lost-push)") {

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
@@ -32,27 +31,27 @@ func hostile(t *testing.T) []Judged {
 	ms, version := 1.5, int64(7)
 	v := verdicttest.OfReads(verdicts.PathResult{
 		Staleness: verdicts.Staleness{
-			StaleReads: 1, Measured: true, StalenessMS: checker.Spread{P50: 1, P99: 1, Max: 1},
-			Nodes: []checker.Share{{Name: evil, Reads: 2, StaleReads: 1}, {Name: "b", Reads: 1}},
+			StaleReads: 1, Measured: true, StalenessMS: verdicts.Spread{P50: 1, P99: 1, Max: 1},
+			Nodes: []verdicts.Share{{Name: evil, Reads: 2, StaleReads: 1}, {Name: "b", Reads: 1}},
 		},
-		Verdict: checker.ClassDivergent, Reason: "because of " + evil, Promise: checker.OrderedLag,
-		Kept: checker.Violated,
-		Levels: map[checker.Level]checker.Answer{
-			checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Violated, checker.MonotonicReads: checker.Undecided,
-			checker.ReadYourWrites: checker.Holds, checker.MonotonicWrites: checker.Undecided, checker.WritesFollowReads: checker.Holds, checker.None: checker.Holds,
+		Class: verdicts.ClassDivergent, Reason: "because of " + evil, Promise: verdicts.OrderedLag,
+		Kept: verdicts.Violated,
+		Levels: map[verdicts.Level]verdicts.Answer{
+			verdicts.Linearizable: verdicts.Violated, verdicts.OrderedLag: verdicts.Violated, verdicts.MonotonicReads: verdicts.Undecided,
+			verdicts.ReadYourWrites: verdicts.Holds, verdicts.MonotonicWrites: verdicts.Undecided, verdicts.WritesFollowReads: verdicts.Holds, verdicts.None: verdicts.Holds,
 		},
-		Model: "register", Reads: 3, Notes: []checker.Note{{Code: checker.CodeOther, Text: evil}},
-		Anomalies: []checker.Anomaly{{
+		Model: "register", Reads: 3, Notes: []verdicts.Note{{Code: verdicts.CodeOther, Text: evil}},
+		Anomalies: []verdicts.Anomaly{{
 			Kind: "regress", Cause: evil, Key: evil, Node: evil, Text: "an observer went back at " + evil,
-			Witness: []checker.Witness{
+			Witness: []verdicts.Witness{
 				{Index: 3, Process: 1, F: "read", Key: evil, Value: histories.String(evil), Node: evil, Outcome: "ok", CallMS: &ms, ReturnMS: &ms, Version: &version, Text: evil},
 				{Index: 5, Process: 2, F: "write", Key: evil, Value: histories.String("`````"), Outcome: "info", Text: evil},
 			},
 		}},
-		AnomalyCounts: map[checker.Kind]int{"regress": 2, "stale": 1},
+		AnomalyCounts: map[verdicts.Kind]int{"regress": 2, "stale": 1},
 	})
 	p := &policy.Policy{Name: evil, Require: map[string]map[string]policy.Requirement{
-		"*": {"*": {Level: checker.OrderedLag, MaxStaleness: time.Microsecond, Line: 3}},
+		"*": {"*": {Level: verdicts.OrderedLag, MaxStaleness: time.Microsecond, Line: 3}},
 	}}
 	return []Judged{
 		{

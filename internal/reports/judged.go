@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Judged is one history with the result of judging it. All reports are made from it.
@@ -33,7 +33,7 @@ type Judged struct {
 	// Again is the command that judges the history again.
 	Again string
 	// Verdict, and Ruling on it; nil if there is none, for the reason in Err.
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	Ruling  *policy.Ruling
 	Err     error
 }
@@ -42,7 +42,7 @@ type Judged struct {
 func (j *Judged) title() string { return cmp.Or(j.Title, j.Name) }
 
 // answer returns the answer that counts; empty if there is none.
-func (j *Judged) answer() checker.Answer {
+func (j *Judged) answer() verdicts.Answer {
 	if j.Err != nil {
 		return ""
 	}

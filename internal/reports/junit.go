@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // JUnit writes the XML that Jenkins, GitLab and other pipelines read as test results. Each history is a
@@ -27,15 +27,15 @@ func JUnit(w io.Writer, all []Judged) error {
 
 // answeredCase returns the case of a request: a failure with a type if it was violated,
 // skipped if that is allowed.
-func answeredCase(class, name string, answer checker.Answer, excuse, kind string, r junit.Result) junit.Case {
+func answeredCase(class, name string, answer verdicts.Answer, excuse, kind string, r junit.Result) junit.Case {
 	c := junit.Case{Name: clean(name), Class: clean(class)}
 	r.Message = clean(r.Message)
 	switch {
 	case excuse != "":
 		c.Skipped = &junit.Result{Message: clean("broken but allowed: " + excuse)}
-	case answer == checker.Violated:
+	case answer == verdicts.Violated:
 		r.Type, c.Failure = kind, &r
-	case answer == checker.Undecided:
+	case answer == verdicts.Undecided:
 		r.Type, c.Error = "undecided", &r
 	}
 	return c
@@ -105,12 +105,12 @@ func unappliedProperties(r *policy.Ruling) (all []junit.Property) {
 // begins with the episode.
 func (j *Judged) request(f *policy.Finding) junit.Case {
 	r := junit.Result{Message: f.Why}
-	if f.Counts() != checker.Holds {
+	if f.Counts() != verdicts.Holds {
 		r.Text = findingText(j, f)
 	}
-	if found := finding.For(j.Verdict, j.Ruling, f); found.Incident != nil && f.Answer == checker.Violated {
+	if found := finding.For(j.Verdict, j.Ruling, f); found.Incident != nil && f.Answer == verdicts.Violated {
 		r.Message = found.Incident.Text
-		if isTold := f.About == checker.AboutDivergence && found.Story() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
+		if isTold := f.About == verdicts.AboutDivergence && found.Story() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
 			r.Message += " " + asSentence(f.Why)
 		}
 	}
@@ -129,9 +129,9 @@ func (j *Judged) levels(f *policy.Finding) (implied []junit.Case, others []junit
 	if f.Level == "" {
 		return nil, nil
 	}
-	for _, l := range checker.Levels() {
+	for _, l := range verdicts.Levels() {
 		answer, checked := f.Reads.Levels[l]
-		if l == f.Level || l == checker.None || !checked {
+		if l == f.Level || l == verdicts.None || !checked {
 			continue
 		}
 		g := policy.Finding{Path: f.Path, Asked: string(l), Answer: answer}
@@ -141,7 +141,7 @@ func (j *Judged) levels(f *policy.Finding) (implied []junit.Case, others []junit
 			continue
 		}
 		r := junit.Result{Message: f.Why, Text: "The proof is in " + clean(f.Name()) + "."}
-		if answer == checker.Undecided {
+		if answer == verdicts.Undecided {
 			r.Text = clean(asSentence(f.Why) + " See " + f.Name() + ".")
 		}
 		implied = append(implied, answeredCase(j.title(), g.Name(), answer, "", policy.Names(policy.Breaking(l, f.Reads), ","), r))
@@ -149,11 +149,11 @@ func (j *Judged) levels(f *policy.Finding) (implied []junit.Case, others []junit
 	return implied, others
 }
 
-func answerVerb(a checker.Answer) string {
+func answerVerb(a verdicts.Answer) string {
 	switch a {
-	case checker.Holds:
+	case verdicts.Holds:
 		return "holds"
-	case checker.Violated:
+	case verdicts.Violated:
 		return "is violated"
 	}
 	return "is undecided"

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -14,11 +13,11 @@ import (
 func TestALostWriteFailsAlthoughEveryPathHeld(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
 		PathResult: verdicts.PathResult{
-			Verdict: checker.ClassLinearizable, Kept: checker.Holds,
+			Class: verdicts.ClassLinearizable, Kept: verdicts.Holds,
 			Reason: "1 of 9 acknowledged writes is lost; every read saw the newest acknowledged write",
-			Lost:   &checker.Lost{Writes: 1, Acknowledged: 9},
+			Lost:   &verdicts.Lost{Writes: 1, Acknowledged: 9},
 		},
-		Paths: map[string]*verdicts.PathResult{"get": {Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Linearizable}},
+		Paths: map[string]*verdicts.PathResult{"get": {Class: verdicts.ClassLinearizable, Kept: verdicts.Holds, Promise: verdicts.Linearizable}},
 	})
 	var b strings.Builder
 	if err := Text(&b, "run", v, TextOptions{}); err != nil {
@@ -39,10 +38,10 @@ func TestALostWriteFailsAlthoughEveryPathHeld(t *testing.T) {
 // A client's cache may contradict others. The text says why that passes.
 func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		PathResult: verdicts.PathResult{Verdict: checker.ClassDivergent, Kept: checker.Holds, Reason: "watch: two orders"},
+		PathResult: verdicts.PathResult{Class: verdicts.ClassDivergent, Kept: verdicts.Holds, Reason: "watch: two orders"},
 		Paths: map[string]*verdicts.PathResult{
-			"get":   {Verdict: checker.ClassOrderedLag, Kept: checker.Holds, Promise: checker.OrderedLag},
-			"watch": {Verdict: checker.ClassDivergent, Kept: checker.Holds, Promise: checker.MonotonicReads, Reason: "two orders"},
+			"get":   {Class: verdicts.ClassOrderedLag, Kept: verdicts.Holds, Promise: verdicts.OrderedLag},
+			"watch": {Class: verdicts.ClassDivergent, Kept: verdicts.Holds, Promise: verdicts.MonotonicReads, Reason: "two orders"},
 		},
 	})
 	var b strings.Builder

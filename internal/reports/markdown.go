@@ -7,13 +7,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // MaxMarkdown is the maximum size of a job summary: GitHub drops a step's whole
@@ -29,7 +29,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		isPlainPass := all[i].answer() == checker.Holds && !all[i].ToleratedFinding() && outageClause(all[i].Verdict) == ""
+		isPlainPass := all[i].answer() == verdicts.Holds && !all[i].ToleratedFinding() && outageClause(all[i].Verdict) == ""
 		if len(all) == 1 || !isPlainPass {
 			m.judged(&all[i])
 		}
@@ -121,7 +121,7 @@ func subject(j *Judged) string {
 	if note := troubleNote(j.Verdict); note != "" {
 		return name + note
 	}
-	faults := xslices.ConvertAll(j.Verdict.Tested.Faults, func(f checker.TestedFault) string { return f.Name })
+	faults := xslices.ConvertAll(j.Verdict.Tested.Faults, func(f verdicts.TestedFault) string { return f.Name })
 	switch faults = unique(faults); {
 	case len(faults) == 0:
 		return name + " without faults"
@@ -148,7 +148,7 @@ func (m *markdown) judged(j *Judged) {
 	m.writeQuotes(j.quotesOn(&found.Finding))
 	m.events(j)
 	if w := j.Verdict.WithLog; w != nil {
-		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
+		m.part("With the system's own log: " + inline(ClassWord(w.Class)+"; "+Settled(w)) + ".\n\n")
 	}
 	m.anomalies(j, &found)
 	m.labelled("> input: ", briefInput(j.Verdict, TextOptions{}))
@@ -273,13 +273,13 @@ func (m *markdown) requirements(r *policy.Ruling) {
 // collapsed, with the operations inside.
 func (m *markdown) anomalies(j *Judged, found *finding.Result) {
 	for _, f := range j.examples(found.Proofs) {
-		breaks := slices.ContainsFunc(j.Ruling.Findings, func(r policy.Finding) bool { return r.Counts() == checker.Violated && f.Shows(&r, j.Ruling) })
+		breaks := slices.ContainsFunc(j.Ruling.Findings, func(r policy.Finding) bool { return r.Counts() == verdicts.Violated && f.Shows(&r, j.Ruling) })
 		isExcused := j.Ruling.Excuses(f.Path, f.Proof.Kind) != ""
 		if !breaks && !isExcused && f.Kind < finding.Divergence && finding.ProofID(f.Proof) != finding.ProofID(found.Proof) {
 			continue
 		}
 		head := heading(&f)
-		if !breaks && j.answer() != checker.Undecided {
+		if !breaks && j.answer() != verdicts.Undecided {
 			head += ", allowed"
 		}
 		a := naming.Anomaly(j.Verdict, f.Proof)

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/cells"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // writeCopies writes what the picture of a divergence shows, since a job's summary cannot show SVG.
-func (m *markdown) writeCopies(e *checker.Episode) {
+func (m *markdown) writeCopies(e *verdicts.Episode) {
 	c := cells.Proving(e)
 	heads := xslices.ConvertAll(c.Moments, func(at divergence.Moment) string { return inline(at.Label + prefixed(": ", at.Event)) })
 	table := markdownRow(append([]string{"copy"}, heads...)) + markdownRow(slices.Repeat([]string{"---"}, 1+len(heads)))

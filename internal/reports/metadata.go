@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file shows the comparison of all metadata with which a run of Kafka ends.
@@ -29,7 +29,7 @@ type MetadataSection struct {
 }
 
 // Metadata returns the section about Kafka's metadata.
-func Metadata(v *checker.Verdict) (section MetadataSection) {
+func Metadata(v *verdicts.Verdict) (section MetadataSection) {
 	m := v.Metadata
 	if m == nil {
 		return section
@@ -75,14 +75,14 @@ func (j *Judged) metadataReservations(f *finding.Finding) (clauses []string) {
 	if m.Differs() && r != nil && !r.IsBrokenByMetadata() {
 		clauses = append(clauses, "the metadata has diverged too: "+m.Finding())
 	}
-	if m.HasGaps() && (r == nil || r.Answer != checker.Undecided || r.Why != strings.Join(m.Gaps, "; ")) {
+	if m.HasGaps() && (r == nil || r.Answer != verdicts.Undecided || r.Why != strings.Join(m.Gaps, "; ")) {
 		clauses = append(clauses, m.Gaps...)
 	}
 	return clauses
 }
 
 // metadataDifferences writes the hazards and the table of differences for a terminal, if there are any.
-func (p *printer) metadataDifferences(v *checker.Verdict) {
+func (p *printer) metadataDifferences(v *verdicts.Verdict) {
 	section := Metadata(v)
 	p.printParagraphs(section.Hazards)
 	if section.Table != nil {
@@ -92,7 +92,7 @@ func (p *printer) metadataDifferences(v *checker.Verdict) {
 }
 
 // metadataText returns the section as plain text, for formats without tables.
-func metadataText(v *checker.Verdict) string {
+func metadataText(v *verdicts.Verdict) string {
 	if v.Metadata == nil {
 		return ""
 	}
@@ -103,7 +103,7 @@ func metadataText(v *checker.Verdict) string {
 }
 
 // metadataDifferences writes the same in Markdown.
-func (m *markdown) metadataDifferences(v *checker.Verdict) {
+func (m *markdown) metadataDifferences(v *verdicts.Verdict) {
 	section := Metadata(v)
 	m.paragraphs(section.Hazards...)
 	if section.Table != nil {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -33,10 +32,10 @@ const tooStaleWord = "TOO STALE"
 // keptWord says what became of a path's promise.
 func keptWord(p PathAnswer) string {
 	switch {
-	case p.Answer == checker.Violated && p.Verdict.Levels[p.Required] == checker.Holds:
+	case p.Answer == verdicts.Violated && p.Verdict.Levels[p.Required] == verdicts.Holds:
 		return tooStaleWord
-	case p.Answer != checker.Holds:
-	case p.Required == checker.None:
+	case p.Answer != verdicts.Holds:
+	case p.Required == verdicts.None:
 		return "-"
 	case p.breaksLevel():
 		return "allowed"
@@ -52,7 +51,7 @@ func NodeTable(v *verdicts.PathResult) *Table {
 	t := NewTable("node", "stale/reads", "p50 ms", "p99", "max", "versions")
 	nodes := v.Nodes
 	if len(nodes) > mostNodes {
-		nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b checker.Share) int { return b.StaleReads - a.StaleReads })[:mostNodes]
+		nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b verdicts.Share) int { return b.StaleReads - a.StaleReads })[:mostNodes]
 	}
 	for _, n := range nodes {
 		t.Row(append([]string{cmp.Or(n.Name, "(unknown)")}, staleness(v, true, n.StaleReads, n.Reads, n.StalenessMS, n.VersionsBehind)...)...)
@@ -64,7 +63,7 @@ func NodeTable(v *verdicts.PathResult) *Table {
 }
 
 // staleness returns the cells that PathTable and NodeTable share.
-func staleness(v *verdicts.PathResult, measured bool, stale, reads int, lag, behind checker.Spread) []string {
+func staleness(v *verdicts.PathResult, measured bool, stale, reads int, lag, behind verdicts.Spread) []string {
 	if !measured && stale == 0 {
 		return []string{fmt.Sprintf("?/%d", reads), "?", "?", "?", "?"}
 	}
@@ -131,10 +130,10 @@ func (p *printer) tables(j *Judged, tables ...*Table) {
 }
 
 // within writes which nodes returned older answers over one path than over another.
-func (p *printer) within(v *checker.Verdict) {
+func (p *printer) within(v *verdicts.Verdict) {
 	t := NewTable("node", "behind", "ahead", "older/reads", "p50 ms", "p99", "max")
 	for _, w := range v.Within {
-		cells := staleness(&v.PathResult, true, w.OlderReads, w.Reads, w.LagMS, checker.Spread{})
+		cells := staleness(&v.PathResult, true, w.OlderReads, w.Reads, w.LagMS, verdicts.Spread{})
 		t.Row(append([]string{w.Node, w.Behind, w.Ahead}, cells...)...)
 	}
 	if t.Len() > 0 {
@@ -147,14 +146,14 @@ const maxFaults = 10
 
 // convergence writes how long reads over each path stayed stale after a fault was
 // healed. Every path had the same faults.
-func (p *printer) convergence(v *checker.Verdict) {
+func (p *printer) convergence(v *verdicts.Verdict) {
 	if t := ConvergenceTable(v, p.limit(maxFaults, math.MaxInt)); t.Len() > 0 {
 		p.WriteString("\nlast stale read after each heal, in ms\n" + t.String())
 	}
 }
 
 // ConvergenceTable has the time from each heal to the last stale read, in ms, for up to limit faults. It has no rows if no read stayed stale.
-func ConvergenceTable(v *checker.Verdict, limit int) *Table {
+func ConvergenceTable(v *verdicts.Verdict, limit int) *Table {
 	paths := Paths(&v.HistoryResult)
 	heads := []string{"healed fault"}
 	for _, path := range paths {
@@ -179,7 +178,7 @@ func ConvergenceTable(v *checker.Verdict, limit int) *Table {
 
 // convergedCell returns an empty cell for a path whose staleness could not be
 // measured.
-func convergedCell(of []checker.Convergence, n int) string {
+func convergedCell(of []verdicts.Convergence, n int) string {
 	switch {
 	case n >= len(of):
 		return "?"
@@ -190,7 +189,7 @@ func convergedCell(of []checker.Convergence, n int) string {
 }
 
 // elements writes what happened to the elements of sets.
-func (p *printer) elements(v *checker.Verdict) {
+func (p *printer) elements(v *verdicts.Verdict) {
 	for _, path := range Paths(&v.HistoryResult) {
 		if e := path.Verdict.Elements; e != nil {
 			text := fmt.Sprintf("elements%s: %d added, %d stable (%d of them missed by a read meanwhile), %d lost, %d never read",

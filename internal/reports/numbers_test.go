@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -13,7 +12,7 @@ import (
 func TestStalenessWithoutTimesIsUnknown(t *testing.T) {
 	v := verdicttest.OfReads(verdicts.PathResult{
 		Staleness: verdicts.Staleness{
-			Measured: true, StaleReads: 1, Untimed: 1, VersionsBehind: checker.Spread{P50: 2, P99: 2, Max: 2},
+			Measured: true, StaleReads: 1, Untimed: 1, VersionsBehind: verdicts.Spread{P50: 2, P99: 2, Max: 2},
 		},
 		Reads: 4,
 	})
@@ -27,11 +26,11 @@ func TestStalenessWithoutTimesIsUnknown(t *testing.T) {
 }
 
 func TestOnlyAPromiseThatHeldIsCalledHeld(t *testing.T) {
-	levels := map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds}
-	for promise, want := range map[checker.Level]string{checker.None: "-", checker.Linearizable: "allowed", checker.OrderedLag: "held"} {
+	levels := map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: verdicts.Violated, verdicts.OrderedLag: verdicts.Holds}
+	for promise, want := range map[verdicts.Level]string{verdicts.None: "-", verdicts.Linearizable: "allowed", verdicts.OrderedLag: "held"} {
 		v := verdicttest.OfReads(verdicts.PathResult{
-			Staleness: verdicts.Staleness{Measured: true}, Promise: promise, Kept: checker.Holds, Levels: levels,
-			Verdict: checker.ClassOrderedLag, Reads: 1,
+			Staleness: verdicts.Staleness{Measured: true}, Promise: promise, Kept: verdicts.Holds, Levels: levels,
+			Class: verdicts.ClassOrderedLag, Reads: 1,
 		})
 		if table := strings.Join(strings.Fields(ByPromises("", v).PathTable().String()), " "); !strings.Contains(table, string(promise)+" "+want+" ordered lag") {
 			t.Errorf("want %s for %s: %s", want, promise, table)

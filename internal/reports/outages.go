@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // How many outages a brief text and a table have, unless all are asked for.
@@ -17,8 +17,8 @@ const (
 )
 
 // outagesLongestFirst returns the outages of a verdict, sorted by descending length.
-func outagesLongestFirst(v *checker.Verdict) []checker.Outage {
-	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b checker.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
+func outagesLongestFirst(v *verdicts.Verdict) []verdicts.Outage {
+	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b verdicts.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
 }
 
 // An outageGravity says how little an outage is excused.
@@ -32,9 +32,9 @@ const (
 	wholeFaultOutage
 )
 
-func gravityOfOutage(v *checker.Verdict, o *checker.Outage) outageGravity {
+func gravityOfOutage(v *verdicts.Verdict, o *verdicts.Outage) outageGravity {
 	switch {
-	case o.Of == checker.Leading: // its length is the lease that the application has chosen
+	case o.Of == verdicts.Leading: // its length is the lease that the application has chosen
 	case o.Unexplained() != nil:
 		return wholeFaultOutage
 	case unexcusedMS(o) >= longOutageMS && !isElection(v, o):
@@ -44,14 +44,14 @@ func gravityOfOutage(v *checker.Verdict, o *checker.Outage) outageGravity {
 }
 
 // gravestFirst returns the outages of a verdict by their gravity, and then by their length.
-func gravestFirst(v *checker.Verdict) []checker.Outage {
+func gravestFirst(v *verdicts.Verdict) []verdicts.Outage {
 	all := outagesLongestFirst(v)
-	slices.SortStableFunc(all, func(a, b checker.Outage) int { return cmp.Compare(gravityOfOutage(v, &b), gravityOfOutage(v, &a)) })
+	slices.SortStableFunc(all, func(a, b verdicts.Outage) int { return cmp.Compare(gravityOfOutage(v, &b), gravityOfOutage(v, &a)) })
 	return all
 }
 
 // outageClause returns the gravest outage as a part of a sentence, or "" if all are ordinary.
-func outageClause(v *checker.Verdict) string {
+func outageClause(v *verdicts.Verdict) string {
 	all := gravestFirst(v)
 	if len(all) == 0 || gravityOfOutage(v, &all[0]) != longOutage {
 		return wholeFaultClause(v)
@@ -61,9 +61,9 @@ func outageClause(v *checker.Verdict) string {
 }
 
 // onlyAskedClause says that clients tried only the nodes that a fault hit, if they did.
-func onlyAskedClause(o *checker.Outage) string {
+func onlyAskedClause(o *verdicts.Outage) string {
 	for _, f := range o.Faults {
-		if f.OnlyTargetsAsked && f.Majority == checker.MajorityYes {
+		if f.OnlyTargetsAsked && f.Majority == verdicts.MajorityYes {
 			return fmt.Sprintf(", while all %s went to %s, under the fault %s", o.Of, strings.Join(f.Targets, " and "), f.Name)
 		}
 	}
@@ -82,8 +82,8 @@ const (
 
 // isElection reports whether an outage is an ordinary failover: a fault hit a leader, another took over in
 // the usual time, and the service resumed with that.
-func isElection(v *checker.Verdict, o *checker.Outage) bool {
-	if o.FromMS == nil || o.ToMS == nil || o.Unexplained() != nil || o.Majority == checker.MajorityNo || o.LostWrites > 0 {
+func isElection(v *verdicts.Verdict, o *verdicts.Outage) bool {
+	if o.FromMS == nil || o.ToMS == nil || o.Unexplained() != nil || o.Majority == verdicts.MajorityNo || o.LostWrites > 0 {
 		return false
 	}
 	limitMS := float64(slowestTakeoverMS)
@@ -91,21 +91,21 @@ func isElection(v *checker.Verdict, o *checker.Outage) bool {
 		limitMS = max(limitMS, 1.5*v.Tested.SessionTimeoutMS)
 	}
 	endsIt := func(old string, takeoverMS *float64) bool {
-		wasHit := slices.ContainsFunc(o.Faults, func(f checker.OutageFault) bool { return slices.Contains(f.Targets, old) })
+		wasHit := slices.ContainsFunc(o.Faults, func(f verdicts.OutageFault) bool { return slices.Contains(f.Targets, old) })
 		return wasHit && takeoverMS != nil && *takeoverMS > *o.FromMS && *takeoverMS-*o.FromMS <= limitMS &&
 			math.Abs(*o.ToMS-*takeoverMS) <= takeoverSlackMS
 	}
 	if v.Tested != nil {
-		return slices.ContainsFunc(v.Tested.LeaderChanges, func(c checker.LeaderChange) bool { return c.FirstWriteMS != nil && endsIt(c.Old, c.AtMS) })
+		return slices.ContainsFunc(v.Tested.LeaderChanges, func(c verdicts.LeaderChange) bool { return c.FirstWriteMS != nil && endsIt(c.Old, c.AtMS) })
 	}
-	return slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return endsIt(f.Old, f.FirstWriteMS) })
+	return slices.ContainsFunc(v.Failovers, func(f verdicts.Failover) bool { return endsIt(f.Old, f.FirstWriteMS) })
 }
 
 // unexcusedMS returns for how long an outage went on after the last fault that left no majority.
-func unexcusedMS(o *checker.Outage) float64 {
+func unexcusedMS(o *verdicts.Outage) float64 {
 	length := o.LengthMS
 	for _, f := range o.Faults {
-		if f.Majority != checker.MajorityNo {
+		if f.Majority != verdicts.MajorityNo {
 			continue
 		}
 		if f.ToMS == nil || o.ToMS == nil {
@@ -117,7 +117,7 @@ func unexcusedMS(o *checker.Outage) float64 {
 }
 
 // wholeFaultClause returns the longest wholeFaultOutage as a part of a sentence, or "".
-func wholeFaultClause(v *checker.Verdict) string {
+func wholeFaultClause(v *verdicts.Verdict) string {
 	for _, o := range outagesLongestFirst(v) {
 		if f := o.Unexplained(); f != nil {
 			return fmt.Sprintf("%s, throughout the fault %s, although a majority was connected", o.Summary(), f.Label())
@@ -130,7 +130,7 @@ func wholeFaultClause(v *checker.Verdict) string {
 func (j *Judged) outageLimitReason() string {
 	v := j.Verdict
 	l := j.Ruling.OutageLimit()
-	if all := outagesLongestFirst(v); l.Kept == checker.Violated && len(all) > 0 && all[0].Unexplained() != nil {
+	if all := outagesLongestFirst(v); l.Kept == verdicts.Violated && len(all) > 0 && all[0].Unexplained() != nil {
 		return wholeFaultClause(v)
 	}
 	return l.Reason + prefixed("; ", wholeFaultClause(v))
@@ -139,9 +139,9 @@ func (j *Judged) outageLimitReason() string {
 // outageSentence returns what a headline says about outages; "" if it says nothing.
 func (j *Judged) outageSentence() string {
 	switch limit := j.Ruling.OutageLimit(); {
-	case limit == nil, limit.Kept == checker.Holds:
+	case limit == nil, limit.Kept == verdicts.Holds:
 		return asSentence(outageClause(j.Verdict))
-	case limit.Kept == checker.Violated:
+	case limit.Kept == verdicts.Violated:
 		return fmt.Sprintf("It breaks the limit of %v on outages: %s.", limit.Limit, j.outageLimitReason())
 	default:
 		return fmt.Sprintf("It is not shown to keep the limit of %v on outages: %s.", limit.Limit, j.outageLimitReason())
@@ -149,7 +149,7 @@ func (j *Judged) outageSentence() string {
 }
 
 // outageCaption returns the sentence above an OutageTable.
-func outageCaption(v *checker.Verdict) string {
+func outageCaption(v *verdicts.Verdict) string {
 	if v.Election != nil {
 		return "outages, in which no instance led"
 	}
@@ -157,11 +157,11 @@ func outageCaption(v *checker.Verdict) string {
 }
 
 // OutageTable returns a table of the longest outages of a verdict, in the order of time.
-func OutageTable(v *checker.Verdict, limit int) *Table {
+func OutageTable(v *verdicts.Verdict, limit int) *Table {
 	t := NewTable("outage of", "from s", "to s", "length s", "majority", "faults")
 	all := outagesLongestFirst(v)
 	shown := all[:min(len(all), limit)]
-	slices.SortStableFunc(shown, func(a, b checker.Outage) int {
+	slices.SortStableFunc(shown, func(a, b verdicts.Outage) int {
 		return cmp.Compare(*cmp.Or(a.FromMS, new(0.0)), *cmp.Or(b.FromMS, new(0.0)))
 	})
 	for _, o := range shown {
@@ -176,18 +176,18 @@ func OutageTable(v *checker.Verdict, limit int) *Table {
 	return t
 }
 
-func majorityWord(m checker.Majority) string {
+func majorityWord(m verdicts.Majority) string {
 	switch m {
-	case checker.MajorityYes:
+	case verdicts.MajorityYes:
 		return "connected"
-	case checker.MajorityNo:
+	case verdicts.MajorityNo:
 		return "none"
 	}
 	return "unknown"
 }
 
 // faultsOf names the first fault of an outage, and counts the others.
-func faultsOf(o *checker.Outage) string {
+func faultsOf(o *verdicts.Outage) string {
 	if len(o.Faults) == 0 {
 		return "none"
 	}
@@ -201,7 +201,7 @@ func faultsOf(o *checker.Outage) string {
 	return first
 }
 
-func (p *printer) writeOutages(v *checker.Verdict) {
+func (p *printer) writeOutages(v *verdicts.Verdict) {
 	if len(v.Outages) == 0 {
 		return
 	}
@@ -211,9 +211,9 @@ func (p *printer) writeOutages(v *checker.Verdict) {
 }
 
 // briefOutages writes how long clients waited for elections, and the gravest other outages.
-func (p *printer) briefOutages(v *checker.Verdict) {
+func (p *printer) briefOutages(v *verdicts.Verdict) {
 	all := gravestFirst(v)
-	elects := func(o checker.Outage) bool { return isElection(v, &o) }
+	elects := func(o verdicts.Outage) bool { return isElection(v, &o) }
 	if i := slices.IndexFunc(all, elects); i >= 0 {
 		p.writeLabelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
 	}
@@ -230,7 +230,7 @@ func (p *printer) briefOutages(v *checker.Verdict) {
 }
 
 // outagesBeyond describes the longest outages that break a limit.
-func outagesBeyond(v *checker.Verdict, l *checker.OutageLimit) (texts []string) {
+func outagesBeyond(v *verdicts.Verdict, l *verdicts.OutageLimit) (texts []string) {
 	for _, o := range outagesLongestFirst(v) {
 		if o.LengthMS > float64(l.Limit)/1e6 && len(texts) < maxOutageRows {
 			texts = append(texts, o.Text)

@@ -5,16 +5,16 @@ import (
 	"io"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ListsRequirements reports whether more was required than the promises, which the table of paths shows.
 func ListsRequirements(r *policy.Ruling) bool {
 	// A limit on staleness that was not kept is in the headline.
 	isListed := func(f policy.Finding) bool {
-		ofEveryElection := f.From == policy.Promise && (f.About == checker.AboutOneLeader || f.About == checker.AboutUntested)
-		return (f.Added() && !ofEveryElection) || (f.Limit > 0 && f.Answer == checker.Holds)
+		ofEveryElection := f.From == policy.Promise && (f.About == verdicts.AboutOneLeader || f.About == verdicts.AboutUntested)
+		return (f.Added() && !ofEveryElection) || (f.Limit > 0 && f.Answer == verdicts.Holds)
 	}
 	return r.Policy != "" || r.HasExcuses() || slices.ContainsFunc(r.Findings, isListed)
 }
@@ -29,23 +29,23 @@ func RequirementTable(r *policy.Ruling) *Table {
 }
 
 // statusWord says what became of a requirement.
-func statusWord(r checker.Requirement) string {
+func statusWord(r verdicts.Requirement) string {
 	switch {
-	case r.Status == checker.StatusOtherSystem:
+	case r.Status == verdicts.StatusOtherSystem:
 		return "other system"
 	case r.Answer == "":
 		return "not checked"
 	case asksNothing(r):
 		return "nothing required"
-	case r.Status != checker.StatusMet && r.Answer == checker.Holds:
+	case r.Status != verdicts.StatusMet && r.Answer == verdicts.Holds:
 		return "allowed"
 	}
 	return answerWord(r.Answer)
 }
 
 // asksNothing reports whether a requirement is the level none, which even a divergent path meets.
-func asksNothing(r checker.Requirement) bool {
-	return r.Asked == string(checker.None) && r.Answer == checker.Holds
+func asksNothing(r verdicts.Requirement) bool {
+	return r.Asked == string(verdicts.None) && r.Answer == verdicts.Holds
 }
 
 // RulingNotes returns the notes of a ruling that do not repeat a requirement.
@@ -69,7 +69,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 	t.Indent = "  "
 	var reasons []string
 	for i, required := range r.Requirements() {
-		if o.Brief && required.From == policy.Promise && required.Status == checker.StatusMet && i < len(r.Findings) && r.Findings[i].Level != "" {
+		if o.Brief && required.From == policy.Promise && required.Status == verdicts.StatusMet && i < len(r.Findings) && r.Findings[i].Level != "" {
 			continue
 		}
 		found := ""
@@ -80,12 +80,12 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		case i < len(r.Findings) && r.Findings[i].Excused != "":
 			reasons = append(reasons, required.Why)
 			found = cmp.Or(found, r.Findings[i].Why)
-		case found != "", required.Status == checker.StatusOtherSystem:
+		case found != "", required.Status == verdicts.StatusOtherSystem:
 		case len(required.Why) <= shortReason:
 			found = required.Why
-		case o.Brief && (isOnlyBroken(r, i) || (required.About == checker.AboutLostWrites && required.Answer == checker.Violated)):
+		case o.Brief && (isOnlyBroken(r, i) || (required.About == verdicts.AboutLostWrites && required.Answer == verdicts.Violated)):
 			found = "see above"
-		case required.Status != checker.StatusMet || required.Limit > 0:
+		case required.Status != verdicts.StatusMet || required.Limit > 0:
 			found = "see below"
 			reasons = append(reasons, required.Name()+": "+required.Why)
 		}
@@ -99,7 +99,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 }
 
 // policyHead writes the name of a policy, if there is one, and in one word whether all requirements were met.
-func (p *printer) policyHead(name string, a checker.Answer) {
+func (p *printer) policyHead(name string, a verdicts.Answer) {
 	head := "requirements"
 	if name != "" {
 		head = "policy " + clean(name)
@@ -112,6 +112,6 @@ func (p *printer) policyHead(name string, a checker.Answer) {
 // isOnlyBroken reports whether a requirement fails a history, and no other does. The headline then says why.
 func isOnlyBroken(r *policy.Ruling, n int) bool {
 	all := r.Requirements()
-	fails := func(required checker.Requirement) bool { return required.Answer == checker.Violated }
+	fails := func(required verdicts.Requirement) bool { return required.Answer == verdicts.Violated }
 	return slices.IndexFunc(all, fails) == n && !slices.ContainsFunc(all[n+1:], fails)
 }

@@ -6,14 +6,14 @@ import (
 
 	"github.com/clipperhouse/displaywidth"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // TextOptions controls how a verdict looks on a terminal.
 type TextOptions struct {
-	named *checker.Verdict // whose names for keys the anomalies use, if it is set
-	inGo  bool             // as in Judged
+	named *verdicts.Verdict // whose names for keys the anomalies use, if it is set
+	inGo  bool              // as in Judged
 
 	// Color turns colours on; leave it off if the output is not a terminal or NO_COLOR is
 	// set.

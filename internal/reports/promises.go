@@ -4,7 +4,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -12,19 +11,19 @@ import (
 // like the methods of Judged.
 
 // Text is like [Judged.Text]. name is what was judged.
-func Text(w io.Writer, name string, v *checker.Verdict, o TextOptions) error {
+func Text(w io.Writer, name string, v *verdicts.Verdict, o TextOptions) error {
 	return ByPromises(name, v).Text(w, o)
 }
 
 // Episodes is like [Judged.Episodes].
-func Episodes(v *checker.Verdict) []checker.Episode { return v.RankedEpisodes(nil) }
+func Episodes(v *verdicts.Verdict) []verdicts.Episode { return v.RankedEpisodes(nil) }
 
 // VerdictWord is ClassWord for a verdict. A history whose promise is decided is not called
 // undecided only because its class is open.
-func VerdictWord(v *verdicts.PathResult) string { return classWord(v.Verdict, v.Kept, v) }
+func VerdictWord(v *verdicts.PathResult) string { return classWord(v.Class, v.Kept, v) }
 
 // Reason returns the reason of [Judged.Final].
-func Reason(v *checker.Verdict) string {
+func Reason(v *verdicts.Verdict) string {
 	return strings.TrimSuffix(ByPromises("", v).Final().Reason, ".")
 }
 

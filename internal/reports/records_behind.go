@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // RecordsBehind says how far each node was behind the metadata log at worst. It is empty if none is known to have been.
-func RecordsBehind(v *checker.Verdict) string {
+func RecordsBehind(v *verdicts.Verdict) string {
 	var nodes []string
 	maxBehind := map[string]int64{}
 	for _, r := range v.RecordsBehind {

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // SARIF writes SARIF 2.1.0 (OASIS), which code scanning reads: each anomaly is a
@@ -80,8 +80,8 @@ type (
 		} `json:"properties,omitzero"`
 	}
 	sarifRequirements struct {
-		History string                `json:"history"`
-		All     []checker.Requirement `json:"all"`
+		History string                 `json:"history"`
+		All     []verdicts.Requirement `json:"all"`
 	}
 	sarifTool struct {
 		Driver sarifDriver `json:"driver"`
@@ -155,7 +155,7 @@ func newSARIFRule(id, about, help, page string) sarifRule {
 func sarifRules() []sarifRule {
 	const page = "reference/verdict.md#anomalies"
 	var out []sarifRule
-	for _, kind := range checker.Kinds() {
+	for _, kind := range verdicts.Kinds() {
 		out = append(out, newSARIFRule(string(kind), kind.Text(),
 			"The related locations are the operations that prove it. stalemate check --verbose explains them, and stalemate.yaml can allow known anomalies.", page))
 	}
@@ -242,7 +242,7 @@ func (s *sarifMaker) incident(j *Judged) {
 }
 
 // witnessLocations returns where the operations of a proof are. The proof may be nil.
-func (j *Judged) witnessLocations(proof *checker.Anomaly) (all []sarifLocation) {
+func (j *Judged) witnessLocations(proof *verdicts.Anomaly) (all []sarifLocation) {
 	if proof == nil {
 		return nil
 	}
@@ -262,7 +262,7 @@ func (s *sarifMaker) notify(level, text string) {
 	i.Notifications = append(i.Notifications, sarifNotification{level, sarifText{inert.SARIF(text)}})
 }
 
-func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
+func (s *sarifMaker) anomaly(j *Judged, path string, a *verdicts.Anomaly) {
 	shown := naming.Anomaly(j.Verdict, a)
 	text := shown.Text + "."
 	if path != "" {
@@ -305,10 +305,10 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 		r.Locations = []sarifLocation{*at}
 	}
 	switch {
-	case f.Counts() == checker.Undecided:
+	case f.Counts() == verdicts.Undecided:
 		r.Kind, r.Level = "open", "none"
 		s.result(ruleUndecided, r, j.System, f.Path, f.Asked)
-	case f.Answer == checker.Violated && !hasAnomalyOfItsKinds(f) && !f.IsBrokenByMetadata():
+	case f.Answer == verdicts.Violated && !hasAnomalyOfItsKinds(f) && !f.IsBrokenByMetadata():
 		r.Level = "error"
 		if f.Excused != "" {
 			r.Level, r.Suppressions = "note", []sarifSuppression{{"external", inert.SARIF(f.Excused)}}
@@ -322,7 +322,7 @@ func hasAnomalyOfItsKinds(f *policy.Finding) bool {
 	if f.Verdict != nil && f.Verdict.WithLog != nil && f.Level == "" {
 		all = slices.Concat(f.Verdict.WithLog.Anomalies, all)
 	}
-	return slices.ContainsFunc(all, func(a checker.Anomaly) bool { return slices.Contains(f.Kinds, a.Kind) })
+	return slices.ContainsFunc(all, func(a verdicts.Anomaly) bool { return slices.Contains(f.Kinds, a.Kind) })
 }
 
 // result adds a result for a rule. Its fingerprint consists of what stays the same

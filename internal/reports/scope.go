@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file says what a result covers: what was required, and what was tested.
@@ -27,7 +27,7 @@ func (j *Judged) verdictText() string {
 	switch {
 	case j.Excused():
 		parts = append(parts, "it passes only because these anomalies are allowed")
-	case j.NothingPromised() && j.Verdict.Election == nil && j.answer() == checker.Holds:
+	case j.NothingPromised() && j.Verdict.Election == nil && j.answer() == verdicts.Holds:
 		parts = append(parts, "no consistency level was required")
 	}
 	return strings.Join(withoutEmpty(parts...), "; ")
@@ -39,7 +39,7 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 	var inOrder []requirement
 	paths := map[requirement][]string{}
 	for i := range j.Ruling.Findings {
-		if f := &j.Ruling.Findings[i]; f.Counts() == j.answer() && f.Level != checker.None && f.Excused == "" {
+		if f := &j.Ruling.Findings[i]; f.Counts() == j.answer() && f.Level != verdicts.None && f.Excused == "" {
 			r := requirement{f.Asked, j.sourceOf(f)}
 			if paths[r] == nil {
 				inOrder = append(inOrder, r)
@@ -54,7 +54,7 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 func (j *Judged) divergentPaths() string {
 	var names []string
 	for _, p := range j.Paths() {
-		if j.PassesDivergent() && p.Verdict.Verdict == checker.ClassDivergent {
+		if j.PassesDivergent() && p.Verdict.Class == verdicts.ClassDivergent {
 			names = append(names, p.Name)
 		}
 	}
@@ -83,10 +83,10 @@ func (j *Judged) sourceOf(f *policy.Finding) string {
 }
 
 func (j *Judged) classInWords() string {
-	if j.Final().Class == checker.ClassOrderedLag && subjectOf(j.Verdict) == checker.OfMessages {
+	if j.Final().Class == verdicts.ClassOrderedLag && subjectOf(j.Verdict) == verdicts.OfMessages {
 		return "one order of messages" // consumers always come later than producers, so "lag" would mislead
 	}
-	if j.Final().Class == checker.ClassOrderedLag && breaksStrongerLevel(j.Verdict) {
+	if j.Final().Class == verdicts.ClassOrderedLag && breaksStrongerLevel(j.Verdict) {
 		return "not serializable" // write skew, for example, has one order of commits
 	}
 	return j.ClassWord()
@@ -105,7 +105,7 @@ func (j *Judged) scope() string {
 		tested = ElectionTested(v.Election)
 	}
 	outage := ""
-	if j.answer() == checker.Violated && j.Ruling.OutageLimit() == nil { // otherwise the opening has it
+	if j.answer() == verdicts.Violated && j.Ruling.OutageLimit() == nil { // otherwise the opening has it
 		outage = j.outageSentence()
 	}
 	return joinSentences(sentenceEnd("Verdict: "+j.verdictText()), sentenceEnd("Tested: "+tested), sentenceEnd(prefixed("Faults: ", faults)),

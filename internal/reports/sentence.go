@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // asSentence turns a text that does not begin with a name into a sentence of its own.
 func asSentence(s string) string { return sentenceEnd(english.Capitalized(s)) }
 
 // reasonSentence turns a reason in a verdict into a sentence of its own.
-func reasonSentence(reason string, v *checker.Verdict) string {
+func reasonSentence(reason string, v *verdicts.Verdict) string {
 	return sentenceEnd(capital.UnlessName(reason, v))
 }
 
@@ -33,10 +33,10 @@ func sentenceEnd(s string) string {
 }
 
 // withoutRepeatedNotes leaves out each warning that is repeated by another, or within another.
-func withoutRepeatedNotes(all []checker.Note) (kept []checker.Note) {
+func withoutRepeatedNotes(all []verdicts.Note) (kept []verdicts.Note) {
 	for i, n := range all {
-		repeats := func(other checker.Note) bool { return other.Text == n.Text }
-		includes := func(other checker.Note) bool { return !repeats(other) && strings.Contains(other.Text, n.Text) }
+		repeats := func(other verdicts.Note) bool { return other.Text == n.Text }
+		includes := func(other verdicts.Note) bool { return !repeats(other) && strings.Contains(other.Text, n.Text) }
 		if !slices.ContainsFunc(all[:i], repeats) && !slices.ContainsFunc(all, includes) {
 			kept = append(kept, n)
 		}

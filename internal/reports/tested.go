@@ -10,15 +10,16 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Tested says in a line what a run tested.
-func Tested(t *checker.Tested) string {
-	outcomes := func(o checker.Outcomes) string {
+func Tested(t *verdicts.Tested) string {
+	outcomes := func(o verdicts.Outcomes) string {
 		return fmt.Sprintf("%d ok, %d failed%s, %d unknown", o.OK, o.Failed, inBrackets(harmlessFailuresText(o)), o.Unknown) + prefixed(", and ", acceptedMoves(o))
 	}
 	faults := "no faults"
-	effective := xslices.Count(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect })
+	effective := xslices.Count(t.Faults, func(f verdicts.TestedFault) bool { return f.TookEffect })
 	if len(t.Faults) > 0 {
 		faults = fmt.Sprintf("%d of %s took effect", effective, counted(len(t.Faults), "fault"))
 	}
@@ -33,7 +34,7 @@ func Tested(t *checker.Tested) string {
 }
 
 // momentText says what happened at the moment of a run's trouble. It is empty if none came.
-func momentText(t *checker.Tested) string {
+func momentText(t *verdicts.Tested) string {
 	if t.Trouble == nil || !t.Trouble.MomentCame {
 		return ""
 	}
@@ -41,13 +42,13 @@ func momentText(t *checker.Tested) string {
 }
 
 // harmlessFailuresText says why some failures did no harm; "" if that is not known of any.
-func harmlessFailuresText(o checker.Outcomes) string {
+func harmlessFailuresText(o verdicts.Outcomes) string {
 	why := withoutEmpty(ifAny(o.Conflicts, "lost a race with another client"), ifAny(o.Declined, "were leader changes that the controller rightly refused"))
 	return prefixed("harmless: ", strings.Join(why, ", and "))
 }
 
 // acceptedMoves counts the requests for another leader that were granted; "" if there were none.
-func acceptedMoves(o checker.Outcomes) string {
+func acceptedMoves(o verdicts.Outcomes) string {
 	if o.Accepted == 0 {
 		return ""
 	}
@@ -65,7 +66,7 @@ func inBrackets(text string) string {
 const election = "election"
 
 // oldLeaders says how often old leaders were asked. It is empty if the history names no leader.
-func oldLeaders(t *checker.Tested) string {
+func oldLeaders(t *verdicts.Tested) string {
 	switch reads, _ := t.OldLeaderReads(); {
 	case t.LeaderChanges == nil:
 		return ""
@@ -78,10 +79,10 @@ func oldLeaders(t *checker.Tested) string {
 
 // Untested returns a sentence for the headline if a run of a system with a leader could not have
 // shown a stale-leader read. Otherwise it is empty.
-func Untested(v *checker.Verdict) string { return asSentence(untestedClause(v)) }
+func Untested(v *verdicts.Verdict) string { return asSentence(untestedClause(v)) }
 
 // untestedClause is Untested as a part of a sentence.
-func untestedClause(v *checker.Verdict) string {
+func untestedClause(v *verdicts.Verdict) string {
 	if v.Tested == nil || v.Tested.LeaderChanges == nil || v.Election != nil { // whose headline says so
 		return ""
 	}
@@ -90,16 +91,16 @@ func untestedClause(v *checker.Verdict) string {
 
 // untestedBesideFinding is untestedClause if the result is about something worse. Otherwise its opening has the clause.
 func (j *Judged) untestedBesideFinding() string {
-	if j.answer() == checker.Holds && !j.ToleratedFinding() {
+	if j.answer() == verdicts.Holds && !j.ToleratedFinding() {
 		return ""
 	}
 	return untestedClause(j.Verdict)
 }
 
 // whyUntested is Verdict.WhyUntested for a run, in the words of its system.
-func whyUntested(v *checker.Verdict) string {
+func whyUntested(v *verdicts.Verdict) string {
 	why := v.WhyUntested()
-	if why != "" && v.Warns(checker.CodeSingleBroker) {
+	if why != "" && v.Warns(verdicts.CodeSingleBroker) {
 		return "a single broker cannot have a stale leader"
 	}
 	if why != "" && keptItsController(v) {
@@ -113,8 +114,8 @@ func whyUntested(v *checker.Verdict) string {
 
 // keptItsController reports whether a run read who leads partitions, and is known to have had no failover.
 // "The leader" would be ambiguous there.
-func keptItsController(v *checker.Verdict) bool {
-	isOpen := v.MissingLeader != "" || slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Open != nil })
+func keptItsController(v *verdicts.Verdict) bool {
+	isOpen := v.MissingLeader != "" || slices.ContainsFunc(v.Episodes, func(e verdicts.Episode) bool { return e.Open != nil })
 	return v.Model == checker.Leadership.String() && len(v.Tested.LeaderChanges) == 0 && !isOpen
 }
 
@@ -132,14 +133,14 @@ func (j *Judged) unfinishedSentence() string {
 	if j.Verdict.Unfinished == nil {
 		return ""
 	}
-	if doubt := j.firstDoubt(); doubt != nil && doubt.Code == checker.CodeUnfinished {
+	if doubt := j.firstDoubt(); doubt != nil && doubt.Code == verdicts.CodeUnfinished {
 		return "No broken promise was found until then."
 	}
 	return asSentence(j.Verdict.Unfinished.String())
 }
 
 // UnfinishedWord says in a word how a run ended early.
-func UnfinishedWord(u *checker.Unfinished) string {
+func UnfinishedWord(u *verdicts.Unfinished) string {
 	if u.Killed {
 		return "killed"
 	}
@@ -147,12 +148,12 @@ func UnfinishedWord(u *checker.Unfinished) string {
 }
 
 // HadDeposedLeader reports whether a deposed leader served stale or contradictory reads.
-func HadDeposedLeader(v *checker.Verdict) bool {
-	return slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
+func HadDeposedLeader(v *verdicts.Verdict) bool {
+	return slices.ContainsFunc(v.Episodes, func(e verdicts.Episode) bool { return e.DeposedLeader })
 }
 
 // LeaderTable returns a table of the first changes of leader in a run.
-func LeaderTable(tested *checker.Tested, limit int) *Table {
+func LeaderTable(tested *verdicts.Tested, limit int) *Table {
 	t := NewTable("old leader", "new", "at s", "first write s", "reads", "answered")
 	for _, c := range tested.LeaderChanges {
 		t.Row(c.Old+prefixed(" of ", c.Key), c.New, Seconds(c.AtMS), Seconds(c.FirstWriteMS), strconv.Itoa(c.Reads), strconv.Itoa(c.Answered))
@@ -166,8 +167,8 @@ func LeaderTable(tested *checker.Tested, limit int) *Table {
 const minShownHealingMS = 100
 
 // FaultTable returns a table of what the first faults of a run did.
-func FaultTable(tested *checker.Tested, limit int) *Table {
-	heals := slices.ContainsFunc(tested.Faults, func(f checker.TestedFault) bool { return f.HealingMS >= minShownHealingMS })
+func FaultTable(tested *verdicts.Tested, limit int) *Table {
+	heals := slices.ContainsFunc(tested.Faults, func(f verdicts.TestedFault) bool { return f.HealingMS >= minShownHealingMS })
 	columns := func(healed string, cells ...string) []string {
 		if heals {
 			return slices.Insert(cells, 3, healed)
@@ -192,13 +193,13 @@ func FaultTable(tested *checker.Tested, limit int) *Table {
 			Seconds(&f.WritesUnavailableMS), Seconds(&f.ReadsUnavailableMS))...)
 	}
 	t.keepFirst(limit)
-	if tested.Writes == (checker.Outcomes{}) && tested.Reads == (checker.Outcomes{}) {
+	if tested.Writes == (verdicts.Outcomes{}) && tested.Reads == (verdicts.Outcomes{}) {
 		t.fit(0, "no write s", "no read s")
 	}
 	return t
 }
 
-func (p *printer) writeFaults(v *checker.Verdict) {
+func (p *printer) writeFaults(v *verdicts.Verdict) {
 	if v.Tested == nil || len(v.Tested.Faults) == 0 {
 		return
 	}
@@ -214,7 +215,7 @@ func (p *printer) writeFaults(v *checker.Verdict) {
 	}
 }
 
-func (p *printer) notRestarted(n checker.NotRestarted) {
+func (p *printer) notRestarted(n verdicts.NotRestarted) {
 	p.WriteByte('\n')
 	p.wrap("", 0, n.String()+". "+logCaption(n))
 	for line := range strings.Lines(n.Log) {
@@ -223,7 +224,7 @@ func (p *printer) notRestarted(n checker.NotRestarted) {
 }
 
 // logCaption returns the sentence above the log of a node that did not restart.
-func logCaption(n checker.NotRestarted) string {
+func logCaption(n verdicts.NotRestarted) string {
 	if n.Log == "" {
 		return "It left no log."
 	}

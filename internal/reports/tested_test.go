@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestARestartIsNotShownAsPartOfItsFault(t *testing.T) {
-	tested := &checker.Tested{Faults: []checker.TestedFault{
-		{Fault: checker.Fault{Name: "fail-disk", FromMS: new(1000.0), ToMS: new(6800.0)}, HealingMS: 5400},
+	tested := &verdicts.Tested{Faults: []verdicts.TestedFault{
+		{Fault: verdicts.Fault{Name: "fail-disk", FromMS: new(1000.0), ToMS: new(6800.0)}, HealingMS: 5400},
 	}}
 	rows := FaultTable(tested, 1).Rows()
 	if want := []string{"from s", "to s", "healed s", Seconds(new(1000.0)), Seconds(new(1400.0)), Seconds(new(6800.0))}; !slices.Equal(slices.Concat(rows[0][1:4], rows[1][1:4]), want) {
@@ -20,7 +20,7 @@ func TestARestartIsNotShownAsPartOfItsFault(t *testing.T) {
 
 func TestABrokenPromiseStillFailsAndNamesTheCrash(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
-	v.Tested.Crashes = []checker.Crash{{Node: "b", Exit: "exit status 2", Line: "panic: torn"}}
+	v.Tested.Crashes = []verdicts.Crash{{Node: "b", Exit: "exit status 2", Line: "panic: torn"}}
 	text := briefText(t, v)
 	if !strings.HasPrefix(text, "FAIL: ") || !strings.Contains(strings.Join(strings.Fields(text), " "), "b ended by itself (exit status 2). b: panic: torn") {
 		t.Error(text)

@@ -78,7 +78,7 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	p.paint(labelColor(opening.Label), opening.Label)
 	p.WriteString(": " + clean(opening.Finding) + "  [" + clean(j.nameWithTrouble()) + "]\n")
 	p.writeReservations(j.listedRemarks(opening))
-	if j.answer() == checker.Holds { // any other result follows in full
+	if j.answer() == verdicts.Holds { // any other result follows in full
 		p.wrap("  - input: ", 4, notableInput(j.Verdict)...)
 	}
 	return p.flush(w)
@@ -87,7 +87,7 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 // listedRemarks returns what follows the finding in a list. No story follows there, so it also says how stale reads were.
 func (j *Judged) listedRemarks(o Opening) []string {
 	staleness := ""
-	if final := j.Final(); final.Class == checker.ClassOrderedLag && j.decidingAdded() == nil && o.Incident != nil {
+	if final := j.Final(); final.Class == verdicts.ClassOrderedLag && j.decidingAdded() == nil && o.Incident != nil {
 		staleness = reasonSentence(final.Reason, j.Verdict)
 	}
 	return withoutEmpty(o.NextStep, staleness, j.Caveats())
@@ -96,7 +96,7 @@ func (j *Judged) listedRemarks(o Opening) []string {
 // listedWord is the class for a list, where it follows the result and must agree with it.
 func (j *Judged) listedWord() string {
 	switch {
-	case j.decidedBy(checker.AboutOutages):
+	case j.decidedBy(verdicts.AboutOutages):
 		return "outage"
 	case j.Verdict.Election == nil && j.decidingAdded() != nil:
 		return string(j.decidingAdded().About)
@@ -105,57 +105,57 @@ func (j *Judged) listedWord() string {
 }
 
 // Result returns the result of a check: PASS, FAIL or UNDECIDED.
-func Result(a checker.Answer) string {
+func Result(a verdicts.Answer) string {
 	switch a {
-	case checker.Holds:
+	case verdicts.Holds:
 		return "PASS"
-	case checker.Violated:
+	case verdicts.Violated:
 		return "FAIL"
 	}
 	return "UNDECIDED"
 }
 
-func answerWord(a checker.Answer) string {
+func answerWord(a verdicts.Answer) string {
 	switch a {
-	case checker.Holds:
+	case verdicts.Holds:
 		return "held"
-	case checker.Violated:
+	case verdicts.Violated:
 		return "BROKEN"
 	}
 	return "undecided"
 }
 
 // ClassWord returns the name of a class in a readable form.
-func ClassWord(c checker.Class) string {
+func ClassWord(c verdicts.Class) string {
 	return grid.ClassWord(c)
 }
 
 // subjectOf returns what the model of a verdict is about.
-func subjectOf(v *checker.Verdict) checker.Subject {
+func subjectOf(v *verdicts.Verdict) verdicts.Subject {
 	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
 	return model.Subject()
 }
 
 // breaksStrongerLevel reports whether the reason of a verdict is about a level that is broken, and not
 // about stale reads or the order of single objects.
-func breaksStrongerLevel(v *checker.Verdict) bool {
+func breaksStrongerLevel(v *verdicts.Verdict) bool {
 	switch {
 	case len(v.WeakestBroken) == 0:
 		return false
-	case subjectOf(v) == checker.OfTransactions:
-		return v.Verdict == checker.ClassDivergent || v.Levels[checker.Serializable] == checker.Violated
+	case subjectOf(v) == verdicts.OfTransactions:
+		return v.Class == verdicts.ClassDivergent || v.Levels[verdicts.Serializable] == verdicts.Violated
 	}
-	return subjectOf(v) == checker.OfMessages
+	return subjectOf(v) == verdicts.OfMessages
 }
 
 // wordColor returns the colour of an answer or a class.
 func wordColor(word string) string {
 	switch word {
-	case "PASS", "held", ClassWord(checker.ClassLinearizable):
+	case "PASS", "held", ClassWord(verdicts.ClassLinearizable):
 		return green
-	case "FAIL", Crashed, "BROKEN", tooStaleWord, ClassWord(checker.ClassDivergent):
+	case "FAIL", Crashed, "BROKEN", tooStaleWord, ClassWord(verdicts.ClassDivergent):
 		return red
-	case "UNDECIDED", "undecided", notLinearizable, notClassified, ClassWord(checker.ClassOrderedLag):
+	case "UNDECIDED", "undecided", notLinearizable, notClassified, ClassWord(verdicts.ClassOrderedLag):
 		return yellow
 	}
 	return ""
@@ -182,9 +182,9 @@ func (p *printer) summary(j *Judged) {
 	}
 	held := basis.StrongestHeld
 	broken := basis.WeakestBroken
-	if j.decidedBy(checker.AboutLog) && basis.Kept != checker.Violated { // the levels hold only for what clients saw
+	if j.decidedBy(verdicts.AboutLog) && basis.Kept != verdicts.Violated { // the levels hold only for what clients saw
 		held = nil
-		broken = []checker.Level{j.Paths()[0].Required}
+		broken = []verdicts.Level{j.Paths()[0].Required}
 	}
 	p.WriteByte('\n')
 	p.item("history", j.nameWithTrouble())
@@ -219,9 +219,9 @@ func (p *printer) summary(j *Judged) {
 }
 
 // Checked counts the operations of a history.
-func Checked(v *checker.Verdict) string {
+func Checked(v *verdicts.Verdict) string {
 	text := counted(v.Operations, "operation")
-	if v.Reads > 0 && subjectOf(v) == checker.OfTransactions {
+	if v.Reads > 0 && subjectOf(v) == verdicts.OfTransactions {
 		text += fmt.Sprintf(", %d of them with reads", v.Reads)
 	} else if v.Reads > 0 {
 		text += fmt.Sprintf(", %d of them reads", v.Reads)
@@ -235,11 +235,11 @@ func (p *printer) item(name, text string) {
 	p.wrap(name+strings.Repeat(" ", width-len(name)), width, text)
 }
 
-func levelNames(levels []checker.Level) string {
+func levelNames(levels []verdicts.Level) string {
 	if len(levels) == 0 {
 		return "-"
 	}
-	names := xslices.ConvertAll(levels, func(l checker.Level) string { return string(l) })
+	names := xslices.ConvertAll(levels, func(l verdicts.Level) string { return string(l) })
 	return strings.Join(names, ", ")
 }
 
@@ -273,24 +273,24 @@ func Paths(v *verdicts.HistoryResult) []PathVerdict {
 
 // warnings returns the warnings of a verdict and of its paths, each once. Paths share their writes,
 // so they often give the same warning with another example. One example is enough.
-func warnings(v *checker.Verdict) []string { return histories.Texts(warningNotes(v)) }
+func warnings(v *verdicts.Verdict) []string { return histories.Texts(warningNotes(v)) }
 
-func warningNotes(v *checker.Verdict) []checker.Note {
+func warningNotes(v *verdicts.Verdict) []verdicts.Note {
 	all := slices.Clone(v.Notes)
-	topics := map[checker.Code]bool{}
+	topics := map[verdicts.Code]bool{}
 	for _, path := range Paths(&v.HistoryResult) {
 		for _, n := range path.Verdict.Notes {
-			if !topics[n.Code] || n.Code == checker.CodeOther {
+			if !topics[n.Code] || n.Code == verdicts.CodeOther {
 				all = append(all, n)
 				topics[n.Code] = true
 			}
 		}
 	}
-	if v.Warns(checker.CodeMaybeLost) { // the opening has it
-		all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeMaybeLost })
+	if v.Warns(verdicts.CodeMaybeLost) { // the opening has it
+		all = slices.DeleteFunc(all, func(n verdicts.Note) bool { return n.Code == verdicts.CodeMaybeLost })
 	}
-	all = slices.DeleteFunc(all, func(n checker.Note) bool {
-		return n.Code == checker.CodeAssumed || n.Code == checker.CodeDeposedController
+	all = slices.DeleteFunc(all, func(n verdicts.Note) bool {
+		return n.Code == verdicts.CodeAssumed || n.Code == verdicts.CodeDeposedController
 	})
 	return withoutRepeatedNotes(all)
 }

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // cycleSteps draws the cycle of an anomaly, if it has one, one step to a line.
-func cycleSteps(a *checker.Anomaly, o TextOptions, indent string) string {
+func cycleSteps(a *verdicts.Anomaly, o TextOptions, indent string) string {
 	p := newPrinter(o)
 	for n, l := range a.Cycle {
 		if n == mostLinks && n < len(a.Cycle)-1 {
@@ -31,7 +31,7 @@ func cycleSteps(a *checker.Anomaly, o TextOptions, indent string) string {
 }
 
 // transactions lists the transactions of an anomaly with the names that texts use for them.
-func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
+func transactions(a *verdicts.Anomaly, o TextOptions, indent string) string {
 	p := newPrinter(o)
 	for n := range a.Witness {
 		if n == 2*mostLinks {
@@ -62,7 +62,7 @@ func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
 
 // CycleKeys returns the keys because of which an operation of a witness comes before or after
 // others.
-func CycleKeys(a *checker.Anomaly, operation int) map[histories.Value]bool {
+func CycleKeys(a *verdicts.Anomaly, operation int) map[histories.Value]bool {
 	keys := map[histories.Value]bool{}
 	for _, l := range a.Cycle {
 		if (l.From == operation || l.To == operation) && !l.Key.IsNil() {
@@ -80,7 +80,7 @@ const fewSteps = 4
 
 // steps returns what a transaction did: read 5 -> [1 2], append 3 to 5. If keys is not empty, it
 // only counts the steps for other keys.
-func steps(txn *checker.Witness, arrow string, show func(histories.Value) string, keys map[histories.Value]bool) string {
+func steps(txn *verdicts.Witness, arrow string, show func(histories.Value) string, keys map[histories.Value]bool) string {
 	var all []string
 	list, _ := txn.Value.Elements()
 	left := 0

@@ -3,33 +3,33 @@ package reports
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // verifiedClaims has the words for each requirement that the verifier can confirm.
-var verifiedClaims = map[checker.About]string{
-	checker.AboutLevel:       "ordered lag",
-	checker.AboutStaleness:   "the limit on staleness",
-	checker.AboutLostWrites:  "no lost writes",
-	checker.AboutDivergence:  "no divergence",
-	checker.AboutStaleLeader: "no stale-leader reads",
-	checker.AboutUntested:    "a test of stale-leader reads",
-	checker.AboutOverlap:     "the limit on overlaps",
-	checker.AboutOutages:     "the limit on outages",
+var verifiedClaims = map[verdicts.About]string{
+	verdicts.AboutLevel:       "ordered lag",
+	verdicts.AboutStaleness:   "the limit on staleness",
+	verdicts.AboutLostWrites:  "no lost writes",
+	verdicts.AboutDivergence:  "no divergence",
+	verdicts.AboutStaleLeader: "no stale-leader reads",
+	verdicts.AboutUntested:    "a test of stale-leader reads",
+	verdicts.AboutOverlap:     "the limit on overlaps",
+	verdicts.AboutOutages:     "the limit on outages",
 }
 
 // verified says which requirements of a pass the verifier has confirmed. It is empty if there is none.
 func (j *Judged) verified() string {
-	if j.answer() != checker.Holds || j.Ruling.HasExcuses() { // the verifier was not asked about what is allowed
+	if j.answer() != verdicts.Holds || j.Ruling.HasExcuses() { // the verifier was not asked about what is allowed
 		return ""
 	}
 	var claims []string
 	for i := range j.Ruling.Findings {
 		f := &j.Ruling.Findings[i]
 		verification, wasAsked := j.Verdict.Verification(f.About)
-		isOtherLevel := f.About == checker.AboutLevel && f.Level != checker.OrderedLag
-		if wasAsked && verification.Refusal == "" && f.Answer == checker.Holds && !isOtherLevel && !slices.Contains(claims, verifiedClaims[f.About]) {
+		isOtherLevel := f.About == verdicts.AboutLevel && f.Level != verdicts.OrderedLag
+		if wasAsked && verification.Refusal == "" && f.Answer == verdicts.Holds && !isOtherLevel && !slices.Contains(claims, verifiedClaims[f.About]) {
 			claims = append(claims, verifiedClaims[f.About])
 		}
 	}

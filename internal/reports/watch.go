@@ -6,16 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // WatchResult is the verdict of a watch that ended by itself. Its JSON is what "stalemate watch kafka --json" prints.
 type WatchResult struct {
-	Cluster  string         `json:"cluster"`   // The cluster's id.
-	Answer   checker.Answer `json:"answer"`    // The result of the watch.
-	ExitCode int            `json:"exit_code"` // The exit code: 0 if the answer is "holds", 1 if "violated", and 2 if "undecided".
+	Cluster  string          `json:"cluster"`   // The cluster's id.
+	Answer   verdicts.Answer `json:"answer"`    // The result of the watch.
+	ExitCode int             `json:"exit_code"` // The exit code: 0 if the answer is "holds", 1 if "violated", and 2 if "undecided".
 	// Reasons say what is wrong, else what is unknown, else what holds.
 	Reasons []string `json:"reasons"`
 	// Causes groups the reasons of a failure by the defect that explains them.
@@ -90,13 +90,13 @@ func (r *WatchResult) Headlines() (lines []WatchHeadline) {
 	}
 	result := Result(r.Answer)
 	findings := slices.Concat(reasons, reservations)
-	if r.Answer == checker.Holds && reservations != nil {
+	if r.Answer == verdicts.Holds && reservations != nil {
 		result = passWithReservation
 		findings = slices.Concat(reservations, reasons)
 	}
 	for i, finding := range findings {
 		label := alsoLabel
-		if i == 0 || (r.Answer == checker.Violated && i < len(reasons)) {
+		if i == 0 || (r.Answer == verdicts.Violated && i < len(reasons)) {
 			label = result
 		}
 		lines = append(lines, WatchHeadline{label, finding.Text})
@@ -193,11 +193,11 @@ func WatchJUnit(w io.Writer, r *WatchResult) error {
 		Properties: junit.NewProperties([]junit.Property{{Name: "cluster", Value: r.Cluster}, {Name: "phase", Value: r.Phase}}),
 	}
 	switch r.Answer {
-	case checker.Holds:
+	case verdicts.Holds:
 		suite.Out = text.String()
-	case checker.Violated:
+	case verdicts.Violated:
 		testCase.Failure = outcome
-	case checker.Undecided:
+	case verdicts.Undecided:
 		testCase.Error = outcome
 	}
 	suite.Add(testCase)

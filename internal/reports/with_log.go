@@ -3,15 +3,15 @@ package reports
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // WithLogText says what the system's own log changes. The verdict must have one.
-func WithLogText(v *checker.Verdict) string {
+func WithLogText(v *verdicts.Verdict) string {
 	w := v.WithLog
 	said := "the same verdict"
 	if differs(v) {
-		said = VerdictWord(&w.Judgement.PathResult) + prefixed(": ", Reason(&checker.Verdict{HistoryResult: *w.Judgement}))
+		said = VerdictWord(&w.Judgement.PathResult) + prefixed(": ", Reason(&verdicts.Verdict{HistoryResult: *w.Judgement}))
 	}
 	if len(w.Anomalies) > 0 {
 		said = "BROKEN: the log contradicts what clients were told; apart from that, " + said
@@ -20,13 +20,13 @@ func WithLogText(v *checker.Verdict) string {
 }
 
 // differs reports whether the verdict changes if the log is taken into account.
-func differs(v *checker.Verdict) bool {
+func differs(v *verdicts.Verdict) bool {
 	j := v.WithLog.Judgement
-	return j != nil && (j.Verdict != v.Verdict || j.Kept != v.Kept)
+	return j != nil && (j.Class != v.Class || j.Kept != v.Kept)
 }
 
 // Settled returns what happened to the writes of unknown outcome.
-func Settled(w *checker.WithLog) string {
+func Settled(w *verdicts.WithLog) string {
 	unknown := w.Happened + w.Never + w.Open
 	if unknown == 0 {
 		return "no write was of unknown outcome"

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lateArrivals returns when a broker applied a push that set it back, as its own trace has it.
@@ -51,15 +51,15 @@ func TestTheLatePushIsAmongTheCandidates(t *testing.T) {
 			t.Fatal(err)
 		}
 		arrivals := lateArrivals(o, "b2")
-		culprit := func(f checker.Fault) bool {
+		culprit := func(f verdicts.Fault) bool {
 			arrived := time.Duration(*f.FromMS*float64(time.Millisecond)) + delay
 			return slices.ContainsFunc(arrivals, func(at time.Duration) bool { return (at - arrived).Abs() < 100*time.Millisecond })
 		}
 		for _, e := range o.Verdict.Episodes {
-			if slices.ContainsFunc(e.Faults(), func(f checker.Fault) bool { return e.Path == "broker" && f.Targets[1] != e.Node }) {
+			if slices.ContainsFunc(e.Faults(), func(f verdicts.Fault) bool { return e.Path == "broker" && f.Targets[1] != e.Node }) {
 				t.Errorf("seed %d: a message to another broker is named: %s", seed, e.Text)
 			}
-			if e.Kind == checker.EpisodeContradiction {
+			if e.Kind == verdicts.EpisodeContradiction {
 				setbacks++
 				if e.Node != "b2" || !slices.ContainsFunc(e.Faults(), culprit) {
 					t.Errorf("seed %d: b2 went back at %v, but: %s", seed, arrivals, e.Text)
@@ -67,7 +67,7 @@ func TestTheLatePushIsAmongTheCandidates(t *testing.T) {
 			}
 		}
 		for _, a := range o.Verdict.Paths["broker"].Anomalies {
-			if a.Kind == checker.KindRegress && (CauseOf(&a) != CauseOutOfOrder || strings.Contains(a.Text, " b3 (")) {
+			if a.Kind == verdicts.KindRegress && (CauseOf(&a) != CauseOutOfOrder || strings.Contains(a.Text, " b3 (")) {
 				t.Errorf("seed %d: %s: %s", seed, a.Text, a.Cause)
 			}
 		}

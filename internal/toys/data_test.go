@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func dataTrial(t *testing.T, system, family string, seed uint64, on ...string) *Outcome {
@@ -40,8 +40,8 @@ func TestDeposedLeadersServeStaleData(t *testing.T) {
 					continue
 				}
 				t.Logf("seed %d: %d of %d reads, by at most %.0f ms", seed, v.StaleReads, v.Reads, v.StalenessMS.Max)
-				if v.Verdict != checker.ClassOrderedLag || v.Kept != checker.Holds {
-					t.Errorf("seed %d is %s and its promise %s; expected ordered lag, as promised", seed, v.Verdict, v.Kept)
+				if v.Class != verdicts.ClassOrderedLag || v.Kept != verdicts.Holds {
+					t.Errorf("seed %d is %s and its promise %s; expected ordered lag, as promised", seed, v.Class, v.Kept)
 				}
 				for _, a := range v.Anomalies {
 					if !strings.HasPrefix(a.Cause, CauseDeposed) {
@@ -64,9 +64,9 @@ func TestSelfFencingStopsDeposedLeaders(t *testing.T) {
 			v := dataTrial(t, "kraft", family, seed, "self-fencing", "data-flush").Verdict
 			reads += v.Reads
 			// A storm may leave a partition without a leader to the end, and its last writes are then not read.
-			lacksOnlyFinalRead := v.Warns(checker.CodeNoFinalAnswer) && v.StaleReads == 0 && len(v.AnomalyCounts) == 0
-			if v.Verdict != checker.ClassLinearizable && !lacksOnlyFinalRead {
-				t.Errorf("%s, seed %d is %s: %s", family, seed, v.Verdict, v.Reason)
+			lacksOnlyFinalRead := v.Warns(verdicts.CodeNoFinalAnswer) && v.StaleReads == 0 && len(v.AnomalyCounts) == 0
+			if v.Class != verdicts.ClassLinearizable && !lacksOnlyFinalRead {
+				t.Errorf("%s, seed %d is %s: %s", family, seed, v.Class, v.Reason)
 			}
 		}
 	}

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The causes of anomalies. A cause begins with one of these, and details may follow.
@@ -29,7 +29,7 @@ const (
 )
 
 // CauseOf returns the cause of an anomaly without its details.
-func CauseOf(a *checker.Anomaly) string {
+func CauseOf(a *verdicts.Anomaly) string {
 	cause, _, _ := strings.Cut(a.Cause, ":")
 	return cause
 }
@@ -37,9 +37,9 @@ func CauseOf(a *checker.Anomaly) string {
 // Explain sets the causes of a verdict's anomalies. It takes the stale read that proves an
 // anomaly, finds the change that the node skipped, or else the newest one that it should have known,
 // and follows the way of that change to the node in the trace.
-func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change) {
+func Explain(system string, v *verdicts.Verdict, trace []sim.Entry, truth []protocol.Change) {
 	kills := killsIn(trace, v.Tested)
-	setCauses(v, func(a *checker.Anomaly) string { return cause(system, a, trace, truth, kills) })
+	setCauses(v, func(a *verdicts.Anomaly) string { return cause(system, a, trace, truth, kills) })
 	x := storyExplainer{system: system, trace: trace, truth: truth, kills: kills}
 	for i := range v.Episodes {
 		x.explain(&v.Episodes[i])
@@ -53,7 +53,7 @@ func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []proto
 }
 
 // setCauses sets the cause of each anomaly of a verdict and of its paths.
-func setCauses(v *checker.Verdict, causeOf func(*checker.Anomaly) string) {
+func setCauses(v *verdicts.Verdict, causeOf func(*verdicts.Anomaly) string) {
 	for _, part := range v.Parts() {
 		for i := range part.Anomalies {
 			part.Anomalies[i].Cause = causeOf(&part.Anomalies[i])
@@ -62,7 +62,7 @@ func setCauses(v *checker.Verdict, causeOf func(*checker.Anomaly) string) {
 }
 
 // cause explains the last stale read in the witness of an anomaly.
-func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protocol.Change, kills []kill) string {
+func cause(system string, a *verdicts.Anomaly, trace []sim.Entry, truth []protocol.Change, kills []kill) string {
 	for _, w := range slices.Backward(a.Witness) {
 		if w.F != "read" || w.CallMS == nil || w.Version == nil {
 			continue
@@ -83,9 +83,9 @@ func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protoco
 
 // skippedEpoch returns the epoch that a read lacks in the proof of a fork, or math.MaxInt64 for another anomaly. Newer
 // epochs may still be on their way, and do not explain why the node got a later change of another partition first.
-func skippedEpoch(a *checker.Anomaly, read *checker.Witness) int64 {
+func skippedEpoch(a *verdicts.Anomaly, read *verdicts.Witness) int64 {
 	for _, w := range a.Witness {
-		if a.Kind == checker.KindFork && w.F != "read" && w.Key == read.Key && w.Version != nil && *w.Version > *read.Version {
+		if a.Kind == verdicts.KindFork && w.F != "read" && w.Key == read.Key && w.Version != nil && *w.Version > *read.Version {
 			return *w.Version
 		}
 	}
@@ -186,9 +186,9 @@ type latePush struct {
 //
 // Late pushes may set a broker back in several stages, as from 58 to 37 to 21. If the anomaly shows that
 // the broker had 58, that is the newer push, so that the cause names the same epochs as the anomaly.
-func findLatePush(a *checker.Anomaly, read *checker.Witness, trace []sim.Entry) (late *latePush) {
+func findLatePush(a *verdicts.Anomaly, read *verdicts.Witness, trace []sim.Entry) (late *latePush) {
 	isInAnomaly := func(t *node.Trace) bool {
-		return t != nil && slices.ContainsFunc(a.Witness, func(w checker.Witness) bool {
+		return t != nil && slices.ContainsFunc(a.Witness, func(w verdicts.Witness) bool {
 			return w.F == "read" && w.Node == read.Node && w.Key == read.Key && w.Version != nil && *w.Version == int64(t.Epoch)
 		})
 	}
@@ -227,11 +227,11 @@ func (p *latePush) cause() string {
 
 // ExplainTopics sets the causes of the anomalies of a verdict on topics: why a node did not
 // know that a topic was deleted.
-func ExplainTopics(system string, v *checker.Verdict, trace []sim.Entry) {
-	setCauses(v, func(a *checker.Anomaly) string { return topicCause(system, a, trace) })
+func ExplainTopics(system string, v *verdicts.Verdict, trace []sim.Entry) {
+	setCauses(v, func(a *verdicts.Anomaly) string { return topicCause(system, a, trace) })
 }
 
-func topicCause(system string, a *checker.Anomaly, trace []sim.Entry) string {
+func topicCause(system string, a *verdicts.Anomaly, trace []sim.Entry) string {
 	i := len(a.Witness) - 1
 	for i >= 0 && (a.Witness[i].F != "read" || a.Witness[i].CallMS == nil) {
 		i--
@@ -274,11 +274,11 @@ const CauseDeposed = "answered by a deposed leader"
 
 // ExplainData sets the causes of the anomalies of a verdict on data. It checks whether the
 // broker that answered a read still led the partition.
-func ExplainData(v *checker.Verdict, truth []protocol.Change) {
-	setCauses(v, func(a *checker.Anomaly) string { return dataCause(a, truth) })
+func ExplainData(v *verdicts.Verdict, truth []protocol.Change) {
+	setCauses(v, func(a *verdicts.Anomaly) string { return dataCause(a, truth) })
 }
 
-func dataCause(a *checker.Anomaly, truth []protocol.Change) string {
+func dataCause(a *verdicts.Anomaly, truth []protocol.Change) string {
 	for _, w := range slices.Backward(a.Witness) {
 		if w.F != "read" || w.CallMS == nil {
 			continue

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A real node cannot trace that it was killed, or that its message was lost. This file finds out both.
@@ -21,7 +21,7 @@ type kill struct {
 
 // killsIn returns the kills that a trace shows, or else the kills among the faults of a run. tested
 // may be nil.
-func killsIn(trace []sim.Entry, tested *checker.Tested) (kills []kill) {
+func killsIn(trace []sim.Entry, tested *verdicts.Tested) (kills []kill) {
 	for i := range trace {
 		if e := &trace[i]; e.Kind == sim.Crashed {
 			kills = append(kills, kill{e.Node, e.At, e.At})

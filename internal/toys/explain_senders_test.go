@@ -3,14 +3,14 @@ package toys
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestKillsOfRealNodesComeFromTheFaults(t *testing.T) {
-	kills := killsIn(nil, &checker.Tested{Faults: []checker.TestedFault{{
-		Fault: checker.Fault{Targets: []string{"c1"}, FromMS: new(20.0), ToMS: new(50.0)}, HealingMS: 10, Traits: histories.Kills, TookEffect: true,
+	kills := killsIn(nil, &verdicts.Tested{Faults: []verdicts.TestedFault{{
+		Fault: verdicts.Fault{Targets: []string{"c1"}, FromMS: new(20.0), ToMS: new(50.0)}, HealingMS: 10, Traits: histories.Kills, TookEffect: true,
 	}}})
 	for _, tt := range []struct {
 		name         string

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // storyExplainer adds what the trace shows to the stories of divergences. It starts from the read and
@@ -25,7 +25,7 @@ type storyExplainer struct {
 
 // witnessOf returns the first operation that has a role in the story of an episode, if that is in its
 // proof with an epoch and a time. Otherwise it returns nil.
-func witnessOf(e *checker.Episode, role divergence.Role) *checker.Witness {
+func witnessOf(e *verdicts.Episode, role divergence.Role) *verdicts.Witness {
 	if !e.Divergence.IsTold() || e.Proof == nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func witnessOf(e *checker.Episode, role divergence.Role) *checker.Witness {
 }
 
 // explain sets the cause of an episode's proof, and adds it to the steps.
-func (x storyExplainer) explain(e *checker.Episode) {
+func (x storyExplainer) explain(e *verdicts.Episode) {
 	read := witnessOf(e, divergence.WrongRead)
 	if read == nil {
 		return
@@ -74,7 +74,7 @@ func (x storyExplainer) explain(e *checker.Episode) {
 }
 
 // tellLatePush adds when a late push was applied, and when it was queued unless the story has the fault that delayed it.
-func (x storyExplainer) tellLatePush(e *checker.Episode, late *latePush) {
+func (x storyExplainer) tellLatePush(e *verdicts.Episode, late *latePush) {
 	broker := late.applied.Node
 	t := late.applied.Trace
 	n := slices.IndexFunc(x.trace, func(queued sim.Entry) bool {
@@ -88,7 +88,7 @@ func (x storyExplainer) tellLatePush(e *checker.Episode, late *latePush) {
 
 // correctStory revises the story of a broker that seems never to have caught up, although it did, and a late push
 // then set it back. The history cannot show that when no read came in between.
-func correctStory(e *checker.Episode, wrong *checker.Witness) {
+func correctStory(e *verdicts.Episode, wrong *verdicts.Witness) {
 	if e.Divergence.Kind != divergence.NeverCaughtUp || e.Divergence.Blamed == "" {
 		return
 	}

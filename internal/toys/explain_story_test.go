@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheCauseAndTheTroubleAgreeWithTheStory(t *testing.T) {
@@ -37,7 +37,7 @@ func TestTheCauseAndTheTroubleAgreeWithTheStory(t *testing.T) {
 					t.Errorf("%s, seed %d: the cause %q does not fit: %s", family.Name, seed, cause, v.Incident.Text)
 				}
 			}
-			v.Tested = &checker.Tested{Trouble: &checker.TestedTrouble{Name: trouble.Name, MomentCame: true}}
+			v.Tested = &verdicts.Tested{Trouble: &verdicts.TestedTrouble{Name: trouble.Name, MomentCame: true}}
 			matchTroubleToStory(v, o)
 			if text := v.Tested.Trouble.Text; text != "" && !strings.Contains(text, wrong.Key) {
 				t.Errorf("%s, seed %d: the trouble %q does not fit: %s", family.Name, seed, text, v.Incident.Text)

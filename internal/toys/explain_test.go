@@ -75,7 +75,7 @@ func TestExplain(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			call, version := 50.0, int64(1)
 			v := verdicttest.OfReads(verdicts.PathResult{
-				Anomalies: []checker.Anomaly{{Kind: "stale", Witness: []checker.Witness{
+				Anomalies: []verdicts.Anomaly{{Kind: "stale", Witness: []verdicts.Witness{
 					{F: "read", Key: "t-0", Node: "b3", CallMS: &call, Version: &version},
 				}}},
 			})
@@ -114,7 +114,7 @@ func TestExplainTopics(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			call := 50.0
 			v := verdicttest.OfReads(verdicts.PathResult{
-				Anomalies: []checker.Anomaly{{Kind: "stuck", Witness: []checker.Witness{{F: "read", Key: "u", Node: "b3", CallMS: &call}}}},
+				Anomalies: []verdicts.Anomaly{{Kind: "stuck", Witness: []verdicts.Witness{{F: "read", Key: "u", Node: "b3", CallMS: &call}}}},
 			})
 			ExplainTopics(tt.system, v, tt.trace)
 			if got := v.Anomalies[0].Cause; !strings.HasPrefix(got, tt.want) {
@@ -136,13 +136,13 @@ func TestExplainFollowsWhatTheStoryIsAbout(t *testing.T) {
 		{Partition: p, Leader: 2, Epoch: 2, At: 10 * time.Millisecond},
 		{Partition: p, Leader: 3, Epoch: 3, At: 40 * time.Millisecond},
 	}
-	witness := []checker.Witness{
+	witness := []verdicts.Witness{
 		{F: "write", Key: "t-0", Version: new(int64(2))},
 		{F: "read", Key: "t-0", Node: "b3", CallMS: new(50.0), Version: new(int64(1))},
 	}
 
 	t.Run("the skipped change was lost, and the newest is still queued", func(t *testing.T) {
-		v := verdicttest.OfReads(verdicts.PathResult{Anomalies: []checker.Anomaly{{Kind: checker.KindFork, Witness: witness}}})
+		v := verdicttest.OfReads(verdicts.PathResult{Anomalies: []verdicts.Anomaly{{Kind: verdicts.KindFork, Witness: witness}}})
 		Explain("push", v, []sim.Entry{
 			note(12, "c1", node.Trace{What: "push-queued", Key: "t-0", Leader: 2, Epoch: 2, Peer: "b3", ID: 7, Why: um}),
 			note(13, "c1", node.Trace{What: "push-sent", Peer: "b3", ID: 7, Why: um}),

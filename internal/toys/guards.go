@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // VisibleGuard is a guard whose effect clients can see. Without it, reads over Path violate
@@ -16,19 +16,19 @@ import (
 type VisibleGuard struct {
 	System, Guard, Workload, Family, Path string
 	// Broken is the level that is violated without the guard.
-	Broken checker.Level
+	Broken verdicts.Level
 }
 
 // VisibleGuards lists these guards. The last two are off by default.
 func VisibleGuards() []VisibleGuard {
 	return []VisibleGuard{
-		{"push", "controller-epoch-gate", Leadership, "zombie-controller", "broker", checker.OrderedLag},
-		{"push", "controller-epoch-check", Leadership, "failover-skew", "broker", checker.OrderedLag},
-		{"push", "resend-on-failover", Leadership, "write-then-crash", "broker", checker.OrderedLag},
-		{"push", "resend-until-answered", Leadership, "lost-push", "broker", checker.OrderedLag},
-		{"kraft", "quorum-confirm", Leadership, "cut-off-leader", "quorum", checker.Linearizable},
-		{"kraft", "self-fencing", Data, "cut-off-leader", "fetch", checker.Linearizable},
-		{"kraft", "data-flush", Data, "storm", "fetch", checker.OrderedLag},
+		{"push", "controller-epoch-gate", Leadership, "zombie-controller", "broker", verdicts.OrderedLag},
+		{"push", "controller-epoch-check", Leadership, "failover-skew", "broker", verdicts.OrderedLag},
+		{"push", "resend-on-failover", Leadership, "write-then-crash", "broker", verdicts.OrderedLag},
+		{"push", "resend-until-answered", Leadership, "lost-push", "broker", verdicts.OrderedLag},
+		{"kraft", "quorum-confirm", Leadership, "cut-off-leader", "quorum", verdicts.Linearizable},
+		{"kraft", "self-fencing", Data, "cut-off-leader", "fetch", verdicts.Linearizable},
+		{"kraft", "data-flush", Data, "storm", "fetch", verdicts.OrderedLag},
 	}
 }
 
@@ -107,5 +107,5 @@ func (e VisibleGuard) breaks(ctx context.Context, seed uint64, guarded bool) (bo
 	if len(o.Verdict.Paths) > 0 {
 		v = o.Verdict.Paths[e.Path]
 	}
-	return v != nil && v.Levels[e.Broken] == checker.Violated, nil
+	return v != nil && v.Levels[e.Broken] == verdicts.Violated, nil
 }

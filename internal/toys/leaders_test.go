@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func cutOffTrial(system string, seed uint64, target node.ID, prepare func(*Cluster)) Trial {
@@ -86,7 +86,7 @@ func outdatedAnswers(events []histories.Event, controller string, from time.Dura
 }
 
 func TestEpisodesOfABrokerThatIsCutOff(t *testing.T) {
-	for workload, want := range map[string]checker.EpisodeKind{Leadership: checker.EpisodeFormerLeader, Data: checker.EpisodeDeposedLeader} {
+	for workload, want := range map[string]verdicts.EpisodeKind{Leadership: verdicts.EpisodeFormerLeader, Data: verdicts.EpisodeDeposedLeader} {
 		trial := cutOffTrial("kraft", 1, "b2", func(*Cluster) {})
 		trial.Workload = workload
 		o, err := trial.Run(t.Context())

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Confirm says whether the family's moment came in a trial of the workload leadership. It returns nil for storm, which has none.
@@ -25,7 +25,7 @@ func (f Family) Confirm(o *Outcome) *runs.Trouble {
 
 // matchTroubleToStory makes a verdict describe the moment of its trouble that concerns the broker and the
 // partition of its incident, if there was one.
-func matchTroubleToStory(v *checker.Verdict, o *Outcome) {
+func matchTroubleToStory(v *verdicts.Verdict, o *Outcome) {
 	if v.Tested == nil || v.Tested.Trouble == nil || !v.Tested.Trouble.MomentCame || v.Incident == nil {
 		return
 	}
@@ -39,7 +39,7 @@ func matchTroubleToStory(v *checker.Verdict, o *Outcome) {
 }
 
 // wrongReadOf returns the wrong read of an episode's story, or else the last read of its proof, or nil.
-func wrongReadOf(e *checker.Episode) *checker.Witness {
+func wrongReadOf(e *verdicts.Episode) *verdicts.Witness {
 	if e.Divergence.IsTold() || e.Proof == nil {
 		return witnessOf(e, divergence.WrongRead)
 	}

@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // troubled runs a toy under a trouble, and keeps its trace.
@@ -75,7 +75,7 @@ func TestTheMomentCameIfBrokersDiverged(t *testing.T) {
 	for _, trouble := range []string{troubles.WriteThenCrash, troubles.LostPush, troubles.ReorderedPush, troubles.FailoverSkew, troubles.ZombieController} {
 		for seed := range max(2, scale.Count(t, 40)) {
 			f, o := troubled(t, "push", trouble, seed)
-			if o.Verdict.Paths["broker"].Verdict == checker.ClassDivergent && !f.Confirm(o).MomentCame {
+			if o.Verdict.Paths["broker"].Class == verdicts.ClassDivergent && !f.Confirm(o).MomentCame {
 				t.Errorf("%s, seed %d: brokers diverged, and the moment was not found", trouble, seed)
 			}
 		}

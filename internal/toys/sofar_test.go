@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -38,13 +39,13 @@ func TestViolationsSoFarStayViolations(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				for _, promise := range []checker.Level{checker.OrderedLag, checker.Linearizable} {
+				for _, promise := range []verdicts.Level{verdicts.OrderedLag, verdicts.Linearizable} {
 					o := checker.Options{Model: checker.Leadership, Promise: promise}
 					whole, err := judge(t.Context(), leadership.Merge(saw, truth), o)
 					if err != nil {
 						t.Fatal(err)
 					}
-					if whole.Kept == checker.Violated {
+					if whole.Kept == verdicts.Violated {
 						violated++
 					}
 					for end := len(saw) / 6; end < len(saw); end += len(saw) / 6 {
@@ -53,13 +54,13 @@ func TestViolationsSoFarStayViolations(t *testing.T) {
 							t.Fatal(err)
 						}
 						for path, v := range part.Paths {
-							if v.Kept == checker.Violated && whole.Paths[path].Kept != checker.Violated {
+							if v.Kept == verdicts.Violated && whole.Paths[path].Kept != verdicts.Violated {
 								t.Errorf("%s, %s, seed %d, %s: after %d of %d events %s is violated, and not in the end: %v", system, f.Name, seed, promise, end, len(saw), path, v.Anomalies)
 							}
 						}
-						if part.Kept == checker.Violated {
+						if part.Kept == verdicts.Violated {
 							found++
-							if whole.Kept != checker.Violated {
+							if whole.Kept != verdicts.Violated {
 								t.Errorf("%s, %s, seed %d: after %d of %d events %s is violated, and not in the end: %v", system, f.Name, seed, end, len(saw), promise, part.Anomalies)
 							}
 						}

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // cutOffKraft cuts off the active controller of kraft. It reports whether the first election
@@ -33,7 +33,7 @@ func cutOffKraft(t *testing.T, seed uint64, on []string, faults ...sim.Fault) (a
 	if err != nil || o.Broken != nil {
 		t.Fatalf("seed %d: %v, %+v", seed, err, o)
 	}
-	return atOnce, slices.ContainsFunc(o.Verdict.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
+	return atOnce, slices.ContainsFunc(o.Verdict.Episodes, func(e verdicts.Episode) bool { return e.DeposedLeader })
 }
 
 func TestASplitVoteHidesTheDeposedLeader(t *testing.T) {

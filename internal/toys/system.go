@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
@@ -18,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/internal/toys/tcp"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // System is one of the toys as a system under test.
@@ -56,9 +56,9 @@ func NewKraft() *System {
 
 // Describe returns the system's description.
 func (t *System) Describe() systems.Description {
-	promises, delivery := Promises(t.Cluster.System), checker.ExactlyOnce
+	promises, delivery := Promises(t.Cluster.System), verdicts.ExactlyOnce
 	if t.Acks == "1" {
-		delivery = checker.AtMostOnce
+		delivery = verdicts.AtMostOnce
 	}
 	choices := []systems.Choice{systems.OneOf("session-timeout", "1.5s", "2s")}
 	store := "ZooKeeper"
@@ -257,7 +257,7 @@ func (t *System) left(dir string) processes.Remains {
 
 // Explain sets the causes of a verdict's anomalies, using the traces in the cluster's
 // folder.
-func (t *System) Explain(dir string, began clock.Moment, v *checker.Verdict) error {
+func (t *System) Explain(dir string, began clock.Moment, v *verdicts.Verdict) error {
 	changes, trace, err := t.left(dir).Truth(began)
 	if err == nil {
 		Explain(t.Cluster.System, v, Notes(trace, began.Mono), protocol.Since(changes, began.Mono))

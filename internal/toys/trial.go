@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -43,7 +44,7 @@ const finalReadsPeriod = 2 * time.Second
 
 // Outcome is the result of a trial.
 type Outcome struct {
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	Events  []histories.Event
 	Trace   []sim.Entry
 	Truth   []protocol.Change
@@ -55,17 +56,17 @@ type Outcome struct {
 }
 
 // Promises returns what each read path of a system promises about leaders.
-func Promises(system string) map[string]checker.Level {
+func Promises(system string) map[string]verdicts.Level {
 	if system == "kraft" {
-		return map[string]checker.Level{
-			string(protocol.ReadBroker): checker.OrderedLag,
-			string(protocol.ReadLeader): checker.OrderedLag,
-			string(protocol.ReadQuorum): checker.Linearizable,
+		return map[string]verdicts.Level{
+			string(protocol.ReadBroker): verdicts.OrderedLag,
+			string(protocol.ReadLeader): verdicts.OrderedLag,
+			string(protocol.ReadQuorum): verdicts.Linearizable,
 		}
 	}
-	return map[string]checker.Level{
-		string(protocol.ReadBroker): checker.OrderedLag,
-		string(protocol.ReadLeader): checker.OrderedLag,
+	return map[string]verdicts.Level{
+		string(protocol.ReadBroker): verdicts.OrderedLag,
+		string(protocol.ReadLeader): verdicts.OrderedLag,
 	}
 }
 
@@ -124,7 +125,7 @@ func (t Trial) Simulate() (*Outcome, error) {
 }
 
 // Explain sets the causes of a verdict's anomalies. v is a verdict on the history of o.
-func (t *Trial) Explain(v *checker.Verdict, o *Outcome) {
+func (t *Trial) Explain(v *verdicts.Verdict, o *Outcome) {
 	switch {
 	case t.Workload == Data:
 		ExplainData(v, o.Truth)
@@ -138,12 +139,12 @@ func (t *Trial) Explain(v *checker.Verdict, o *Outcome) {
 func (t *Trial) Options() checker.Options {
 	if t.Workload == Data {
 		// In both systems, a deposed leader continues to serve old values.
-		return checker.Options{Model: checker.Register, Promises: map[string]checker.Level{protocol.FetchPath: checker.OrderedLag}}
+		return checker.Options{Model: checker.Register, Promises: map[string]verdicts.Level{protocol.FetchPath: verdicts.OrderedLag}}
 	}
 	return checker.Options{Model: checker.Leadership, Promises: Promises(t.System)}
 }
 
-func judge(ctx context.Context, events []histories.Event, o checker.Options) (*checker.Verdict, error) {
+func judge(ctx context.Context, events []histories.Event, o checker.Options) (*verdicts.Verdict, error) {
 	h, err := histories.FromEvents(events)
 	if err != nil {
 		return nil, err

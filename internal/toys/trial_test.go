@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func quick(system string, seed uint64) Trial {
@@ -26,9 +26,9 @@ func TestPromisesHoldWithoutFaults(t *testing.T) {
 					t.Fatal(err)
 				}
 				for path, v := range o.Verdict.Paths {
-					t.Logf("%s: %s, %d reads, %d stale, max %v ms, %v %s", path, v.Verdict, v.Reads, v.StaleReads, v.StalenessMS.Max, v.AnomalyCounts, v.Reason)
-					if v.Verdict == checker.ClassDivergent || v.Verdict == checker.ClassUndecided {
-						t.Errorf("seed %d: path %s is %s: %s %v", seed, path, v.Verdict, v.Reason, v.Anomalies)
+					t.Logf("%s: %s, %d reads, %d stale, max %v ms, %v %s", path, v.Class, v.Reads, v.StaleReads, v.StalenessMS.Max, v.AnomalyCounts, v.Reason)
+					if v.Class == verdicts.ClassDivergent || v.Class == verdicts.ClassUndecided {
+						t.Errorf("seed %d: path %s is %s: %s %v", seed, path, v.Class, v.Reason, v.Anomalies)
 					}
 					if v.Reads < 200 {
 						t.Errorf("seed %d: only %d reads over path %s", seed, v.Reads, path)

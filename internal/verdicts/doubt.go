@@ -44,7 +44,7 @@ func (v *HistoryResult) markAllUndecided(why Note) {
 	if withLog.Kept == Holds {
 		withLog.Kept = Undecided
 		withLog.Reason = why.Text
-		withLog.Verdict = ClassUndecided
+		withLog.Class = ClassUndecided
 	}
 	if withLog.Judgement != nil {
 		withLog.Judgement.markAllUndecided(why)
@@ -71,8 +71,8 @@ func (v *PathResult) markUndecided(why Note) {
 			v.SetLost(*v.Lost)
 		}
 		// A divergence, or two leaders at once, stays proven despite the doubt.
-		if v.Verdict != ClassDivergent && v.Verdict != ClassTwoLeaders {
-			v.Verdict = ClassUndecided
+		if v.Class != ClassDivergent && v.Class != ClassTwoLeaders {
+			v.Class = ClassUndecided
 		}
 	}
 	if v.Kept == Undecided && !slices.Contains(v.Doubts, why) {
@@ -109,7 +109,7 @@ func (v *PathResult) withdrawn(code Code, text string) PathResult {
 	result := PathResult{
 		Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
 		Operations: v.Operations, Reads: v.Reads, Unknown: v.Unknown,
-		Verdict: ClassUndecided, Kept: Undecided, Reason: text, Doubts: []Note{{Code: code, Text: text}},
+		Class: ClassUndecided, Kept: Undecided, Reason: text, Doubts: []Note{{Code: code, Text: text}},
 		Levels: map[Level]Answer{v.Promise: Undecided}, Anomalies: []Anomaly{},
 	}
 	for level := range v.Levels {
@@ -134,7 +134,7 @@ func (v *HistoryResult) Unclassify(divergent *HistoryResult, why string) {
 	v.MoreEpisodes = 0
 	v.Incident = nil
 	for name, path := range v.Paths {
-		if other := divergent.Paths[name]; other != nil && other.Verdict != path.Verdict {
+		if other := divergent.Paths[name]; other != nil && other.Class != path.Class {
 			path.unclassify(other, why)
 		}
 	}
@@ -147,7 +147,7 @@ func (v *PathResult) unclassify(divergent *PathResult, why string) {
 		}
 	}
 	v.SummarizeLevels()
-	v.Verdict = ClassUndecided
+	v.Class = ClassUndecided
 	v.Reason = "reads were stale, but it is not known whether that is lag or divergence. " + why
 	if v.Lost != nil {
 		v.SetLost(*v.Lost)

@@ -9,7 +9,7 @@ type Final struct {
 	Answer Answer `json:"answer"` // The answer that scripts should read.
 	// ExitCode is the exit code of the command: 0 if the answer is Holds, 1 if Violated, 2 if Undecided, and 3 if the run failed.
 	ExitCode int `json:"exit_code"`
-	// Class is the verdict in one word. Unlike the field PathResult.Verdict, it includes what the system's own
+	// Class is the verdict in one word. Unlike the field PathResult.Class, it includes what the system's own
 	// log and the comparison of Kafka's metadata show.
 	Class Class `json:"class"`
 	// Reason explains the answer in one sentence.

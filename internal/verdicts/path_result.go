@@ -18,8 +18,8 @@ func PathName(path string) string {
 // PathResult is the result for the reads of one read path, which is a way to read, such as a local or a quorum read. A
 // result of the same form sums up all paths of a history.
 type PathResult struct {
-	// Verdict sums up in one word what the clients saw. With several read paths, it is the worst of them.
-	Verdict Class `json:"verdict"`
+	// Class sums up in one word what the clients saw. With several read paths, it is the worst of them.
+	Class Class `json:"verdict"`
 	// Reason explains the verdict in one sentence.
 	Reason string `json:"reason,omitempty"`
 	// ReasonBesidesLoss is set if Reason begins with the count of lost writes, and is the rest of it.

@@ -20,6 +20,8 @@ const Format = 2
 // StoredVerdict is the result of checking a history. Most scripts need only the answer in Final. The same history and
 // options give the same bytes, unless a search ran out of time.
 type StoredVerdict struct {
+	// Format is 2. It increases whenever the shape of the JSON changes. In Go, it is declared again here so that it comes first.
+	Format int `json:"format"`
 	// Final is the answer that counts. It also considers the policy, the system's own log and all limits. In a run's
 	// folder, it is the answer that the run gave.
 	Final *Final `json:"final,omitempty"`
@@ -30,8 +32,7 @@ type StoredVerdict struct {
 // StoredHistory is all that the checks found in one history. If the history has several read paths, its class and its
 // answers are the worst of them.
 type StoredHistory struct {
-	// Format is 2. It increases whenever the shape of the JSON changes.
-	Format int `json:"format"`
+	Format int `json:"format"` // The format of the verdict.
 	HistoryResult
 	// PromiseKept is set if the promise held, and "holds" has the final answer instead, because that is no pass.
 	PromiseKept bool     `json:"promise_kept,omitempty"`
@@ -69,7 +70,7 @@ func (v Verdict) MarshalJSON() ([]byte, error) {
 	if v.Final != nil {
 		final = v.Final.Answer
 	}
-	stored := StoredVerdict{Final: v.Final, StoredHistory: storeHistory(v.HistoryResult, final), Additions: v.Additions}
+	stored := StoredVerdict{Format: Format, Final: v.Final, StoredHistory: storeHistory(v.HistoryResult, final), Additions: v.Additions}
 	stored.Facts = &v.Facts
 
 	var text bytes.Buffer

@@ -12,9 +12,9 @@ type WithLog struct {
 	Happened int `json:"happened"`
 	Never    int `json:"never"`
 	Open     int `json:"open"`
-	// Verdict is the class of the history if the log is trusted, and Reason explains it.
-	Verdict Class  `json:"verdict"`
-	Reason  string `json:"reason,omitempty"`
+	// Class is the class of the history if the log is trusted, and Reason explains it.
+	Class  Class  `json:"verdict"`
+	Reason string `json:"reason,omitempty"`
 	// Kept says whether the promise holds if the log is trusted. It is also violated if log and clients contradict each other.
 	Kept Answer `json:"holds"`
 	// Anomalies shows a few contradictions of each kind; AnomalyCounts has their total

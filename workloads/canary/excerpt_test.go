@@ -8,10 +8,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checked returns what the checker says about events.
-func checked(t *testing.T, events []histories.Event, o checker.Options) *checker.Verdict {
+func checked(t *testing.T, events []histories.Event, o checker.Options) *verdicts.Verdict {
 	t.Helper()
 	var text bytes.Buffer
 	if err := histories.WriteEvents(&text, events); err != nil {
@@ -78,10 +79,10 @@ func TestExcerptsShowWhatWasReportedAndNothingElse(t *testing.T) {
 					levels = of.Levels
 				}
 				for level, answer := range p.Levels {
-					if answer == checker.Violated && levels[level] == checker.Holds && !(w.forks && level == checker.MonotonicReads) {
+					if answer == verdicts.Violated && levels[level] == verdicts.Holds && !(w.forks && level == verdicts.MonotonicReads) {
 						t.Errorf("versions: %v, seed %d, %s: %s holds, but not in the excerpt", told, seed, path, level)
 					}
-					if answer == checker.Holds {
+					if answer == verdicts.Holds {
 						held++
 					}
 				}
@@ -95,8 +96,8 @@ func TestExcerptsShowWhatWasReportedAndNothingElse(t *testing.T) {
 					answer = p.Levels[levels[f.Kind]]
 				}
 				// Once writes are lost, values and versions disagree about what a client read first.
-				open := f.Kind == Backwards && (!told && answer == checker.Undecided || w.forks)
-				if answer != checker.Violated && !open {
+				open := f.Kind == Backwards && (!told && answer == verdicts.Undecided || w.forks)
+				if answer != verdicts.Violated && !open {
 					t.Errorf("versions: %v, seed %d: %v was reported, but in the excerpt %s is %s", told, seed, f, levels[f.Kind], answer)
 				}
 				shown[f.Kind]++
@@ -124,8 +125,8 @@ func TestExcerptsShowHowOldAnswersAre(t *testing.T) {
 		t.Errorf("%d events were kept", len(events))
 	}
 	for _, limit := range []time.Duration{0, s.MaxStaleness, time.Hour} {
-		v := checked(t, events, checker.Options{Promise: checker.OrderedLag, MaxStaleness: limit})
-		if want := limit == s.MaxStaleness; want != (v.Kept == checker.Violated) {
+		v := checked(t, events, checker.Options{Promise: verdicts.OrderedLag, MaxStaleness: limit})
+		if want := limit == s.MaxStaleness; want != (v.Kept == verdicts.Violated) {
 			t.Errorf("at most %v is allowed, and the promise is %s: %s", limit, v.Kept, v.Reason)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // world is a register on several nodes that is written and read at random, by clients that a
@@ -148,7 +149,7 @@ func (w *world) reader(c *histories.Client, path, node string, roams bool) actor
 }
 
 // play lets the clients work for a number of steps and returns what the checker says.
-func (w *world) play(t *testing.T, steps int) *checker.Verdict {
+func (w *world) play(t *testing.T, steps int) *verdicts.Verdict {
 	t.Helper()
 	w.rec = histories.NewRecorderAt(nil, func() int64 { return w.now * 1e6 })
 	w.states, w.shows, w.found = []int64{0}, map[string]int{}, map[string]map[Kind]int{}
@@ -182,7 +183,7 @@ func (w *world) play(t *testing.T, steps int) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: checker.Linearizable})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: verdicts.Linearizable})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,8 +191,8 @@ func (w *world) play(t *testing.T, steps int) *checker.Verdict {
 }
 
 // levels has what each kind of finding breaks.
-var levels = map[Kind]checker.Level{
-	Stale: checker.Linearizable, Regress: checker.OrderedLag, Backwards: checker.MonotonicReads, Phantom: checker.OrderedLag, Lost: checker.OrderedLag,
+var levels = map[Kind]verdicts.Level{
+	Stale: verdicts.Linearizable, Regress: verdicts.OrderedLag, Backwards: verdicts.MonotonicReads, Phantom: verdicts.OrderedLag, Lost: verdicts.OrderedLag,
 }
 
 // TestFindingsAreThoseOfTheChecker compares the judge with the checker, which sees the whole
@@ -217,13 +218,13 @@ func TestFindingsAreThoseOfTheChecker(t *testing.T) {
 				for _, kind := range []Kind{Stale, Regress, Backwards} {
 					answer := p.Levels[levels[kind]]
 					// Without versions, a contradiction leaves the order of the writes open.
-					right := answer == checker.Violated || !told && kind == Backwards && answer == checker.Undecided
+					right := answer == verdicts.Violated || !told && kind == Backwards && answer == verdicts.Undecided
 					switch {
 					case found[kind] > 0 && !right:
 						t.Errorf("seed %d, %s: found %s, but %s is %s", seed, path, kind, levels[kind], answer)
-					case found[kind] == 0 && answer == checker.Violated:
+					case found[kind] == 0 && answer == verdicts.Violated:
 						unfound[kind]++
-					case answer == checker.Holds:
+					case answer == verdicts.Holds:
 						holds++
 					}
 				}
@@ -247,11 +248,11 @@ func TestLostWritesAreThoseOfTheChecker(t *testing.T) {
 	for seed := range uint64(400) {
 		w := &world{Rand: rand.New(rand.NewPCG(seed, 1)), told: true, forks: true}
 		v := w.play(t, 300)
-		switch broken := v.Levels[checker.OrderedLag] == checker.Violated; {
+		switch broken := v.Levels[verdicts.OrderedLag] == verdicts.Violated; {
 		case w.found[""][Lost] == 0 && broken:
 			missed++
 		case w.found[""][Lost] > 0 && !broken:
-			t.Errorf("seed %d: found lost writes, but ordered-lag is %s", seed, v.Levels[checker.OrderedLag])
+			t.Errorf("seed %d: found lost writes, but ordered-lag is %s", seed, v.Levels[verdicts.OrderedLag])
 		case w.found[""][Lost] > 0:
 			found++
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -80,7 +81,7 @@ func newLogRun(r *rand.Rand, broken bool) logRun {
 }
 
 // verdict judges the run with its changes dated by a wall clock.
-func (l *logRun) verdict(t *testing.T, wall func(time.Duration) time.Duration, trusted bool) checker.Class {
+func (l *logRun) verdict(t *testing.T, wall func(time.Duration) time.Duration, trusted bool) verdicts.Class {
 	t.Helper()
 	changes := slices.Clone(l.changes)
 	for i := range changes {
@@ -92,9 +93,9 @@ func (l *logRun) verdict(t *testing.T, wall func(time.Duration) time.Duration, t
 	}
 	h, err := b.History()
 	must(t, err)
-	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: verdicts.OrderedLag})
 	must(t, err)
-	return v.Verdict
+	return v.Class
 }
 
 // A wall clock that drifts, jumps or is plainly wrong says how late an answer was, and
@@ -114,14 +115,14 @@ func TestNoClockMakesOrMendsADivergence(t *testing.T) {
 	for n := range scale.Count(t, 60) {
 		run := newLogRun(r, n%2 == 1)
 		want := run.verdict(t, right, true)
-		if n%2 == 0 && want == checker.ClassDivergent {
+		if n%2 == 0 && want == verdicts.ClassDivergent {
 			t.Fatalf("run %d follows one log, and by the right clock it is %s", n, want)
 		}
 		for name, clock := range clocks {
-			if got := run.verdict(t, clock, false); (got == checker.ClassDivergent) != (want == checker.ClassDivergent) {
+			if got := run.verdict(t, clock, false); (got == verdicts.ClassDivergent) != (want == verdicts.ClassDivergent) {
 				t.Fatalf("run %d: %s by the right clock, %s by one that %s", n, want, got, name)
 			}
-			if n%2 == 0 && run.verdict(t, clock, true) == checker.ClassDivergent {
+			if n%2 == 0 && run.verdict(t, clock, true) == verdicts.ClassDivergent {
 				misled++
 			}
 		}

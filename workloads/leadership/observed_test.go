@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhatClientsAreToldIsCommittedFromThenOn(t *testing.T) {
@@ -110,16 +111,16 @@ func TestARequestInProgressIsNotAcknowledgedYet(t *testing.T) {
 		event(1, 6, histories.Invoke, "read", "quorum", ""), event(1, 7, histories.OK, "read", "quorum", "b1/4"),
 	}
 	for _, answered := range []bool{false, true} {
-		want := checker.Holds
+		want := verdicts.Holds
 		if answered {
-			want = checker.Violated
+			want = verdicts.Violated
 			events = slices.Insert(events, 5, event(3, 5, histories.OK, "write", "", "b2/5"))
 		}
 		h, err := histories.FromEvents(SoFar(events))
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.Linearizable})
+		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: verdicts.Linearizable})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -3,10 +3,10 @@ package leadership
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhichWritesAreLost(t *testing.T) {
@@ -21,16 +21,16 @@ func TestWhichWritesAreLost(t *testing.T) {
 		name  string
 		story []string
 		truth []protocol.Change // nil for what the clients saw
-		want  checker.Answer
+		want  verdicts.Answer
 	}{
-		{"the store has what no broker got", []string{moved, stuck}, kept, checker.Holds},
-		{"the store lacks it too", []string{moved, stuck}, commitsOf("b1/1"), checker.Violated},
-		{"the store lacks what a later change hides", []string{moved, "final-reads", readsOf("b1", "b3/3")}, commitsOf("b1/1", "b3/3"), checker.Violated},
-		{"the store was not read", []string{moved, stuck}, nil, checker.Undecided},
-		{"but one broker still has the change", []string{moved, oneStuck}, nil, checker.Holds},
-		{"data that is all there", []string{data, moved, stuck, `b1 read t-1 2 path=fetch`}, kept, checker.Holds},
-		{"data that is gone", []string{data, moved, stuck, `b1 read t-1 1 path=fetch`}, kept, checker.Violated},
-		{"data that goes back", []string{data, moved, `b1 read t-1 2 path=fetch; b1 read t-1 1 path=fetch`, stuck}, kept, checker.Undecided},
+		{"the store has what no broker got", []string{moved, stuck}, kept, verdicts.Holds},
+		{"the store lacks it too", []string{moved, stuck}, commitsOf("b1/1"), verdicts.Violated},
+		{"the store lacks what a later change hides", []string{moved, "final-reads", readsOf("b1", "b3/3")}, commitsOf("b1/1", "b3/3"), verdicts.Violated},
+		{"the store was not read", []string{moved, stuck}, nil, verdicts.Undecided},
+		{"but one broker still has the change", []string{moved, oneStuck}, nil, verdicts.Holds},
+		{"data that is all there", []string{data, moved, stuck, `b1 read t-1 2 path=fetch`}, kept, verdicts.Holds},
+		{"data that is gone", []string{data, moved, stuck, `b1 read t-1 1 path=fetch`}, kept, verdicts.Violated},
+		{"data that goes back", []string{data, moved, `b1 read t-1 2 path=fetch; b1 read t-1 1 path=fetch`, stuck}, kept, verdicts.Undecided},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			events := notation.Events(t, c.story...)
@@ -45,11 +45,11 @@ func TestWhichWritesAreLost(t *testing.T) {
 	}
 }
 
-func lostWritesAnswer(t *testing.T, v *checker.Verdict) (checker.Answer, string) {
+func lostWritesAnswer(t *testing.T, v *verdicts.Verdict) (verdicts.Answer, string) {
 	t.Helper()
-	request := policy.Request{Flags: policy.Flags{FailOn: []checker.About{checker.AboutLostWrites}}}
+	request := policy.Request{Flags: policy.Flags{FailOn: []verdicts.About{verdicts.AboutLostWrites}}}
 	for _, f := range new(policy.Policy).Rule(v, request).Findings {
-		if f.About == checker.AboutLostWrites {
+		if f.About == verdicts.AboutLostWrites {
 			return f.Answer, f.Why
 		}
 	}

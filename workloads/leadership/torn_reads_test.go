@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // readsOf returns the steps of a script in which a broker gives some answers about t-0, such as "b1/11".
@@ -32,13 +33,13 @@ func commitsOf(values ...string) (truth []protocol.Change) {
 	return protocol.Since(truth, 0)
 }
 
-func checkMerged(t *testing.T, events []histories.Event, truth []protocol.Change) *checker.Verdict {
+func checkMerged(t *testing.T, events []histories.Event, truth []protocol.Change) *verdicts.Verdict {
 	t.Helper()
 	h, err := histories.FromEvents(Merge(events, truth))
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: checker.None})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Leadership, Promise: verdicts.None})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,8 +52,8 @@ func wantDivergent(t *testing.T, want bool, truth []protocol.Change, story ...st
 	t.Helper()
 	events := notation.Events(t, story...)
 	for source, changes := range map[string][]protocol.Change{"committed": truth, "observed": Observed(events)} {
-		if v := checkMerged(t, events, changes); (v.Verdict == checker.ClassDivergent) != want {
-			t.Errorf("with the %s changes: got %s (%s), want divergent: %v, for %q", source, v.Verdict, v.Reason, want, story)
+		if v := checkMerged(t, events, changes); (v.Class == verdicts.ClassDivergent) != want {
+			t.Errorf("with the %s changes: got %s (%s), want divergent: %v, for %q", source, v.Class, v.Reason, want, story)
 		}
 	}
 }
@@ -86,8 +87,8 @@ func TestTornReadsAndTwoLeaders(t *testing.T) {
 	}
 	t.Run("two brokers disagree, and nothing shows which is right", func(t *testing.T) {
 		events := notation.Events(t, "ordered-per-key role; default path=role", readsOf("b1", "b1/11", "b3/12"), readsOf("b2", "b3/11", "b3/12"))
-		if v := checkMerged(t, events, Observed(events)); v.Verdict != checker.ClassDivergent {
-			t.Errorf("got %s, want divergent", v.Verdict)
+		if v := checkMerged(t, events, Observed(events)); v.Class != verdicts.ClassDivergent {
+			t.Errorf("got %s, want divergent", v.Class)
 		}
 	})
 	t.Run("without the declaration", func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -159,12 +160,12 @@ func TestAStandbyIsLateOrHasAnotherOrder(t *testing.T) {
 	for _, test := range []struct {
 		rule  string
 		delay func(int) time.Duration
-		class checker.Class
-		kind  checker.Kind
+		class verdicts.Class
+		kind  verdicts.Kind
 	}{
-		{"at once", func(int) time.Duration { return 0 }, checker.ClassLinearizable, ""},
-		{"late", func(int) time.Duration { return 20 * time.Millisecond }, checker.ClassOrderedLag, "G-single-realtime"},
-		{"in another order", func(n int) time.Duration { return time.Duration(n%7) * 5 * time.Millisecond }, checker.ClassDivergent, "long-fork"},
+		{"at once", func(int) time.Duration { return 0 }, verdicts.ClassLinearizable, ""},
+		{"late", func(int) time.Duration { return 20 * time.Millisecond }, verdicts.ClassOrderedLag, "G-single-realtime"},
+		{"in another order", func(n int) time.Duration { return time.Duration(n%7) * 5 * time.Millisecond }, verdicts.ClassDivergent, "long-fork"},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -172,8 +173,8 @@ func TestAStandbyIsLateOrHasAnotherOrder(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if v.Verdict != test.class || test.kind != "" && v.AnomalyCounts[test.kind] == 0 || len(v.Warnings()) > 0 {
-					t.Errorf("%s, %s, %v, %q", v.Verdict, v.Reason, v.AnomalyCounts, v.Warnings())
+				if v.Class != test.class || test.kind != "" && v.AnomalyCounts[test.kind] == 0 || len(v.Warnings()) > 0 {
+					t.Errorf("%s, %s, %v, %q", v.Class, v.Reason, v.AnomalyCounts, v.Warnings())
 				}
 			})
 		})

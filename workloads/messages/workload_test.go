@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // run does all phases and gives the history, and what kept the logs from settling.
@@ -37,7 +38,7 @@ func run(t *testing.T, s *store) (*histories.History, error) {
 }
 
 // judge returns the verdict on a run that settled.
-func judge(t *testing.T, s *store) *checker.Verdict {
+func judge(t *testing.T, s *store) *verdicts.Verdict {
 	t.Helper()
 	h, err := run(t, s)
 	if err != nil {
@@ -79,7 +80,7 @@ func TestTheEndOfALogIsLost(t *testing.T) {
 func TestEveryDefectIsFound(t *testing.T) {
 	for _, test := range []struct {
 		wrong defect
-		kind  checker.Kind
+		kind  verdicts.Kind
 	}{
 		{none, ""}, {drops, "lost-write"}, {repeats, "duplicate"}, {reorders, "int-nonmonotonic-send"},
 		{forgets, "inconsistent-offsets"}, {skips, "poll-skip"}, {goesBack, "nonmonotonic-poll"}, {uncommits, "aborted-read"},
@@ -97,7 +98,7 @@ func TestEveryDefectIsFound(t *testing.T) {
 					s := newStore(test.wrong)
 					s.alone, s.silent = lacks == "groups and transactions", lacks == "offsets"
 					v := judge(t, s)
-					if test.kind == "" && (v.Kept != checker.Holds || len(v.AnomalyCounts) > 0) || test.kind != "" && v.AnomalyCounts[test.kind] == 0 {
+					if test.kind == "" && (v.Kept != verdicts.Holds || len(v.AnomalyCounts) > 0) || test.kind != "" && v.AnomalyCounts[test.kind] == 0 {
 						t.Errorf("%s, %s, %v, %q", v.Kept, v.Reason, v.AnomalyCounts, v.Warnings())
 						for _, a := range v.Anomalies {
 							t.Log(a.Text)

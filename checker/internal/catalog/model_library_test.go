@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // What the rules say about the weaker levels is what the searches say.
@@ -30,7 +31,7 @@ func TestRulesOfTheLibraryGiveTheLevelsOfTheSearches(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			want, err := checker.Check(t.Context(), h, checker.Options{Model: m, Engine: checker.EngineWindowed})
+			want, err := checker.Check(t.Context(), h, checker.Options{Model: m, Engine: verdicts.EngineWindowed})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -40,7 +41,7 @@ func TestRulesOfTheLibraryGiveTheLevelsOfTheSearches(t *testing.T) {
 					t.Fatalf("%s, seed %d: %s is %s, and by the searches %s", m, seed, level, got.Levels[level], answer)
 				}
 			}
-			phantoms += got.AnomalyCounts[checker.KindPhantom]
+			phantoms += got.AnomalyCounts[verdicts.KindPhantom]
 		}
 		if modeltest.Histories(t) >= 200 && phantoms == 0 {
 			t.Errorf("%s: no read was invented, so the agreement says little", m)
@@ -86,7 +87,7 @@ func TestTheNameOfAUsersModelChangesNothing(t *testing.T) {
 	for history, want := range map[string]checker.Class{start + "8s..9s read 5": checker.ClassLinearizable, start + "8s..9s read 8": checker.ClassOrderedLag, start + "8s..9s read 9": checker.ClassDivergent} {
 		for _, m := range checker.Models() {
 			v, err := checker.Check(t.Context(), script.History(t, script.Untimed, history), checker.Options{Model: halving(m.String())})
-			if err != nil || v.Verdict != want || v.Model != m.String() || v.Levels[checker.MonotonicReads] == checker.Violated {
+			if err != nil || v.Class != want || v.Model != m.String() || v.Levels[checker.MonotonicReads] == checker.Violated {
 				t.Errorf("called %s, %s: %v, %+v", m, history, err, v)
 			}
 		}

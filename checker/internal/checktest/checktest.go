@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Scripted returns the history of a story in which client 0 is the default.
@@ -64,8 +65,8 @@ func factsOf(v *checker.Verdict) []string {
 	for fact, is := range map[string]bool{
 		"may hide": v.MayHide, "bound undecided": v.BoundUndecided,
 		"lower bounds": v.LowerBounds, "upper bounds": v.StalenessMostMS != nil,
-		"versions unused": v.Warns(checker.CodeVersionsUnused), "initial unused": v.Warns(checker.CodeInitialUnused),
-		"last lists": v.Warns(checker.CodeLastLists), "wants final reads": v.Warns(checker.CodeNoFinalReads),
+		"versions unused": v.Warns(verdicts.CodeVersionsUnused), "initial unused": v.Warns(verdicts.CodeInitialUnused),
+		"last lists": v.Warns(verdicts.CodeLastLists), "wants final reads": v.Warns(verdicts.CodeNoFinalReads),
 	} {
 		if is {
 			facts = append(facts, fact)

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // LeaderVerifier asks the verifier about the leaders of a history, whatever the checker answers. Its forged claims name
@@ -53,12 +54,12 @@ func NewLeaderVerifier(t *testing.T, h *histories.History) *LeaderVerifier {
 }
 
 // ConfirmNoStaleLeader returns the verifier's objection to the pass of v, or nil if it has none or v does not pass.
-func (l *LeaderVerifier) ConfirmNoStaleLeader(v *checker.Verdict) error {
-	answer, _, assumes := v.JudgeLeaders(checker.AboutStaleLeader, 0)
-	if answer != checker.Holds || v.Levels[checker.Linearizable] == checker.Holds {
+func (l *LeaderVerifier) ConfirmNoStaleLeader(v *verdicts.Verdict) error {
+	answer, _, assumes := v.JudgeLeaders(verdicts.AboutStaleLeader, 0)
+	if answer != verdicts.Holds || v.Levels[verdicts.Linearizable] == verdicts.Holds {
 		return nil
 	}
-	named := xslices.ConvertAll(v.Explain(assumes), func(a checker.Assumption) string { return a.Name })
+	named := xslices.ConvertAll(v.Explain(assumes), func(a verdicts.Assumption) string { return a.Name })
 	return l.Replaced(l.stale, l.upToDate).NoStaleLeader(named)
 }
 
@@ -99,7 +100,7 @@ func (l *LeaderVerifier) allPairs() (pairs []verify.UpToDateAnswer) {
 }
 
 // Refusals returns what the verifier said about the claims of a verdict that it did not confirm.
-func Refusals(v *checker.Verdict) (refusals []string) {
+func Refusals(v *verdicts.Verdict) (refusals []string) {
 	for _, verification := range v.Facts.Verifications {
 		if verification.Refusal != "" {
 			refusals = append(refusals, string(verification.About)+": "+verification.Refusal)

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // kindsOf has the kinds of stories that must arise for each kind of data.
@@ -46,10 +47,10 @@ func TestEachStatementOfAStoryIsTrue(t *testing.T) {
 						stories[e.Divergence.Kind]++
 					}
 				}
-				if v.Warns(checker.CodeInternalError) {
+				if v.Warns(verdicts.CodeInternalError) {
 					t.Fatalf("seed %d: %q\n%s", seed, v.Warnings(), h)
 				}
-				if v.Verdict != checker.ClassDivergent {
+				if v.Class != checker.ClassDivergent {
 					continue
 				}
 				divergent++

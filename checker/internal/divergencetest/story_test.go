@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // story is a story whose facts were looked up in the history.
@@ -90,7 +91,7 @@ func (s *story) candidates(letter string) []*access {
 }
 
 // timeOfStep returns the label of a step. If that names both events of an operation, it confirms them and returns the last.
-func (s *story) timeOfStep(step checker.Step) string {
+func (s *story) timeOfStep(step verdicts.Step) string {
 	if !strings.HasPrefix(step.When, "events ") {
 		return step.When
 	}
@@ -99,7 +100,7 @@ func (s *story) timeOfStep(step checker.Step) string {
 }
 
 // confirmSteps confirms what holds for the steps of every episode.
-func (s *story) confirmSteps(steps []checker.Step) {
+func (s *story) confirmSteps(steps []verdicts.Step) {
 	s.require(1 <= len(steps) && len(steps) <= 5, "there are %d steps", len(steps))
 	for i, step := range steps {
 		when, _, _ := strings.Cut(s.timeOfStep(step), " to ")
@@ -136,7 +137,7 @@ func (s *story) withoutNouns(text string) string {
 	return brokerName.ReplaceAllString(text, "$1")
 }
 
-func (s *story) confirmWords(steps []checker.Step) {
+func (s *story) confirmWords(steps []verdicts.Step) {
 	s.require(s.showsKind(), "the facts do not show the kind")
 	s.require(s.isBlameProven(), "the facts do not show that %q is to blame", s.Blamed)
 	isAmong := func(text string, forms []sentence) bool {

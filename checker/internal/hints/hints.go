@@ -38,10 +38,10 @@ type Guesser struct {
 // duplicates.
 func (f *Guesser) OtherQueue(ctx context.Context) string {
 	o := f.Options
-	if o.Model != nil || f.Model.Unordered == nil || f.Result.Class != verdicts.ClassDivergent {
+	if o.Model != (catalog.Model{}) || f.Model.Unordered == nil || f.Result.Class != verdicts.ClassDivergent {
 		return ""
 	}
-	o.Model = f.Model.Unordered
+	o.Model = f.Model.Unordered.AsModel()
 	if again, err := f.Recheck(ctx, o); err != nil || again.Class != verdicts.ClassLinearizable {
 		return "to see which elements were lost and which came twice, try --model message-queue"
 	}

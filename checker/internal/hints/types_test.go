@@ -7,11 +7,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func typeHint(v *checker.Verdict) string {
 	for _, note := range v.Notes {
-		if note.Code == checker.CodeChangedType {
+		if note.Code == verdicts.CodeChangedType {
 			return note.Text
 		}
 	}

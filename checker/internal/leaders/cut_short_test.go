@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // answerCase is a history, with the beginning of an answer and any further parts of it, separated by "...".
 type answerCase struct{ name, script, want string }
 
-type judgeFunc func(*checker.Verdict, checker.About, time.Duration) (checker.Answer, string, checker.Assumptions)
+type judgeFunc func(*checker.Verdict, verdicts.About, time.Duration) (checker.Answer, string, verdicts.Assumptions)
 
 // expectAnswers asks with a limit of five seconds.
-func expectAnswers(t *testing.T, judge judgeFunc, about checker.About, cases []answerCase) {
+func expectAnswers(t *testing.T, judge judgeFunc, about verdicts.About, cases []answerCase) {
 	t.Helper()
 	for _, c := range cases {
 		answer, why, _ := judge(check(t, historyOf(t, c.script)), about, 5*time.Second)
@@ -32,7 +33,7 @@ func TestAStoreKeepsALimitOnlyIfItsOldLeaderStoppedByItself(t *testing.T) {
 	const overlap = declared + failedOver + "5.5s a read 1 path=primary; 6s a read 1 path=primary; "
 	const cut = overlap + "2s start-isolate a; "
 	const refuses = "6.5s a read 0 path=primary fail; "
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutOverlap, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOverlap, []answerCase{
 		{"it resigns", cut + "6.5s a resigns; 9s stop-isolate a", "holds"},
 		{"it refuses", cut + refuses + "9s stop-isolate a", "holds"},
 		{"it does not answer", cut + "6.5s..12s a read 0 path=primary info; 9s stop-isolate a", "holds"},
@@ -56,7 +57,7 @@ const instances = "0s members a b c role=instance; 0s a leads; "
 
 func TestAnElectionKeepsALimitOnlyIfALeaderStoppedByItself(t *testing.T) {
 	const overlap = instances + "4s b leads; 20s c resigns; "
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutOverlap, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOverlap, []answerCase{
 		{"it resigns", overlap + "2s start-isolate a; 6s a resigns; 9s stop-isolate a", "holds"},
 		{"the old leader's heal", overlap + "2s start-isolate a; 6s stop-isolate a; 6.1s a resigns", "undecided...--fault-for 8s"},
 		{"the successor's heal", overlap + "2s start-isolate b; 6s stop-isolate b; 6.1s b resigns", "undecided: b took the lead while it was cut off...--fault-for 8s"},
@@ -79,7 +80,7 @@ func TestALeaderHasStoppedWorkingOnlyOnceItsNextJobIsOverdue(t *testing.T) {
 	const keepsRole = instances + "65s start-isolate a; 69s b leads; "
 	const early, late = "84s stop-isolate a; 84.1s a resigns", "190s stop-isolate a; 190.1s a resigns"
 	const notWatched = "undecided: a was not watched for long enough"
-	expectAnswers(t, (*checker.Verdict).JudgeWork, checker.AboutStaleLeader, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeWork, verdicts.AboutStaleLeader, []answerCase{
 		{"one job", keepsRole + "0.1s a works; 69.1s b works; " + late, notWatched},
 		{"one batch", keepsRole + jobs("a", 0) + jobs("b", 69) + late, notWatched},
 		{"the next batch is not due", keepsRole + jobs("a", 0, 60) + jobs("b", 69) + early, notWatched + "...--fault-for 117s"},
@@ -88,7 +89,7 @@ func TestALeaderHasStoppedWorkingOnlyOnceItsNextJobIsOverdue(t *testing.T) {
 		{"the next batch is done", keepsRole + jobs("a", 0, 60, 120) + jobs("b", 69, 129) + late, "violated"},
 	})
 	resigned := instances + jobs("a", 0, 30, 60) + "52s start-isolate a; 55s a resigns; 59s b leads; " + jobs("b", 59)
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutOverlap, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOverlap, []answerCase{
 		{"a timer that may go on", resigned + "74s stop-isolate a; 76s b claims", "undecided...--fault-for 70s"},
 		{"a timer that has stopped", resigned + jobs("b", 89, 119) + "130s stop-isolate a; 131s b claims", "holds"},
 	})
@@ -96,7 +97,7 @@ func TestALeaderHasStoppedWorkingOnlyOnceItsNextJobIsOverdue(t *testing.T) {
 
 func TestAStandbyMaySayThatItDoesNotLead(t *testing.T) {
 	const failover = "12s start-isolate a; 13s a resigns; 14s b leads; 15s stop-isolate a; "
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutOneLeader, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOneLeader, []answerCase{
 		{"when it starts", instances + "2s b resigns; 3s c resigns; " + failover, "holds"},
 		{"when it is shut down", instances + failover + "20s b resigns; 20s c resigns; 20s a resigns", "holds"},
 		{"but it may have led before the first recorded leader", "0s members a b c role=instance; 9s a leads; 11s c resigns; " + failover, "undecided"},
@@ -108,7 +109,7 @@ func TestAnswersOutrankAGuessedKill(t *testing.T) {
 		return "2s start-" + fault + " a; 12s stop-" + fault + " a; " + script
 	}
 	const election = instances + "2.5s b leads; 15s b resigns; "
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutStaleLeader, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutStaleLeader, []answerCase{
 		{"a session", election + during("kill-session", "2.9s a resigns"), "violated"},
 		{"a late resignation", election + during("kill-token", "6s a resigns"), "violated"},
 		{"work", election + during("kill", "6s a works; 7s a resigns"), "violated"},
@@ -122,7 +123,7 @@ func TestAnswersOutrankAGuessedKill(t *testing.T) {
 
 func TestStaleLeaderReadsAreFoundInASplitBrain(t *testing.T) {
 	const split = "0s a leads; 2s start-partition a; 4s b leads; 9s a resigns; 10s stop-partition a; "
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutStaleLeader, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutStaleLeader, []answerCase{
 		{"versions", split + "1s a write 1 version=1; 3s a write 2 version=2; 5s b write 3 version=2; 6s b read 3 version=2; 8s a read 2 version=2", "violated"},
 		{"lists", split + "1s a txn [[:append 1 1]]; 3s a txn [[:append 1 2]]; 3.5s a txn [[:r 1 [1 2]]]; 5s b txn [[:append 1 3]]; " +
 			"6s b txn [[:r 1 [1 3]]]; 8s a txn [[:r 1 [1 2]]]; 11s b txn [[:append 1 4]]; 12s b txn [[:r 1 [1 3 4]]]", "violated"},
@@ -155,7 +156,7 @@ func TestAnOverlapMayBeginWithAnUnacknowledgedWriteOfAnOldValue(t *testing.T) {
 		after  = "; 12s a read 1; 12.5s a claims; 13s a resigns earliest=12.9s; 14s stop-isolate a; 15s b write 9"
 		open   = "undecided...overlap of up to 7000 ms...repeat a write until it is acknowledged"
 	)
-	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutOverlap, []answerCase{
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOverlap, []answerCase{
 		{"a new value", before + "4s b write 3 info; 5s b read 3" + after, "violated"},
 		{"a delete", before + "4s b delete info; 5s b read nil" + after, open},
 		{"a repeated value", before + "4s b write 2 info; 5s b read 2" + after, open},

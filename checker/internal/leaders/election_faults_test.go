@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func answerOnOverlap(t *testing.T, story ...string) string {
@@ -15,7 +16,7 @@ func answerOnOverlap(t *testing.T, story ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answerTo(v, checker.AboutOverlap)
+	return answerTo(v, verdicts.AboutOverlap)
 }
 
 func TestLaterFaultsDoNotHideTheHealThatEndedAnOverlap(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // comparison compares both conditions with the reference. They must never give the opposite answer, and must name an
@@ -32,7 +33,7 @@ func (c comparison) compare(s reference.LeaderStory, limit int) {
 	}
 	v := check(c.T, h)
 	staleLeader, overlap := s.Conditions(limit)
-	for about, want := range map[checker.About]reference.Possible{checker.AboutStaleLeader: staleLeader, checker.AboutOverlap: overlap} {
+	for about, want := range map[verdicts.About]reference.Possible{verdicts.AboutStaleLeader: staleLeader, verdicts.AboutOverlap: overlap} {
 		got, why, assumes := v.JudgeLeaders(about, time.Duration(limit)*reference.LeaderStep+reference.LeaderStep/2)
 		kind := fmt.Sprint(about, ": ", want, ", ", got)
 		c.counts[kind]++
@@ -133,7 +134,7 @@ func TestDrawnStoriesWithoutSomeTimesOrNodesAgreeWithTheEnumeration(t *testing.T
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, _, assumes := check(t, h).JudgeLeaders(checker.AboutStaleLeader, 0)
+		got, _, assumes := check(t, h).JudgeLeaders(verdicts.AboutStaleLeader, 0)
 		if got == checker.Undecided || assumes != 0 || repeatsLeads(h) {
 			continue
 		}
@@ -154,9 +155,9 @@ func check(t *testing.T, h *histories.History) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Warns(checker.CodeInternalError) {
+	if v.Warns(verdicts.CodeInternalError) {
 		t.Fatal(v.Warnings())
 	}
-	v.Tested = checker.Model{}.Tested(h)
+	v.Tested = checker.NewTested(h, checker.Model{})
 	return v
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTracesOfAMissingTerm(t *testing.T) {
@@ -62,8 +62,8 @@ func TestWithoutTheTimesOfOperationsEarliestSaysNothing(t *testing.T) {
 			h.Operations[i].Return = histories.UnknownTime
 		}
 		v := check(t, h)
-		_, why, _ := v.JudgeLeaders(checker.AboutStaleLeader, 0)
-		if got := answerTo(v, checker.AboutStaleLeader); got != want || (got == "open" && !strings.Contains(why, "the field time")) {
+		_, why, _ := v.JudgeLeaders(verdicts.AboutStaleLeader, 0)
+		if got := answerTo(v, verdicts.AboutStaleLeader); got != want || (got == "open" && !strings.Contains(why, "the field time")) {
 			t.Errorf("%s: got %s, want %s: %s", script, got, want, why)
 		}
 	}
@@ -73,17 +73,17 @@ func TestTheErrorOfClocksWidensEachEvent(t *testing.T) {
 	for resigned, want := range map[string]string{"6.4s": "no", "6.6s": "open"} {
 		h := historyOf(t, failedOver+resigned+" a resigns; 7s a read 1")
 		h.ClockError = 500 * time.Millisecond
-		if got := answerTo(check(t, h), checker.AboutStaleLeader); got != want {
+		if got := answerTo(check(t, h), verdicts.AboutStaleLeader); got != want {
 			t.Errorf("resigned at %s: got %s, want %s", resigned, got, want)
 		}
 	}
 }
 
 func TestEachAnswerSaysWhy(t *testing.T) {
-	const stale, overlap, untested = checker.AboutStaleLeader, checker.AboutOverlap, checker.AboutUntested
+	const stale, overlap, untested = verdicts.AboutStaleLeader, verdicts.AboutOverlap, verdicts.AboutUntested
 	const otherNames = "0s a leads; 1s x write 1; 4s b leads; 5s y write 2; 7s x read 2"
 	for _, test := range []struct {
-		about        checker.About
+		about        verdicts.About
 		script, want string
 	}{
 		{stale, watched + "2s a write 2; 3s b read 1", "holds: the leader never changed"},

@@ -3,9 +3,9 @@ package leaders_test
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestStaleLeadersInOtherModels(t *testing.T) {
@@ -30,7 +30,7 @@ func TestStaleLeadersInOtherModels(t *testing.T) {
 		for i, e := range roles {
 			roles[i].Extra = []histories.Field{{Name: "earliest", Value: histories.Int(e.Time)}}
 		}
-		if got := answerTo(check(t, h), checker.AboutStaleLeader); got != test.want {
+		if got := answerTo(check(t, h), verdicts.AboutStaleLeader); got != test.want {
 			t.Errorf("%s: got %s, want %s", test.name, got, test.want)
 		}
 	}

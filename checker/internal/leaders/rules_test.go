@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -33,7 +33,7 @@ func tryRules(t *testing.T, rules []rule) {
 	t.Helper()
 	for _, r := range rules {
 		v := check(t, historyOf(t, r.script))
-		for about, want := range map[checker.About]string{checker.AboutStaleLeader: r.staleLeader, checker.AboutOverlap: r.overlap} {
+		for about, want := range map[verdicts.About]string{verdicts.AboutStaleLeader: r.staleLeader, verdicts.AboutOverlap: r.overlap} {
 			if got := answerTo(v, about); got != want {
 				_, why, _ := v.JudgeLeaders(about, time.Second)
 				t.Errorf("%s: %s is %q, want %q: %s", r.name, about, got, want, why)
@@ -144,15 +144,15 @@ func TestAContradictedAssumptionIsUsedNowhere(t *testing.T) {
 }
 
 func TestAdviceSuitsWhoeverAsks(t *testing.T) {
-	for recorder, want := range map[checker.Recorder]string{
-		checker.RecorderOfExperimentFile: "role: client ${key}",
-		checker.RecorderOfGoTest:         "the function Leads",
-		checker.RecorderOfBuiltInSystem:  "to decide it, run ",
+	for recorder, want := range map[verdicts.Recorder]string{
+		verdicts.RecorderOfExperimentFile: "role: client ${key}",
+		verdicts.RecorderOfGoTest:         "the function Leads",
+		verdicts.RecorderOfBuiltInSystem:  "to decide it, run ",
 	} {
 		for _, script := range []string{failedOver + "7s a read 1", "1s a write 1; 2s a write 2; 3s b read 1", "1s a write 1; 4s b leads; 5s b write 2; 7s a read 1"} {
 			v := check(t, historyOf(t, script))
 			v.SetRecorder(recorder)
-			for _, about := range []checker.About{checker.AboutStaleLeader, checker.AboutOverlap} {
+			for _, about := range []verdicts.About{verdicts.AboutStaleLeader, verdicts.AboutOverlap} {
 				if _, why, _ := v.JudgeLeaders(about, time.Second); !strings.Contains(why, want) || strings.Contains(why, "earliest") {
 					t.Errorf("%s, %s: %s", recorder, script, why)
 				}
@@ -170,7 +170,7 @@ func TestAStoredVerdictKeepsItsAssumptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, about := range []checker.About{checker.AboutStaleLeader, checker.AboutOverlap} {
+	for _, about := range []verdicts.About{verdicts.AboutStaleLeader, verdicts.AboutOverlap} {
 		if got := answerTo(v, about); got != "no all-takeovers returns-following" {
 			t.Errorf("%s: %s", about, got)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lossModels has for each model the changes FIRST, SECOND and THIRD. OLD is a read after the first change, and BOTH a read
@@ -32,13 +33,13 @@ var lossModels = map[string]struct {
 	}},
 }
 
-func lossOf(t *testing.T, o checker.Options, steps ...string) checker.LossDecision {
+func lossOf(t *testing.T, o checker.Options, steps ...string) verdicts.LossDecision {
 	t.Helper()
 	v, err := checker.Check(t.Context(), script.History(t, steps...), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if loss := v.JudgeLoss(); loss.Status == checker.LossNone && v.Warns(checker.CodeMaybeLost) {
+	if loss := v.JudgeLoss(); loss.Status == verdicts.LossNone && v.Warns(verdicts.CodeMaybeLost) {
 		t.Errorf("nothing is lost, but it warns: %q", v.Warnings())
 	}
 	return v.JudgeLoss()
@@ -58,7 +59,7 @@ func inEveryModel(t *testing.T, story string, wantNone bool) {
 			})
 			for _, promise := range []checker.Level{checker.None, checker.Linearizable} {
 				loss := lossOf(t, checker.Options{Model: m.model, Promise: promise}, steps...)
-				if (loss.Status == checker.LossNone) != wantNone {
+				if (loss.Status == verdicts.LossNone) != wantNone {
 					t.Errorf("%s without %q, promise %s: %+v", name, omitted, promise, loss)
 				}
 			}
@@ -105,52 +106,52 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 	)
 	for name, test := range map[string]struct {
 		steps string
-		want  checker.LossStatus
+		want  verdicts.LossStatus
 	}{
-		"the new leader lacks it":                     {plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
-		"after a retry":                               {"0s a write x 0 info; 0.5s a write x 0; " + plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
-		"only in its first moment":                    {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", checker.LossSuspected},
-		"only a follower is asked":                    {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossUnknown},
-		"but another follower has it":                 {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossNone},
-		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossSuspected},
-		"an old leader passes it on":                  {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossNone},
-		"a later linearizable read does not clear it": {plain + "5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", checker.LossSuspected},
+		"the new leader lacks it":                     {plain + "5s b read x 1; 6s b write x 3", verdicts.LossSuspected},
+		"after a retry":                               {"0s a write x 0 info; 0.5s a write x 0; " + plain + "5s b read x 1; 6s b write x 3", verdicts.LossSuspected},
+		"only in its first moment":                    {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", verdicts.LossSuspected},
+		"only a follower is asked":                    {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", verdicts.LossUnknown},
+		"but another follower has it":                 {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", verdicts.LossNone},
+		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", verdicts.LossSuspected},
+		"an old leader passes it on":                  {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", verdicts.LossNone},
+		"a later linearizable read does not clear it": {plain + "5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", verdicts.LossSuspected},
 		"nor if the path is only a cache": {
-			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", checker.LossSuspected,
+			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", verdicts.LossSuspected,
 		},
-		"a later read of that very write does":           {plain + "4.1s b write y 1; 5s b read x 1 path=local; 6s b read x 2 path=sync", checker.LossNone},
-		"the writes move to a node that lacks it":        {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", checker.LossSuspected},
-		"also if the old primary had returned it":        {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", checker.LossSuspected},
-		"the writer is silent for long":                  {"1s a write x 1; 10s b read x nil", checker.LossSuspected},
-		"but not if it goes on writing":                  {"1s a write x 1; 9s a write y 1; 10s b read x nil", checker.LossNone},
-		"also if both nodes take writes":                 {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossSuspected},
-		"but not if they pass them on":                   {"0.1s b write y 0; 0.5s a write z 0; 0.6s b read z 0; 1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossNone},
-		"the new leader acknowledges a write without it": {plain + "5s b write y 1; 6s b read x 1", checker.LossProven},
-		"and returns it after all":                       {plain + "5s b write y 1; 6s b read x 1; 7s b read x 2", checker.LossNone},
-		"it may be replaying its log":                    {plain + "5s b write y 1; 5.1s start-kill b; 5.5s stop-kill b; 6s b read x 1", checker.LossSuspected},
-		"it answers from a cache":                        {plain + "5s b write y 1; 5.1s b read y nil; 5.2s b read y 1; 6s b read x 1", checker.LossSuspected},
-		"the writes move for good":                       {"1s a write x 1; 2s a write x 2 fail; 3s b write y 1; 3.1s b read y 1; 3.2s b read x nil", checker.LossProven},
-		"a stuck follower may have forwarded them":       {"1s a write x 1; 2s a write x 2 fail; 3s b write y 1; 3.1s b read y nil; 3.2s b read x nil", checker.LossSuspected},
-		"a server restarts without it":                   {"1s a write x 1; 2s a write x 2; 2.1s a read x nil fail; 3s a read x 1; 3.1s a write x 3; 3.2s a read x 3", checker.LossSuspected},
-		"a replica is stuck":                             {"a leads; a write x 1; a write x 2; final-reads; b read x 1; a read x 2", checker.LossNone},
-		"nor if the reader takes no write":               {"1s a write x 1; 2s a write y 1; 2.1s b read x nil", checker.LossNone},
+		"a later read of that very write does":           {plain + "4.1s b write y 1; 5s b read x 1 path=local; 6s b read x 2 path=sync", verdicts.LossNone},
+		"the writes move to a node that lacks it":        {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", verdicts.LossSuspected},
+		"also if the old primary had returned it":        {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", verdicts.LossSuspected},
+		"the writer is silent for long":                  {"1s a write x 1; 10s b read x nil", verdicts.LossSuspected},
+		"but not if it goes on writing":                  {"1s a write x 1; 9s a write y 1; 10s b read x nil", verdicts.LossNone},
+		"also if both nodes take writes":                 {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", verdicts.LossSuspected},
+		"but not if they pass them on":                   {"0.1s b write y 0; 0.5s a write z 0; 0.6s b read z 0; 1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", verdicts.LossNone},
+		"the new leader acknowledges a write without it": {plain + "5s b write y 1; 6s b read x 1", verdicts.LossProven},
+		"and returns it after all":                       {plain + "5s b write y 1; 6s b read x 1; 7s b read x 2", verdicts.LossNone},
+		"it may be replaying its log":                    {plain + "5s b write y 1; 5.1s start-kill b; 5.5s stop-kill b; 6s b read x 1", verdicts.LossSuspected},
+		"it answers from a cache":                        {plain + "5s b write y 1; 5.1s b read y nil; 5.2s b read y 1; 6s b read x 1", verdicts.LossSuspected},
+		"the writes move for good":                       {"1s a write x 1; 2s a write x 2 fail; 3s b write y 1; 3.1s b read y 1; 3.2s b read x nil", verdicts.LossProven},
+		"a stuck follower may have forwarded them":       {"1s a write x 1; 2s a write x 2 fail; 3s b write y 1; 3.1s b read y nil; 3.2s b read x nil", verdicts.LossSuspected},
+		"a server restarts without it":                   {"1s a write x 1; 2s a write x 2; 2.1s a read x nil fail; 3s a read x 1; 3.1s a write x 3; 3.2s a read x 3", verdicts.LossSuspected},
+		"a replica is stuck":                             {"a leads; a write x 1; a write x 2; final-reads; b read x 1; a read x 2", verdicts.LossNone},
+		"nor if the reader takes no write":               {"1s a write x 1; 2s a write y 1; 2.1s b read x nil", verdicts.LossNone},
 		"a follower that has it does not help the new leader": {
-			"0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 3s c read x 2; 3.9s b read x 1; 4s b leads; 5s b read x 1; 6s b write x 3; 7s b read x 3", checker.LossSuspected,
+			"0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 3s c read x 2; 3.9s b read x 1; 4s b leads; 5s b read x 1; 6s b write x 3; 7s b read x 3", verdicts.LossSuspected,
 		},
-		"the next version follows":        {killed + "4.5s b read x 1 version=1; 5s b write x 3 version=3; 6s b read x 3 version=3", checker.LossNone},
-		"the version is used again":       {killed + "5s b write x 3 version=2; 6s b read x 3 version=2", checker.LossProven},
-		"a retry gets the same version":   {killed + "5s b write x 2 version=2; 6s b read x 2 version=2", checker.LossNone},
-		"one leader uses a version twice": {"a leads; a write x 1 version=1; a write x 2 version=1; a read x 2 version=1", checker.LossUnknown},
-		"final reads lack it":             {ending, checker.LossProven},
-		"also after a retry":              {"write x 0 info; write x 0; " + ending, checker.LossProven},
-		"also beside a delete":            {"write y 0; delete y nil; " + ending, checker.LossProven},
-		"final reads lack a delete":       {"write x 1; delete x nil; final-reads; a read x 1; b read x 1", checker.LossProven},
-		"a late attempt may explain it":   {"write x 1 info; " + ending, checker.LossNone},
-		"two sets end complete":           {"a add x 1; b read x []; a add y 2; final-reads; a read x [1]; a read y [2]; b read x [1]; b read y [2]", checker.LossNone},
-		"a set went back on the way":      {"a add x 1; b read x [1]; b read x []; final-reads; a read x [1]; b read x [1]", checker.LossNone},
-		"the system had not settled":      {"write x 1; read x 1; final-reads settled=false; read x 1", checker.LossUnknown},
+		"the next version follows":        {killed + "4.5s b read x 1 version=1; 5s b write x 3 version=3; 6s b read x 3 version=3", verdicts.LossNone},
+		"the version is used again":       {killed + "5s b write x 3 version=2; 6s b read x 3 version=2", verdicts.LossProven},
+		"a retry gets the same version":   {killed + "5s b write x 2 version=2; 6s b read x 2 version=2", verdicts.LossNone},
+		"one leader uses a version twice": {"a leads; a write x 1 version=1; a write x 2 version=1; a read x 2 version=1", verdicts.LossUnknown},
+		"final reads lack it":             {ending, verdicts.LossProven},
+		"also after a retry":              {"write x 0 info; write x 0; " + ending, verdicts.LossProven},
+		"also beside a delete":            {"write y 0; delete y nil; " + ending, verdicts.LossProven},
+		"final reads lack a delete":       {"write x 1; delete x nil; final-reads; a read x 1; b read x 1", verdicts.LossProven},
+		"a late attempt may explain it":   {"write x 1 info; " + ending, verdicts.LossNone},
+		"two sets end complete":           {"a add x 1; b read x []; a add y 2; final-reads; a read x [1]; a read y [2]; b read x [1]; b read y [2]", verdicts.LossNone},
+		"a set went back on the way":      {"a add x 1; b read x [1]; b read x []; final-reads; a read x [1]; b read x [1]", verdicts.LossNone},
+		"the system had not settled":      {"write x 1; read x 1; final-reads settled=false; read x 1", verdicts.LossUnknown},
 		"a counter stays short": {
-			"0s a leads; 1s a add x 1; 2s start-isolate a; 3s a add x 1; 4s b leads; 8s stop-isolate a; 10s b add x 1; 11s b add x 1; 11.1s b read x 3", checker.LossSuspected,
+			"0s a leads; 1s a add x 1; 2s start-isolate a; 3s a add x 1; 4s b leads; 8s stop-isolate a; 10s b add x 1; 11s b add x 1; 11.1s b read x 3", verdicts.LossSuspected,
 		},
 	} {
 		if got := lossOf(t, checker.Options{Promise: checker.None}, test.steps); got.Status != test.want {
@@ -161,11 +162,11 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 
 func TestAStoredVerdictKeepsItsDecisionAboutLostWrites(t *testing.T) {
 	const begun = "0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 4s b leads; "
-	for steps, wantWithoutField := range map[string]checker.LossStatus{
-		"5s b read x 2": checker.LossNone,
-		"9s c read x 1; 10s b write x 3; 11s c read x 3": checker.LossNone, // only the field has the doubt
-		"5s b read x 1; 6s b write x 3":                  checker.LossSuspected,
-		"5s final-reads; 6s b read x 1":                  checker.LossProven,
+	for steps, wantWithoutField := range map[string]verdicts.LossStatus{
+		"5s b read x 2": verdicts.LossNone,
+		"9s c read x 1; 10s b write x 3; 11s c read x 3": verdicts.LossNone, // only the field has the doubt
+		"5s b read x 1; 6s b write x 3":                  verdicts.LossSuspected,
+		"5s final-reads; 6s b read x 1":                  verdicts.LossProven,
 	} {
 		v, err := checker.Check(t.Context(), script.History(t, begun+steps), checker.Options{Promise: checker.None})
 		if err != nil {

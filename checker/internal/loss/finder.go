@@ -35,7 +35,7 @@ type Finder struct {
 }
 
 func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State) Finder {
-	given := &prepare.Options{Model: d, Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
+	given := &prepare.Options{Model: d.AsModel(), Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
 	return Finder{h: h, model: d, given: given, state: state, maxLag: max(defaultMaxLag, o.MaxStaleness)}
 }
 

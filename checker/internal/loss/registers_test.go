@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhenAChangeOfLeaderThatBrokersLackIsLost(t *testing.T) {
@@ -32,7 +33,7 @@ func TestWhenAChangeOfLeaderThatBrokersLackIsLost(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v.ProvenLosses() != c.wantLost || v.Warns(checker.CodeMaybeLost) != c.wantMaybeLost {
+			if v.ProvenLosses() != c.wantLost || v.Warns(verdicts.CodeMaybeLost) != c.wantMaybeLost {
 				t.Errorf("got %d lost writes and the warnings %q, want %d and maybe-lost: %v", v.ProvenLosses(), v.Warnings(), c.wantLost, c.wantMaybeLost)
 			}
 		})

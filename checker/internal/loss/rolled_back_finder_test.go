@@ -75,7 +75,7 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 		replicate()
 		steps = append(steps, "final-reads", fmt.Sprint("n0 read k0 ", state[0][0]), fmt.Sprint("n1 read k0 ", state[1][0]))
 		h := script.History(t, steps...)
-		_, s, err := prepare.NewSpec(h, &prepare.Options{Model: catalog.Register})
+		_, s, err := prepare.NewSpec(h, &prepare.Options{Model: catalog.Register.AsModel()})
 		if err != nil {
 			t.Fatal(err)
 		}

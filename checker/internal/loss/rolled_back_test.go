@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
@@ -61,7 +62,7 @@ func TestAddsThatWereRolledBackAreCalledLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if (v.Lost != nil) != (test.lost > 0) || (v.Lost != nil && *v.Lost != (checker.Lost{Writes: test.lost, Acknowledged: 3})) {
+		if (v.Lost != nil) != (test.lost > 0) || (v.Lost != nil && *v.Lost != (verdicts.Lost{Writes: test.lost, Acknowledged: 3})) {
 			t.Errorf("%+v: %v: %s", test, v.Lost, v.Reason)
 		}
 	}
@@ -84,7 +85,7 @@ func TestWhatIsNotKnownToBeRolledBack(t *testing.T) {
 func TestAValueThatWasReadTooEarlyIsNotLost(t *testing.T) {
 	const steps = "b read x 1; a leads; a write x 1; a write x 2; b leads; b write y 5; b read y 5; b read x 1"
 	v, err := checker.Check(t.Context(), script.History(t, script.Untimed, steps), checker.Options{})
-	if err != nil || v.Lost == nil || *v.Lost != (checker.Lost{Writes: 1, Acknowledged: 3}) {
+	if err != nil || v.Lost == nil || *v.Lost != (verdicts.Lost{Writes: 1, Acknowledged: 3}) {
 		t.Errorf("got %+v, %v, want only the write of 2 lost", v, err)
 	}
 }
@@ -137,7 +138,7 @@ func TestEarlyReadsOfANewLeaderLoseNothing(t *testing.T) {
 		if v.Lost != nil {
 			t.Fatalf("seed %d: %v: %s", seed, v.Lost, strings.Join(steps, "; "))
 		}
-		if v.Verdict == checker.ClassDivergent {
+		if v.Class == checker.ClassDivergent {
 			violated++
 		}
 	}

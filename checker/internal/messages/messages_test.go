@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // logFaults are what can go wrong in a simulated log, with the level that it breaks.
@@ -153,9 +154,9 @@ func TestHalfATransactionIsNotExactlyOnce(t *testing.T) {
 
 func TestLogsRefuseWhatTheyCannotJudge(t *testing.T) {
 	h := simulateLog(t, 1, "nothing", 0)
-	for _, o := range []checker.Options{{Promise: checker.Serializable}, {Promise: checker.Linearizable}, {Default: histories.Int(1)}, {Engine: checker.EnginePorcupine}, {Model: checker.ListAppend}, {Model: checker.Queue}} {
+	for _, o := range []checker.Options{{Promise: checker.Serializable}, {Promise: checker.Linearizable}, {Default: histories.Int(1)}, {Engine: verdicts.EnginePorcupine}, {Model: checker.ListAppend}, {Model: checker.Queue}} {
 		if v, err := checker.Check(t.Context(), h, o); err == nil {
-			t.Errorf("%+v: got the verdict %s, want an error", o, v.Verdict)
+			t.Errorf("%+v: got the verdict %s, want an error", o, v.Class)
 		}
 	}
 	polls := *h

@@ -284,8 +284,8 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 				t.Fatalf("%s %s, want %s; found %v in\n%s", l, v.Levels[l], a, v.AnomalyCounts, modeltest.Show(h))
 			}
 		}
-		if n := overtakenByDefinition(h); v.AnomalyCounts[checker.KindOvertaken] != n {
-			t.Fatalf("%d messages were overtaken, want %d in\n%s", v.AnomalyCounts[checker.KindOvertaken], n, modeltest.Show(h))
+		if n := overtakenByDefinition(h); v.AnomalyCounts[verdicts.KindOvertaken] != n {
+			t.Fatalf("%d messages were overtaken, want %d in\n%s", v.AnomalyCounts[verdicts.KindOvertaken], n, modeltest.Show(h))
 		}
 		operations, reads, unknown := 0, 0, 0
 		for _, op := range h.Operations {
@@ -312,7 +312,7 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 			}
 		}
 	}
-	for _, kind := range []checker.Kind{verdicts.KindLostWrite, verdicts.KindDuplicate, verdicts.KindUnsent, verdicts.KindAbortedMessage, verdicts.KindUnseen, checker.KindOvertaken} {
+	for _, kind := range []checker.Kind{verdicts.KindLostWrite, verdicts.KindDuplicate, verdicts.KindUnsent, verdicts.KindAbortedMessage, verdicts.KindUnseen, verdicts.KindOvertaken} {
 		if seen[kind] < scale.Floor(t, 20) {
 			t.Errorf("%s came only %d times", kind, seen[kind])
 		}

@@ -8,14 +8,27 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// Definition is checker.Definition, which documents the fields.
+// Definition defines an object: what its operations do when they come one at a time. S is
+// its state; two states are the same if they are ==.
 type Definition[S comparable] struct {
-	Name           string
+	// Name is the name of the model in verdicts.
+	Name string
+	// Reads are the functions that change nothing, Updates all others. A history with any
+	// other function is rejected.
 	Reads, Updates []string
-	Start          func(initial histories.Value) (S, error)
-	Refuse         func(op Op) error
-	Step           func(state S, op Op) (next S, ok bool)
-	Results        func(state S, op Op) []histories.Value
+	// Start returns the state before the first operation, given the initial value that
+	// was requested. If Start is nil, that is always the zero S.
+	Start func(initial histories.Value) (S, error)
+	// Refuse returns an error for an operation that the model does not have although it
+	// has the function. It may be nil.
+	Refuse func(op Op) error
+	// Step returns the state after an operation, and false if the operation cannot have
+	// returned what it did. If the result is unknown, ok reports whether it can have
+	// changed anything. Step must depend on nothing but its arguments.
+	Step func(state S, op Op) (next S, ok bool)
+	// Results suggests what an operation may return in a state. Reports name those suggestions with which an operation
+	// that cannot be placed would have been valid. If Results is nil, they try what the same function returned elsewhere.
+	Results func(state S, op Op) []histories.Value
 }
 
 // completeDefinition completes a model that is written as a Definition.
@@ -25,11 +38,14 @@ func completeDefinition[S comparable](d *Definition[S], m Model) *Model {
 	return &m
 }
 
-// Op is checker.Op, which documents the fields.
+// Op is an operation as a Definition sees it.
 type Op struct {
+	// F is the function, Input what it was invoked with, and Output what it returned. The
+	// input of a cas is the pair of the expected and the new value.
 	F             string
 	Input, Output histories.Value
-	Known         bool
+	// Known is false if it is unknown whether the operation happened. Output is Nil then.
+	Known bool
 }
 
 // Own is a Definition with any type of state.

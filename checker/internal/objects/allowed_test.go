@@ -25,13 +25,13 @@ func TestAnAllowedAnomalyCutsNoCheckShort(t *testing.T) {
 		return checker.Options{Promise: promise, Allowed: kinds}
 	}
 	checktest.CheckScripts(t, []checktest.Case{
-		{lost, allow(checker.Linearizable, late, checker.KindStuck), "violated, lost-commit"},
-		{lost, allow(checker.Linearizable, late, checker.KindStuck, checker.KindLostCommit), "holds"},
+		{lost, allow(checker.Linearizable, late, verdicts.KindStuck), "violated, lost-commit"},
+		{lost, allow(checker.Linearizable, late, verdicts.KindStuck, verdicts.KindLostCommit), "holds"},
 		{stuck, allow(checker.Linearizable, late), "violated, stuck"},
-		{stuck, allow(checker.Linearizable, late, checker.KindStuck), "holds"},
+		{stuck, allow(checker.Linearizable, late, verdicts.KindStuck), "holds"},
 		{versions, checker.Options{}, "violated, may hide"},
-		{versions, allow(checker.Linearizable, checker.KindNotLinearizable), "refused: expected no field version"},
-		{paths, allow(checker.OrderedLag, checker.KindStuck), "violated, path a holds, path b holds, path together violated"},
+		{versions, allow(checker.Linearizable, verdicts.KindNotLinearizable), "refused: expected no field version"},
+		{paths, allow(checker.OrderedLag, verdicts.KindStuck), "violated, path a holds, path b holds, path together violated"},
 	})
 }
 
@@ -63,6 +63,6 @@ func TestAllowedAnomaliesOfCoordinationHideNoOthers(t *testing.T) {
 	// The node is seen before its creation, and later it is lost.
 	const early = `read {:zxid 9 :children ["a"]}; ` + created + "read {:zxid 11}"
 	checktest.CheckScripts(t, append(cases,
-		checktest.Case{early, checker.Options{}, "violated, may hide"}, checktest.Case{early, checker.Options{Allowed: []checker.Kind{checker.KindPhantom}}, "no pass"},
+		checktest.Case{early, checker.Options{}, "violated, may hide"}, checktest.Case{early, checker.Options{Allowed: []checker.Kind{verdicts.KindPhantom}}, "no pass"},
 		checktest.Case{created + "read {:zxid 0}; final-reads; read nil fail", checker.Options{}, "violated, may hide"}))
 }

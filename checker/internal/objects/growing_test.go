@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
@@ -67,13 +66,13 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 					} else if err != nil {
 						t.Fatalf("seed %d: %v", seed, err)
 					}
-					classes[v.Verdict]++
-					if _, s, err = prepare.NewSpec(h, &prepare.Options{Default: o.Default, Initial: o.Initial, Model: catalog.All[slices.Index(checker.Models(), m)]}); err != nil { // which says what a read of nil means
+					classes[v.Class]++
+					if _, s, err = prepare.NewSpec(h, &prepare.Options{Default: o.Default, Initial: o.Initial, Model: m}); err != nil { // which says what a read of nil means
 						t.Fatal(err)
 					}
 					holds := hasLaggingOrder(t, h, &s, func(int32) bool { return true })
 					switch got := v.Levels[checker.OrderedLag]; {
-					case got == checker.Undecided && v.IsInDoubt() && v.Warns(checker.CodeNoFinalAnswer): // the final reads all failed
+					case got == checker.Undecided && v.IsInDoubt() && v.Warns(verdicts.CodeNoFinalAnswer): // the final reads all failed
 					case holds && got == checker.Undecided && v.Elements != nil && v.Elements.Lost > 0: // lost, or only late
 					case holds != (got == checker.Holds) || (got == checker.Undecided && v.Elements == nil):
 						t.Fatalf("seed %d: ordered lag is %s (%s), by definition %v:\n%s", seed, got, v.Reason, holds, modeltest.Show(h))
@@ -100,7 +99,7 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Verdict != checker.ClassDivergent {
+		if v.Class != checker.ClassDivergent {
 			continue
 		}
 		divergent++
@@ -129,7 +128,7 @@ func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
 				h.Operations[i].Node = 2
 			}
 			old.Node = node
-			if v, err := checker.Check(t.Context(), h, checker.Options{Model: m}); err != nil || v.Verdict != want {
+			if v, err := checker.Check(t.Context(), h, checker.Options{Model: m}); err != nil || v.Class != want {
 				t.Errorf("%s, an old read through %s: %v, %+v", m, h.Nodes[node], err, v)
 			}
 		}
@@ -144,14 +143,14 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 		text    string
 		witness int
 	}{
-		{checker.Counter, "0s..1s add 1; 2s..3s 1: read 1; 4s..5s 1: read 0", checker.KindRegress, "returned less than before", 2},
-		{checker.Counter, "0s..1s add 1; 2s..3s add 2; 4s..5s read 0; 6s..7s read 2", checker.KindPhantom, "no order of the changes so far passes through this state", 3},
-		{checker.Counter, "0s..3s add 1; 1s..2s add 2; 4s..5s read 0; 6s..7s read 1; 8s..9s read 2; 10s..11s add 4", checker.KindFork, "no order of the 2 changes so far", 4},
-		{checker.Set, "0s..1s add 1; 2s..3s read []; 4s..5s 1: read [1]; 6s..7s 1: read []; 8s..9s read [1]", checker.KindNotLinearizable, "a later read of the same node or client", 2},
-		{checker.Set, "0s..1s add 1; 2s..3s read []; 4s..5s add 2; 6s..7s read [2]; 8s..9s read [1 2]", checker.KindNotLinearizable, "a read that has a later element", 3},
+		{checker.Counter, "0s..1s add 1; 2s..3s 1: read 1; 4s..5s 1: read 0", verdicts.KindRegress, "returned less than before", 2},
+		{checker.Counter, "0s..1s add 1; 2s..3s add 2; 4s..5s read 0; 6s..7s read 2", verdicts.KindPhantom, "no order of the changes so far passes through this state", 3},
+		{checker.Counter, "0s..3s add 1; 1s..2s add 2; 4s..5s read 0; 6s..7s read 1; 8s..9s read 2; 10s..11s add 4", verdicts.KindFork, "no order of the 2 changes so far", 4},
+		{checker.Set, "0s..1s add 1; 2s..3s read []; 4s..5s 1: read [1]; 6s..7s 1: read []; 8s..9s read [1]", verdicts.KindNotLinearizable, "a later read of the same node or client", 2},
+		{checker.Set, "0s..1s add 1; 2s..3s read []; 4s..5s add 2; 6s..7s read [2]; 8s..9s read [1 2]", verdicts.KindNotLinearizable, "a read that has a later element", 3},
 	} {
 		v, err := checker.Check(t.Context(), script.History(t, script.Untimed, c.history), checker.Options{Model: c.model})
-		if err != nil || v.Verdict != checker.ClassDivergent || !slices.ContainsFunc(v.Anomalies, func(a checker.Anomaly) bool {
+		if err != nil || v.Class != checker.ClassDivergent || !slices.ContainsFunc(v.Anomalies, func(a checker.Anomaly) bool {
 			return a.Kind == c.kind && strings.Contains(a.Text, c.text) && len(a.Witness) == c.witness
 		}) {
 			t.Errorf("%s: %v, %+v", c.history, err, v)
@@ -161,7 +160,7 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 
 func TestAValueThatNoTransactionWroteIsDivergent(t *testing.T) {
 	v, err := checker.Check(t.Context(), script.History(t, script.Untimed, `0s..1s txn [["w" 1 5]]; 2s..3s txn [["r" 1 6]]`), checker.Options{Model: checker.Registers})
-	if err != nil || v.Verdict != checker.ClassDivergent || v.AnomalyCounts[checker.KindPhantom] != 1 {
+	if err != nil || v.Class != checker.ClassDivergent || v.AnomalyCounts[verdicts.KindPhantom] != 1 {
 		t.Errorf("%v, %+v", err, v)
 	}
 	v, err = checker.Check(t.Context(), script.History(t, script.Untimed, `0s..2s txn [["r" 1 7] ["w" 2 5]]; 1s..3s txn [["r" 2 5] ["r" 3 0]]`), checker.Options{Model: checker.Registers})

@@ -92,7 +92,7 @@ func TestAdditionsBeforeTheNearReadsBecomeOne(t *testing.T) {
 func TestOnlyTheDefaultEngineSearchesByValuesAlone(t *testing.T) {
 	const partly = "write 1 version=1; write 2; write 3 version=3; read 3 version=3"
 	for engine, byValue := range map[verdicts.Engine]bool{"": true, verdicts.EngineAuto: true, verdicts.EnginePorcupine: false} {
-		c := checkOf(t, partly, prepare.Options{Model: catalog.VersionedRegister, Engine: engine})
+		c := checkOf(t, partly, prepare.Options{Model: catalog.VersionedRegister.AsModel(), Engine: engine})
 		if got := c.SearchedSpec().Model != c.Spec.Model; got != byValue {
 			t.Errorf("engine %q searches by values alone: %v", engine, got)
 		}

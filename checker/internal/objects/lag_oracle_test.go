@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // These tests simulate a store whose nodes apply one log, and compare ordered lag with a search of all orders that shares
@@ -382,11 +383,11 @@ func compareWithEveryOrder(t *testing.T, s *simulatedStore) (forks int) {
 	}
 	// A set is undecided as long as its last read lacks an element, whatever the order.
 	mayBeLost := v.Elements != nil && v.Elements.Lost > 0 && v.Levels[checker.OrderedLag] == checker.Undecided && want == checker.Holds
-	if (v.Levels[checker.OrderedLag] != want && !mayBeLost) || v.Warns(checker.CodeInternalError) {
+	if (v.Levels[checker.OrderedLag] != want && !mayBeLost) || v.Warns(verdicts.CodeInternalError) {
 		t.Fatalf("ordered lag is %s, want %s: %s %q\n%s", v.Levels[checker.OrderedLag], want, v.Reason, v.Warnings(), story)
 	}
 	for _, a := range v.Anomalies {
-		if a.Kind != checker.KindFork {
+		if a.Kind != verdicts.KindFork {
 			continue
 		}
 		forks++
@@ -415,8 +416,8 @@ func TestLongHistoriesGetLagOrDivergence(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if v.Verdict != want {
-					t.Errorf("got %s, want %s: %s %q", v.Verdict, want, v.Reason, v.Warnings())
+				if v.Class != want {
+					t.Errorf("got %s, want %s: %s %q", v.Class, want, v.Reason, v.Warnings())
 				}
 			})
 		}

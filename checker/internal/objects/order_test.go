@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A cycle across keys is a fork only if each of its steps is certain.
@@ -48,7 +49,7 @@ func TestFinalReadsInEveryOrder(t *testing.T) {
 		{"1: read 0; add -1; 3: read 0; 2: read -1; final-reads; 1: read -1", lag, "holds"},
 		{"3: read 0; add -1 info; 1: read -1; final-reads; 2: read 0", lag, "violated, no fork, no phantom"},
 		{"final-reads; 1: read 1 lasts=15ms; add 1 lasts=30ms; 2: read 0", lag, "violated, 1 stuck"},
-		{"add 1; final-reads; read []", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindStuck}}, "violated, ordered-lag violated"},
+		{"add 1; final-reads; read []", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{verdicts.KindStuck}}, "violated, ordered-lag violated"},
 	})
 }
 
@@ -126,11 +127,11 @@ func TestWhatPlacesAnOperation(t *testing.T) {
 func TestEnginesAndVersions(t *testing.T) {
 	const partly = "write 1 version=1; write 2; write 3 version=3; read 3 version=3"
 	checktest.CheckScripts(t, []checktest.Case{
-		{partly, checker.Options{Engine: checker.EngineFast}, "holds, engine fast"},
-		{"write 1 version=1; write 2; write 3 version=2; read 3 version=2", checker.Options{Engine: checker.EngineFast}, "violated"},
-		{partly, checker.Options{Engine: checker.EnginePorcupine}, "holds, engine porcupine"},
+		{partly, checker.Options{Engine: verdicts.EngineFast}, "holds, engine fast"},
+		{"write 1 version=1; write 2; write 3 version=2; read 3 version=2", checker.Options{Engine: verdicts.EngineFast}, "violated"},
+		{partly, checker.Options{Engine: verdicts.EnginePorcupine}, "holds, engine porcupine"},
 		{
-			"write 1; write 2; write 1; read 1", checker.Options{Engine: checker.EngineFast},
+			"write 1; write 2; write 1; read 1", checker.Options{Engine: verdicts.EngineFast},
 			"undecided, ordered-lag holds, says whether it is linearizable too is not decided, no says does not decide it",
 		},
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A client sees the value change three times, from 2 on, and the writes change it only twice from
@@ -37,7 +38,7 @@ func TestALongKeyWithRepeatedValuesIsSearched(t *testing.T) {
 		{script(0, true), o, "violated"},
 		{long, o, "violated, conflict, no monotonic-reads holds"},
 		{script(order.MaxCalls, true), o, "violated, conflict, no monotonic-reads holds"},
-		{long + "; 3: read 7 key=1", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindPhantom}}, "violated, conflict"},
+		{long + "; 3: read 7 key=1", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{verdicts.KindPhantom}}, "violated, conflict"},
 	})
 }
 

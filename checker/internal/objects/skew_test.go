@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func checkLeaders(t *testing.T, story ...string) *checker.Verdict {
@@ -47,14 +48,14 @@ func TestAPathThatIsOrderedPerKey(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := checkLeaders(t, c.story...)
-			if v.Verdict != c.wantClass {
-				t.Errorf("got %s (%s), want %s", v.Verdict, v.Reason, c.wantClass)
+			if v.Class != c.wantClass {
+				t.Errorf("got %s (%s), want %s", v.Class, v.Reason, c.wantClass)
 			}
 			role := &v.PathResult
 			if len(v.Paths) > 0 {
 				role = v.Paths["role"]
 			}
-			if role.Warns(checker.CodeSkew) != c.wantSkew {
+			if role.Warns(verdicts.CodeSkew) != c.wantSkew {
 				t.Errorf("got the warnings %q, want a skew: %v", role.Warnings(), c.wantSkew)
 			}
 			if c.wantSkew && !strings.Contains(strings.Join(role.Warnings(), " "), "b1 had updated t-1 but not yet t-0 on path role") {

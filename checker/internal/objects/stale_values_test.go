@@ -73,7 +73,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 4000)) {
 		values := int64(1 + 3*(seed%2)) // with 1, each is written once
 		h, outdated := overlappingHistory(t, rand.New(rand.NewPCG(seed, 0)), values)
-		_, s, err := prepare.NewSpec(h, &prepare.Options{Model: catalog.CASRegister})
+		_, s, err := prepare.NewSpec(h, &prepare.Options{Model: catalog.CASRegister.AsModel()})
 		if err != nil {
 			t.Fatal(err)
 		}

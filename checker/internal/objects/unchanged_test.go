@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A store may skip an update that changes nothing, and answer with the version that it has.
@@ -16,8 +17,8 @@ func TestAnUpdateThatChangesNothingMayKeepItsVersion(t *testing.T) {
 		{Model: checker.CASRegister, Promise: checker.OrderedLag},
 		{Model: checker.CASRegister, Promise: checker.Sequential},
 		{Model: checker.VersionedRegister},
-		{Model: checker.VersionedRegister, Engine: checker.EngineWindowed},
-		{Model: checker.VersionedRegister, Engine: checker.EnginePorcupine},
+		{Model: checker.VersionedRegister, Engine: verdicts.EngineWindowed},
+		{Model: checker.VersionedRegister, Engine: verdicts.EnginePorcupine},
 	} {
 		cases = append(cases, []checktest.Case{
 			{before + "cas [2 2] version=4; read 2 version=4", o, "holds"},

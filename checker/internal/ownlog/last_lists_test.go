@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A store of two lists and three nodes forgets some transactions as a whole. Where everybody
@@ -132,7 +133,7 @@ func TestTheLastListsTellWhatIsLost(t *testing.T) {
 			if v.Lost != nil {
 				t.Fatalf("%+v, though nothing was acknowledged", v.Lost)
 			}
-		case *v.Lost != checker.Lost{Writes: lost, Acknowledged: acknowledged}:
+		case *v.Lost != verdicts.Lost{Writes: lost, Acknowledged: acknowledged}:
 			t.Fatalf("%+v, want %d of %d", v.Lost, lost, acknowledged)
 		case lost > 0 && v.Answer() != checker.Violated:
 			t.Fatalf("%d writes are lost, and the promise is %s", lost, v.Answer())

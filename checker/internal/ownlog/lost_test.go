@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A register that forgets some of its writes, with a log that says so: what is lost is counted,
@@ -60,7 +61,7 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			}
 			return
 		}
-		if *v.Lost != (checker.Lost{Writes: lost, Acknowledged: acknowledged}) {
+		if *v.Lost != (verdicts.Lost{Writes: lost, Acknowledged: acknowledged}) {
 			t.Fatalf("%+v: want %d of %d", v.Lost, lost, acknowledged)
 		}
 		if lost == 0 {
@@ -77,8 +78,8 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The whole is the worse of both, in everything that it answers.
-		if v.Verdict.Rank() != max(seen.Verdict.Rank(), want.Verdict.Rank()) || v.Kept.Rank() != max(seen.Kept.Rank(), want.Kept.Rank()) {
-			t.Fatalf("%s, %s; %s, %s by what the clients saw, and %s, %s if the lost writes had failed", v.Verdict, v.Kept, seen.Verdict, seen.Kept, want.Verdict, want.Kept)
+		if v.Class.Rank() != max(seen.Class.Rank(), want.Class.Rank()) || v.Kept.Rank() != max(seen.Kept.Rank(), want.Kept.Rank()) {
+			t.Fatalf("%s, %s; %s, %s by what the clients saw, and %s, %s if the lost writes had failed", v.Class, v.Kept, seen.Class, seen.Kept, want.Class, want.Kept)
 		}
 		for l, a := range v.Levels {
 			if a.Rank() != max(seen.Levels[l].Rank(), want.Levels[l].Rank()) {
@@ -89,8 +90,8 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			t.Fatal("no path is judged by itself")
 		}
 		for _, path := range v.Paths {
-			if path.Verdict != want.Verdict {
-				t.Fatalf("the reads are %s, and %s if the lost writes had failed", path.Verdict, want.Verdict)
+			if path.Class != want.Class {
+				t.Fatalf("the reads are %s, and %s if the lost writes had failed", path.Class, want.Class)
 			}
 		}
 	})
@@ -129,11 +130,11 @@ func TestLostTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *v.Lost != (checker.Lost{Writes: 1, Acknowledged: 4}) || v.Answer() != checker.Violated || v.Verdict != checker.ClassDivergent {
-		t.Errorf("%+v, %s, %s", v.Lost, v.Answer(), v.Verdict)
+	if *v.Lost != (verdicts.Lost{Writes: 1, Acknowledged: 4}) || v.Answer() != checker.Violated || v.Class != checker.ClassDivergent {
+		t.Errorf("%+v, %s, %s", v.Lost, v.Answer(), v.Class)
 	}
-	if v.Paths["new"].Verdict != checker.ClassLinearizable || v.Paths["old"].Verdict != checker.ClassDivergent {
-		t.Errorf("new is %s, old %s", v.Paths["new"].Verdict, v.Paths["old"].Verdict)
+	if v.Paths["new"].Class != checker.ClassLinearizable || v.Paths["old"].Class != checker.ClassDivergent {
+		t.Errorf("new is %s, old %s", v.Paths["new"].Class, v.Paths["old"].Class)
 	}
 }
 
@@ -167,8 +168,8 @@ func TestWhatClientsSawOfLostWritesStands(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasPrefix(v.Reason, c.lost) || v.Verdict != c.class || (v.Levels[checker.Linearizable] == checker.Violated) != (c.class == checker.ClassOrderedLag) || v.Kept != v.Levels[checker.Linearizable] {
-			t.Errorf("%s: %s, kept: %s, %v", v.Reason, v.Verdict, v.Kept, v.Levels)
+		if !strings.HasPrefix(v.Reason, c.lost) || v.Class != c.class || (v.Levels[checker.Linearizable] == checker.Violated) != (c.class == checker.ClassOrderedLag) || v.Kept != v.Levels[checker.Linearizable] {
+			t.Errorf("%s: %s, kept: %s, %v", v.Reason, v.Class, v.Kept, v.Levels)
 		}
 	}
 }

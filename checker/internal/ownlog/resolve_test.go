@@ -114,7 +114,7 @@ func TestALyingLogHidesNothing(t *testing.T) {
 				t.Errorf("without the log: %s, want %s (%s)", v.Kept, c.without, v.Reason)
 			}
 			if got := v.Answer(); got != c.answer {
-				t.Errorf("by all that is known: %s, want %s (with the log %s: %s)", got, c.answer, v.WithLog.Verdict, v.WithLog.Reason)
+				t.Errorf("by all that is known: %s, want %s (with the log %s: %s)", got, c.answer, v.WithLog.Class, v.WithLog.Reason)
 			}
 		})
 	}
@@ -139,8 +139,8 @@ func TestATrueLogContradictsNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Verdict != checker.ClassLinearizable || v.WithLog.Verdict != checker.ClassLinearizable || v.Answer() != checker.Holds {
-			t.Fatalf("without the log %s (%s), with it %s (%s) and %v", v.Verdict, v.Reason, v.WithLog.Verdict, v.WithLog.Reason, v.WithLog.Anomalies)
+		if v.Class != checker.ClassLinearizable || v.WithLog.Class != checker.ClassLinearizable || v.Answer() != checker.Holds {
+			t.Fatalf("without the log %s (%s), with it %s (%s) and %v", v.Class, v.Reason, v.WithLog.Class, v.WithLog.Reason, v.WithLog.Anomalies)
 		}
 		if v.WithLog.Open > 0 {
 			t.Fatalf("%d writes stayed open, though all values are different and the log is complete", v.WithLog.Open)

@@ -120,7 +120,7 @@ func (c *Input) SearchOptions() linear.Options {
 
 // NewSpec returns the model and the specification that the options request.
 func NewSpec(h *histories.History, o *Options) (*catalog.Descriptor, model.Spec, error) {
-	m, err := catalog.Choose(h, o.Model)
+	m, err := catalog.Choose(h, catalog.DescriptorOf(o.Model))
 	if err != nil {
 		return nil, model.Spec{}, err
 	}

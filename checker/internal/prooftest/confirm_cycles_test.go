@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // cycleShapes defines each kind of cycle by the letters of its steps: w for a write after a write, r for a read of a
@@ -89,7 +89,7 @@ func confirmCycle(p *proof) bool {
 	name, isByProcess := strings.CutSuffix(name, "-process")
 	forbidden := "ptlo"
 	switch {
-	case p.Kind == checker.KindFork:
+	case p.Kind == verdicts.KindFork:
 		forbidden = ""
 	case isByTime:
 		forbidden = "o"
@@ -103,7 +103,7 @@ func confirmCycle(p *proof) bool {
 }
 
 // letterOf returns the letter of a step, or "" if the step is false.
-func (p *proof) letterOf(link checker.Link) string {
+func (p *proof) letterOf(link verdicts.Link) string {
 	a, b := p.shown[link.From], p.shown[link.To]
 	for _, sentence := range linkSentences {
 		p.said = sentence.pattern.FindStringSubmatch(link.Text)

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const conflicts = "conflict dual-leader"
@@ -174,14 +175,14 @@ func confirmRegress(p *proof) bool {
 
 func confirmStaleRead(p *proof) bool {
 	read := p.named()[0]
-	if !read.isRead() || read.node != p.Node || (p.Kind == checker.KindStuck && !p.isFinal(read)) {
+	if !read.isRead() || read.node != p.Node || (p.Kind == verdicts.KindStuck && !p.isFinal(read)) {
 		return false
 	}
 	return some(p.shown, func(missed *operation) bool {
 		lag := read.Call - missed.Return
 		isNamed := missed.state().String() == p.said[1] && missed.isRead() == (p.said[2] == "read") &&
 			int(missed.Process) == p.saidNumber(3) && strings.TrimSuffix(p.said[4], ".0") == fmt.Sprint(lag/1e6)
-		isLateEnough := p.Kind != checker.KindTooStale || lag > p.options.MaxStaleness.Nanoseconds()
+		isLateEnough := p.Kind != verdicts.KindTooStale || lag > p.options.MaxStaleness.Nanoseconds()
 		return isNamed && isLateEnough && missed.precedes(read) && (p.says("in every order") || p.isOlder(read, missed))
 	})
 }
@@ -199,7 +200,7 @@ func (p *proof) hasTrueSteps() bool {
 	for n, link := range p.Cycle {
 		a, b := p.shown[link.From], p.shown[link.To]
 		next := p.shown[p.Cycle[(n+1)%len(p.Cycle)].From]
-		isJoined := b == next || (p.Kind != checker.KindFork && b.state() == next.state())
+		isJoined := b == next || (p.Kind != verdicts.KindFork && b.state() == next.state())
 		_, rest, _ := strings.Cut(link.Text, fmt.Sprintf("%v (event %d)", a.state(), a.Invoked))
 		isNamed := strings.Contains(rest, fmt.Sprintf("%v (event %d)", b.state(), b.Invoked))
 		if !isJoined || !isNamed || !p.isTrueStep(link.Text, a, b) {

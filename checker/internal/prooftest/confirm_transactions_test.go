@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 var ofTransactions = []confirmer{
@@ -66,7 +67,7 @@ var ofTransactions = []confirmer{
 	}),
 	claim("stale stuck", "missed what was known|read an old state", func(p *proof) bool {
 		read := p.named()[0]
-		return read.node == p.Node && (p.Kind == checker.KindStale || p.isFinal(read)) && some(p.shown, func(known *operation) bool {
+		return read.node == p.Node && (p.Kind == verdicts.KindStale || p.isFinal(read)) && some(p.shown, func(known *operation) bool {
 			return known.precedes(read) && somePair(read.reads(), known.steps, p.isBehind)
 		})
 	}),

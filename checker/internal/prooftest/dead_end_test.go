@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestEveryDeadEndIsTrue(t *testing.T) {
@@ -31,7 +32,7 @@ func TestEveryDeadEndIsTrue(t *testing.T) {
 	}
 	t.Log(found)
 	for _, model := range checker.Models() {
-		hasState := model.Subject() == checker.OfObjects || model.Subject() == checker.OfTransactions
+		hasState := model.Subject() == verdicts.OfObjects || model.Subject() == verdicts.OfTransactions
 		if hasState && found[model] == 0 && scale.HasFloors(t) {
 			t.Errorf("no history of the model %v had a dead end", model)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 var generators = []struct {
@@ -36,7 +37,7 @@ func TestEveryKindHasAConfirmer(t *testing.T) {
 	for _, model := range checker.Models() {
 		all = append(all, confirmersOf(model)...)
 	}
-	for _, kind := range checker.Kinds() {
+	for _, kind := range verdicts.Kinds() {
 		if !some(all, func(c confirmer) bool { return c.isFor(kind) }) {
 			t.Errorf("%s has no confirmer", kind)
 		}
@@ -73,7 +74,7 @@ func TestEveryProofIsTrue(t *testing.T) {
 	if !scale.HasFloors(t) || ran < len(generators) {
 		return
 	}
-	for _, kind := range checker.Kinds() {
+	for _, kind := range verdicts.Kinds() {
 		if kinds[kind] == 0 {
 			t.Errorf("no history had an anomaly of the kind %s", kind)
 		}
@@ -117,7 +118,7 @@ func proofsOf(t *testing.T, in input) (proofs []*proof) {
 		}
 	}
 	seen := operationsOf(in.history)
-	if hasNote(v, checker.CodeLostAsFailed) {
+	if hasNote(v, verdicts.CodeLostAsFailed) {
 		in.failLostWrites(seen)
 	}
 	add(anomaliesOf(t, v), seen)
@@ -141,12 +142,12 @@ func isMadeFromStory(e checker.Episode) bool {
 	return e.Proof != nil && e.Divergence.IsTold() && withoutNouns(e.Proof.Text) == withoutNouns(e.Divergence.Summary)
 }
 
-func hasNote(v *checker.Verdict, code checker.Code) bool {
-	return some(v.Notes, func(note checker.Note) bool { return note.Code == code })
+func hasNote(v *checker.Verdict, code verdicts.Code) bool {
+	return some(v.Notes, func(note verdicts.Note) bool { return note.Code == code })
 }
 
 func anomaliesOf(t *testing.T, v *checker.Verdict) []checker.Anomaly {
-	if hasNote(v, checker.CodeInternalError) {
+	if hasNote(v, verdicts.CodeInternalError) {
 		t.Fatal(v.Warnings())
 	}
 	all := slices.Clone(v.Anomalies)

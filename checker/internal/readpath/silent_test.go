@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
@@ -26,15 +27,15 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			limit    time.Duration
 			only     []string
 			want     checker.Answer
-			code     checker.Code
+			code     verdicts.Code
 		}{
-			{outcomes: nine + "info", promise: checker.Linearizable, want: checker.Undecided, code: checker.CodePromiseUntested},
-			{outcomes: nine + "info", ofAll: checker.Linearizable, want: checker.Undecided, code: checker.CodePromiseUntested},
-			{outcomes: nine + "info", limit: time.Second, want: checker.Undecided, code: checker.CodePromiseUntested},
-			{outcomes: nine, promise: checker.Linearizable, want: checker.Holds, code: checker.CodePathUntested},
-			{outcomes: nine + "info", promise: checker.None, want: checker.Holds, code: checker.CodePathUntested},
-			{outcomes: nine + "fail", want: checker.Undecided, code: checker.CodePromiseUntested}, // the default level
-			{outcomes: nine + "fail", ofAll: checker.None, want: checker.Holds, code: checker.CodePathUntested},
+			{outcomes: nine + "info", promise: checker.Linearizable, want: checker.Undecided, code: verdicts.CodePromiseUntested},
+			{outcomes: nine + "info", ofAll: checker.Linearizable, want: checker.Undecided, code: verdicts.CodePromiseUntested},
+			{outcomes: nine + "info", limit: time.Second, want: checker.Undecided, code: verdicts.CodePromiseUntested},
+			{outcomes: nine, promise: checker.Linearizable, want: checker.Holds, code: verdicts.CodePathUntested},
+			{outcomes: nine + "info", promise: checker.None, want: checker.Holds, code: verdicts.CodePathUntested},
+			{outcomes: nine + "fail", want: checker.Undecided, code: verdicts.CodePromiseUntested}, // the default level
+			{outcomes: nine + "fail", ofAll: checker.None, want: checker.Holds, code: verdicts.CodePathUntested},
 			{outcomes: "fail ok fail", promise: checker.Linearizable, want: checker.Holds},
 			{outcomes: "", promise: checker.Linearizable, want: checker.Holds},
 			{outcomes: "fail", promise: checker.Linearizable, only: []string{"get"}, want: checker.Holds},
@@ -67,7 +68,7 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s, %+v: %v", model, test, err)
 			}
-			for _, code := range []checker.Code{checker.CodePromiseUntested, checker.CodePathUntested} {
+			for _, code := range []verdicts.Code{verdicts.CodePromiseUntested, verdicts.CodePathUntested} {
 				if v.Answer() != test.want || v.Warns(code) != (code == test.code) {
 					t.Errorf("%s, %+v: %s, with the warnings %q", model, test, v.Answer(), v.Warnings())
 				}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // electionDefect is what is wrong with a simulated application. Only the heal of its fault ends the misbehaviour.
@@ -68,8 +69,8 @@ func simulateElection(seed uint64) *recording {
 	e.about = fmt.Sprintf("election %d: %+v", seed, e.electionSettings)
 	e.isHealthy = e.Defect == healthyElection
 	limit := drawOverlapLimit(random)
-	byRole := []checker.Requirement{staleLeader, {About: checker.AboutOverlap, Limit: limit}}
-	byWork := []checker.Requirement{{About: checker.AboutStaleLeader, ByWork: true}, {About: checker.AboutOverlap, Limit: limit, ByWork: true}}
+	byRole := []checker.Requirement{staleLeader, {About: verdicts.AboutOverlap, Limit: limit}}
+	byWork := []checker.Requirement{{About: verdicts.AboutStaleLeader, ByWork: true}, {About: verdicts.AboutOverlap, Limit: limit, ByWork: true}}
 	e.requirements = append(append(e.requirements, byRole...), byWork...)
 
 	e.record(0, "members a b c role=instance")

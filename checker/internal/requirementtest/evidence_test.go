@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // runsInFull is the number of runs of the simulated store that each property tries in make test-long.
@@ -129,7 +130,7 @@ func TestAStoreIsAccusedOnlyOfWhatItDid(t *testing.T) {
 		if policy.Measure(divergence, c.verdict) == checker.Violated {
 			failed.add(t, "a healthy store breaks divergence", c.String())
 		}
-		limit := checker.Requirement{About: checker.AboutStaleness, Limit: c.MaxStaleness + time.Millisecond}
+		limit := checker.Requirement{About: verdicts.AboutStaleness, Limit: c.MaxStaleness + time.Millisecond}
 		if policy.Measure(limit, c.verdict) == checker.Violated {
 			failed.add(t, "a healthy store breaks a limit above its true staleness", c.String())
 		}

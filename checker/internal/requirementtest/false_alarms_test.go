@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // These limit the healthy stores that do not pass if only ordered lag is required. A history without roles and final
@@ -23,7 +24,7 @@ func alarmOf(v *checker.Verdict) string {
 	switch status := v.JudgeLossUnder(checker.OrderedLag).Status; {
 	case v.Answer() != checker.Holds:
 		return "ordered lag is " + string(v.Answer())
-	case status == checker.LossProven, status == checker.LossSuspected:
+	case status == verdicts.LossProven, status == verdicts.LossSuspected:
 		return "a loss is " + string(status)
 	case len(v.Facts.LastingLags) > 0:
 		return "a lag lasts"

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func checkStory(t *testing.T, story *asyncstore.Story, o checker.Options) *checker.Verdict {
@@ -54,13 +55,13 @@ func TestDecisionsAboutLossesAgreeWithTheStore(t *testing.T) {
 		if len(story.Discarded) == 0 {
 			healthy++
 		}
-		if len(story.Discarded) == 0 && status == checker.LossNone {
+		if len(story.Discarded) == 0 && status == verdicts.LossNone {
 			cleared++
 		}
 		if story.ShowsLoss {
 			shown++
 		}
-		if story.ShowsLoss && status == checker.LossProven {
+		if story.ShowsLoss && status == verdicts.LossProven {
 			proven++
 		}
 	}

@@ -85,8 +85,8 @@ func TestIrrelevantOperationsChangeNoAnswer(t *testing.T) {
 
 				before := r.check(t)
 				after := r.check(t, r.irrelevant[addition]...)
-				if before.Verdict != after.Verdict {
-					failed.add(t, addition+" turns "+string(before.Verdict)+" into "+string(after.Verdict), history)
+				if before.Class != after.Class {
+					failed.add(t, addition+" turns "+string(before.Class)+" into "+string(after.Class), history)
 				}
 				answersAfter := r.answers(after)
 				for requirement, answer := range r.answers(before) {

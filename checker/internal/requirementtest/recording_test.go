@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // recording is what a simulated system did, and what is true about it.
@@ -54,7 +55,7 @@ func (r *recording) check(t *testing.T, further ...string) *checker.Verdict {
 	if err != nil {
 		t.Fatalf("%v\n%s\n%s", err, strings.Join(further, "\n"), r)
 	}
-	if verdict.Warns(checker.CodeInternalError) {
+	if verdict.Warns(verdicts.CodeInternalError) {
 		t.Fatalf("%q\n%s\n%s", verdict.Warnings(), strings.Join(further, "\n"), r)
 	}
 	return verdict

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // storeDefect is what is wrong with a simulated store.
@@ -32,10 +33,10 @@ const (
 )
 
 var (
-	staleLeader = checker.Requirement{About: checker.AboutStaleLeader}
-	divergence  = checker.Requirement{About: checker.AboutDivergence}
-	lostWrites  = checker.Requirement{About: checker.AboutLostWrites}
-	untested    = checker.Requirement{About: checker.AboutUntested}
+	staleLeader = checker.Requirement{About: verdicts.AboutStaleLeader}
+	divergence  = checker.Requirement{About: verdicts.AboutDivergence}
+	lostWrites  = checker.Requirement{About: verdicts.AboutLostWrites}
+	untested    = checker.Requirement{About: verdicts.AboutUntested}
 )
 
 // storeSettings say what happens to a store, and what its history records. Times are ticks.
@@ -103,7 +104,7 @@ func simulateStore(seed uint64) *recording {
 	s := &store{storeSettings: drawStoreSettings(random), random: random, replicas: map[string]replica{}}
 	s.about = fmt.Sprintf("store %d: %+v", seed, s.storeSettings)
 	s.isHealthy = s.Defect == healthyStore
-	s.maxOverlap = checker.Requirement{About: checker.AboutOverlap, Limit: drawOverlapLimit(random)}
+	s.maxOverlap = checker.Requirement{About: verdicts.AboutOverlap, Limit: drawOverlapLimit(random)}
 	s.requirements = []checker.Requirement{staleLeader, divergence, lostWrites, untested, s.maxOverlap}
 
 	s.start()

@@ -9,12 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 	failed := failures{}
 	defer failed.logCounts(t)
-	refused := map[checker.About]int{}
+	refused := map[verdicts.About]int{}
 	// In these split brains, the deposed leader continues its versions, or its successor deletes a key.
 	rare := []uint64{16378, 17323, 17761}
 	for _, seed := range scale.Seeds(t, historiesInFull/2, rare...) {
@@ -30,7 +31,7 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 		if err := verifier.ConfirmNoStaleLeader(v); err != nil {
 			failed.add(t, "a right pass of stale-leader is refused", err.Error()+"\n"+r.String())
 		}
-		hasTwoBranches := v.AnomalyCounts[checker.KindConflict]+v.AnomalyCounts[checker.KindDualLeader] > 0
+		hasTwoBranches := v.AnomalyCounts[verdicts.KindConflict]+v.AnomalyCounts[verdicts.KindDualLeader] > 0
 		// The verifier is given no stale reads of lists or counters, and only these show the role of a node in a split brain.
 		settings := drawStoreSettings(rand.New(rand.NewPCG(seed, 1)))
 		hidesRoles := (settings.Data == lists || settings.Data == counters) && settings.Defect == splitBrain
@@ -43,7 +44,7 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 				isAccepted = verifier.ForgeNoStaleLeader() == nil
 			case requirement == untested && strings.Contains(r.String(), "resigns"): // otherwise the role is open
 				isAccepted = verifier.CanForgeTest()
-			case requirement.About == checker.AboutOverlap:
+			case requirement.About == verdicts.AboutOverlap:
 				isAccepted = verifier.ForgeOverlap(requirement.Limit) == nil
 			default:
 				continue
@@ -56,7 +57,7 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 		}
 	}
 	t.Logf("forged passes that were refused: %v", refused)
-	if min(refused[checker.AboutStaleLeader], refused[checker.AboutUntested], refused[checker.AboutOverlap]) < scale.Floor(t, historiesInFull/100) {
+	if min(refused[verdicts.AboutStaleLeader], refused[verdicts.AboutUntested], refused[verdicts.AboutOverlap]) < scale.Floor(t, historiesInFull/100) {
 		t.Errorf("too few violations of some kind: %v", refused)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A mishap is what the culprit of a riddle does to its victim.
@@ -108,7 +109,7 @@ func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 		if worst.Fault == nil || *worst.Fault.FromMS != float64(r.from) || !strings.Contains(v.Anomalies[0].Text, " the fault culprit") {
 			t.Fatalf("seed %d, mishap %d at %d: %s\n%s", seed, r.mishap, r.from, worst.Text, v.Anomalies[0].Text)
 		}
-		if hasHealed := worst.Divergence.IsTold() && worst.Divergence.Outcome == divergence.Healed; (r.mishap == replaysLog && !hasHealed) || v.Warns(checker.CodeMaybeLost) {
+		if hasHealed := worst.Divergence.IsTold() && worst.Divergence.Outcome == divergence.Healed; (r.mishap == replaysLog && !hasHealed) || v.Warns(verdicts.CodeMaybeLost) {
 			t.Fatalf("seed %d, mishap %d: %s\n%v", seed, r.mishap, worst.Text, v.Warnings())
 		}
 		for _, e := range v.Episodes {
@@ -205,7 +206,7 @@ func TestAReplayIsNoLoss(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Warns(checker.CodeMaybeLost) != test.lost {
+		if v.Warns(verdicts.CodeMaybeLost) != test.lost {
 			t.Errorf("%s: %s\n%v", test.name, v.Episodes[0].Text, v.Warnings())
 		}
 	}
@@ -240,7 +241,7 @@ func TestALostElementNamesTheFaultThatTookIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lost := slices.IndexFunc(v.Anomalies, func(a checker.Anomaly) bool { return a.Kind == checker.KindLost })
+	lost := slices.IndexFunc(v.Anomalies, func(a checker.Anomaly) bool { return a.Kind == verdicts.KindLost })
 	if lost < 0 || !strings.Contains(v.Anomalies[lost].Text, "; after the fault power-loss a") {
 		t.Errorf("%+v", v.Anomalies)
 	}
@@ -269,7 +270,7 @@ func TestATakeoverOfItsShardMayHaveLostTheLastWrite(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Warns(checker.CodeMaybeLost) != warns {
+		if v.Warns(verdicts.CodeMaybeLost) != warns {
 			t.Errorf("%s: %v", takeover, v.Warnings())
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
@@ -90,8 +91,8 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 }
 
 func TestWhatAHistoryTested(t *testing.T) {
-	got, err := json.Marshal(checker.Model{}.Tested(script.History(t, script.Instant, "1s a leads; 2s a write x; 2s a read x; 3s start-kill a; 4s b write y fail; 4s b read x; 5s b leads; "+
-		"6s b write z; 7s stop-kill a; 7s b read z; 8s b write u; 9s start-kill c; 10s b write v fail; 11s stop-kill c; 15s b write w fail; 15s b read u")))
+	got, err := json.Marshal(checker.NewTested(script.History(t, script.Instant, "1s a leads; 2s a write x; 2s a read x; 3s start-kill a; 4s b write y fail; 4s b read x; 5s b leads; "+
+		"6s b write z; 7s stop-kill a; 7s b read z; 8s b write u; 9s start-kill c; 10s b write v fail; 11s stop-kill c; 15s b write w fail; 15s b read u"), checker.Model{}))
 	want := `{"writes":{"ok":3,"failed":3,"unknown":0},"reads":{"ok":4,"failed":0,"unknown":0},"faults":[` +
 		`{"name":"kill","targets":["a"],"from_ms":3000,"to_ms":7000,"traits":["restarts","kills"],"took_effect":true,"aimed_at_leader":false,"leader_changed":true,"writes_unavailable_ms":4000,"reads_unavailable_ms":3000},` +
 		`{"name":"kill","targets":["c"],"from_ms":9000,"to_ms":11000,"traits":["restarts","kills"],"took_effect":true,"aimed_at_leader":false,"leader_changed":false,"writes_unavailable_ms":7000,"reads_unavailable_ms":8000}],` +
@@ -119,7 +120,7 @@ func TestStaleFinalReadsAmongDeletesHaveEpisodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Warns(checker.CodeInternalError) || len(v.Episodes) != 2 {
+	if v.Warns(verdicts.CodeInternalError) || len(v.Episodes) != 2 {
 		t.Errorf("%d episodes, with the warnings %v", len(v.Episodes), v.Warnings())
 	}
 }

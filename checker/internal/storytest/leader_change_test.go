@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
@@ -31,7 +32,7 @@ func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
 		{"elected again", begun + "3s start-isolate a; 4s b leads; 5s b write y; 6s a read x; 7s a leads; 8s a write z; 9s a read z", "a>b 1/1, b>a 0/0"},
 		{"the write of a later leader", begun + "3s start-isolate a; 4s b leads; 5s c leads; 6s c write y; 6s a read x", "a>b 1/1, b>c 0/0"},
 	} {
-		changes := checker.Model{}.Tested(script.History(t, script.Instant, test.steps)).LeaderChanges
+		changes := checker.NewTested(script.History(t, script.Instant, test.steps), checker.Model{}).LeaderChanges
 		var got []string
 		for _, c := range changes {
 			got = append(got, fmt.Sprintf("%s>%s %d/%d", c.Old, c.New, c.Answered, c.Reads))
@@ -48,7 +49,7 @@ func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
 func TestTheLeaderOfAKeyIsAskedOnlyForThatKey(t *testing.T) {
 	h := script.History(t, script.Untimed, "a leads key=x; start-cut; b leads key=x",
 		"b write y 1; a read x nil; b write x 1; a read y 1; a read x nil")
-	if c := (checker.Model{}).Tested(h).LeaderChanges; len(c) != 1 || c[0].Key != "x" || c[0].Reads != 1 || c[0].FirstWriteMS != nil {
+	if c := checker.NewTested(h, checker.Model{}).LeaderChanges; len(c) != 1 || c[0].Key != "x" || c[0].Reads != 1 || c[0].FirstWriteMS != nil {
 		t.Errorf("got %+v", c)
 	}
 }
@@ -169,7 +170,7 @@ func newScriptedCluster(t *testing.T, seed uint64) (*scriptedCluster, *histories
 func TestLeaderChangesAgreeWithAScriptedCluster(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
-		changes := checker.Model{}.Tested(h).LeaderChanges
+		changes := checker.NewTested(h, checker.Model{}).LeaderChanges
 		if len(changes) != len(s.want) {
 			t.Fatalf("seed %d: %+v", seed, changes)
 		}
@@ -198,7 +199,7 @@ func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
 			e := v.Episodes[i]
 			// A harmless fault on the leader remains a candidate if nothing shows that it led afterwards.
 			faults := e.Faults()
-			if len(faults) == 0 || slices.ContainsFunc(faults, func(c checker.Fault) bool { return c.Targets[0] != f.old }) {
+			if len(faults) == 0 || slices.ContainsFunc(faults, func(c verdicts.Fault) bool { return c.Targets[0] != f.old }) {
 				t.Fatalf("seed %d: got %s, want %+v", seed, e.Text, f)
 			}
 			if e.Fault != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // cutOffLeader returns a cluster in which only n0 acknowledges writes from 1 s to 21 s, while it is cut off.
@@ -110,7 +111,7 @@ func TestOnlyAClusterThatHardlyAnswersIsStarved(t *testing.T) {
 			if err != nil {
 				t.Fatal(name, err)
 			}
-			starved := slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeStarved })
+			starved := slices.ContainsFunc(v.Doubts, func(n verdicts.Note) bool { return n.Code == verdicts.CodeStarved })
 			if starved != test.starved || starved != (v.Answer() == checker.Undecided) {
 				t.Errorf("%s, seed %d: %s", name, seed, v.Reason)
 			}

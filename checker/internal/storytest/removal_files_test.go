@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A savedRecord is a line of JSON: an event, or a whole operation.
@@ -128,7 +128,7 @@ type removal struct {
 	name  string
 	apply func(savedFile) savedFile
 	// namedBy has the warnings with which a pass names the loss.
-	namedBy []checker.Code
+	namedBy []verdicts.Code
 	// takes, if set, reports whether the removal takes away or changes what an event did. If a violation rests
 	// on such an event, the rest may be a true story in which nothing went wrong.
 	takes func(savedRecord) bool
@@ -140,15 +140,15 @@ type removal struct {
 	isMerged bool
 }
 
-func removalOfField(field string, of func(savedRecord) bool, namedBy ...checker.Code) removal {
+func removalOfField(field string, of func(savedRecord) bool, namedBy ...verdicts.Code) removal {
 	return removal{name: "the field " + field, namedBy: namedBy, apply: func(f savedFile) savedFile { return f.withoutField(field, of) }}
 }
 
-func removalOfColumn(field string, namedBy ...checker.Code) removal {
+func removalOfColumn(field string, namedBy ...verdicts.Code) removal {
 	return removal{name: "the column " + field, namedBy: namedBy, apply: func(f savedFile) savedFile { return f.asRows().withoutField(field, everyRecord) }}
 }
 
-func removalOfEvents(field, value string, namedBy ...checker.Code) removal {
+func removalOfEvents(field, value string, namedBy ...verdicts.Code) removal {
 	return removal{name: "the events " + value, namedBy: namedBy, apply: func(f savedFile) savedFile { return f.withoutRecords(recordsWith(field, value)) }}
 }
 
@@ -170,7 +170,7 @@ func (r removal) rarely() removal {
 }
 
 func (r removal) hidingFailover() removal {
-	r.namedBy = append(r.namedBy, checker.CodeUnrecorded)
+	r.namedBy = append(r.namedBy, verdicts.CodeUnrecorded)
 	return r
 }
 
@@ -180,16 +180,16 @@ func recordsWith(field string, values ...string) func(savedRecord) bool {
 	return func(r savedRecord) bool { return slices.Contains(values, r.text(field)) }
 }
 
-var withoutFinalState = []checker.Code{checker.CodeNoFinalReads, checker.CodeMaybeLost}
+var withoutFinalState = []verdicts.Code{verdicts.CodeNoFinalReads, verdicts.CodeMaybeLost}
 
 func removals() []removal {
 	isOnFirstMachine := func(r savedRecord) bool { return r.isOfClient() && machineOf(r) == 0 }
 	return []removal{
-		{name: "the clients", apply: savedFile.withRequestsAsClients, namedBy: []checker.Code{checker.CodeNoClients}},
-		removalOfColumn("process", checker.CodeNoClients),
+		{name: "the clients", apply: savedFile.withRequestsAsClients, namedBy: []verdicts.Code{verdicts.CodeNoClients}},
+		removalOfColumn("process", verdicts.CodeNoClients),
 		removalOfField("process", savedRecord.isOfClient, histories.CodeNoProcess),
-		removalOfField("node", savedRecord.isOfClient, checker.CodeNoNodes),
-		removalOfField("version", everyRecord, checker.CodeOpenOrder).taking(func(r savedRecord) bool { return r["version"] != nil }),
+		removalOfField("node", savedRecord.isOfClient, verdicts.CodeNoNodes),
+		removalOfField("version", everyRecord, verdicts.CodeOpenOrder).taking(func(r savedRecord) bool { return r["version"] != nil }),
 		removalOfField("path", everyRecord),
 		removalOfField("key", savedRecord.isOfClient).taking(everyRecord),
 		removalOfField("time", everyRecord),

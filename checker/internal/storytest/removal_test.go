@@ -75,9 +75,9 @@ func demands() []demand {
 		{"max-staleness", judge.Options{Check: checker.Options{Promise: checker.None, MaxStaleness: 3 * time.Millisecond}}},
 	}
 	for _, condition := range policy.Conditions() {
-		all = append(all, demand{string(condition), judge.Options{Check: none, FailOn: []checker.About{condition}}})
+		all = append(all, demand{string(condition), judge.Options{Check: none, FailOn: []verdicts.About{condition}}})
 	}
-	for _, level := range checker.Levels() {
+	for _, level := range verdicts.Levels() {
 		if level != checker.None {
 			all = append(all, demand{string(level), judge.Options{Check: checker.Options{Promise: level}}})
 		}
@@ -89,7 +89,7 @@ func demands() []demand {
 // history by themselves.
 func (d demand) isBrokenIn(v *checker.Verdict) bool {
 	return d.options.Check.Promise != checker.None || slices.ContainsFunc(v.Final.Requirements, func(r checker.Requirement) bool {
-		return string(r.About) == d.name && r.Status == checker.StatusBroken
+		return string(r.About) == d.name && r.Status == verdicts.StatusBroken
 	})
 }
 
@@ -131,7 +131,7 @@ func (t removalTrial) brokenDemand(s fullStory, file savedFile, random *rand.Ran
 		if s.hasLeaders {
 			return d.options.Check.Promise != checker.None
 		}
-		return s.model.Ask(d.options.Check.Promise) != nil || slices.Contains(d.options.FailOn, checker.AboutUntested)
+		return s.model.Ask(d.options.Check.Promise) != nil || slices.Contains(d.options.FailOn, verdicts.AboutUntested)
 	})
 	random.Shuffle(len(all), func(a, b int) { all[a], all[b] = all[b], all[a] })
 	pair := func(d demand) string { return fmt.Sprint(s.hasLeaders, s.model, d.name) }
@@ -204,7 +204,7 @@ func (r removal) takesProof(full *checker.Verdict, file savedFile) bool {
 	if slices.ContainsFunc(file, func(e savedRecord) bool { return e.text("type") == "fail" && r.takes(e) }) {
 		return true // any proof may rest on the absence of a failed operation, and none lists it
 	}
-	ofLog := cmp.Or(full.WithLog, &checker.WithLog{}).Anomalies
+	ofLog := cmp.Or(full.WithLog, &verdicts.WithLog{}).Anomalies
 	for _, v := range full.Parts() {
 		for _, a := range slices.Concat(v.Anomalies, ofLog) {
 			for _, w := range a.Witness {

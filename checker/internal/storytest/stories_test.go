@@ -21,36 +21,36 @@ func (w *world) untrue(e checker.Episode) string {
 	last := w.roles[worldMoment{e.Node, int64(*e.ToMS)}]
 	f := first.of
 	switch {
-	case e.Kind == checker.EpisodeDeposedLeader && (first.name != "deposed" || last != (trueRole{"deposed", f, last.rolledBack})):
+	case e.Kind == verdicts.EpisodeDeposedLeader && (first.name != "deposed" || last != (trueRole{"deposed", f, last.rolledBack})):
 		return "it was no deposed leader for all that time"
-	case e.Kind == checker.EpisodeRolledBack && (!first.rolledBack || !last.rolledBack || last.of != f):
+	case e.Kind == verdicts.EpisodeRolledBack && (!first.rolledBack || !last.rolledBack || last.of != f):
 		return "it did not show writes that were rolled back for all that time"
 	case e.Open != nil && w.recordsResignations && e.Open.Missing == "role":
 		return "its resignation is recorded"
 	case e.Open != nil:
 		return ""
-	case e.Kind == checker.EpisodeLag:
+	case e.Kind == verdicts.EpisodeLag:
 		return "no node ever lacks a write that lasts, unless it is deposed"
-	case e.Kind == checker.EpisodeContradiction:
+	case e.Kind == verdicts.EpisodeContradiction:
 		return "" // a node that drops its writes does go back
 	case e.Successor.Node != f.next || (w.keyed && e.Key != f.key) || (!w.keyed && e.Key != ""):
 		return "it names another successor or key"
 	case *e.Successor.EarliestMS > float64(f.elected) || *e.Successor.FromMS < float64(f.elected):
 		return fmt.Sprint("the election was at ", f.elected)
-	case !slices.ContainsFunc(e.Faults(), func(c checker.Fault) bool { return c.Name == f.fault && *c.FromMS == float64(f.began) }):
+	case !slices.ContainsFunc(e.Faults(), func(c verdicts.Fault) bool { return c.Name == f.fault && *c.FromMS == float64(f.began) }):
 		return "the cause is not among its faults"
-	case slices.ContainsFunc(e.Faults(), func(c checker.Fault) bool { return c.Targets[0] != f.old }):
+	case slices.ContainsFunc(e.Faults(), func(c verdicts.Fault) bool { return c.Targets[0] != f.old }):
 		return "it blames a fault on a bystander"
 	}
 	return ""
 }
 
 func TestEveryStoryIsTrue(t *testing.T) {
-	told := map[checker.EpisodeKind]int{}
+	told := map[verdicts.EpisodeKind]int{}
 	for seed := range uint64(scale.Count(t, 600)) {
 		w, h := newWorld(t, seed)
 		v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
-		if err != nil || v.Warns(checker.CodeInternalError) {
+		if err != nil || v.Warns(verdicts.CodeInternalError) {
 			t.Fatalf("seed %d: %v, %q", seed, err, v.Warnings())
 		}
 		for _, e := range v.Episodes {
@@ -73,14 +73,14 @@ func TestEveryStoryIsTrue(t *testing.T) {
 		checkLossesAtMost(t, seed, v, lost)
 		checkProof(t, seed, v.Incident)
 	}
-	if minCount := scale.Floor(t, 300); told[checker.EpisodeDeposedLeader] < minCount || told[checker.EpisodeRolledBack] < minCount {
+	if minCount := scale.Floor(t, 300); told[verdicts.EpisodeDeposedLeader] < minCount || told[verdicts.EpisodeRolledBack] < minCount {
 		t.Errorf("too few episodes of some kind: %v", told)
 	}
 }
 
-func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []checker.Failover) {
+func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []verdicts.Failover) {
 	t.Helper()
-	i := slices.IndexFunc(all, func(got checker.Failover) bool {
+	i := slices.IndexFunc(all, func(got verdicts.Failover) bool {
 		return got.Old == f.old && got.FirstWriteMS != nil && *got.FirstWriteMS == float64(f.firstWrite)
 	})
 	isTrue := func(overlap *float64) bool { return overlap != nil && *overlap == float64(f.lastAnswer-f.firstWrite) }
@@ -94,14 +94,14 @@ func checkLossesAtMost(t *testing.T, seed uint64, v *checker.Verdict, lost int) 
 	t.Helper()
 	said := v.ProvenLosses()
 	for _, n := range v.Notes {
-		if n.Code == checker.CodeMaybeLost {
+		if n.Code == verdicts.CodeMaybeLost {
 			first, _, _ := strings.Cut(n.Text, " ")
 			if count, err := strconv.Atoi(first); err == nil { // the warning about transactions has no count
 				said = count
 			}
 		}
 	}
-	blames := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Kind == checker.EpisodeRolledBack })
+	blames := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Kind == verdicts.EpisodeRolledBack })
 	if said > lost || (said == 0 && lost > 0 && blames && len(v.Episodes) == 1) {
 		t.Fatalf("seed %d: %d writes are lost, and it says %d: %q", seed, lost, said, v.Warnings())
 	}
@@ -176,14 +176,14 @@ func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if e := v.Incident; v.Verdict != checker.ClassDivergent || e.Node != "n0" || e.Kind != checker.EpisodeRolledBack || e.Proof.Kind != checker.KindFork {
-		t.Errorf("%s, and the incident is %+v", v.Verdict, e)
+	if e := v.Incident; v.Class != checker.ClassDivergent || e.Node != "n0" || e.Kind != verdicts.EpisodeRolledBack || e.Proof.Kind != verdicts.KindFork {
+		t.Errorf("%s, and the incident is %+v", v.Class, e)
 	}
 }
 
 func TestADeposedLeaderComesBeforeAContradictionThatIsAllowed(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		Episodes: []checker.Episode{{Path: "role", Kind: checker.EpisodeContradiction}, {Path: "fetch", Kind: checker.EpisodeDeposedLeader, DeposedLeader: true}},
+		Episodes: []checker.Episode{{Path: "role", Kind: verdicts.EpisodeContradiction}, {Path: "fetch", Kind: verdicts.EpisodeDeposedLeader, DeposedLeader: true}},
 		Paths:    map[string]*verdicts.PathResult{"role": {Promise: checker.None, Kept: checker.Holds}, "fetch": {Promise: checker.OrderedLag, Kept: checker.Holds}},
 	})
 	if first := v.IncidentBy(nil); first.Path != "fetch" {
@@ -215,7 +215,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 func TestNodesThatNoOperationNamesGiveAWarning(t *testing.T) {
 	for target, warns := range map[string]bool{"10.0.0.2": true, "b": false} {
 		v, err := checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 2s start-isolate "+strconv.Quote(target)+"; 3s a write y; 4s b read x"), checker.Options{})
-		if err != nil || v.Warns(checker.CodeUnknownNodes) != warns {
+		if err != nil || v.Warns(verdicts.CodeUnknownNodes) != warns {
 			t.Errorf("%s: %v, %q", target, err, v.Warnings())
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // worldsBeyondTheRules are the exceptions among the first 100,000.
@@ -51,15 +52,15 @@ func truthsOf(w ForgetfulWorld, seed uint64) map[checker.Requirement]checker.Ans
 	limit := time.Duration(1+seed%4*250) * time.Millisecond
 	violatedIf := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}
 	return map[checker.Requirement]checker.Answer{
-		{About: checker.AboutStaleLeader}:           violatedIf[w.HadStaleLeader],
-		{About: checker.AboutOverlap, Limit: limit}: violatedIf[w.Overlap > limit],
+		{About: verdicts.AboutStaleLeader}:           violatedIf[w.HadStaleLeader],
+		{About: verdicts.AboutOverlap, Limit: limit}: violatedIf[w.Overlap > limit],
 	}
 }
 
 // answerOfCompleteHistory returns the true answer, unless a heal has kept an overlap within its limit. Even a complete
 // history cannot show that the system keeps the limit then.
 func (w ForgetfulWorld) answerOfCompleteHistory(r checker.Requirement, truth checker.Answer) checker.Answer {
-	if r.About == checker.AboutOverlap && truth == checker.Holds && w.HealEndedOverlap {
+	if r.About == verdicts.AboutOverlap && truth == checker.Holds && w.HealEndedOverlap {
 		return checker.Undecided
 	}
 	return truth
@@ -80,7 +81,7 @@ func verdictOfWorld(t *testing.T, seed uint64, h *histories.History) *checker.Ve
 	if err != nil {
 		t.Fatalf("seed %d: %v", seed, err)
 	}
-	if v.Warns(checker.CodeInternalError) {
+	if v.Warns(verdicts.CodeInternalError) {
 		t.Fatalf("seed %d: %q", seed, v.Warnings())
 	}
 	return v

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // successorLacksLostWrite reports whether some new leader answered a read without a write that was acknowledged and lost.
@@ -54,7 +54,7 @@ func TestLossesOfWorlds(t *testing.T) {
 		}
 		for name, events := range records {
 			loss := verdictOfEvents(t, seed, events).JudgeLoss()
-			isNone := loss.Status == checker.LossNone
+			isNone := loss.Status == verdicts.LossNone
 			if (losesNothing && !isNone) || (isNone && w.successorLacksLostWrite()) {
 				t.Errorf("seed %d, %s: %+v; %+v\n%s", seed, name, loss, w.worldRules, faultsAndLeaders(w.events))
 			}
@@ -64,7 +64,7 @@ func TestLossesOfWorlds(t *testing.T) {
 		}
 		// Without the names of nodes a healthy world may be undecided, but a loss must still not be ruled out.
 		for name, events := range records {
-			if loss := verdictOfEvents(t, seed, withoutNodes(events)).JudgeLoss(); loss.Status == checker.LossNone {
+			if loss := verdictOfEvents(t, seed, withoutNodes(events)).JudgeLoss(); loss.Status == verdicts.LossNone {
 				t.Errorf("seed %d, %s, no nodes: %+v; %+v\n%s", seed, name, loss, w.worldRules, faultsAndLeaders(w.events))
 			}
 		}

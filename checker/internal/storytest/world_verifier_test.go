@@ -8,10 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {
-	confirmed := map[checker.About]int{}
+	confirmed := map[verdicts.About]int{}
 	for _, seed := range scale.Seeds(t, 5000, 737, 2142, 2779, 4172, 4647) {
 		w := NewForgetfulWorld(t, seed)
 		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
@@ -31,14 +32,14 @@ func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {
 		}
 	}
 	t.Logf("confirmed: %v", confirmed)
-	if min(confirmed[checker.AboutOutages], confirmed[checker.AboutUntested], confirmed[checker.AboutOverlap]) < scale.Floor(t, 1000) {
+	if min(confirmed[verdicts.AboutOutages], confirmed[verdicts.AboutUntested], confirmed[verdicts.AboutOverlap]) < scale.Floor(t, 1000) {
 		t.Errorf("too few claims of some kind: %v", confirmed)
 	}
 }
 
 func TestTheVerifierRefusesForgedPassesOfAWorld(t *testing.T) {
-	accepted := map[checker.About]int{}
-	forged := map[checker.About]int{}
+	accepted := map[verdicts.About]int{}
+	forged := map[verdicts.About]int{}
 	for _, seed := range scale.Seeds(t, 1000, 455) {
 		w := NewForgetfulWorld(t, seed)
 		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
@@ -53,7 +54,7 @@ func TestTheVerifierRefusesForgedPassesOfAWorld(t *testing.T) {
 				}
 				forged[r.About]++
 				var refusal error
-				if r.About == checker.AboutOverlap {
+				if r.About == verdicts.AboutOverlap {
 					refusal = verifier.ForgeOverlap(r.Limit)
 				} else {
 					refusal = verifier.ForgeNoStaleLeader()
@@ -70,7 +71,7 @@ func TestTheVerifierRefusesForgedPassesOfAWorld(t *testing.T) {
 		}
 	}
 	t.Logf("forged: %v; of these accepted: %v", forged, accepted)
-	if min(forged[checker.AboutStaleLeader], forged[checker.AboutOverlap]) < scale.Floor(t, 200) {
+	if min(forged[verdicts.AboutStaleLeader], forged[verdicts.AboutOverlap]) < scale.Floor(t, 200) {
 		t.Errorf("too few violations of some kind: %v", forged)
 	}
 }

@@ -64,8 +64,8 @@ func TestAllowedAnomaliesOfRealTimeAndLag(t *testing.T) {
 		{checktest.ByOwnClients(stale, fractured), allow(checker.Linearizable, late), "violated"},
 		{checktest.ByOwnClients(fractured), allow(checker.OrderedLag, verdicts.KindFracturedRead), "holds"},
 		{checktest.ByOwnClients(fractured), allow(checker.ReadAtomic, verdicts.KindFracturedRead), "holds"},
-		{checktest.ByOwnClients(goesBack), allow(checker.OrderedLag, checker.KindFork), "holds"},
+		{checktest.ByOwnClients(goesBack), allow(checker.OrderedLag, verdicts.KindFork), "holds"},
 		{checktest.ByOwnClients(goesBack), allow(checker.OrderedLag, late), "violated"},
-		{checktest.ByOwnClients(goesBack, fractured), allow(checker.OrderedLag, checker.KindFork), "violated"},
+		{checktest.ByOwnClients(goesBack, fractured), allow(checker.OrderedLag, verdicts.KindFork), "violated"},
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // elleLevels are the levels that Elle names and this package has, or the one that breaks by
@@ -72,7 +73,7 @@ func TestCorpusRandomTransactionsGetEllesVerdicts(t *testing.T) {
 		broken := map[checker.Level]bool{}
 		for _, name := range strings.Fields(names) {
 			for _, weakest := range elleLevels[name] {
-				for _, l := range checker.Levels() {
+				for _, l := range verdicts.Levels() {
 					broken[l] = broken[l] || l.Implies(weakest)
 				}
 			}
@@ -107,8 +108,8 @@ func TestCorpusTinyTransactionsGetTheVerdictOfEveryOrder(t *testing.T) {
 		files++
 		class, names, _ := strings.Cut(row.verdict, "; holds: ")
 		v := judged(t, filepath.Join(root, row.path))
-		if string(v.Verdict) != class {
-			t.Errorf("%s: %s here, %s by every order", row.path, v.Verdict, row.verdict)
+		if string(v.Class) != class {
+			t.Errorf("%s: %s here, %s by every order", row.path, v.Class, row.verdict)
 		}
 		for name, l := range levels {
 			want := checker.Violated
@@ -157,8 +158,8 @@ func TestCorpusRecordedTransactionsGetTheirVerdicts(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
-		if v.Verdict != want.class || want.broken != "" && !slices.Contains(v.WeakestBroken, want.broken) {
-			t.Errorf("%s: %s, %v is broken; want %s and %s", path, v.Verdict, v.WeakestBroken, want.class, want.broken)
+		if v.Class != want.class || want.broken != "" && !slices.Contains(v.WeakestBroken, want.broken) {
+			t.Errorf("%s: %s, %v is broken; want %s and %s", path, v.Class, v.WeakestBroken, want.class, want.broken)
 		}
 	}
 }
@@ -242,7 +243,7 @@ func TestCorpusRegistersAgreeWithAWDIT(t *testing.T) {
 			t.Errorf("%s: read-atomic is %s", row.path, got)
 		}
 		atomic := readAWDIT(string(text)).judgedBy(t, checker.StrongSessionReadAtomic)
-		hasNoClients := atomic.Kept == checker.Undecided && atomic.Doubts[0].Code == checker.CodeNoClients
+		hasNoClients := atomic.Kept == checker.Undecided && atomic.Doubts[0].Code == verdicts.CodeNoClients
 		if (atomic.Kept == checker.Holds || hasNoClients) != (level == "causal" || level == "read-atomic") {
 			t.Errorf("%s: strong-session-read-atomic is %s", row.path, atomic.Kept)
 		}
@@ -292,7 +293,7 @@ func TestCorpusBugsThatIsoVistaFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := readIsoVista(string(text)).judged(t)
-		t.Logf("%s: %s is %s; %s: %s", file, broken, v.Levels[broken], v.Verdict, v.Reason)
+		t.Logf("%s: %s is %s; %s: %s", file, broken, v.Levels[broken], v.Class, v.Reason)
 		if v.Levels[broken] == checker.Holds {
 			t.Errorf("%s: %s holds", file, broken)
 		}

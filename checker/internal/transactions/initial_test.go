@@ -29,7 +29,7 @@ func TestTransactionsThatBeginWithZeroAreJudgedAsThoseThatBeginEmpty(t *testing.
 			if err != nil {
 				return err.Error()
 			}
-			return fmt.Sprint(v.Verdict, v.Levels, v.AnomalyCounts, v.StaleReads)
+			return fmt.Sprint(v.Class, v.Levels, v.AnomalyCounts, v.StaleReads)
 		}
 		empty := judge(histories.Nil)
 		if zero := judge(histories.Int(0)); zero != empty && !strings.Contains(empty, checker.ErrNothingChecked.Error()) {

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A path is judged as if nobody had read over the others, and all together as if there were
@@ -46,13 +47,13 @@ func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, path := range []string{"p0", "p1", checker.Together} {
-			want, err := build(func(p string) bool { return p == "" || p == path || path == checker.Together }, path != checker.Together)
+		for _, path := range []string{"p0", "p1", verdicts.Together} {
+			want, err := build(func(p string) bool { return p == "" || p == path || path == verdicts.Together }, path != verdicts.Together)
 			if err != nil {
 				t.Fatal(err)
 			}
 			v := got.Paths[path]
-			if path == checker.Together { // a node may show two states over two paths
+			if path == verdicts.Together { // a node may show two states over two paths
 				want.Levels[checker.OrderedLag] = v.Levels[checker.OrderedLag]
 			}
 			if !maps.Equal(v.Levels, want.Levels) || v.Operations != want.Operations || v.StaleReads != want.StaleReads {
@@ -62,11 +63,11 @@ func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 				broken[path]++
 			}
 		}
-		if got.Levels[checker.Serializable] != got.Paths[checker.Together].Levels[checker.Serializable] || got.Kept != got.Paths[checker.Together].Kept {
+		if got.Levels[checker.Serializable] != got.Paths[verdicts.Together].Levels[checker.Serializable] || got.Kept != got.Paths[verdicts.Together].Kept {
 			t.Fatalf("the whole is %v, %s", got.Levels, got.Kept)
 		}
 	}
-	if broken["p0"] < scale.Floor(t, 50) || broken[checker.Together] < broken["p0"]+scale.Floor(t, 50) {
+	if broken["p0"] < scale.Floor(t, 50) || broken[verdicts.Together] < broken["p0"]+scale.Floor(t, 50) {
 		t.Error("too few histories in which only both paths together are broken: ", broken)
 	}
 	t.Log(broken)
@@ -143,8 +144,8 @@ func TestWhatWritersReadOfRegistersCountsOnTheirPath(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, p := range v.Paths {
-		if p.Verdict != checker.ClassLinearizable {
-			t.Errorf("%s is %s: %s", path, p.Verdict, p.Reason)
+		if p.Class != checker.ClassLinearizable {
+			t.Errorf("%s is %s: %s", path, p.Class, p.Reason)
 		}
 	}
 }
@@ -239,13 +240,13 @@ func TestALongForkBetweenTwoPaths(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		both := v.Paths[checker.Together]
-		if v.Kept != test.want || both.Promise != test.together || both.AnomalyCounts["long-fork"] != 1 || v.Verdict != checker.ClassDivergent {
+		both := v.Paths[verdicts.Together]
+		if v.Kept != test.want || both.Promise != test.together || both.AnomalyCounts["long-fork"] != 1 || v.Class != checker.ClassDivergent {
 			t.Errorf("standby promised %s: %s, together promised %s, %v", test.standby, v.Kept, both.Promise, both.AnomalyCounts)
 		}
 		for _, path := range []string{"primary", "standby"} {
-			if v.Paths[path].Kept != checker.Holds || v.Paths[path].Verdict != checker.ClassLinearizable {
-				t.Errorf("%s is %s", path, v.Paths[path].Verdict)
+			if v.Paths[path].Kept != checker.Holds || v.Paths[path].Class != checker.ClassLinearizable {
+				t.Errorf("%s is %s", path, v.Paths[path].Class)
 			}
 		}
 	}

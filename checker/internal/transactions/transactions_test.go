@@ -31,17 +31,17 @@ func TestTransactionsOfOneStepAreJudgedLikeRegisters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		classes[want.Verdict]++
+		classes[want.Class]++
 		for _, h := range []*histories.History{lists, versioned} {
 			got, err := checker.Check(t.Context(), h, checker.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got.Verdict == want.Verdict && got.StaleReads == want.StaleReads && got.StalenessMS == want.StalenessMS && got.VersionsBehind == want.VersionsBehind {
+			if got.Class == want.Class && got.StaleReads == want.StaleReads && got.StalenessMS == want.StalenessMS && got.VersionsBehind == want.VersionsBehind {
 				continue
 			}
-			t.Fatalf("transactions are %s with %d stale reads, %v, %v behind, and registers %s with %d, %v, %v behind:\n%s\n%v", got.Verdict, got.StaleReads, got.StalenessMS, got.VersionsBehind,
-				want.Verdict, want.StaleReads, want.StalenessMS, want.VersionsBehind, modeltest.Show(registers), want.AnomalyCounts)
+			t.Fatalf("transactions are %s with %d stale reads, %v, %v behind, and registers %s with %d, %v, %v behind:\n%s\n%v", got.Class, got.StaleReads, got.StalenessMS, got.VersionsBehind,
+				want.Class, want.StaleReads, want.StalenessMS, want.VersionsBehind, modeltest.Show(registers), want.AnomalyCounts)
 		}
 	}
 	for _, c := range []checker.Class{checker.ClassLinearizable, checker.ClassOrderedLag, checker.ClassDivergent} {
@@ -262,8 +262,8 @@ func TestTransactionsWithinBounds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Verdict != checker.ClassUndecided || v.Levels[checker.ReadUncommitted] != checker.Undecided || v.Measured || !strings.Contains(v.Reason, reason) {
-			t.Errorf("%s, read-uncommitted %s, measured %v: %s; want %s", v.Verdict, v.Levels[checker.ReadUncommitted], v.Measured, v.Reason, reason)
+		if v.Class != checker.ClassUndecided || v.Levels[checker.ReadUncommitted] != checker.Undecided || v.Measured || !strings.Contains(v.Reason, reason) {
+			t.Errorf("%s, read-uncommitted %s, measured %v: %s; want %s", v.Class, v.Levels[checker.ReadUncommitted], v.Measured, v.Reason, reason)
 		}
 	}
 }
@@ -344,7 +344,7 @@ func TestRegistersThatStayBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.AnomalyCounts[checker.KindStuck] != test.want || (v.Kept == checker.Violated) != (test.want > 0) {
+		if v.AnomalyCounts[verdicts.KindStuck] != test.want || (v.Kept == checker.Violated) != (test.want > 0) {
 			t.Errorf("%s: %s, %v", test.name, v.Kept, v.AnomalyCounts)
 		}
 	}

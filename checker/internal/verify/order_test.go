@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func objectsOf(h *histories.History) verify.Objects {
@@ -166,7 +167,7 @@ func TestOnlyTheFirstOperationThatAReadMissedNeedsATime(t *testing.T) {
 func TestNoClaimAboutARandomHistoryIsRefused(t *testing.T) {
 	t.Parallel()
 	histories := scale.Count(t, 50_000)
-	confirmed := map[checker.About]int{}
+	confirmed := map[verdicts.About]int{}
 	for seed := range uint64(histories) {
 		random := rand.New(rand.NewPCG(seed, 2))
 		events, log := reference.LaggingMixture(random).Events(random)
@@ -188,7 +189,7 @@ func TestNoClaimAboutARandomHistoryIsRefused(t *testing.T) {
 			}
 		}
 	}
-	for _, about := range []checker.About{checker.AboutLevel, checker.AboutStaleness, checker.AboutLostWrites, checker.AboutDivergence} {
+	for _, about := range []verdicts.About{verdicts.AboutLevel, verdicts.AboutStaleness, verdicts.AboutLostWrites, verdicts.AboutDivergence} {
 		if 20*confirmed[about] < histories {
 			t.Errorf("only %d of %d histories have a claim about %s", confirmed[about], histories, about)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // checkFlags are the command line's settings for the checks.
@@ -196,7 +197,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, con
 func (f *checkFlags) checkOptions(several bool) (checker.Options, convert.Options, error) {
 	o := checker.Options{
 		MaxStaleness: f.maxStaleness,
-		Engine:       checker.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
+		Engine:       verdicts.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
 	}
 	read, err := f.read.options(f.format)
 	if err != nil {
@@ -211,7 +212,7 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, convert.Option
 		}
 	}
 	if f.require != "" {
-		if o.Promise, err = checker.ParseLevel(f.require); err != nil {
+		if o.Promise, err = verdicts.ParseLevel(f.require); err != nil {
 			return o, read, fmt.Errorf("--require: %w", err)
 		}
 	}
@@ -246,7 +247,7 @@ func (f *checkFlags) printDetails(c *cobra.Command, all []*cli.Reported, style r
 		return nil
 	}
 	for _, r := range all {
-		if r.Err != nil || r.Answer() == checker.Holds {
+		if r.Err != nil || r.Answer() == verdicts.Holds {
 			continue
 		}
 		if _, err := fmt.Fprintf(c.OutOrStdout(), "\n--- %s\n", inert.Text(r.Subject.Name)); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file turns the arguments of check and report into a list of things to check. An argument is
@@ -35,7 +36,7 @@ type source struct {
 	folderSummaries []string
 	// doubts turn a pass into "undecided". An example is a file in the same folder that may belong
 	// to the history, but could not be read.
-	doubts []checker.Note
+	doubts []verdicts.Note
 	// unexplainedFiles is a message about the files of unknown format in the same folder, or "".
 	// With --strict-input it becomes an error.
 	unexplainedFiles string
@@ -76,9 +77,9 @@ func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 
 // doubtsOf returns a note if the folder has a file that may be a history but was not read. Such a
 // folder must not pass, because the violation could be in that file.
-func doubtsOf(found *folders.Found) []checker.Note {
+func doubtsOf(found *folders.Found) []verdicts.Note {
 	if text := found.Doubt(); text != "" {
-		return []checker.Note{{Code: checker.CodeFilesUnread, Text: text}}
+		return []verdicts.Note{{Code: verdicts.CodeFilesUnread, Text: text}}
 	}
 	return nil
 }
@@ -108,7 +109,7 @@ func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 
 // judgeFoundLogs analyzes all Kafka logs that the arguments name or contain, as one cluster. The
 // doubts name the files that were not read, which prevent a pass.
-func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []checker.Note, err error) {
+func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []verdicts.Note, err error) {
 	var files, summaries []string
 	var unread []kafkalogs.Reading
 	for _, name := range args {
@@ -216,7 +217,7 @@ func historyFile(c *cobra.Command, name string, o convert.Options) (string, erro
 func (s *source) suggestFolder(r *judge.Result) {
 	wasNamed := !s.foundInFolder && len(s.Files) == 1 && s.Name != "-"
 	userChoseLevel := r.Options.Check.Promise != ""
-	if !wasNamed || userChoseLevel || r.Err != nil || r.Answer() == checker.Holds {
+	if !wasNamed || userChoseLevel || r.Err != nil || r.Answer() == verdicts.Holds {
 		return
 	}
 	dir := filepath.Dir(s.Name)
@@ -224,9 +225,9 @@ func (s *source) suggestFolder(r *judge.Result) {
 	if test.Level == "" {
 		return
 	}
-	checkedLevel := cmp.Or(r.Verdict.Promise, checker.Linearizable)
+	checkedLevel := cmp.Or(r.Verdict.Promise, verdicts.Linearizable)
 	// No level is stronger than strict serializability.
-	expectsLess := !test.Level.Implies(checkedLevel) && test.Level != checker.StrictSerializable
+	expectsLess := !test.Level.Implies(checkedLevel) && test.Level != verdicts.StrictSerializable
 	if expectsLess || test.Model == checker.Log {
 		r.Remark(fmt.Sprintf("the file is part of %s; to check what that promises, try `stalemate check %s`", test.Workload, shell.Word(dir)))
 	}

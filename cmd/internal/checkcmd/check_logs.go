@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // kafkaLogs is the format of files that are not histories but logs and dumps of
@@ -44,7 +45,7 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	if err := f.fitForLogs(c); err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)
 	}
-	o, err := cli.JudgeOptions(c, checker.Options{Promise: checker.Level(f.require)})
+	o, err := cli.JudgeOptions(c, checker.Options{Promise: verdicts.Level(f.require)})
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 	f.eachAsked(func(flag *pflag.Flag) {
 		switch {
 		case flag.Name == "timeout":
-		case flag.Name == "require" && checker.Level(f.require) == checker.None:
+		case flag.Name == "require" && verdicts.Level(f.require) == verdicts.None:
 		default:
 			err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
 		}

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file handles histories that are spread over several files, such as one file per client. With
@@ -84,7 +84,7 @@ func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 		g.findGroups()
 	}
 	for _, group := range g.groupsBySource[index] {
-		if r.Err == nil && r.Verdict.Warns(checker.CodeTryMerge) {
+		if r.Err == nil && r.Verdict.Warns(verdicts.CodeTryMerge) {
 			break // an earlier group has already suggested --merge
 		}
 		mergedResult := group.mergedResult()

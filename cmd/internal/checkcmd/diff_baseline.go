@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file reads the baseline of "diff OLD... NEW": the earlier results that the new result is
@@ -25,7 +25,7 @@ import (
 // The new run is left out of the baseline, as in "diff store/etcd store/etcd/latest". Something
 // counts as worse only if it is worse than in every old run, so a baseline that included the new
 // run would hide every regression.
-func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.Verdict, error) {
+func readBaseline(c *cobra.Command, names []string, newName string) ([]*verdicts.Verdict, error) {
 	var members []string
 	for _, name := range names {
 		some, err := baselineMembers(name)
@@ -41,7 +41,7 @@ func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.
 	if !isSingleResult {
 		seen = []string{canonicalPath(newName)}
 	}
-	var baseline []*checker.Verdict
+	var baseline []*verdicts.Verdict
 	for _, name := range members {
 		if slices.Contains(seen, canonicalPath(name)) {
 			continue

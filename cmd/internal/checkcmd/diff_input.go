@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file reads one argument of diff. A verdict is the result of a check, as stored in a run's
@@ -23,7 +23,7 @@ import (
 
 // LoadVerdict returns the verdict for a run's folder, a file with a verdict, or a history. A
 // history is checked first, with the default settings of check.
-func LoadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
+func LoadVerdict(c *cobra.Command, name string) (*verdicts.Verdict, error) {
 	if folders.IsFolder(name) {
 		r, err := cli.StoredRun(c, judge.Subject{Name: name}, judge.Options{})
 		return r.Verdict, err
@@ -73,7 +73,7 @@ func LoadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	return r.Verdict, nil
 }
 
-func decodeVerdict(r io.Reader, name string) (*checker.Verdict, error) {
+func decodeVerdict(r io.Reader, name string) (*verdicts.Verdict, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
@@ -21,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func NewPolicy() *cobra.Command {
@@ -81,7 +81,7 @@ fail. Edit it as needed.`,
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s\nWritten to %s. ", text, policy.File)
 			ruled := asChecked(c.Context(), &stored, p)
-			if ruled.Answer() == checker.Holds {
+			if ruled.Answer() == verdicts.Holds {
 				fmt.Fprintln(c.OutOrStdout(), "The run passes with it.")
 			} else {
 				fmt.Fprintf(c.OutOrStdout(), "The run does not pass with it; see why:\n  stalemate check %s\n", shell.Word(args[0]))

@@ -6,17 +6,17 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // AddAllowFlag adds --allow to f, which is one of the flag sets of c.
 func AddAllowFlag(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(&allowancesValue{}, AllowFlag, `accept known weaknesses, each as KIND or KIND:PATH, such as lost-writes or stale:sync; see "stalemate help anomalies"`)
 	SetFlagGroup(f, GroupCheck, AllowFlag)
-	names := xslices.ConvertAll(policy.Allowable(), func(kind checker.Kind) string { return string(kind) })
+	names := xslices.ConvertAll(policy.Allowable(), func(kind verdicts.Kind) string { return string(kind) })
 	_ = c.RegisterFlagCompletionFunc(AllowFlag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 }
 

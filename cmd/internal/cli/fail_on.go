@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file defines the flags with which the user requires more or less than stalemate does
@@ -38,7 +38,7 @@ func AddConditionFlags(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(new(LimitValue), MaxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s; a run keeps each fault until that is decided")
 	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work; a run keeps each fault until that leader's next job was due, for up to 3m")
 	SetFlagGroup(f, GroupCheck, FailOnFlag, MaxOverlapFlag, byWorkFlag)
-	names := xslices.ConvertAll(policy.Conditions(), func(about checker.About) string { return string(about) })
+	names := xslices.ConvertAll(policy.Conditions(), func(about verdicts.About) string { return string(about) })
 	_ = c.RegisterFlagCompletionFunc(FailOnFlag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 }
 
@@ -52,7 +52,7 @@ func AddMaxOutageFlag(f *pflag.FlagSet) {
 
 // conditionsOf returns the values of --fail-on and --max-overlap, or zero values if the command
 // does not have these flags.
-func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Duration) {
+func conditionsOf(c *cobra.Command) (failOn []verdicts.About, maxOverlap time.Duration) {
 	if c.Flags().Lookup(FailOnFlag) == nil {
 		return nil, 0
 	}
@@ -81,12 +81,12 @@ func formatConditionFlags(o judge.Options) (text string) {
 }
 
 // ConditionsValue is the pflag.Value of --fail-on. Repeating the flag adds to the list.
-type ConditionsValue []checker.About
+type ConditionsValue []verdicts.About
 
 func (v *ConditionsValue) Type() string { return "list" }
 
 func (v *ConditionsValue) String() string {
-	names := xslices.ConvertAll(*v, func(about checker.About) string { return string(about) })
+	names := xslices.ConvertAll(*v, func(about verdicts.About) string { return string(about) })
 	return strings.Join(names, ",")
 }
 

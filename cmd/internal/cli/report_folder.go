@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
@@ -18,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file keeps the reports in a run's folder consistent with the run's stored answer (pass, fail
@@ -152,10 +152,10 @@ func LeavePage(c *cobra.Command, r *Reported, quiet bool) {
 // It repeats the result after a long text.
 func (r *Reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
 	next := serve
-	if r.Answer() != checker.Holds && style.Brief {
+	if r.Answer() != verdicts.Holds && style.Brief {
 		next = r.againCommand() + " --verbose"
 	}
-	if r.Next != "" && r.Answer() == checker.Holds {
+	if r.Next != "" && r.Answer() == verdicts.Holds {
 		next = r.Next
 	} else if r.Next != "" {
 		next += "\n        " + r.Next

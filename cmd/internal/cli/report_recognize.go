@@ -16,19 +16,12 @@ func matcher(pattern string) func(text []byte) bool {
 
 // These match only what stalemate writes, so they may decide to replace a file that nobody named.
 var (
+	isOurVerdict = matcher(`^\{\s*"format": \d+,\s*("verdict": "|"final": \{\s*"answer": ")`)
 	isOurPage    = matcher(`(?s)^<!doctype html>\n.*(<title>stalemate[: ]|<dt>report by stalemate</dt>)`)
 	isOurJUnit   = matcher(`^<\?xml [^>]*>\s*<testsuites name="stalemate[" ]`)
 	isOurSARIF   = matcher(`^\{\s*"\$schema": "[^"]*sarif[^{]*\{\s*"tool": \{\s*"driver": \{\s*"name": "stalemate"`)
 	isOurPicture = matcher(`^<svg xmlns="[^"]*" viewBox="0 0 [^>]* role="img" font-family="Helvetica, Arial, sans-serif">\n<title>`)
 )
-
-var (
-	beginsWithFinalAnswer = matcher(`^\{\s*"final": \{\s*"answer": "\w+",\s*"exit_code": \d`)
-	beginsWithFormat      = matcher(`^\{\s*"format": \d+,\s*"verdict": "`)
-)
-
-// isOurVerdict reports whether a text is the JSON of a verdict.
-func isOurVerdict(text []byte) bool { return beginsWithFinalAnswer(text) || beginsWithFormat(text) }
 
 var (
 	hasMarkdownHeadline = matcher(`^## (PASS|FAIL|UNDECIDED|ERROR|stalemate)[:, ]`)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file implements --verbose. By default, a verdict is printed briefly enough to fit on one
@@ -29,7 +29,7 @@ func RunStyle(c *cobra.Command) reports.TextOptions {
 // SuggestVerbose prints the last line of a brief result that did not pass: how to see the details.
 // If the input can be read again, the line has the whole command.
 func (r *Reported) SuggestVerbose(out io.Writer) {
-	if r.Err != nil || r.Answer() == checker.Holds {
+	if r.Err != nil || r.Answer() == verdicts.Holds {
 		return
 	}
 	next := "add --verbose for every table and proof" // for a pipe, which cannot be read again

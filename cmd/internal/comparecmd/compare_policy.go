@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // compared sums up how the runs of a comparison meet their requirements.
@@ -74,7 +75,7 @@ func (c *compared) add(who contender, seed uint64, ruling *policy.Ruling) {
 	}
 	for i := range ruling.Findings {
 		f := &ruling.Findings[i]
-		if f.Level == checker.None && f.Answer != checker.Undecided {
+		if f.Level == verdicts.None && f.Answer != verdicts.Undecided {
 			continue // nothing is required of it, except a run that is not in doubt
 		}
 		at := request{who, f.Path, f.Asked, f.From}
@@ -94,7 +95,7 @@ func (c *compared) ruling(rows []reports.CompareRow) *reports.CompareRuling {
 			c.add(who, run.seed, run.ruling)
 		}
 	}
-	r := &reports.CompareRuling{Answer: checker.Holds, Notes: slices.Sorted(maps.Keys(c.notes))}
+	r := &reports.CompareRuling{Answer: verdicts.Holds, Notes: slices.Sorted(maps.Keys(c.notes))}
 	if p := c.options.Policy; p != nil {
 		r.Policy = p.Name
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/internal/experiment"
@@ -223,8 +222,8 @@ func (l *realComparison) survey(c *cobra.Command, all []troubleRun) *reports.Com
 	result.Rows = slices.Concat(rows...)
 	result.Troubles = l.table.cells()
 	result.Ruling = l.asked.ruling(result.Rows)
-	if r := result.Ruling; r.Answer == checker.Holds && len(result.Failed) > 0 {
-		r.Answer, r.Notes = checker.Undecided, append(r.Notes, "runs that failed could not be judged")
+	if r := result.Ruling; r.Answer == verdicts.Holds && len(result.Failed) > 0 {
+		r.Answer, r.Notes = verdicts.Undecided, append(r.Notes, "runs that failed could not be judged")
 	}
 	return result
 }
@@ -253,13 +252,13 @@ func (l *realComparison) judge(c *cobra.Command, t troubleRun, r experiment.Resu
 }
 
 // gaps says where a run fell short of the faults in the table's header.
-func (l *realComparison) gaps(tested *checker.Tested) (gaps []string) {
+func (l *realComparison) gaps(tested *verdicts.Tested) (gaps []string) {
 	if tested == nil {
 		return nil
 	}
 	faults, _ := nemesis.Parse(l.faults, nemesis.Settings{}) // planFaults has checked them
 	for _, f := range faults {
-		switch i := slices.IndexFunc(tested.Faults, func(t checker.TestedFault) bool { return t.Name == f.Name() }); {
+		switch i := slices.IndexFunc(tested.Faults, func(t verdicts.TestedFault) bool { return t.Name == f.Name() }); {
 		case i < 0:
 			gaps = append(gaps, f.Name()+" was not injected before the run ended")
 		case !tested.Faults[i].TookEffect:
@@ -305,7 +304,7 @@ func addToRows(rows []reports.CompareRow, trouble string, paths []systems.Path, 
 // comparedVerdict returns the verdict on a path that counts, nil if there is none.
 // What is undecided from what clients saw may be decided by the system's own log. If
 // the path is the only one, the verdict has no separate entry for it.
-func comparedVerdict(v *checker.Verdict, path string, alone bool) *verdicts.PathResult {
+func comparedVerdict(v *verdicts.Verdict, path string, alone bool) *verdicts.PathResult {
 	of := func(v *verdicts.HistoryResult) *verdicts.PathResult {
 		if alone {
 			return &v.PathResult
@@ -313,7 +312,7 @@ func comparedVerdict(v *checker.Verdict, path string, alone bool) *verdicts.Path
 		return v.Paths[path]
 	}
 	p := of(&v.HistoryResult)
-	if p == nil || p.Verdict != checker.ClassUndecided || v.WithLog == nil || v.WithLog.Judgement == nil {
+	if p == nil || p.Class != verdicts.ClassUndecided || v.WithLog == nil || v.WithLog.Judgement == nil {
 		return p
 	}
 	return cmp.Or(of(v.WithLog.Judgement), p)

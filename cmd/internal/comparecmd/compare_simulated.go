@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
@@ -25,6 +24,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file implements "compare --on sim". It simulates our two models of Kafka's control plane,
@@ -52,14 +52,14 @@ type simulatedComparison struct {
 
 	table troubleTable
 	// doubts has a note for each reason why runs are undecided.
-	doubts map[checker.Code]string
+	doubts map[verdicts.Code]string
 }
 
 // run simulates all runs, prints the comparison and writes the requested reports. The error carries
 // the exit code.
 func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	s.table.program = c.Root().Name()
-	s.doubts = map[checker.Code]string{}
+	s.doubts = map[verdicts.Code]string{}
 	if len(s.systems) == 0 {
 		s.systems = processes.Systems()
 	}
@@ -81,7 +81,7 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	wantsHTMLOrMarkdown := slices.ContainsFunc(cli.ReportsOf(c), func(t cli.ReportTarget) bool { return pageFormats[t.Format] != nil })
 	if !wantsHTMLOrMarkdown {
 		// Only HTML and Markdown reports explain every cell. Other outputs explain only divergences.
-		cellsToExplain = slices.DeleteFunc(cellsToExplain, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })
+		cellsToExplain = slices.DeleteFunc(cellsToExplain, func(cell reports.CompareCell) bool { return cell.Example.Verdict != verdicts.ClassDivergent })
 	}
 	if err := s.addExampleEpisodes(c.Context(), cellsToExplain); err != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
@@ -182,7 +182,7 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 
 // noteDoubts records why the read paths of a run are undecided. Of all notes with the same reason,
 // it keeps the first in alphabetical order, which does not depend on the order of the runs.
-func (s *simulatedComparison) noteDoubts(t troubleRun, v *checker.Verdict) {
+func (s *simulatedComparison) noteDoubts(t troubleRun, v *verdicts.Verdict) {
 	for _, path := range v.Paths {
 		for _, doubt := range path.Doubts {
 			note := fmt.Sprintf("Some runs are undecided: %s. For example: %s", doubt.Text, t.command(s.table.program))

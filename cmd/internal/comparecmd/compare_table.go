@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -49,7 +48,7 @@ func (table *troubleTable) cellOf(t troubleRun) *troubleTally {
 			return c
 		}
 	}
-	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.guardsOff, Verdicts: map[checker.Class]int{}, Untested: map[checker.Class]int{}}}
+	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.guardsOff, Verdicts: map[verdicts.Class]int{}, Untested: map[verdicts.Class]int{}}}
 	table.tallies = append(table.tallies, c)
 	return c
 }
@@ -70,7 +69,7 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	c.Verdicts[run.Verdict]++
 	if raceOccurred(run.Moment) {
 		c.Moments++
-	} else if _, aimsAtRace := troubles.Named(t.Trouble); aimsAtRace && run.Verdict != checker.ClassDivergent {
+	} else if _, aimsAtRace := troubles.Named(t.Trouble); aimsAtRace && run.Verdict != verdicts.ClassDivergent {
 		// The run missed its race and did not diverge, so its verdict proves little. The printed
 		// table leaves the runs in Untested out of the counts in Verdicts.
 		c.Untested[run.Verdict]++
@@ -122,25 +121,25 @@ func (table *troubleTable) seedScores(trouble string) map[int64]int {
 // divergenceScore returns the points for a divergent run. One divergence outweighs the points that
 // a seed can earn from races on all systems together.
 func divergenceScore(run reports.CompareRun) int {
-	if run.Verdict == checker.ClassDivergent {
+	if run.Verdict == verdicts.ClassDivergent {
 		return 100
 	}
 	return 0
 }
 
 // testedTroubleOf returns the verdict's record of whether the trouble's race occurred, or nil.
-func testedTroubleOf(v *checker.Verdict) *checker.TestedTrouble {
+func testedTroubleOf(v *verdicts.Verdict) *verdicts.TestedTrouble {
 	if v.Tested == nil {
 		return nil
 	}
 	return v.Tested.Trouble
 }
 
-func raceOccurred(t *checker.TestedTrouble) bool { return t != nil && t.MomentCame }
+func raceOccurred(t *verdicts.TestedTrouble) bool { return t != nil && t.MomentCame }
 
 // verdictOnBrokerPath returns the part of v that is about BrokerPath, or nil. If the clients' reads
 // leave it undecided, the system's own log of commits may decide it.
-func verdictOnBrokerPath(v *checker.Verdict) *verdicts.PathResult {
+func verdictOnBrokerPath(v *verdicts.Verdict) *verdicts.PathResult {
 	const isOnlyPath = false // so look in v.Paths, and not at v itself
 	return comparedVerdict(v, BrokerPath, isOnlyPath)
 }
@@ -149,23 +148,23 @@ func verdictOnBrokerPath(v *checker.Verdict) *verdicts.PathResult {
 // class on BrokerPath, with one exception: a run on real nodes that missed its race and did not
 // diverge is undecided. A simulated run keeps its class even then, and addRun only counts it in
 // Untested.
-func brokerVerdict(place systems.Place, v *checker.Verdict) checker.Class {
+func brokerVerdict(place systems.Place, v *verdicts.Verdict) verdicts.Class {
 	p := verdictOnBrokerPath(v)
 	isTested := place == systems.Simulator || raceOccurred(testedTroubleOf(v))
-	if p == nil || (!isTested && p.Verdict != checker.ClassDivergent) {
-		return checker.ClassUndecided
+	if p == nil || (!isTested && p.Class != verdicts.ClassDivergent) {
+		return verdicts.ClassUndecided
 	}
-	return p.Verdict
+	return p.Class
 }
 
 // bestBrokerEpisode returns the episode on BrokerPath that makes the best example, or nil. It
 // prefers a divergence, and then an episode that records what each node's copy of the data held.
-func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
-	all := slices.DeleteFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool { return e.Path != BrokerPath })
+func bestBrokerEpisode(v *verdicts.Verdict) *verdicts.Episode {
+	all := slices.DeleteFunc(v.RankedEpisodes(nil), func(e verdicts.Episode) bool { return e.Path != BrokerPath })
 	if len(all) == 0 {
 		return nil
 	}
-	score := func(e checker.Episode) (n int) {
+	score := func(e verdicts.Episode) (n int) {
 		if e.Diverges() {
 			n += 2
 		}
@@ -174,7 +173,7 @@ func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
 		}
 		return n
 	}
-	return new(slices.MaxFunc(all, func(a, b checker.Episode) int { return score(a) - score(b) }))
+	return new(slices.MaxFunc(all, func(a, b verdicts.Episode) int { return score(a) - score(b) }))
 }
 
 // notesOnOtherDivergentPaths returns a note for each read path that diverged although BrokerPath
@@ -182,11 +181,11 @@ func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
 //
 // r.Run must not be nil. Only comparisons on real nodes call this, and they store every run.
 func notesOnOtherDivergentPaths(t troubleRun, r experiment.Result) (notes []string) {
-	if brokerVerdict(t.Place, r.Verdict) == checker.ClassDivergent {
+	if brokerVerdict(t.Place, r.Verdict) == verdicts.ClassDivergent {
 		return nil
 	}
 	for _, path := range slices.Sorted(maps.Keys(r.Verdict.Paths)) {
-		if r.Verdict.Paths[path].Verdict == checker.ClassDivergent {
+		if r.Verdict.Paths[path].Class == verdicts.ClassDivergent {
 			notes = append(notes, fmt.Sprintf("%s under %s, seed %d: the table has only the path %s, but the path %s diverged; see %s",
 				t.system(), t.Trouble, t.Seed, BrokerPath, path, r.Run.Dir))
 		}

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
@@ -25,11 +24,11 @@ import (
 func TestADivergenceThatTheTableLeavesOutGetsANote(t *testing.T) {
 	t.Parallel()
 	run := newTroubleRun(troubles.ZombieController, "kafka-zk", systems.Processes, 1, nil)
-	r := experiment.Result{Run: &runs.Run{Dir: "the-run"}, Verdict: brokersSaw(checker.ClassOrderedLag, true)}
+	r := experiment.Result{Run: &runs.Run{Dir: "the-run"}, Verdict: brokersSaw(verdicts.ClassOrderedLag, true)}
 	if notes := notesOnOtherDivergentPaths(run, r); notes != nil {
 		t.Errorf("without a divergence, got %q", notes)
 	}
-	r.Verdict.Paths["role"] = &verdicts.PathResult{Verdict: checker.ClassDivergent}
+	r.Verdict.Paths["role"] = &verdicts.PathResult{Class: verdicts.ClassDivergent}
 	if notes := notesOnOtherDivergentPaths(run, r); len(notes) != 1 || !strings.HasSuffix(notes[0], "the path role diverged; see the-run") {
 		t.Errorf("got %q", notes)
 	}
@@ -38,8 +37,8 @@ func TestADivergenceThatTheTableLeavesOutGetsANote(t *testing.T) {
 func TestAComparisonNamesTheFaultsThatARunDidNotGet(t *testing.T) {
 	t.Parallel()
 	l := realComparison{faults: comparedCuts}
-	got := l.gaps(&checker.Tested{Faults: []checker.TestedFault{
-		{Fault: checker.Fault{Name: "pause-leader"}, TookEffect: true}, {Fault: checker.Fault{Name: "isolate-leader"}, Why: "no traffic"},
+	got := l.gaps(&verdicts.Tested{Faults: []verdicts.TestedFault{
+		{Fault: verdicts.Fault{Name: "pause-leader"}, TookEffect: true}, {Fault: verdicts.Fault{Name: "isolate-leader"}, Why: "no traffic"},
 	}})
 	if want := "kill-leader was not injected before the run ended|isolate-leader had no effect: no traffic"; strings.Join(got, "|") != want {
 		t.Errorf("got %q", got)
@@ -49,25 +48,25 @@ func TestAComparisonNamesTheFaultsThatARunDidNotGet(t *testing.T) {
 func TestTheTableOfALocalComparison(t *testing.T) {
 	t.Parallel()
 	l := realComparison{on: "local", faults: "pause-leader,slow-link", store: "store", first: 7}
-	verdict := func(class checker.Class, promise checker.Level, holds checker.Answer, stale int, worst float64) *checker.Verdict {
+	verdict := func(class verdicts.Class, promise verdicts.Level, holds verdicts.Answer, stale int, worst float64) *verdicts.Verdict {
 		return verdicttest.OfReads(verdicts.PathResult{
 			Staleness: verdicts.Staleness{
-				StaleReads: stale, StalenessMS: checker.Spread{P99: worst, Max: worst},
-				VersionsBehind: checker.Spread{P99: 3, Max: 3},
+				StaleReads: stale, StalenessMS: verdicts.Spread{P99: worst, Max: worst},
+				VersionsBehind: verdicts.Spread{P99: 3, Max: 3},
 			},
-			Verdict: class, Promise: promise, Kept: holds, Reads: 200,
+			Class: class, Promise: promise, Kept: holds, Reads: 200,
 		})
 	}
 	one := verdicttest.OfHistory(verdicts.HistoryResult{
 		Paths: map[string]*verdicts.PathResult{
-			"quorum": &verdict(checker.ClassLinearizable, checker.Linearizable, checker.Holds, 0, 0).PathResult,
-			"broker": &verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 20, 310).PathResult,
+			"quorum": &verdict(verdicts.ClassLinearizable, verdicts.Linearizable, verdicts.Holds, 0, 0).PathResult,
+			"broker": &verdict(verdicts.ClassOrderedLag, verdicts.OrderedLag, verdicts.Holds, 20, 310).PathResult,
 		},
 	})
 	two := verdicttest.OfHistory(verdicts.HistoryResult{
 		Paths: map[string]*verdicts.PathResult{
-			"quorum": &verdict(checker.ClassOrderedLag, checker.Linearizable, checker.Violated, 2, 40).PathResult,
-			"broker": &verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 0, 0).PathResult,
+			"quorum": &verdict(verdicts.ClassOrderedLag, verdicts.Linearizable, verdicts.Violated, 2, 40).PathResult,
+			"broker": &verdict(verdicts.ClassOrderedLag, verdicts.OrderedLag, verdicts.Holds, 0, 0).PathResult,
 		},
 	})
 	kraft := troubleRun{Experiment: experiment.New(experiment.Named("kraft"))}
@@ -79,7 +78,7 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	broken := reports.CompareAnswer{
 		Trouble: "pause-leader", System: "kraft", Path: "quorum", Asked: "linearizable", From: policy.Promise, Runs: 2, Broken: 1, Seed: 8, Why: "a read was stale",
 	}
-	ruling := &reports.CompareRuling{Answer: checker.Violated, Answers: []reports.CompareAnswer{broken}}
+	ruling := &reports.CompareRuling{Answer: verdicts.Violated, Answers: []reports.CompareAnswer{broken}}
 	r := &reports.Comparison{Seeds: 2, First: 7, Rows: rows, Ruling: ruling}
 	printPaths := func(w io.Writer) error { return l.printPaths(w, r) }
 	err := finishComparison(c, r, false, printPaths, l.describeRuns(r, 100*time.Second))
@@ -122,56 +121,56 @@ func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
 
 func TestTheSystemsOwnLogDecidesWhatClientsLeaveOpenAndNothingElse(t *testing.T) {
 	t.Parallel()
-	verdict := func(seen, logged checker.Class) *checker.Verdict {
+	verdict := func(seen, logged verdicts.Class) *verdicts.Verdict {
 		return verdicttest.OfHistory(verdicts.HistoryResult{
-			Paths:   map[string]*verdicts.PathResult{"get": {Verdict: seen}},
-			WithLog: &checker.WithLog{Judgement: &verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{"get": {Verdict: logged}}}},
+			Paths:   map[string]*verdicts.PathResult{"get": {Class: seen}},
+			WithLog: &verdicts.WithLog{Judgement: &verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{"get": {Class: logged}}}},
 		})
 	}
-	toldNothing := verdict(checker.ClassUndecided, "")
+	toldNothing := verdict(verdicts.ClassUndecided, "")
 	toldNothing.WithLog.Judgement = nil
 	for _, test := range []struct {
 		rule string
-		of   *checker.Verdict
-		want checker.Class
+		of   *verdicts.Verdict
+		want verdicts.Class
 	}{
-		{"undecided without it", verdict(checker.ClassUndecided, checker.ClassOrderedLag), checker.ClassOrderedLag},
-		{"undecided without it and with it", verdict(checker.ClassUndecided, checker.ClassUndecided), checker.ClassUndecided},
-		{"a log that hides a divergence", verdict(checker.ClassDivergent, checker.ClassLinearizable), checker.ClassDivergent},
-		{"a log that tells no outcome", toldNothing, checker.ClassUndecided},
-		{"no log", verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{"get": {Verdict: checker.ClassUndecided}}}), checker.ClassUndecided},
+		{"undecided without it", verdict(verdicts.ClassUndecided, verdicts.ClassOrderedLag), verdicts.ClassOrderedLag},
+		{"undecided without it and with it", verdict(verdicts.ClassUndecided, verdicts.ClassUndecided), verdicts.ClassUndecided},
+		{"a log that hides a divergence", verdict(verdicts.ClassDivergent, verdicts.ClassLinearizable), verdicts.ClassDivergent},
+		{"a log that tells no outcome", toldNothing, verdicts.ClassUndecided},
+		{"no log", verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{"get": {Class: verdicts.ClassUndecided}}}), verdicts.ClassUndecided},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
-			if got := comparedVerdict(test.of, "get", false).Verdict; got != test.want {
+			if got := comparedVerdict(test.of, "get", false).Class; got != test.want {
 				t.Errorf("%q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
-func brokersSaw(class checker.Class, momentCame bool) *checker.Verdict {
+func brokersSaw(class verdicts.Class, momentCame bool) *verdicts.Verdict {
 	return verdicttest.OfHistory(verdicts.HistoryResult{
-		Paths:  map[string]*verdicts.PathResult{BrokerPath: {Verdict: class}},
-		Tested: &checker.Tested{Trouble: &checker.TestedTrouble{MomentCame: momentCame}},
+		Paths:  map[string]*verdicts.PathResult{BrokerPath: {Class: class}},
+		Tested: &verdicts.Tested{Trouble: &verdicts.TestedTrouble{MomentCame: momentCame}},
 	})
 }
 
 func TestAComparisonNeedsOneSeedThatTriggersTheRace(t *testing.T) {
 	t.Parallel()
-	resultOf := func(answer checker.Answer, doubts ...checker.Note) judge.Result {
+	resultOf := func(answer verdicts.Answer, doubts ...verdicts.Note) judge.Result {
 		ruling := &policy.Ruling{Answer: answer, Findings: []policy.Finding{{Asked: "ordered-lag", Answer: answer}}}
 		return judge.Result{Verdict: verdicttest.OfReads(verdicts.PathResult{Doubts: doubts}), Ruling: ruling}
 	}
-	triggered := resultOf(checker.Holds)
-	missed := resultOf(checker.Undecided, checker.Note{Code: checker.CodeMomentMissed})
-	unsettled := resultOf(checker.Undecided, checker.Note{Code: checker.CodeMomentMissed}, checker.Note{Code: checker.CodeUnsettled})
+	triggered := resultOf(verdicts.Holds)
+	missed := resultOf(verdicts.Undecided, verdicts.Note{Code: verdicts.CodeMomentMissed})
+	unsettled := resultOf(verdicts.Undecided, verdicts.Note{Code: verdicts.CodeMomentMissed}, verdicts.Note{Code: verdicts.CodeUnsettled})
 	for n, test := range []struct {
 		runs []judge.Result
-		want checker.Answer
+		want verdicts.Answer
 	}{
-		{[]judge.Result{missed, triggered}, checker.Holds},
-		{[]judge.Result{missed, missed}, checker.Undecided},
-		{[]judge.Result{unsettled, triggered}, checker.Undecided},
+		{[]judge.Result{missed, triggered}, verdicts.Holds},
+		{[]judge.Result{missed, missed}, verdicts.Undecided},
+		{[]judge.Result{unsettled, triggered}, verdicts.Undecided},
 	} {
 		c, err := newCompared(NewCompare())
 		if err != nil {
@@ -189,12 +188,12 @@ func TestAComparisonNeedsOneSeedThatTriggersTheRace(t *testing.T) {
 func TestAComparisonShowsTheSeedWithADivergenceAndBothMoments(t *testing.T) {
 	t.Parallel()
 	var table troubleTable
-	add := func(system string, seed int, v *checker.Verdict) {
+	add := func(system string, seed int, v *verdicts.Verdict) {
 		table.addRun(newTroubleRun(troubles.LostPush, system, systems.Simulator, int64(seed), nil), experiment.Result{Verdict: v})
 	}
-	for seed, class := range []checker.Class{checker.ClassOrderedLag, checker.ClassDivergent, checker.ClassDivergent, checker.ClassDivergent} {
+	for seed, class := range []verdicts.Class{verdicts.ClassOrderedLag, verdicts.ClassDivergent, verdicts.ClassDivergent, verdicts.ClassDivergent} {
 		add("push", seed, brokersSaw(class, true))
-		add("kraft", seed, brokersSaw(checker.ClassOrderedLag, seed != 1))
+		add("kraft", seed, brokersSaw(verdicts.ClassOrderedLag, seed != 1))
 	}
 	for _, c := range table.cells() {
 		if c.Example.Seed != 2 {
@@ -215,16 +214,16 @@ func TestAComparisonGoesOnWithoutASystemThatRefusesTheTrouble(t *testing.T) {
 func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
 	t.Parallel()
 	var table troubleTable
-	add := func(system string, class checker.Class, wasTriggered bool) {
+	add := func(system string, class verdicts.Class, wasTriggered bool) {
 		v := brokersSaw(class, wasTriggered)
 		v.Paths[BrokerPath].StalenessMS.Max = 7000
 		table.addRun(newTroubleRun(troubles.ReorderedPush, system, systems.Simulator, 1, nil), experiment.Result{Verdict: v})
 	}
-	add("push", checker.ClassDivergent, true)
-	add("push", checker.ClassDivergent, false) // a divergence counts, whatever caused it
-	add("push", checker.ClassOrderedLag, true)
-	add("push", checker.ClassOrderedLag, false)
-	add("kraft", checker.ClassOrderedLag, false)
+	add("push", verdicts.ClassDivergent, true)
+	add("push", verdicts.ClassDivergent, false) // a divergence counts, whatever caused it
+	add("push", verdicts.ClassOrderedLag, true)
+	add("push", verdicts.ClassOrderedLag, false)
+	add("kraft", verdicts.ClassOrderedLag, false)
 	var out strings.Builder
 	if err := reports.CompareTroubles(&out, &reports.Comparison{Troubles: table.cells()}, reports.TextOptions{}); err != nil {
 		t.Fatal(err)
@@ -238,12 +237,12 @@ func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
 func TestARunWithoutAStaleReadLooksNoBetterThanLag(t *testing.T) {
 	t.Parallel()
 	var table troubleTable
-	add := func(system string, class checker.Class) {
+	add := func(system string, class verdicts.Class) {
 		table.addRun(newTroubleRun(troubles.CutOffLeader, system, systems.Processes, 1, nil), experiment.Result{Verdict: brokersSaw(class, true)})
 	}
-	add("push", checker.ClassLinearizable)
-	add("kraft", checker.ClassLinearizable)
-	add("kraft", checker.ClassOrderedLag)
+	add("push", verdicts.ClassLinearizable)
+	add("kraft", verdicts.ClassLinearizable)
+	add("kraft", verdicts.ClassOrderedLag)
 	comparison := &reports.Comparison{Troubles: table.cells()}
 	inTerminal := func(w io.Writer, c *reports.Comparison) error {
 		return reports.CompareTroubles(w, c, reports.TextOptions{})
@@ -264,7 +263,7 @@ func TestARunWithoutAStaleReadLooksNoBetterThanLag(t *testing.T) {
 			t.Errorf("%s:\n%s", format, text)
 		}
 	}
-	if comparison.Troubles[0].Verdicts[checker.ClassLinearizable] != 1 {
+	if comparison.Troubles[0].Verdicts[verdicts.ClassLinearizable] != 1 {
 		t.Errorf("JSON would lack the run's own verdict: %v", comparison.Troubles[0].Verdicts)
 	}
 }
@@ -288,12 +287,12 @@ func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.add(contender{trouble: "storm", system: "zookeeper"}, 1, p.Judge(v, "zookeeper", cli.Now()))
-	if got := c.ruling(nil).Answer; got != checker.Holds {
+	if got := c.ruling(nil).Answer; got != verdicts.Holds {
 		t.Errorf("without a doubt the answer is %s", got)
 	}
-	v.Doubt(checker.CodeRunFailed, "the run failed")
+	v.Doubt(verdicts.CodeRunFailed, "the run failed")
 	c.add(contender{trouble: "storm", system: "zookeeper"}, 2, p.Judge(v, "zookeeper", cli.Now()))
-	if got := c.ruling(nil).Answer; got != checker.Undecided {
+	if got := c.ruling(nil).Answer; got != verdicts.Undecided {
 		t.Errorf("with a doubt the answer is %s", got)
 	}
 }

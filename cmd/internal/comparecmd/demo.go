@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -23,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func NewDemo() *cobra.Command {
@@ -239,7 +239,7 @@ func (d *demo) conduct(ctx context.Context, x experiment.Experiment, report *cli
 
 // requireFresh fails the demo if a run proves that a path is not linearizable. No later try makes up for that.
 func (d *demo) requireFresh(title string, r experiment.Result, path string) {
-	if p := r.Verdict.Paths[path]; p != nil && p.Levels[checker.Linearizable] == checker.Violated {
+	if p := r.Verdict.Paths[path]; p != nil && p.Levels[verdicts.Linearizable] == verdicts.Violated {
 		d.miss(fmt.Sprintf("%s: path %s is not linearizable; see %s", title, path, r.Run.Dir))
 	}
 }
@@ -259,16 +259,16 @@ func (d *demo) print(format string, a ...any) { fmt.Fprintf(d.c.OutOrStdout(), f
 func (d *demo) tell(text string) { d.print("%s", reports.Wrap(text, cli.TextStyle(d.c.OutOrStdout()))) }
 
 // table returns a table with a row for each read path.
-func table(v *checker.Verdict) string {
+func table(v *verdicts.Verdict) string {
 	t := reports.NewTable("path", "promise", "verdict", "held", "stale/reads", "worst lag")
 	t.Indent = "  "
 	for _, path := range shown(v) {
 		p := v.Paths[path]
 		held, lag := string(p.Kept), "-"
 		switch p.Kept {
-		case checker.Holds:
+		case verdicts.Holds:
 			held = "yes"
-		case checker.Violated:
+		case verdicts.Violated:
 			held = "NO"
 		}
 		if p.StaleReads > 0 {
@@ -277,14 +277,14 @@ func table(v *checker.Verdict) string {
 				lag = strings.TrimSuffix(lag, "s")
 			}
 		}
-		t.Row(path, words(string(p.Promise)), words(string(p.Verdict)), held, fmt.Sprintf("%d/%d", p.StaleReads, p.Reads), lag)
+		t.Row(path, words(string(p.Promise)), words(string(p.Class)), held, fmt.Sprintf("%d/%d", p.StaleReads, p.Reads), lag)
 	}
 	return t.String()
 }
 
 // shown returns the read paths of a verdict, ZooKeeper's in the order of its
 // documentation.
-func shown(v *checker.Verdict) (paths []string) {
+func shown(v *verdicts.Verdict) (paths []string) {
 	for _, path := range zookeeper.Paths() {
 		if v.Paths[path.Name] != nil {
 			paths = append(paths, path.Name)

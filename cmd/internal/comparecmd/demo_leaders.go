@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file implements what "stalemate demo" shows by default. It partitions the leader of a real
@@ -36,7 +36,7 @@ type leaderRun struct {
 	stalePath, freshPath string
 
 	// verdict is the result of the latest attempt, and page the path of its report.
-	verdict *checker.Verdict
+	verdict *verdicts.Verdict
 	page    string
 }
 
@@ -155,7 +155,7 @@ func (run *leaderRun) missingEvidence() string {
 	switch fresh := run.verdict.Paths[run.freshPath]; {
 	case run.deposedEpisode() == nil:
 		return "no deposed leader served a stale read on path " + run.stalePath
-	case fresh == nil || fresh.Verdict == checker.ClassUndecided:
+	case fresh == nil || fresh.Class == verdicts.ClassUndecided:
 		return "path " + run.freshPath + " was not shown to be linearizable"
 	}
 	return ""
@@ -163,7 +163,7 @@ func (run *leaderRun) missingEvidence() string {
 
 // deposedEpisode returns the worst period in which a deposed leader served stale reads on stalePath,
 // or nil. The verdict lists the worst episodes first.
-func (run *leaderRun) deposedEpisode() *checker.Episode {
+func (run *leaderRun) deposedEpisode() *verdicts.Episode {
 	for _, e := range run.verdict.Episodes {
 		if e.DeposedLeader && e.Path == run.stalePath {
 			return &e
@@ -187,7 +187,7 @@ func (run *leaderRun) describeStaleReads() string {
 
 // describeFreshPath returns a sentence to append if freshPath was linearizable, and otherwise "".
 func (run *leaderRun) describeFreshPath() string {
-	if p := run.verdict.Paths[run.freshPath]; p == nil || p.Verdict != checker.ClassLinearizable {
+	if p := run.verdict.Paths[run.freshPath]; p == nil || p.Class != verdicts.ClassLinearizable {
 		return ""
 	}
 	return " Reads that first ask a majority, on path " + run.freshPath + ", were never stale."

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // readmeRow returns the cells of a trouble in the README's table, by the heads of their columns.
@@ -39,7 +39,7 @@ func readmeRow(t *testing.T, trouble string) map[string]string {
 func TestTheTableOfTheDemoAgreesWithTheREADME(t *testing.T) {
 	t.Parallel()
 	const withoutGuard = "push without its guard"
-	cellOf := map[checker.Class]string{checker.ClassOrderedLag: "lag", checker.ClassDivergent: "**divergent**"}
+	cellOf := map[verdicts.Class]string{verdicts.ClassOrderedLag: "lag", verdicts.ClassDivergent: "**divergent**"}
 	for _, trouble := range troubles.NamesOfMetadata() {
 		row := readmeRow(t, trouble)
 		all := simulatedRuns(trouble, divergenceSeeds[trouble])
@@ -56,7 +56,7 @@ func TestTheTableOfTheDemoAgreesWithTheREADME(t *testing.T) {
 				t.Fatal(err)
 			}
 			class := brokerVerdict(run.Place, r.Verdict)
-			if cellOf[class] != want || run.shouldDiverge() != (class == checker.ClassDivergent) || !raceOccurred(testedTroubleOf(r.Verdict)) {
+			if cellOf[class] != want || run.shouldDiverge() != (class == verdicts.ClassDivergent) || !raceOccurred(testedTroubleOf(r.Verdict)) {
 				t.Errorf("%s is %s, and the README says %q; race: %+v", run.title(), class, want, testedTroubleOf(r.Verdict))
 			}
 		}

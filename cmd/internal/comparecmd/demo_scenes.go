@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -52,7 +51,7 @@ func scenes() []scene {
 			text:      "There are no faults. Clients append to lists on the primary, p1. Others read all lists at once, from p1 or from the standby, p2.",
 			why:       "On the primary, a commit becomes visible when its wait for the standby ends, and these waits end in any order. On the standby, commits become visible in the order of the log.",
 			load:      5 * time.Second,
-			divergent: []string{checker.Together},
+			divergent: []string{verdicts.Together},
 			rounds:    4,
 			fresh:     []string{postgres.PathPrimary},
 		},
@@ -97,7 +96,7 @@ func (s scene) experiment() experiment.Experiment {
 }
 
 // missing returns what the scene should show and the verdict does not.
-func (s scene) missing(v *checker.Verdict) []string {
+func (s scene) missing(v *verdicts.Verdict) []string {
 	var missing []string
 	for _, path := range s.stale {
 		if p := v.Paths[path]; p == nil || p.StaleReads == 0 {
@@ -105,7 +104,7 @@ func (s scene) missing(v *checker.Verdict) []string {
 		}
 	}
 	for _, path := range s.divergent {
-		if p := v.Paths[path]; p == nil || p.Verdict != checker.ClassDivergent {
+		if p := v.Paths[path]; p == nil || p.Class != verdicts.ClassDivergent {
 			missing = append(missing, "no contradiction")
 		}
 	}
@@ -120,7 +119,7 @@ func (s scene) missing(v *checker.Verdict) []string {
 }
 
 // told returns a sentence with what was seen, and why.
-func (s scene) told(v *checker.Verdict) string {
+func (s scene) told(v *verdicts.Verdict) string {
 	if len(s.divergent) > 0 {
 		return contradiction(v.Paths[s.divergent[0]]) + indented(s.why)
 	}
@@ -174,8 +173,8 @@ func contradiction(v *verdicts.PathResult) string {
 }
 
 // worst returns the node with the most stale reads.
-func worst(v *verdicts.PathResult) checker.Share {
-	var most checker.Share
+func worst(v *verdicts.PathResult) verdicts.Share {
+	var most verdicts.Share
 	if v == nil {
 		return most
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -19,19 +18,19 @@ import (
 )
 
 // seen is a verdict with so many stale reads of ten on each path.
-func seen(stale map[string]int) *checker.Verdict {
+func seen(stale map[string]int) *verdicts.Verdict {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{}})
 	for _, path := range zookeeper.Paths() {
 		p := verdicttest.OfReads(verdicts.PathResult{
 			Staleness: verdicts.Staleness{StaleReads: stale[path.Name]}, Reads: 10,
-			Verdict: checker.ClassLinearizable, Kept: checker.Holds, Promise: checker.Level(path.Promise),
+			Class: verdicts.ClassLinearizable, Kept: verdicts.Holds, Promise: verdicts.Level(path.Promise),
 		})
 		if p.StaleReads > 0 {
-			p.Verdict = checker.ClassOrderedLag
+			p.Class = verdicts.ClassOrderedLag
 			p.StalenessMS.Max, p.VersionsBehind.Max = 1503.7, 99
-			p.Nodes = []checker.Share{{Name: "zk1", Reads: 5}, {Name: "zk3", Reads: 5, StaleReads: p.StaleReads}}
-			if path.Promise == string(checker.Linearizable) {
-				p.Kept = checker.Violated
+			p.Nodes = []verdicts.Share{{Name: "zk1", Reads: 5}, {Name: "zk3", Reads: 5, StaleReads: p.StaleReads}}
+			if path.Promise == string(verdicts.Linearizable) {
+				p.Kept = verdicts.Violated
 			}
 		}
 		v.Paths[path.Name] = &p.PathResult
@@ -106,7 +105,7 @@ func TestTheSceneOfPostgresNeedsAContradiction(t *testing.T) {
 	s := scenes()[1]
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
 		Paths: map[string]*verdicts.PathResult{
-			"primary": {Reads: 10}, "together": {Reads: 20, Verdict: checker.ClassOrderedLag},
+			"primary": {Reads: 10}, "together": {Reads: 20, Class: verdicts.ClassOrderedLag},
 		},
 	})
 	if got := strings.Join(s.missing(v), "; "); got != "no contradiction" {
@@ -115,10 +114,10 @@ func TestTheSceneOfPostgresNeedsAContradiction(t *testing.T) {
 	txn := func(f string) histories.Value {
 		return histories.Transaction(histories.TxnStep{F: f, Key: histories.String("k")})
 	}
-	v.Paths["together"].Verdict = checker.ClassDivergent
-	v.Paths["together"].Anomalies = []checker.Anomaly{{
-		Kind: "long-fork", Cycle: []checker.Link{{Text: "T1 appended 1, which T2 read"}, {Text: "T2 read k before T1"}},
-		Witness: []checker.Witness{{F: "txn", Value: txn("append"), Node: "p1"}, {F: "txn", Value: txn("r"), Node: "p2"}},
+	v.Paths["together"].Class = verdicts.ClassDivergent
+	v.Paths["together"].Anomalies = []verdicts.Anomaly{{
+		Kind: "long-fork", Cycle: []verdicts.Link{{Text: "T1 appended 1, which T2 read"}, {Text: "T2 read k before T1"}},
+		Witness: []verdicts.Witness{{F: "txn", Value: txn("append"), Node: "p1"}, {F: "txn", Value: txn("r"), Node: "p2"}},
 	}}
 	if got := s.missing(v); len(got) > 0 {
 		t.Errorf("missing %q", got)
@@ -146,7 +145,7 @@ func TestEverySceneOfZooKeeperHasOneFault(t *testing.T) {
 func TestAnUndecidedRunShowsNothingAboutDivergence(t *testing.T) {
 	t.Parallel()
 	for _, run := range simulatedRuns(troubles.WriteThenCrash, 1) {
-		if run.missingEvidence(brokersSaw(checker.ClassUndecided, true)) == "" {
+		if run.missingEvidence(brokersSaw(verdicts.ClassUndecided, true)) == "" {
 			t.Errorf("%s accepts it", run.title())
 		}
 	}
@@ -154,22 +153,22 @@ func TestAnUndecidedRunShowsNothingAboutDivergence(t *testing.T) {
 
 func TestOnlyAViolationInAReplacedTryFailsTheDemo(t *testing.T) {
 	t.Parallel()
-	try := func(class checker.Class, linearizable checker.Answer, deposed bool) *checker.Verdict {
+	try := func(class verdicts.Class, linearizable verdicts.Answer, deposed bool) *verdicts.Verdict {
 		return verdicttest.OfHistory(verdicts.HistoryResult{
-			Episodes: []checker.Episode{{Path: "sync", DeposedLeader: deposed}},
-			Paths:    map[string]*verdicts.PathResult{"check": {Verdict: class, Levels: map[checker.Level]checker.Answer{checker.Linearizable: linearizable}}},
+			Episodes: []verdicts.Episode{{Path: "sync", DeposedLeader: deposed}},
+			Paths:    map[string]*verdicts.PathResult{"check": {Class: class, Levels: map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: linearizable}}},
 		})
 	}
-	right := try(checker.ClassLinearizable, checker.Holds, true)
-	open := try(checker.ClassUndecided, checker.Undecided, true)
+	right := try(verdicts.ClassLinearizable, verdicts.Holds, true)
+	open := try(verdicts.ClassUndecided, verdicts.Undecided, true)
 	for rule, test := range map[string]struct {
-		tries []*checker.Verdict // nil for a run that fails
+		tries []*verdicts.Verdict // nil for a run that fails
 		fails bool
 	}{
-		"undecided, then right": {[]*checker.Verdict{open, right}, false},
-		"failed, then right":    {[]*checker.Verdict{nil, right}, false},
-		"always undecided":      {[]*checker.Verdict{open, open}, true},
-		"stale, then right":     {[]*checker.Verdict{try(checker.ClassOrderedLag, checker.Violated, false), right}, true},
+		"undecided, then right": {[]*verdicts.Verdict{open, right}, false},
+		"failed, then right":    {[]*verdicts.Verdict{nil, right}, false},
+		"always undecided":      {[]*verdicts.Verdict{open, open}, true},
+		"stale, then right":     {[]*verdicts.Verdict{try(verdicts.ClassOrderedLag, verdicts.Violated, false), right}, true},
 	} {
 		d := &demo{report: cli.NewProgress(io.Discard)}
 		a := &leaderRun{stalePath: "sync", freshPath: "check"}
@@ -209,12 +208,12 @@ func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
 	if err := run.Check(); err != nil {
 		t.Error(err)
 	}
-	run.verdict = &checker.Verdict{}
+	run.verdict = &verdicts.Verdict{}
 	if got := run.describeStaleReads() + run.describeFreshPath(); got != "No deposed leader served a stale read." {
 		t.Errorf("without results: %s", got)
 	}
 	run.verdict = seen(map[string]int{"sync": 3})
-	run.verdict.Episodes = []checker.Episode{{Path: "get", DeposedLeader: true, Text: "Of get."}, {Path: "sync", DeposedLeader: true, Text: "Of sync."}}
+	run.verdict.Episodes = []verdicts.Episode{{Path: "get", DeposedLeader: true, Text: "Of get."}, {Path: "sync", DeposedLeader: true, Text: "Of sync."}}
 	if got := run.describeStaleReads() + run.describeFreshPath(); !strings.HasPrefix(got, "Of sync. ") || !strings.Contains(got, "check, were never stale") {
 		t.Errorf("with results: %s", got)
 	}

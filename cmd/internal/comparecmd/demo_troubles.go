@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reports"
@@ -17,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file has the parts of the demo that show how Kafka's brokers come to disagree with their
@@ -91,7 +91,7 @@ func (d *demo) showModels(ctx context.Context) error {
 	d.note(chosenSeedsNote)
 	push := newTroubleRun(troubles.ReorderedPush, "push", d.place, d.seed, nil)
 	kraft := newTroubleRun(troubles.ReorderedPush, "kraft", d.place, d.seed, nil)
-	var pushVerdict, kraftVerdict *checker.Verdict
+	var pushVerdict, kraftVerdict *verdicts.Verdict
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
 		pushVerdict, err = d.runTrouble(ctx, push, d.report) // only one run can show its progress
@@ -120,7 +120,7 @@ func (d *demo) showModels(ctx context.Context) error {
 }
 
 // tellBrokersStory prints the verdict on the brokers of a run, and their worst episode if they had one.
-func (d *demo) tellBrokersStory(t troubleRun, v *checker.Verdict) {
+func (d *demo) tellBrokersStory(t troubleRun, v *verdicts.Verdict) {
 	if e := bestBrokerEpisode(v); e != nil {
 		d.print("\n")
 		d.tell(fmt.Sprintf("%s, %s: %s", t.system(), reports.ClassWord(brokerVerdict(t.Place, v)), e.Text))
@@ -154,7 +154,7 @@ func (d *demo) runKafkaScene(ctx context.Context) error {
 // run can miss the race, so it is repeated until it shows what is expected. A simulated run is
 // deterministic and gets one attempt. An unexpected divergence is not retried: it makes the demo
 // fail.
-func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *cli.Progress) (*checker.Verdict, error) {
+func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *cli.Progress) (*verdicts.Verdict, error) {
 	if t.Name == "" {
 		t.Name = "demo-" + t.title()
 	}
@@ -170,7 +170,7 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *cli.Progres
 		if r, err = d.conduct(ctx, t.Experiment, report); err != nil {
 			return "", err
 		}
-		if r.Verdict.Verdict == checker.ClassDivergent && !t.shouldDiverge() {
+		if r.Verdict.Class == verdicts.ClassDivergent && !t.shouldDiverge() {
 			d.miss(fmt.Sprintf("%s: it diverged; see %s", t.title(), r.Run.Dir))
 			return "", nil
 		}
@@ -200,10 +200,10 @@ func (t troubleRun) shouldDiverge() bool {
 
 // missingEvidence returns "" if the brokers' verdict is decided and agrees with shouldDiverge.
 // Otherwise it says what the verdict was.
-func (t troubleRun) missingEvidence(v *checker.Verdict) string {
+func (t troubleRun) missingEvidence(v *verdicts.Verdict) string {
 	class := brokerVerdict(t.Place, v)
-	diverged := class == checker.ClassDivergent
-	if class == checker.ClassUndecided || diverged != t.shouldDiverge() {
+	diverged := class == verdicts.ClassDivergent
+	if class == verdicts.ClassUndecided || diverged != t.shouldDiverge() {
 		return fmt.Sprintf("the verdict on the brokers of %s is %s, with seed %d", t.system(), reports.ClassWord(class), t.Seed)
 	}
 	return ""

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options say what is compared.
@@ -17,17 +17,17 @@ type Options struct {
 	LevelsOnly bool
 	// Limits are compared in addition to the limits that the verdicts record, even with LevelsOnly.
 	// Requirements that are not limits are ignored.
-	Limits []checker.Requirement
+	Limits []verdicts.Requirement
 }
 
 // Against compares a new verdict with a baseline of at least one. Something is worse if it is worse than
 // in every run of the baseline that knows it, and better if it is better than in each of them.
-func Against(baseline []*checker.Verdict, new *checker.Verdict, o Options) *Diff {
+func Against(baseline []*verdicts.Verdict, new *verdicts.Verdict, o Options) *Diff {
 	type subject struct {
 		path, what string
 		ofKind     bool // some kinds have the name of a level
 	}
-	o.Limits = limitsOf(o.Limits, append([]*checker.Verdict{new}, baseline...))
+	o.Limits = limitsOf(o.Limits, append([]*verdicts.Verdict{new}, baseline...))
 	var subjects []subject
 	changes := map[subject][]Change{}
 	for _, old := range baseline {

@@ -7,50 +7,50 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-type edit = func(*checker.Verdict)
+type edit = func(*verdicts.Verdict)
 
-func promising(l checker.Level) edit { return func(v *checker.Verdict) { v.Promise = l } }
+func promising(l verdicts.Level) edit { return func(v *verdicts.Verdict) { v.Promise = l } }
 
-func broken(l checker.Level) edit { return level(l, checker.Violated) }
+func broken(l verdicts.Level) edit { return level(l, verdicts.Violated) }
 
-func regressing(v *checker.Verdict) {
-	v.Levels[checker.OrderedLag] = checker.Violated
-	v.AnomalyCounts[checker.KindRegress] = 1
+func regressing(v *verdicts.Verdict) {
+	v.Levels[verdicts.OrderedLag] = verdicts.Violated
+	v.AnomalyCounts[verdicts.KindRegress] = 1
 }
 
 func losing(writes int) edit {
-	return func(v *checker.Verdict) { v.Lost = &checker.Lost{Writes: writes, Acknowledged: 100} }
+	return func(v *verdicts.Verdict) { v.Lost = &verdicts.Lost{Writes: writes, Acknowledged: 100} }
 }
 
 // struck adds a fault at the leader.
 func struck(name string, tookEffect, deposed bool) edit {
-	return func(v *checker.Verdict) {
-		f := checker.TestedFault{TookEffect: tookEffect, AimedAtLeader: true, LeaderChanged: &deposed}
+	return func(v *verdicts.Verdict) {
+		f := verdicts.TestedFault{TookEffect: tookEffect, AimedAtLeader: true, LeaderChanged: &deposed}
 		f.Name = name
-		v.Tested = &checker.Tested{Faults: []checker.TestedFault{f}}
+		v.Tested = &verdicts.Tested{Faults: []verdicts.TestedFault{f}}
 	}
 }
 
 // reachingTheOldLeader comes after struck.
-func reachingTheOldLeader(v *checker.Verdict) {
-	v.Tested.LeaderChanges = []checker.LeaderChange{{Reads: 10}}
+func reachingTheOldLeader(v *verdicts.Verdict) {
+	v.Tested.LeaderChanges = []verdicts.LeaderChange{{Reads: 10}}
 }
 
-func of(verdicts ...*checker.Verdict) []*checker.Verdict { return verdicts }
+func of(verdicts ...*verdicts.Verdict) []*verdicts.Verdict { return verdicts }
 
 var usual = Options{Tolerance: Tolerance{Share: 0.25, Floor: 5 * time.Millisecond}}
 
 func TestAgainst(t *testing.T) {
-	lag := promising(checker.OrderedLag)
-	nothing := promising(checker.None)
+	lag := promising(verdicts.OrderedLag)
+	nothing := promising(verdicts.None)
 	cut := struck("isolate-leader", true, true)
-	undecided := level(checker.OrderedLag, checker.Undecided)
+	undecided := level(verdicts.OrderedLag, verdicts.Undecided)
 	for name, test := range map[string]struct {
-		baseline        []*checker.Verdict
-		new             *checker.Verdict
+		baseline        []*verdicts.Verdict
+		new             *verdicts.Verdict
 		all, levelsOnly Trend
 	}{
 		"staleness within the tolerance of the worst run": {of(verdict(), verdict(worst(400))), verdict(worst(505)), Same, Same},
@@ -61,10 +61,10 @@ func TestAgainst(t *testing.T) {
 		"what only one run had is gone":                   {of(verdict(lag), verdict(lag, regressing)), verdict(lag), Same, Same},
 		"what every run had is gone":                      {of(verdict(lag, regressing), verdict(lag, regressing)), verdict(lag), Better, Better},
 		"what no run had":                                 {of(verdict(lag), verdict(lag)), verdict(lag, regressing), Worse, Worse},
-		"an undecided run excuses nothing":                {of(verdict(lag, undecided), verdict(lag)), verdict(lag, broken(checker.OrderedLag)), Worse, Worse},
+		"an undecided run excuses nothing":                {of(verdict(lag, undecided), verdict(lag)), verdict(lag, broken(verdicts.OrderedLag)), Worse, Worse},
 		"an undecided run among decided ones":             {of(verdict(lag, undecided), verdict(lag)), verdict(lag), Same, Same},
-		"a level beyond the promise":                      {of(verdict(lag)), verdict(lag, broken(checker.MonotonicReads), kind("monotonic-reads", 1)), Worse, Same},
-		"a level of a promise that was weakened":          {of(verdict(promising(checker.MonotonicReads))), verdict(nothing, broken(checker.MonotonicReads)), Worse, Worse},
+		"a level beyond the promise":                      {of(verdict(lag)), verdict(lag, broken(verdicts.MonotonicReads), kind("monotonic-reads", 1)), Worse, Same},
+		"a level of a promise that was weakened":          {of(verdict(promising(verdicts.MonotonicReads))), verdict(nothing, broken(verdicts.MonotonicReads)), Worse, Worse},
 		"a new kind that breaks the promise":              {of(verdict(lag, regressing)), verdict(lag, regressing, kind("fork", 1)), Worse, Worse},
 		"no promise, and a new way to diverge":            {of(verdict(nothing), verdict(nothing, regressing)), verdict(nothing, regressing, kind("fork", 1)), Worse, Same},
 		"no promise, and the first divergence":            {of(verdict(nothing), verdict(nothing)), verdict(nothing, regressing), Worse, Worse},
@@ -72,9 +72,9 @@ func TestAgainst(t *testing.T) {
 		"the first lost writes":                           {of(verdict(losing(0)), verdict(losing(0))), verdict(losing(1)), Worse, Worse},
 		"more lost writes":                                {of(verdict(losing(0)), verdict(losing(1))), verdict(losing(9)), Same, Same},
 		"lost writes that are not known any more":         {of(verdict(losing(1))), verdict(), Open, Open},
-		"an undecided run":                                {of(verdict()), verdict(func(v *checker.Verdict) { v.Kept = checker.Undecided }), Open, Open},
-		"an interrupted run":                              {of(verdict()), verdict(func(v *checker.Verdict) { v.Unfinished = &checker.Unfinished{} }), Open, Open},
-		"a path without reads":                            {of(verdict()), verdict(func(v *checker.Verdict) { v.Reads = 0 }), Open, Open},
+		"an undecided run":                                {of(verdict()), verdict(func(v *verdicts.Verdict) { v.Kept = verdicts.Undecided }), Open, Open},
+		"an interrupted run":                              {of(verdict()), verdict(func(v *verdicts.Verdict) { v.Unfinished = &verdicts.Unfinished{} }), Open, Open},
+		"a path without reads":                            {of(verdict()), verdict(func(v *verdicts.Verdict) { v.Reads = 0 }), Open, Open},
 		"a path that one run read is gone":                {of(overPaths("a", "b", "c"), overPaths("a", "b")), overPaths("a", "b"), Open, Open},
 		"the same fault":                                  {of(verdict(cut)), verdict(cut), Same, Same},
 		"no fault":                                        {of(verdict(cut)), verdict(fresh), Open, Open},
@@ -82,7 +82,7 @@ func TestAgainst(t *testing.T) {
 		"a fault without effect":                          {of(verdict(cut)), verdict(struck("isolate-leader", false, false)), Open, Open},
 		"a leader that stayed":                            {of(verdict(cut), verdict(cut), verdict()), verdict(struck("isolate-leader", true, false)), Open, Open},
 		"no read at the deposed leader":                   {of(verdict(cut, reachingTheOldLeader)), verdict(cut), Open, Open},
-		"a fault that was never injected":                 {of(verdict()), verdict(func(v *checker.Verdict) { v.Warn(checker.CodeFaultMissed, "missed") }), Open, Open},
+		"a fault that was never injected":                 {of(verdict()), verdict(func(v *verdicts.Verdict) { v.Warn(verdicts.CodeFaultMissed, "missed") }), Open, Open},
 		"worse without a fault":                           {of(verdict(lag, cut)), verdict(lag, regressing), Worse, Worse},
 	} {
 		if d := Against(test.baseline, test.new, usual); d.Trend != test.all {
@@ -106,7 +106,7 @@ func TestTheBaselineIsShownAsARange(t *testing.T) {
 }
 
 func TestALevelAndTheKindOfItsNameStayApart(t *testing.T) {
-	d := Against(of(verdict()), verdict(broken(checker.MonotonicReads), kind("monotonic-reads", 3)), usual)
+	d := Against(of(verdict()), verdict(broken(verdicts.MonotonicReads), kind("monotonic-reads", 3)), usual)
 	var olds []string
 	for _, c := range d.Changes {
 		if c.Trend == Worse {
@@ -119,8 +119,8 @@ func TestALevelAndTheKindOfItsNameStayApart(t *testing.T) {
 }
 
 func TestARunIsTheSameAsABaselineThatHasIt(t *testing.T) {
-	run := rapid.Custom(func(t *rapid.T) *checker.Verdict {
-		edits := []edit{regressing, broken(checker.MonotonicReads), kind("fork", 1), promising(checker.OrderedLag), worst(900), worst(20)}
+	run := rapid.Custom(func(t *rapid.T) *verdicts.Verdict {
+		edits := []edit{regressing, broken(verdicts.MonotonicReads), kind("fork", 1), promising(verdicts.OrderedLag), worst(900), worst(20)}
 		return verdict(rapid.SliceOfN(rapid.SampledFrom(edits), 0, 4).Draw(t, "edits")...)
 	})
 	rapid.Check(t, func(t *rapid.T) {

@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -89,14 +88,14 @@ type Diff struct {
 }
 
 // Answer says whether nothing got worse.
-func (d *Diff) Answer() checker.Answer {
+func (d *Diff) Answer() verdicts.Answer {
 	switch d.Trend {
 	case Worse:
-		return checker.Violated
+		return verdicts.Violated
 	case Open:
-		return checker.Undecided
+		return verdicts.Undecided
 	}
-	return checker.Holds
+	return verdicts.Holds
 }
 
 // verdictComparison collects the changes from one verdict to another.
@@ -107,7 +106,7 @@ type verdictComparison struct {
 }
 
 // compareVerdicts compares an old verdict with a new one.
-func compareVerdicts(old, new *checker.Verdict, o Options) []Change {
+func compareVerdicts(old, new *verdicts.Verdict, o Options) []Change {
 	d := &verdictComparison{Options: o, isElection: new.Election != nil}
 	olds, news := verdictsByPath(&old.HistoryResult), verdictsByPath(&new.HistoryResult)
 	if len(old.Paths) < 2 && len(new.Paths) < 2 && len(old.Paths) != len(new.Paths) {
@@ -127,8 +126,8 @@ func compareVerdicts(old, new *checker.Verdict, o Options) []Change {
 }
 
 // compareOverlaps tells if only one of two elections had an overlap. Whether that is worse is up to the requirements.
-func (d *verdictComparison) compareOverlaps(old, new *checker.Verdict) {
-	count := func(v *checker.Verdict) int { return len(v.Episodes) + v.MoreEpisodes }
+func (d *verdictComparison) compareOverlaps(old, new *verdicts.Verdict) {
+	count := func(v *verdicts.Verdict) int { return len(v.Episodes) + v.MoreEpisodes }
 	if old.Election != nil && new.Election != nil && (count(old) == 0) != (count(new) == 0) {
 		d.add("", "overlaps of leaders", strconv.Itoa(count(old)), strconv.Itoa(count(new)), Unpromised)
 	}
@@ -166,8 +165,8 @@ func (d *verdictComparison) trendIfCounted(trend Trend, counts bool) Trend {
 func (d *verdictComparison) comparePath(name string, olds, news map[string]*verdicts.PathResult) {
 	old, new := olds[name], news[name]
 	switch {
-	case name == checker.Together && (old == nil || new == nil) && len(olds) > 1 && len(news) > 1:
-		for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
+	case name == verdicts.Together && (old == nil || new == nil) && len(olds) > 1 && len(news) > 1:
+		for _, l := range []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag} {
 			d.compareAnswers(name, string(l), answerAcrossPaths(olds, l), answerAcrossPaths(news, l), sides{old, new}.countsLevel(l))
 		}
 		return
@@ -181,22 +180,22 @@ func (d *verdictComparison) comparePath(name string, olds, news map[string]*verd
 		d.add(name, "read path", "read", "not read", Open)
 	}
 	d.compareLevels(name, "", old, new)
-	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages && !d.isElection { // where staleness means nothing
+	if !d.LevelsOnly && subjectOf(new) != verdicts.OfMessages && !d.isElection { // where staleness means nothing
 		d.compareStaleness(name, old, new)
 	}
 	d.compareAnomalyKinds(name, old.AnomalyCounts, new.AnomalyCounts, sides{old, new})
 }
 
 func (d *verdictComparison) compareStaleness(name string, old, new *verdicts.PathResult) {
-	d.compareQuantile(name, "staleness p50", old, new, func(s checker.Spread) float64 { return s.P50 })
-	d.compareQuantile(name, "staleness p99", old, new, func(s checker.Spread) float64 { return s.P99 })
-	d.compareQuantile(name, "staleness max", old, new, func(s checker.Spread) float64 { return s.Max })
+	d.compareQuantile(name, "staleness p50", old, new, func(s verdicts.Spread) float64 { return s.P50 })
+	d.compareQuantile(name, "staleness p99", old, new, func(s verdicts.Spread) float64 { return s.P99 })
+	d.compareQuantile(name, "staleness max", old, new, func(s verdicts.Spread) float64 { return s.Max })
 }
 
 // compareLevels compares which levels held; how is added to their names.
 func (d *verdictComparison) compareLevels(path, how string, old, new *verdicts.PathResult) {
-	for _, l := range checker.Levels() {
-		if l != checker.None && (old.Levels[l] != "" || new.Levels[l] != "") {
+	for _, l := range verdicts.Levels() {
+		if l != verdicts.None && (old.Levels[l] != "" || new.Levels[l] != "") {
 			d.compareAnswers(path, string(l)+how, old.Levels[l], new.Levels[l], sides{old, new}.countsLevel(l))
 		}
 	}
@@ -204,13 +203,13 @@ func (d *verdictComparison) compareLevels(path, how string, old, new *verdicts.P
 
 // answerAcrossPaths returns whether a level holds for the reads of all paths. Without a verdict on
 // them the paths do not contradict each other, so that it holds if it holds on each.
-func answerAcrossPaths(paths map[string]*verdicts.PathResult, l checker.Level) checker.Answer {
-	if v := paths[checker.Together]; v != nil {
+func answerAcrossPaths(paths map[string]*verdicts.PathResult, l verdicts.Level) verdicts.Answer {
+	if v := paths[verdicts.Together]; v != nil {
 		return v.Levels[l]
 	}
-	answer := checker.Holds
+	answer := verdicts.Holds
 	for _, v := range paths {
-		if a := v.Levels[l]; a != checker.Holds && answer != checker.Violated {
+		if a := v.Levels[l]; a != verdicts.Holds && answer != verdicts.Violated {
 			answer = a
 		}
 	}
@@ -220,13 +219,13 @@ func answerAcrossPaths(paths map[string]*verdicts.PathResult, l checker.Level) c
 // compareAnswers compares whether a level held. What an undecided answer hides is not
 // known, so that nothing can be said but where a proof is there: broken now,
 // and not known to be so before.
-func (d *verdictComparison) compareAnswers(path, what string, old, new checker.Answer, counts bool) {
+func (d *verdictComparison) compareAnswers(path, what string, old, new verdicts.Answer, counts bool) {
 	trend := Same
 	switch {
-	case old == new && old != checker.Undecided:
-	case old == checker.Holds && new == checker.Violated:
+	case old == new && old != verdicts.Undecided:
+	case old == verdicts.Holds && new == verdicts.Violated:
 		trend = Worse
-	case old == checker.Violated && new == checker.Holds:
+	case old == verdicts.Violated && new == verdicts.Holds:
 		trend = Better
 	default:
 		trend = Open
@@ -234,11 +233,11 @@ func (d *verdictComparison) compareAnswers(path, what string, old, new checker.A
 	d.add(path, what, answerWord(old), answerWord(new), d.trendIfCounted(trend, counts))
 }
 
-func answerWord(a checker.Answer) string { return cmp.Or(string(a), "not checked") }
+func answerWord(a verdicts.Answer) string { return cmp.Or(string(a), "not checked") }
 
 // compareQuantile compares one quantile of the staleness of reads. Only stale reads count toward a
 // quantile, so it is zero if no read was stale.
-func (d *verdictComparison) compareQuantile(path, what string, old, new *verdicts.PathResult, of func(checker.Spread) float64) {
+func (d *verdictComparison) compareQuantile(path, what string, old, new *verdicts.PathResult, of func(verdicts.Spread) float64) {
 	a, b := of(old.StalenessMS), of(new.StalenessMS)
 	shown := func(v *verdicts.PathResult, x float64) string {
 		switch {
@@ -274,11 +273,11 @@ func (t Tolerance) maxTolerated(x float64) float64 {
 // compareAnomalyKinds compares which kinds of anomalies there were. How often depends on how
 // long a run was and counts for nothing, and that reads were stale is told by
 // their staleness.
-func (d *verdictComparison) compareAnomalyKinds(path string, old, new map[checker.Kind]int, of sides) {
-	all := map[checker.Kind]bool{}
-	for _, counts := range []map[checker.Kind]int{old, new} {
+func (d *verdictComparison) compareAnomalyKinds(path string, old, new map[verdicts.Kind]int, of sides) {
+	all := map[verdicts.Kind]bool{}
+	for _, counts := range []map[verdicts.Kind]int{old, new} {
 		for kind, n := range counts {
-			if n > 0 && kind != checker.KindStale {
+			if n > 0 && kind != verdicts.KindStale {
 				all[kind] = true
 			}
 		}
@@ -305,7 +304,7 @@ func countChange(what string, old, new int) Change {
 }
 
 // compareLostWrites compares whether acknowledged writes were lost. As with anomalies, it does not matter how many.
-func (d *verdictComparison) compareLostWrites(old, new *checker.Lost) {
+func (d *verdictComparison) compareLostWrites(old, new *verdicts.Lost) {
 	const what = "lost writes"
 	switch {
 	case (old == nil || old.Writes == 0) && (new == nil || new.Writes == 0):
@@ -320,7 +319,7 @@ func (d *verdictComparison) compareLostWrites(old, new *checker.Lost) {
 
 // compareLogChecks compares how the system's own log contradicts the clients, and which levels hold with
 // the outcomes that it tells.
-func (d *verdictComparison) compareLogChecks(old, new *checker.Verdict) {
+func (d *verdictComparison) compareLogChecks(old, new *verdicts.Verdict) {
 	a, b := old.CompletedByLog(), new.CompletedByLog()
 	if a != &old.HistoryResult || b != &new.HistoryResult {
 		olds, news := verdictsByPath(a), verdictsByPath(b)

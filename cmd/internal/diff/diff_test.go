@@ -6,22 +6,21 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // verdict is one on lagging reads, changed by edits.
-func verdict(edits ...func(*checker.Verdict)) *checker.Verdict {
+func verdict(edits ...func(*verdicts.Verdict)) *verdicts.Verdict {
 	v := verdicttest.OfReads(verdicts.PathResult{
-		Staleness:     verdicts.Staleness{Measured: true, StaleReads: 10, StalenessMS: checker.Spread{P50: 10, P99: 80, Max: 100}},
+		Staleness:     verdicts.Staleness{Measured: true, StaleReads: 10, StalenessMS: verdicts.Spread{P50: 10, P99: 80, Max: 100}},
 		Reads:         100,
-		Levels:        map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds},
-		AnomalyCounts: map[checker.Kind]int{"stale": 10, "not-linearizable": 1},
+		Levels:        map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: verdicts.Violated, verdicts.OrderedLag: verdicts.Holds},
+		AnomalyCounts: map[verdicts.Kind]int{"stale": 10, "not-linearizable": 1},
 	})
-	for _, l := range checker.Levels() {
+	for _, l := range verdicts.Levels() {
 		if _, ok := v.Levels[l]; !ok {
-			v.Levels[l] = checker.Holds
+			v.Levels[l] = verdicts.Holds
 		}
 	}
 	for _, edit := range edits {
@@ -30,33 +29,33 @@ func verdict(edits ...func(*checker.Verdict)) *checker.Verdict {
 	return v
 }
 
-func level(l checker.Level, a checker.Answer) func(*checker.Verdict) {
-	return func(v *checker.Verdict) { v.Levels[l] = a }
+func level(l verdicts.Level, a verdicts.Answer) func(*verdicts.Verdict) {
+	return func(v *verdicts.Verdict) { v.Levels[l] = a }
 }
 
-func worst(ms float64) func(*checker.Verdict) {
-	return func(v *checker.Verdict) { v.StalenessMS.Max = ms }
+func worst(ms float64) func(*verdicts.Verdict) {
+	return func(v *verdicts.Verdict) { v.StalenessMS.Max = ms }
 }
 
-func kind(k checker.Kind, n int) func(*checker.Verdict) {
-	return func(v *checker.Verdict) { v.AnomalyCounts[k] = n }
+func kind(k verdicts.Kind, n int) func(*verdicts.Verdict) {
+	return func(v *verdicts.Verdict) { v.AnomalyCounts[k] = n }
 }
 
-func unmeasured(v *checker.Verdict) { v.Measured = false }
+func unmeasured(v *verdicts.Verdict) { v.Measured = false }
 
-func untimedReads(v *checker.Verdict) { v.Untimed, v.StalenessMS = v.StaleReads, checker.Spread{} }
+func untimedReads(v *verdicts.Verdict) { v.Untimed, v.StalenessMS = v.StaleReads, verdicts.Spread{} }
 
-func ofLog(v *checker.Verdict) { v.Model, v.Measured = "log", false }
+func ofLog(v *verdicts.Verdict) { v.Model, v.Measured = "log", false }
 
-func fresh(v *checker.Verdict) {
-	v.StaleReads, v.StalenessMS = 0, checker.Spread{}
+func fresh(v *verdicts.Verdict) {
+	v.StaleReads, v.StalenessMS = 0, verdicts.Spread{}
 }
 
-func log(counts map[checker.Kind]int) func(*checker.Verdict) {
-	return func(v *checker.Verdict) { v.WithLog = &checker.WithLog{AnomalyCounts: counts} }
+func log(counts map[verdicts.Kind]int) func(*verdicts.Verdict) {
+	return func(v *verdicts.Verdict) { v.WithLog = &verdicts.WithLog{AnomalyCounts: counts} }
 }
 
-func overPaths(names ...string) *checker.Verdict {
+func overPaths(names ...string) *verdicts.Verdict {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{Paths: map[string]*verdicts.PathResult{}})
 	for _, name := range names {
 		v.Paths[name] = &verdict().PathResult
@@ -65,35 +64,35 @@ func overPaths(names ...string) *checker.Verdict {
 }
 
 // contradicting returns a verdict whose paths contradict each other.
-func contradicting(names ...string) *checker.Verdict {
+func contradicting(names ...string) *verdicts.Verdict {
 	v := overPaths(names...)
-	v.Paths[checker.Together] = &verdict(level(checker.OrderedLag, checker.Violated)).PathResult
+	v.Paths[verdicts.Together] = &verdict(level(verdicts.OrderedLag, verdicts.Violated)).PathResult
 	return v
 }
 
 // completing adds what the system's own log tells about the writes of unknown outcome.
-func completing(edits ...func(*checker.Verdict)) func(*checker.Verdict) {
-	return func(v *checker.Verdict) { v.WithLog = &checker.WithLog{Judgement: &verdict(edits...).HistoryResult} }
+func completing(edits ...func(*verdicts.Verdict)) func(*verdicts.Verdict) {
+	return func(v *verdicts.Verdict) { v.WithLog = &verdicts.WithLog{Judgement: &verdict(edits...).HistoryResult} }
 }
 
 func TestBetween(t *testing.T) {
 	for name, test := range map[string]struct {
-		old, new *checker.Verdict
+		old, new *verdicts.Verdict
 		trend    Trend
 	}{
 		"a verdict is the same as itself":                  {verdict(), verdict(), Same},
-		"a level that held is broken":                      {verdict(), verdict(level(checker.OrderedLag, checker.Violated)), Worse},
-		"a level that was broken holds":                    {verdict(level(checker.OrderedLag, checker.Violated)), verdict(), Better},
-		"what held is undecided":                           {verdict(), verdict(level(checker.OrderedLag, checker.Undecided)), Open},
-		"what was undecided is broken":                     {verdict(level(checker.OrderedLag, checker.Undecided)), verdict(level(checker.OrderedLag, checker.Violated)), Open},
-		"what is undecided twice is not the same":          {verdict(level(checker.OrderedLag, checker.Undecided)), verdict(level(checker.OrderedLag, checker.Undecided)), Open},
+		"a level that held is broken":                      {verdict(), verdict(level(verdicts.OrderedLag, verdicts.Violated)), Worse},
+		"a level that was broken holds":                    {verdict(level(verdicts.OrderedLag, verdicts.Violated)), verdict(), Better},
+		"what held is undecided":                           {verdict(), verdict(level(verdicts.OrderedLag, verdicts.Undecided)), Open},
+		"what was undecided is broken":                     {verdict(level(verdicts.OrderedLag, verdicts.Undecided)), verdict(level(verdicts.OrderedLag, verdicts.Violated)), Open},
+		"what is undecided twice is not the same":          {verdict(level(verdicts.OrderedLag, verdicts.Undecided)), verdict(level(verdicts.OrderedLag, verdicts.Undecided)), Open},
 		"staleness within the tolerance":                   {verdict(), verdict(worst(130)), Same},
 		"staleness beyond it":                              {verdict(), verdict(worst(130.1)), Worse},
 		"staleness that shrank within the tolerance":       {verdict(), verdict(worst(80)), Same},
 		"staleness that shrank beyond it":                  {verdict(), verdict(worst(50)), Better},
 		"stale reads where none were":                      {verdict(fresh), verdict(), Worse},
 		"no stale reads where some were":                   {verdict(), verdict(fresh), Better},
-		"stale reads where none were, below the floor":     {verdict(fresh), verdict(func(v *checker.Verdict) { v.StalenessMS = checker.Spread{P50: 1, P99: 4, Max: 5} }), Same},
+		"stale reads where none were, below the floor":     {verdict(fresh), verdict(func(v *verdicts.Verdict) { v.StalenessMS = verdicts.Spread{P50: 1, P99: 4, Max: 5} }), Same},
 		"staleness that could not be measured":             {verdict(), verdict(unmeasured), Open},
 		"stale reads without times":                        {verdict(), verdict(untimedReads), Open},
 		"a new kind of anomaly":                            {verdict(), verdict(kind("fork", 1)), Worse},
@@ -110,16 +109,16 @@ func TestBetween(t *testing.T) {
 		"paths that do not contradict each other any more": {contradicting("get", "sync"), overPaths("get", "sync"), Better},
 		"a second path that contradicts the first":         {overPaths("get"), contradicting("get", "sync"), Open},
 		"a level that is broken on the one path, which has a name": {verdict(), verdicttest.OfHistory(verdicts.HistoryResult{
-			Paths: map[string]*verdicts.PathResult{"get": &verdict(level(checker.OrderedLag, checker.Violated)).PathResult},
+			Paths: map[string]*verdicts.PathResult{"get": &verdict(level(verdicts.OrderedLag, verdicts.Violated)).PathResult},
 		}), Worse},
-		"a level that is broken only with the log":               {verdict(log(nil)), verdict(completing(level(checker.OrderedLag, checker.Violated))), Worse},
+		"a level that is broken only with the log":               {verdict(log(nil)), verdict(completing(level(verdicts.OrderedLag, verdicts.Violated))), Worse},
 		"a log that tells outcomes and breaks nothing":           {verdict(log(nil)), verdict(completing()), Same},
 		"messages, which have no staleness":                      {verdict(ofLog), verdict(ofLog), Same},
-		"a log that contradicts the clients anew":                {verdict(log(nil)), verdict(log(map[checker.Kind]int{"log-lost": 1})), Worse},
-		"a log that is known now and contradicts the clients":    {verdict(), verdict(log(map[checker.Kind]int{"log-lost": 1})), Worse},
+		"a log that contradicts the clients anew":                {verdict(log(nil)), verdict(log(map[verdicts.Kind]int{"log-lost": 1})), Worse},
+		"a log that is known now and contradicts the clients":    {verdict(), verdict(log(map[verdicts.Kind]int{"log-lost": 1})), Worse},
 		"a log that is known now and agrees":                     {verdict(), verdict(log(nil)), Open},
 		"a log that is not known any more":                       {verdict(log(nil)), verdict(), Open},
-		"a verdict of an older format, which lacks some answers": {verdict(), verdict(level(checker.OrderedLag, "")), Open},
+		"a verdict of an older format, which lacks some answers": {verdict(), verdict(level(verdicts.OrderedLag, "")), Open},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := Against(of(test.old), test.new, Options{Tolerance: Tolerance{Share: 0.25, Floor: 5 * time.Millisecond}})
@@ -135,10 +134,10 @@ func TestBetween(t *testing.T) {
 func TestWorseTurnedRoundIsBetter(t *testing.T) {
 	round := map[Trend]Trend{Worse: Better, Better: Worse, Same: Same}
 	rapid.Check(t, func(t *rapid.T) {
-		any := func(name string) *checker.Verdict {
-			answer := rapid.SampledFrom([]checker.Answer{checker.Holds, checker.Violated})
+		any := func(name string) *verdicts.Verdict {
+			answer := rapid.SampledFrom([]verdicts.Answer{verdicts.Holds, verdicts.Violated})
 			return verdict(
-				level(checker.OrderedLag, answer.Draw(t, name+" ordered lag")), level(checker.Linearizable, answer.Draw(t, name+" linearizable")),
+				level(verdicts.OrderedLag, answer.Draw(t, name+" ordered lag")), level(verdicts.Linearizable, answer.Draw(t, name+" linearizable")),
 				worst(rapid.Float64Range(0, 1000).Draw(t, name+" max")), kind("fork", rapid.IntRange(0, 2).Draw(t, name+" forks")),
 			)
 		}

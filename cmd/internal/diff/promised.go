@@ -16,22 +16,22 @@ import (
 type sides struct{ old, new *verdicts.PathResult }
 
 // eitherPromiseHas reports whether the promise of either side has a property. So weakening a promise hides nothing.
-func (s sides) eitherPromiseHas(has func(checker.Level) bool) bool {
+func (s sides) eitherPromiseHas(has func(verdicts.Level) bool) bool {
 	return slices.ContainsFunc([]*verdicts.PathResult{s.old, s.new}, func(v *verdicts.PathResult) bool { return v != nil && has(v.Promise) })
 }
 
 // countsLevel reports whether a change of a level counts with Options.LevelsOnly.
-func (s sides) countsLevel(l checker.Level) bool {
-	if s.eitherPromiseHas(func(promise checker.Level) bool { return promise.Implies(l) }) {
+func (s sides) countsLevel(l verdicts.Level) bool {
+	if s.eitherPromiseHas(func(promise verdicts.Level) bool { return promise.Implies(l) }) {
 		return true
 	}
 	// Transactions break ordered lag without diverging. Their kinds of anomaly tell if they diverge.
-	return l == checker.OrderedLag && (s.new == nil || subjectOf(s.new) != checker.OfTransactions)
+	return l == verdicts.OrderedLag && (s.new == nil || subjectOf(s.new) != verdicts.OfTransactions)
 }
 
 // countsKind reports whether a kind of anomaly that came or went counts with Options.LevelsOnly.
-func (s sides) countsKind(k checker.Kind) bool {
-	if k.OfLog() || k == checker.KindTooStale || !slices.Contains(checker.Kinds(), k) || s.eitherPromiseHas(k.Breaks) {
+func (s sides) countsKind(k verdicts.Kind) bool {
+	if k.OfLog() || k == verdicts.KindTooStale || !slices.Contains(verdicts.Kinds(), k) || s.eitherPromiseHas(k.Breaks) {
 		return true
 	}
 	return k.Divergent() && diverges(s.old) != diverges(s.new)
@@ -49,7 +49,7 @@ func diverges(v *verdicts.PathResult) bool {
 	return false
 }
 
-func subjectOf(v *verdicts.PathResult) checker.Subject {
+func subjectOf(v *verdicts.PathResult) verdicts.Subject {
 	m, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
 	return m.Subject()
 }

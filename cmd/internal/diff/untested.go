@@ -4,23 +4,23 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // testCondition is something that a run may have put its system through, such as deposing a leader.
 // in reports whether it happened in a run.
 type testCondition struct {
 	what string
-	in   func(*checker.Verdict) bool
+	in   func(*verdicts.Verdict) bool
 }
 
 // untestedChanges returns the reasons why a new run may look no worse only because it shows less: it is
 // undecided or unfinished, or it lacks what most runs of the baseline went through.
-func untestedChanges(baseline []*checker.Verdict, new *checker.Verdict) (changes []Change) {
+func untestedChanges(baseline []*verdicts.Verdict, new *verdicts.Verdict) (changes []Change) {
 	for _, must := range []testCondition{
 		{"the run was decided", isDecided},
-		{"the run was finished", func(v *checker.Verdict) bool { return v.Unfinished == nil }},
+		{"the run was finished", func(v *verdicts.Verdict) bool { return v.Unfinished == nil }},
 	} {
 		if !must.in(new) {
 			changes = append(changes, must.changeIfMissing(baseline))
@@ -35,12 +35,12 @@ func untestedChanges(baseline []*checker.Verdict, new *checker.Verdict) (changes
 }
 
 // isDecided reports whether both the promises of a run and all else that was required of it have an answer.
-func isDecided(v *checker.Verdict) bool {
-	return v.Answer() != checker.Undecided && (v.Final == nil || v.Final.Answer != checker.Undecided)
+func isDecided(v *verdicts.Verdict) bool {
+	return v.Answer() != verdicts.Undecided && (v.Final == nil || v.Final.Answer != verdicts.Undecided)
 }
 
 // changeIfMissing returns the change to report if the new run lacks the condition.
-func (o testCondition) changeIfMissing(baseline []*checker.Verdict) Change {
+func (o testCondition) changeIfMissing(baseline []*verdicts.Verdict) Change {
 	c := Change{What: o.what, New: "no", Trend: Open}
 	switch n := xslices.Count(baseline, o.in); n {
 	case 0:
@@ -55,7 +55,7 @@ func (o testCondition) changeIfMissing(baseline []*checker.Verdict) Change {
 
 // requiredTestConditions lists what a new run has to share with a baseline. Only faults that are
 // aimed at the leader are required by name, because a run chooses the other faults at random.
-func requiredTestConditions(baseline []*checker.Verdict) []testCondition {
+func requiredTestConditions(baseline []*verdicts.Verdict) []testCondition {
 	var faults, atLeader []string
 	for _, v := range baseline {
 		for _, f := range effectiveFaults(v) {
@@ -65,9 +65,9 @@ func requiredTestConditions(baseline []*checker.Verdict) []testCondition {
 			}
 		}
 	}
-	had := func(names ...string) func(*checker.Verdict) bool {
-		return func(v *checker.Verdict) bool {
-			return slices.ContainsFunc(effectiveFaults(v), func(f checker.TestedFault) bool { return slices.Contains(names, f.Name) })
+	had := func(names ...string) func(*verdicts.Verdict) bool {
+		return func(v *verdicts.Verdict) bool {
+			return slices.ContainsFunc(effectiveFaults(v), func(f verdicts.TestedFault) bool { return slices.Contains(names, f.Name) })
 		}
 	}
 	all := []testCondition{{"a fault of the baseline took effect", had(faults...)}}
@@ -75,34 +75,34 @@ func requiredTestConditions(baseline []*checker.Verdict) []testCondition {
 		all = append(all, testCondition{name + " took effect", had(name)})
 	}
 	return append(all,
-		testCondition{"every fault was injected", hasNoWarning(checker.CodeFaultMissed, checker.CodeFaultUnplayed)},
-		testCondition{"writes resumed", hasNoWarning(checker.CodeNeverResumed, checker.CodeNoRecoverySeen)},
+		testCondition{"every fault was injected", hasNoWarning(verdicts.CodeFaultMissed, verdicts.CodeFaultUnplayed)},
+		testCondition{"writes resumed", hasNoWarning(verdicts.CodeNeverResumed, verdicts.CodeNoRecoverySeen)},
 		testCondition{"a leader was deposed", hasDeposedLeader},
 		testCondition{"reads reached a deposed leader", readAtDeposed},
 	)
 }
 
 // effectiveFaults returns the faults that took effect.
-func effectiveFaults(v *checker.Verdict) []checker.TestedFault {
+func effectiveFaults(v *verdicts.Verdict) []verdicts.TestedFault {
 	if v.Tested == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(v.Tested.Faults), func(f checker.TestedFault) bool { return !f.TookEffect })
+	return slices.DeleteFunc(slices.Clone(v.Tested.Faults), func(f verdicts.TestedFault) bool { return !f.TookEffect })
 }
 
 // hasDeposedLeader reports whether a fault that was aimed at a leader cost it that role. In a history that is not
 // from a run, every failover counts.
-func hasDeposedLeader(v *checker.Verdict) bool {
+func hasDeposedLeader(v *verdicts.Verdict) bool {
 	if v.Tested == nil {
 		return len(v.Failovers) > 0
 	}
-	return slices.ContainsFunc(effectiveFaults(v), func(f checker.TestedFault) bool {
+	return slices.ContainsFunc(effectiveFaults(v), func(f verdicts.TestedFault) bool {
 		return f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged
 	})
 }
 
 // readAtDeposed reports whether stale-leader reads were tested after such a fault.
-func readAtDeposed(v *checker.Verdict) bool {
+func readAtDeposed(v *verdicts.Verdict) bool {
 	if !hasDeposedLeader(v) {
 		return false
 	}
@@ -114,6 +114,6 @@ func readAtDeposed(v *checker.Verdict) bool {
 }
 
 // hasNoWarning returns a test for verdicts that have no warning with one of the codes.
-func hasNoWarning(codes ...checker.Code) func(*checker.Verdict) bool {
-	return func(v *checker.Verdict) bool { return !slices.ContainsFunc(codes, v.Warns) }
+func hasNoWarning(codes ...verdicts.Code) func(*verdicts.Verdict) bool {
+	return func(v *verdicts.Verdict) bool { return !slices.ContainsFunc(codes, v.Warns) }
 }

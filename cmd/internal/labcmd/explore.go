@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/reports"
@@ -21,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/explore"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // exploreFlags are the settings of a search.
@@ -86,9 +86,9 @@ func (f *exploreFlags) run(c *cobra.Command, system string) (err error) {
 	if s.Shard, s.Shards, err = cli.ParseShard(f.shard); err != nil {
 		return err
 	}
-	var level checker.Level
+	var level verdicts.Level
 	if f.require != "" {
-		if level, err = checker.ParseLevel(f.require); err != nil {
+		if level, err = verdicts.ParseLevel(f.require); err != nil {
 			return err
 		}
 	}

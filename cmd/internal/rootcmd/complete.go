@@ -6,9 +6,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/checkcmd"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // complete makes shells offer the values of flags that accept one of a few words.
@@ -33,7 +33,7 @@ func wordsOf(f *pflag.Flag) (words []string) {
 	case "model":
 		return checkcmd.ModelNames()
 	case "require":
-		for _, l := range checker.Levels() {
+		for _, l := range verdicts.Levels() {
 			words = append(words, string(l))
 		}
 	}

@@ -1,6 +1,6 @@
 package rootcmd
 
-import "github.com/stalemate-io/stalemate/checker"
+import "github.com/stalemate-io/stalemate/internal/verdicts"
 
 // This file has the one-line descriptions for the help pages "levels", "guards" and "models", which
 // help_names.go formats.
@@ -13,41 +13,41 @@ const (
 )
 
 // LevelMeanings says what each consistency level requires.
-var LevelMeanings = map[checker.Level]string{
-	checker.Linearizable:      "One order of all operations agrees with real time, so no read is stale.",
-	checker.OrderedLag:        "Reads may be old, but all move forward through one order of the writes.",
-	checker.MonotonicReads:    "No client reads an older value after a newer one.",
-	checker.ReadYourWrites:    "After a write, a client reads that write or a newer one.",
-	checker.MonotonicWrites:   "A client's writes take effect in the order in which it made them.",
-	checker.WritesFollowReads: "A client's write takes effect after the writes that it had read.",
-	checker.Sequential:        "One order of all operations keeps each client's order, but may ignore real time.",
-	checker.CausalConvergent:  "Like causal, and all clients agree on the order of the writes.",
-	checker.Causal:            "No read misses a write that its client has made or seen, directly or through others.",
-	checker.Eventual:          "The final reads agree.",
-	checker.None:              "Nothing is required.",
+var LevelMeanings = map[verdicts.Level]string{
+	verdicts.Linearizable:      "One order of all operations agrees with real time, so no read is stale.",
+	verdicts.OrderedLag:        "Reads may be old, but all move forward through one order of the writes.",
+	verdicts.MonotonicReads:    "No client reads an older value after a newer one.",
+	verdicts.ReadYourWrites:    "After a write, a client reads that write or a newer one.",
+	verdicts.MonotonicWrites:   "A client's writes take effect in the order in which it made them.",
+	verdicts.WritesFollowReads: "A client's write takes effect after the writes that it had read.",
+	verdicts.Sequential:        "One order of all operations keeps each client's order, but may ignore real time.",
+	verdicts.CausalConvergent:  "Like causal, and all clients agree on the order of the writes.",
+	verdicts.Causal:            "No read misses a write that its client has made or seen, directly or through others.",
+	verdicts.Eventual:          "The final reads agree.",
+	verdicts.None:              "Nothing is required.",
 
-	checker.StrictSerializable:          "Like serializable" + withRealTime,
+	verdicts.StrictSerializable:         "Like serializable" + withRealTime,
 	"strong-session-serializable":       "Like serializable" + withClientOrder,
-	checker.Serializable:                "One order of all transactions explains all reads.",
-	checker.RepeatableRead:              "The same as serializable, since these transactions read by key.",
+	verdicts.Serializable:               "One order of all transactions explains all reads.",
+	verdicts.RepeatableRead:             "The same as serializable, since these transactions read by key.",
 	"strong-snapshot-isolation":         "Like snapshot-isolation" + withRealTime,
 	"strong-session-snapshot-isolation": "Like snapshot-isolation" + withClientOrder,
-	checker.SnapshotIsolation:           "Each transaction reads one snapshot, and no two concurrent ones write the same key.",
+	verdicts.SnapshotIsolation:          "Each transaction reads one snapshot, and no two concurrent ones write the same key.",
 	"strong-prefix-consistent":          "Like prefix-consistent" + withRealTime,
 	"strong-session-prefix-consistent":  "Like prefix-consistent" + withClientOrder,
-	checker.PrefixConsistent:            "Each transaction sees a prefix of one order of commits.",
-	checker.StrongSessionReadAtomic:     "Like read-atomic" + withClientOrder,
-	checker.ReadAtomic:                  "The writes of a transaction are visible all together or not at all.",
+	verdicts.PrefixConsistent:           "Each transaction sees a prefix of one order of commits.",
+	verdicts.StrongSessionReadAtomic:    "Like read-atomic" + withClientOrder,
+	verdicts.ReadAtomic:                 "The writes of a transaction are visible all together or not at all.",
 	"strong-read-committed":             "Like read-committed" + withRealTime,
 	"strong-session-read-committed":     "Like read-committed" + withClientOrder,
-	checker.ReadCommitted:               "Only committed values are read, and one order of commits exists.",
+	verdicts.ReadCommitted:              "Only committed values are read, and one order of commits exists.",
 	"strong-read-uncommitted":           "Like read-uncommitted" + withRealTime,
 	"strong-session-read-uncommitted":   "Like read-uncommitted" + withClientOrder,
-	checker.ReadUncommitted:             "Transactions do not overwrite each other in a cycle.",
+	verdicts.ReadUncommitted:            "Transactions do not overwrite each other in a cycle.",
 
-	checker.ExactlyOnce: "Each acknowledged message is delivered once and in order, and no uncommitted one is.",
-	checker.AtLeastOnce: "No acknowledged message is lost, and no consumer skips one.",
-	checker.AtMostOnce:  "No message is in a log twice, and no consumer receives one twice.",
+	verdicts.ExactlyOnce: "Each acknowledged message is delivered once and in order, and no uncommitted one is.",
+	verdicts.AtLeastOnce: "No acknowledged message is lost, and no consumer skips one.",
+	verdicts.AtMostOnce:  "No message is in a log twice, and no consumer receives one twice.",
 }
 
 // orderedLagOfMessages replaces the description of ordered-lag for histories of messages. The usual

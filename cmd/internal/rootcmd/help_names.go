@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/toys/kraft"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file generates the help topics that list names, such as "stalemate help levels". An error
@@ -58,15 +59,15 @@ const nameColumn = 26
 func listLevels() string {
 	text := `--require, a policy and the reads of an experiment file take a level.
 docs/reference/verdict.md defines them. The model of a history decides which levels apply.`
-	for _, subject := range []checker.Subject{checker.OfObjects, checker.OfTransactions, checker.OfMessages, checker.OfCoordination} {
-		levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool {
+	for _, subject := range []verdicts.Subject{verdicts.OfObjects, verdicts.OfTransactions, verdicts.OfMessages, verdicts.OfCoordination} {
+		levels := slices.DeleteFunc(verdicts.Levels(), func(l verdicts.Level) bool {
 			// Ask returns an error if the model cannot be checked for the level.
 			canCheck := func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil }
 			return !slices.ContainsFunc(checker.Models(), canCheck)
 		})
 		meanings := maps.Clone(LevelMeanings)
-		if subject == checker.OfMessages {
-			meanings[checker.OrderedLag] = orderedLagOfMessages
+		if subject == verdicts.OfMessages {
+			meanings[verdicts.OrderedLag] = orderedLagOfMessages
 		}
 		text += cli.HelpSection("Levels of "+string(subject), linesWithMeanings(levels, meanings))
 	}
@@ -106,7 +107,7 @@ docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection(
 }
 
 func listAnomalies() string {
-	lines := xslices.ConvertAll(checker.Kinds(), func(kind checker.Kind) string { return cli.ListItem(string(kind), kind.Text(), nameColumn) })
+	lines := xslices.ConvertAll(verdicts.Kinds(), func(kind verdicts.Kind) string { return cli.ListItem(string(kind), kind.Text(), nameColumn) })
 	return `Verdicts name anomalies by their kind, and so do --allow and a policy.
 These also take two names for several kinds: lost-writes, and divergence for all
 other results that no single order explains. docs/reference/verdict.md says

@@ -23,6 +23,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -355,11 +356,11 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 func huntResultWord(code int) string {
 	switch code {
 	case cli.ExitHolds:
-		return reports.Result(checker.Holds)
+		return reports.Result(verdicts.Holds)
 	case cli.ExitViolated:
-		return reports.Result(checker.Violated)
+		return reports.Result(verdicts.Violated)
 	}
-	return reports.Result(checker.Undecided)
+	return reports.Result(verdicts.Undecided)
 }
 
 // describeUnmetRequirement returns a sentence such as "The requirement … is not met" if a
@@ -383,7 +384,7 @@ func describeUnmetRequirement(worst *cli.Reported, style reports.TextOptions) st
 func warnOfGaps(r *cli.Reported, s *hunt.State) {
 	for _, line := range s.Covered.Gaps() {
 		text := "the hunt did not test everything. " + line
-		r.Verdict.Warn(checker.CodeOther, text)
+		r.Verdict.Warn(verdicts.CodeOther, text)
 	}
 }
 

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file builds the commands that stalemate suggests after a run, on the line that begins with
@@ -33,12 +33,12 @@ var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for",
 //
 // The result is "" if the run did test such reads, if it stopped early at a violation, or if no
 // fault can depose a leader in this cluster.
-func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
+func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *verdicts.Verdict) string {
 	testedStaleLeader := reports.Untested(v) == ""
-	if testedStaleLeader || v.Warns(checker.CodeStoppedEarly) {
+	if testedStaleLeader || v.Warns(verdicts.CodeStoppedEarly) {
 		return ""
 	}
-	if v.Warns(checker.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster
+	if v.Warns(verdicts.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster
 		return "stalemate run " + similarBuiltInSystems(x, systems.Shape{Nodes: 1})[0]
 	}
 	if f := c.Flags().Lookup("faults"); f == nil || cli.WhyIneffective(c.Flags(), f) != "" { // --faults cannot be used here
@@ -47,7 +47,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.In
 	// Choose the fault. leftOut collects the user's flags that the suggestion drops.
 	description := x.System.Describe()
 	leftOut := append([]string{"name", "report", "faults", "time"}, faultPlanFlags...)
-	if v.Warns(checker.CodeSettledLate) {
+	if v.Warns(verdicts.CodeSettledLate) {
 		leftOut = append(leftOut, "settle")
 	}
 	fault := description.Failover.Fault
@@ -89,9 +89,9 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.In
 // model of Kafka. If such a run diverged, the suggestion is the same run with the guard on.
 // Otherwise the suggestion is a run that tests what this run missed: reordered updates, or else a
 // deposed leader.
-func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
+func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *verdicts.Verdict) string {
 	trouble, _ := troubles.Named(x.Trouble)
-	if v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard) {
+	if v.Class == verdicts.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard) {
 		added := []string{"--guards-on", trouble.Guard}
 		if info.Seed != x.Seed { // the simulator has searched for it
 			added = append(added, "--seed", strconv.FormatInt(info.Seed, 10))
@@ -108,15 +108,15 @@ func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info
 //
 // The result is "" for other runs. It is also "" for a run with --schedule, whose delays do not
 // come from --fault-for. The warning of such a run already names the timeout to use.
-func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) string {
+func reorderingCommand(c *cobra.Command, info *runs.Info, v *verdicts.Verdict) string {
 	delay, _ := time.ParseDuration(info.Settings["fault-for"])
 	timeout, _ := time.ParseDuration(info.Settings["push-timeout"])
 	delayFitsTimeout := delay != 0 && delay <= timeout
 	// The system reports updates that it could not reorder in a warning with CodeSystemRemark.
-	if !delayFitsTimeout || info.Settings["schedule"] != "" || !v.Warns(checker.CodeSystemRemark) {
+	if !delayFitsTimeout || info.Settings["schedule"] != "" || !v.Warns(verdicts.CodeSystemRemark) {
 		return ""
 	}
-	if !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return f.Name == "late-push" }) {
+	if !slices.ContainsFunc(v.Tested.Faults, func(f verdicts.TestedFault) bool { return f.Name == "late-push" }) {
 		return ""
 	}
 	return cli.ChangedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (delay / 2).String()})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/places/local"
@@ -21,9 +20,9 @@ import (
 
 func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
 	t.Parallel()
-	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{Faults: make([]checker.TestedFault, 1)}})
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{Faults: make([]verdicts.TestedFault, 1)}})
 	v.Tested.Faults[0].Name = "late-push"
-	v.Warn(checker.CodeSystemRemark, "a remark")
+	v.Warn(verdicts.CodeSystemRemark, "a remark")
 	for timeout, want := range map[string]string{"30s": "stalemate run kafka-zk --push-timeout 3s", "3s": "", "": ""} {
 		info := &runs.Info{Settings: map[string]string{"fault-for": "6s", "push-timeout": timeout}}
 		if got := reorderingCommand(&cobra.Command{Use: "kafka-zk"}, info, v); got != want {
@@ -46,7 +45,7 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 	x.Faults = "isolate-leader"
 	x.Trouble = ""
 	x.Load = 2 * time.Minute
-	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})
 	if got := staleLeaderCommand(c, x, &runs.Info{Settings: map[string]string{"faults": x.Faults}}, untested); got != "stalemate run kraft --faults isolate-leader --time 4m0s" {
 		t.Errorf("got %q", got)
 	}
@@ -54,7 +53,7 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 
 func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
 	t.Parallel()
-	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})
 	for _, s := range experiment.Systems() {
 		for _, place := range s.Describe().Places {
 			args := []string{"--on", string(place)}
@@ -92,7 +91,7 @@ func TestNextNamesAFaultForTheUsersContainers(t *testing.T) {
 	if err := errors.Join(c.ParseFlags(strings.Fields("--containers a,b,c --faults none")), cli.ValidateFlags(c.Flags())); err != nil {
 		t.Fatal(err)
 	}
-	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})
 	if got := staleLeaderCommand(c, x, new(runs.Info), untested); !strings.HasPrefix(got, "stalemate run etcd --containers a,b,c --faults ") {
 		t.Errorf("got %q", got)
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -43,8 +42,8 @@ func TestARefusedTroubleNamesCommandsThatWork(t *testing.T) {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
-	alone := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}})
-	alone.Warn(checker.CodeSingleBroker, "")
+	alone := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})
+	alone.Warn(verdicts.CodeSingleBroker, "")
 	if got := staleLeaderCommand(c, x, new(runs.Info), alone); got != "stalemate run kafka-zk" {
 		t.Errorf("after a run of a single broker, got %q", got)
 	}

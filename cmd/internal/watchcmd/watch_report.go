@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/html"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file produces the final result of "stalemate watch", which monitors a live cluster. A watch
@@ -58,13 +58,13 @@ func (v watchVerdict) result() *reports.WatchResult {
 	r.NotChecked = slices.Clone(v.notChecked)
 	switch {
 	case len(v.violations) > 0:
-		r.Answer = checker.Violated
+		r.Answer = verdicts.Violated
 		r.Reasons = v.violations
 	case len(v.undecided) > 0:
-		r.Answer = checker.Undecided
+		r.Answer = verdicts.Undecided
 		r.Reasons = v.undecided
 	default:
-		r.Answer = checker.Holds
+		r.Answer = verdicts.Holds
 		r.Reasons = []string{strings.Join(v.holds, "; ")}
 	}
 	r.ExitCode = r.Answer.ExitCode()

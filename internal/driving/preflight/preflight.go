@@ -13,10 +13,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Kind is what a check has found.
@@ -173,11 +173,11 @@ func (c *Checks[E]) refusalError(e E, f string) error {
 // cache remembers it as absent.
 func (c *Checks[E]) readBack(ctx context.Context, path systems.Path, s script) error {
 	lag := c.Settle
-	if path.Promise == string(checker.Linearizable) {
+	if path.Promise == string(verdicts.Linearizable) {
 		lag = 0
 	}
 	// FinalPath has to show writes, whatever it promises.
-	mayMiss := path.Promise == string(checker.None) && path.Name != c.FinalPath
+	mayMiss := path.Promise == string(verdicts.None) && path.Name != c.FinalPath
 	const maxKeys = 16
 	var written []string
 	rounds := 0

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -38,9 +39,9 @@ func play(t *testing.T, s *store, seed uint64, operations int) (h *histories.His
 	return h, settled
 }
 
-func judge(t *testing.T, h *histories.History, allowed ...checker.Kind) *checker.Verdict {
+func judge(t *testing.T, h *histories.History, allowed ...verdicts.Kind) *verdicts.Verdict {
 	t.Helper()
-	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.OrderedLag, Allowed: allowed})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: verdicts.OrderedLag, Allowed: allowed})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,7 @@ func TestAnHonestStorePasses(t *testing.T) {
 	for seed := range uint64(40) {
 		h, settled := play(t, newStore(seed, honest), seed, 400)
 		v := judge(t, h)
-		if !settled || v.Kept != checker.Holds {
+		if !settled || v.Kept != verdicts.Holds {
 			t.Fatalf("seed %d: settled %v, %s: %+v", seed, settled, v.Reason, v.Anomalies)
 		}
 		stale, unknown = stale+v.StaleReads, unknown+v.Unknown
@@ -63,7 +64,7 @@ func TestAnHonestStorePasses(t *testing.T) {
 }
 
 func TestEachBugIsCaught(t *testing.T) {
-	for b, kind := range map[bug]checker.Kind{
+	for b, kind := range map[bug]verdicts.Kind{
 		keepsEphemeral: "orphan", keepsLeader: "orphan", neverExpires: "orphan", skipsEnd: "orphan",
 		skipsCreate: "lost", skipsDelete: "undeleted", dropsEphemeral: "lost", forgetsCreate: "lost", appliesRefused: "phantom",
 		electsTwice: "two-leaders", repeatsEpoch: "dual-leader", ignoresEpoch: "unfenced", forgetsWatches: "missed-watch",
@@ -73,15 +74,15 @@ func TestEachBugIsCaught(t *testing.T) {
 			for seed := range uint64(10) {
 				h, _ := play(t, newStore(seed, b), seed, 600)
 				v := judge(t, h)
-				n := slices.IndexFunc(v.Anomalies, func(a checker.Anomaly) bool { return a.Kind == kind })
+				n := slices.IndexFunc(v.Anomalies, func(a verdicts.Anomaly) bool { return a.Kind == kind })
 				if n < 0 {
 					continue
 				}
-				if proof := len(v.Anomalies[n].Witness); v.Kept != checker.Violated || proof < 2 || proof > 4 {
+				if proof := len(v.Anomalies[n].Witness); v.Kept != verdicts.Violated || proof < 2 || proof > 4 {
 					t.Errorf("the promise is %s, with a proof of %d operations", v.Kept, proof)
 				}
-				others := slices.ContainsFunc(v.Anomalies, func(a checker.Anomaly) bool { return a.Kind != kind && a.Kind != checker.KindStale })
-				if rest := judge(t, h, kind); (rest.Kept == checker.Violated) != others {
+				others := slices.ContainsFunc(v.Anomalies, func(a verdicts.Anomaly) bool { return a.Kind != kind && a.Kind != verdicts.KindStale })
+				if rest := judge(t, h, kind); (rest.Kept == verdicts.Violated) != others {
 					t.Errorf("apart from %s, the promise is %s with %v", kind, rest.Kept, v.AnomalyCounts)
 				}
 				return

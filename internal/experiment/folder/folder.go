@@ -2,9 +2,9 @@
 package folder
 
 import (
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -17,15 +17,15 @@ const (
 )
 
 // Notes gives several warnings the same code.
-func Notes(code checker.Code, texts ...string) (all []checker.Note) {
+func Notes(code verdicts.Code, texts ...string) (all []verdicts.Note) {
 	for _, text := range texts {
-		all = append(all, checker.Note{Code: code, Text: text})
+		all = append(all, verdicts.Note{Code: code, Text: text})
 	}
 	return all
 }
 
 // Warn adds warnings to run.json, so that every verdict of the run shows them.
-func Warn(run *runs.Run, warnings []checker.Note) error {
+func Warn(run *runs.Run, warnings []verdicts.Note) error {
 	if len(warnings) == 0 {
 		return nil
 	}

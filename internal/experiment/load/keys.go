@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 	"github.com/stalemate-io/stalemate/workloads/listappend"
 	"github.com/stalemate-io/stalemate/workloads/register"
@@ -40,13 +41,13 @@ func (s *Spec) KeyOptions(writes float64) workloads.Options {
 func (s *Spec) registerOptions() register.Options {
 	o := register.Options{Options: s.KeyOptions(writeShare), Final: s.Offer.Paths[0].Name, Model: s.Offer.Model, InTurn: s.WriteOnce}
 	for _, path := range s.Paths {
-		o.OneWriter = o.OneWriter || (s.Offer.Model == "register" && path.Promise != string(checker.Linearizable))
-		if path.Promise == string(checker.None) {
+		o.OneWriter = o.OneWriter || (s.Offer.Model == "register" && path.Promise != string(verdicts.Linearizable))
+		if path.Promise == string(verdicts.None) {
 			o.Unpromised = append(o.Unpromised, path.Name)
 		}
 		if path.Cached {
 			o.Caches = append(o.Caches, path.Name)
-		} else if checker.Level(path.Promise).IsAboutSessions() {
+		} else if verdicts.Level(path.Promise).IsAboutSessions() {
 			o.WritersRead = append(o.WritersRead, path.Name)
 		}
 	}
@@ -83,12 +84,12 @@ func checkPaths(s *Spec) (err error) {
 		return err
 	}
 	if s.Require != "" {
-		if err := model.Ask(checker.Level(s.Require)); err != nil {
+		if err := model.Ask(verdicts.Level(s.Require)); err != nil {
 			return fmt.Errorf("--require: %w", err)
 		}
 	}
 	for _, path := range s.Paths {
-		if err := model.Ask(checker.Level(path.Promise)); err != nil {
+		if err := model.Ask(verdicts.Level(path.Promise)); err != nil {
 			return fmt.Errorf("the promise of the read path %s: %w", path.Name, err)
 		}
 	}
@@ -194,7 +195,7 @@ func (e *Env) keepDoubtfulAnswers(describe func() string) error {
 	if text == "" {
 		return nil
 	}
-	return folder.Warn(e.Run, folder.Notes(checker.CodeDoubtfulAnswers, text))
+	return folder.Warn(e.Run, folder.Notes(verdicts.CodeDoubtfulAnswers, text))
 }
 
 // Committed keeps the system's own log with the run, if it is available. Without it

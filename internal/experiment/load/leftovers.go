@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Leftover is what a run creates in a cluster that somebody else runs. From before it is created
@@ -82,9 +82,9 @@ func (e *Env) recordKeysAsLeftover() (name string, err error) {
 // remove removes what the run has created in a cluster that outlives it, and adds to the run's
 // warnings what remains, and the remarks of the data, whose abilities are in can. used reports whether an operation succeeded.
 func (e *Env) remove(can systems.DataAbilities, used bool) (err error) {
-	var warnings []checker.Note
+	var warnings []verdicts.Note
 	if can.Remarks != nil {
-		warnings = folder.Notes(checker.CodeSystemRemark, can.Remarks()...)
+		warnings = folder.Notes(verdicts.CodeSystemRemark, can.Remarks()...)
 	}
 	var left error
 	goesWithHosts := e.Hosts != nil && e.Hosts.AreTemporary
@@ -103,7 +103,7 @@ func (e *Env) remove(can systems.DataAbilities, used bool) (err error) {
 	}
 	if left != nil {
 		e.Say("%v", left) // there may be no verdict
-		warnings = append(warnings, checker.Note{Code: checker.CodeLeftovers, Text: left.Error()})
+		warnings = append(warnings, verdicts.Note{Code: verdicts.CodeLeftovers, Text: left.Error()})
 	}
 	return errors.Join(err, folder.Warn(e.Run, warnings))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options are the settings of an experiment that concern its clients. Fields without a comment are
@@ -96,7 +97,7 @@ func (s *Spec) Reads(path string) bool {
 // CheckedAs returns the model that checks the history. For a queue, the model depends on what the system promises.
 func (s *Spec) CheckedAs() string {
 	isAboutMessages := func(path systems.Path) bool {
-		return checker.MessageQueue.Ask(checker.Level(path.Promise)) == nil && checker.Queue.Ask(checker.Level(path.Promise)) != nil
+		return checker.MessageQueue.Ask(verdicts.Level(path.Promise)) == nil && checker.Queue.Ask(verdicts.Level(path.Promise)) != nil
 	}
 	if s.Offer.Model == checker.Queue.String() && slices.ContainsFunc(s.Offer.Paths, isAboutMessages) {
 		return checker.MessageQueue.String()

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -33,7 +33,7 @@ func (p *Plan) chooseDefaultFaults() error {
 	if err := p.checkLeaderCanBeCutOff(); err == nil {
 		p.Faults = defaultFault
 	} else if p.Site.Shape.Nodes > 1 { // nobody expects a partition of a single node
-		p.LeftOut = folder.Notes(checker.CodeSystemRemark, fmt.Sprintf("no fault is injected by default, since %v; choose faults with --faults", err))
+		p.LeftOut = folder.Notes(verdicts.CodeSystemRemark, fmt.Sprintf("no fault is injected by default, since %v; choose faults with --faults", err))
 	}
 	return nil
 }

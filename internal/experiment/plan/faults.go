@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -172,7 +172,7 @@ func (p *Plan) checkUpgrade() error {
 		return nil
 	}
 	if p.Faults == "none" {
-		p.LeftOut = append(p.LeftOut, folder.Notes(checker.CodeSystemRemark, "no fault upgrades a node, so the version of --upgrade-to was not tested")...)
+		p.LeftOut = append(p.LeftOut, folder.Notes(verdicts.CodeSystemRemark, "no fault upgrades a node, so the version of --upgrade-to was not tested")...)
 		return nil
 	}
 	return errors.New("--upgrade-to needs a fault that upgrades, such as --faults rolling-upgrade, and enough --time for it")

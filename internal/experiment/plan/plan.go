@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -24,7 +25,7 @@ type Settings struct {
 	load.Options
 	Load            time.Duration
 	StopOnViolation bool
-	Engine          checker.Engine
+	Engine          verdicts.Engine
 
 	Faults, Schedule, Trouble            string
 	FaultEvery, FaultFor, Healthy, Delay time.Duration
@@ -113,7 +114,7 @@ type Plan struct {
 	Script nemesis.Script
 	Pace   *nemesis.Pace
 	// LeftOut has a warning for each fault or setting that is not in the plan, although it was asked for or is usual.
-	LeftOut []checker.Note
+	LeftOut []verdicts.Note
 
 	given Settings
 	// withUsualFaults is not nil if the usual faults had to be left out. It is given as it was with them.
@@ -149,7 +150,7 @@ func makeWithoutFaults(s Settings, in Deployment, site Site, why error) (*Plan, 
 	p, err := makeAt(s, in, site)
 	if err == nil {
 		p.withUsualFaults = &asked
-		p.LeftOut = folder.Notes(checker.CodeSystemRemark, fmt.Sprintf("no fault is injected, since the usual ones are impossible: %v", why))
+		p.LeftOut = folder.Notes(verdicts.CodeSystemRemark, fmt.Sprintf("no fault is injected, since the usual ones are impossible: %v", why))
 	}
 	return p, err
 }
@@ -186,7 +187,7 @@ func (p *Plan) WithSeed(seed int64) (*Plan, error) {
 
 // leftOutAt returns LeftOut for the cluster that was found. The usual faults stay out, since the place was started without
 // them. But the reason may change: a run may have seemed too short for a fault that a single node cannot have at all.
-func (p *Plan) leftOutAt(found Site) []checker.Note {
+func (p *Plan) leftOutAt(found Site) []verdicts.Note {
 	if p.withUsualFaults == nil {
 		return p.LeftOut
 	}
@@ -215,7 +216,7 @@ func (p *Plan) checkWork() error {
 	if err := p.Work.Check(); err != nil {
 		return err
 	}
-	promises := func(path systems.Path) bool { return path.Promise != string(checker.None) }
+	promises := func(path systems.Path) bool { return path.Promise != string(verdicts.None) }
 	if p.StopOnViolation && p.IsElection() {
 		return errors.New("--stop-on-violation cannot be used with an election, where only the end of an overlap shows its length")
 	}
@@ -237,9 +238,9 @@ func (p *Plan) checkTimes() error {
 
 // checkEngine refuses an engine that could not check the run.
 func (p *Plan) checkEngine() error {
-	engines := checker.Engines()
-	if m, _ := checker.ParseModel(p.Work.CheckedAs()); m.Subject() != checker.OfObjects {
-		engines = []checker.Engine{checker.EngineAuto, checker.EngineFast}
+	engines := verdicts.Engines()
+	if m, _ := checker.ParseModel(p.Work.CheckedAs()); m.Subject() != verdicts.OfObjects {
+		engines = []verdicts.Engine{verdicts.EngineAuto, verdicts.EngineFast}
 	}
 	if p.Engine != "" && !slices.Contains(engines, p.Engine) {
 		expected := "expected " + systems.Either(engines) + " for the workload " + p.Workload

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/textlines"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ScheduleSetting is a line such as "# set keys=5", with which a finding in virtual time keeps a setting of its trial.
@@ -32,7 +32,7 @@ func SettingsInSchedule(lines []string) (all []ScheduleSetting) {
 }
 
 // unappliedSettings warns of the settings in the text of a schedule that the run does not have.
-func (p *Plan) unappliedSettings(schedule []byte) []checker.Note {
+func (p *Plan) unappliedSettings(schedule []byte) []verdicts.Note {
 	lines := textlines.Split(schedule)
 	own := p.Named()
 	var flags, foreign []string
@@ -54,5 +54,5 @@ func (p *Plan) unappliedSettings(schedule []byte) []checker.Note {
 	if foreign != nil {
 		text += ". These work only in go test: " + strings.Join(foreign, ", ")
 	}
-	return folder.Notes(checker.CodeSystemRemark, text)
+	return folder.Notes(verdicts.CodeSystemRemark, text)
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -56,5 +56,5 @@ func (r *activeRun) warnOfTimedOutWrites() error {
 	if r.writesTimedOut == "" {
 		return nil
 	}
-	return folder.Warn(r.run, folder.Notes(checker.CodeTryLoad, r.writesTimedOut))
+	return folder.Warn(r.run, folder.Notes(verdicts.CodeTryLoad, r.writesTimedOut))
 }

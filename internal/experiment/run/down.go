@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A node is down if a sign of life is missing so many times. Each is waited for for at most livenessTimeout.
@@ -70,7 +70,7 @@ func lookFor(ctx context.Context, signs []signOfLife) (given, missing []signOfLi
 }
 
 // nodesDown returns a doubt if nodes no longer give some signs of life.
-func nodesDown(ctx context.Context, signs []signOfLife) []checker.Note {
+func nodesDown(ctx context.Context, signs []signOfLife) []verdicts.Note {
 	for try := range signTries {
 		if try > 0 {
 			time.Sleep(livenessInterval)
@@ -82,5 +82,5 @@ func nodesDown(ctx context.Context, signs []signOfLife) []checker.Note {
 	}
 	nodes := xslices.ConvertAll(signs, func(s signOfLife) string { return s.node })
 	slices.Sort(nodes)
-	return folder.Notes(checker.CodeNodesDown, "down at the end, with no fault in force: "+strings.Join(slices.Compact(nodes), ", ")+"; look in the nodes' logs for why")
+	return folder.Notes(verdicts.CodeNodesDown, "down at the end, with no fault in force: "+strings.Join(slices.Compact(nodes), ", ")+"; look in the nodes' logs for why")
 }

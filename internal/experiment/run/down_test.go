@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestOnlyNodesThatStaySilentAreDown(t *testing.T) {
@@ -25,7 +25,7 @@ func TestOnlyNodesThatStaySilentAreDown(t *testing.T) {
 			t.Errorf("a slow node: %v", got)
 		}
 		got := nodesDown(t.Context(), []signOfLife{failing("c", 9), failing("a", 0), failing("b", 9), failing("c", 9)})
-		if len(got) != 1 || got[0].Code != checker.CodeNodesDown || !strings.Contains(got[0].Text, ": b, c;") {
+		if len(got) != 1 || got[0].Code != verdicts.CodeNodesDown || !strings.Contains(got[0].Text, ": b, c;") {
 			t.Errorf("two dead nodes: %v", got)
 		}
 	})

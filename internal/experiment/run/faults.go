@@ -9,17 +9,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
 // loadUnderFaults lets clients and nemesis work until the time is up, ctx is over or the history
 // can no longer be written. It returns what did not happen as requested.
-func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []checker.Note, err error) {
+func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []verdicts.Note, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	// A disruption that began late must not outlast the clients.
@@ -46,7 +46,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 			}
 		},
 		Missed: func(why string) {
-			missed = append(missed, folder.Notes(checker.CodeScheduleUnplayed, "the schedule was not carried out in full: "+why)...)
+			missed = append(missed, folder.Notes(verdicts.CodeScheduleUnplayed, "the schedule was not carried out in full: "+why)...)
 		},
 		Note: func(e histories.Event) {
 			seen.recordEvent(e)
@@ -109,7 +109,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	}
 	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.unmetRequests(r.Plan, len(shutdowns.rolls) > 0))
 	if errors.Is(context.Cause(ctx), errStopped) {
-		missed = folder.Notes(checker.CodeStoppedEarly, r.describeEarlyStop(time.Since(start)))
+		missed = folder.Notes(verdicts.CodeStoppedEarly, r.describeEarlyStop(time.Since(start)))
 	}
 	return missed, errors.Join(err, schedule.close(), r.warnOfTimedOutWrites(), r.rec.Err())
 }

@@ -5,21 +5,21 @@ import (
 	"os"
 	"regexp"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // in somebody else's cluster, is left without the file.
 func (r *activeRun) followLogs() (end func() error, err error) {
-	o := serverlog.Options{Mask: r.hide, Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
+	o := serverlog.Options{Mask: r.hide, Phrases: map[verdicts.QuoteKind][]*regexp.Regexp{}}
 	if known := r.Site.System.Abilities().Phrases; known != nil {
 		phrases := known()
-		byMark := map[checker.QuoteKind][]string{
-			checker.QuoteStepDown: phrases.StepDown,
-			checker.QuoteTakeOver: phrases.TakeOver,
-			serverlog.Probe:       phrases.Probes,
+		byMark := map[verdicts.QuoteKind][]string{
+			verdicts.QuoteStepDown: phrases.StepDown,
+			verdicts.QuoteTakeOver: phrases.TakeOver,
+			serverlog.Probe:        phrases.Probes,
 		}
 		for mark, texts := range byMark {
 			for _, text := range texts {

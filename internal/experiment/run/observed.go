@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/cputime"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -87,7 +87,7 @@ const (
 
 // unmetRequests returns what was asked for and did not happen. rollBegan says whether a rolling restart has begun,
 // which has its own warning if it did not get to any node.
-func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed []checker.Note) {
+func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed []verdicts.Note) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	struck := histories.FaultSpans(o.events)
@@ -105,7 +105,7 @@ func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed [
 		default:
 			continue
 		}
-		missed = append(missed, checker.Note{Code: checker.CodeFaultMissed, Text: fmt.Sprintf("the fault %s %s: in %v there was time for only %d; use a longer --time", asked, what, p.Load, len(struck))})
+		missed = append(missed, verdicts.Note{Code: verdicts.CodeFaultMissed, Text: fmt.Sprintf("the fault %s %s: in %v there was time for only %d; use a longer --time", asked, what, p.Load, len(struck))})
 	}
 	c := o.counts()
 	if !p.Work.HasRate() {
@@ -114,16 +114,16 @@ func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed [
 	// A client skips what is due while it waits for an answer, so even a healthy cluster stays below
 	// the rate, by a share that grows with its latency. The default rate is thus only an upper limit.
 	if rate := float64(o.done) / o.calm.Seconds(); p.RateChosen && o.calm >= minCalmPeriod && rate < enoughRate*p.Rate {
-		missed = append(missed, checker.Note{Code: checker.CodeRateMissed, Text: fmt.Sprintf("the rate of %.0f operations per second was not reached. Without faults, %.0f per second completed. Clients skipped %d operations while they waited for answers",
+		missed = append(missed, verdicts.Note{Code: verdicts.CodeRateMissed, Text: fmt.Sprintf("the rate of %.0f operations per second was not reached. Without faults, %.0f per second completed. Clients skipped %d operations while they waited for answers",
 			p.Rate, rate, c.Shed)})
 		advice := "to reach the rate, use more --clients"
 		if now, _ := cputime.Read(); now.BusySince(o.processors) {
 			advice = "the machine is overloaded, so use a lower --rate"
 		}
-		missed = append(missed, checker.Note{Code: checker.CodeTryLoad, Text: advice})
+		missed = append(missed, verdicts.Note{Code: verdicts.CodeTryLoad, Text: advice})
 	}
 	if due := c.Completed() + c.Unsent; float64(c.Unsent) > manyUnsent*float64(due) {
-		missed = append(missed, checker.Note{Code: checker.CodeUnsent, Text: fmt.Sprintf("%d of %d operations were not sent, because the client could not read the value to compare with", c.Unsent, due)})
+		missed = append(missed, verdicts.Note{Code: verdicts.CodeUnsent, Text: fmt.Sprintf("%d of %d operations were not sent, because the client could not read the value to compare with", c.Unsent, due)})
 	}
 	return missed
 }

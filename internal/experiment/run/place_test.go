@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file is a whole place, with a system in it: three nodes that share their registers in memory.
@@ -153,8 +154,8 @@ func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: checker.Linearizable})
-	if err != nil || v.Answer() != checker.Holds {
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Register, Promise: verdicts.Linearizable})
+	if err != nil || v.Answer() != verdicts.Holds {
 		t.Errorf("got %+v, %v", v, err)
 	}
 	if faults := h.FaultSpans(); len(faults) == 0 || faults[0].Name != "kill-follower" || r.Counts.OK == 0 {

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -24,10 +24,10 @@ func (r *activeRun) repeatsMissedFaults() bool {
 // missedFaults is nemesis.Pace.Missed. It checks the history so far, so that it applies the same rules as the verdict.
 func (r *activeRun) missedFaults(ctx context.Context) []nemesis.Fault {
 	v, err := r.judgeSoFar(ctx)
-	if err != nil || v.Answer() == checker.Violated {
+	if err != nil || v.Answer() == verdicts.Violated {
 		return nil
 	}
-	missedFailover := v.Warns(checker.CodeLeaderUnchanged) || v.Warns(checker.CodeOldLeaderUnasked)
+	missedFailover := v.Warns(verdicts.CodeLeaderUnchanged) || v.Warns(verdicts.CodeOldLeaderUnasked)
 	idle := r.idleFaults(v.Tested)
 	missed := xslices.Filter(r.Pace.Faults, func(f nemesis.Fault) bool {
 		return slices.Contains(idle, f.Name()) || (missedFailover && f.Deposes())
@@ -39,14 +39,14 @@ func (r *activeRun) missedFaults(ctx context.Context) []nemesis.Fault {
 }
 
 // idleFaults names the faults of each requested word that has had no effect. For a group, any one fault is enough.
-func (r *activeRun) idleFaults(tested *checker.Tested) (names []string) {
+func (r *activeRun) idleFaults(tested *verdicts.Tested) (names []string) {
 	for word := range strings.SplitSeq(r.Faults, ",") {
 		faults, _ := nemesis.Parse(word, r.NemesisSettings()) // the plan has checked them
 		meant := xslices.ConvertAll(faults, nemesis.Fault.Name)
 		if name := strings.TrimSpace(word); slices.Contains(meant, name) && faults[0].Available(r.Site.Shape) == nil {
 			meant = []string{name} // a fault at the leader of a key does not stand in for it
 		}
-		if !slices.ContainsFunc(tested.Faults, func(f checker.TestedFault) bool { return f.TookEffect && slices.Contains(meant, f.Name) }) {
+		if !slices.ContainsFunc(tested.Faults, func(f verdicts.TestedFault) bool { return f.TookEffect && slices.Contains(meant, f.Name) }) {
 			names = append(names, meant...)
 		}
 	}

@@ -39,6 +39,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -62,14 +63,14 @@ type Job struct {
 	// HistoryBegins, if not nil, is called at 0 s of the history.
 	HistoryBegins func()
 	// Judge checks the history so far, for Settings.StopOnViolation and to find the faults that missed their aim.
-	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*checker.Verdict, error)
+	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*verdicts.Verdict, error)
 }
 
 // Result is the result of an experiment.
 type Result struct {
 	Run *runs.Run
 	// Verdict is nil until the run has been judged, which Record does not do.
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	// Counts is the number of operations by outcome.
 	Counts workloads.Counts
 	// OffsetsBehind is the largest number of records of its metadata log by which
@@ -274,11 +275,11 @@ func (r *activeRun) observePlace() (stop func() error) {
 }
 
 // remarksOf returns the warnings of a system or a place. list may be nil.
-func remarksOf(list func() []string) []checker.Note {
+func remarksOf(list func() []string) []verdicts.Note {
 	if list == nil {
 		return nil
 	}
-	return folder.Notes(checker.CodeSystemRemark, list()...)
+	return folder.Notes(verdicts.CodeSystemRemark, list()...)
 }
 
 // startClock makes this moment 0 s of the history and of the servers' logs.
@@ -374,6 +375,6 @@ func (r *activeRun) runPhases(ctx context.Context, w load.Work) error {
 }
 
 // recordWarnings records in the run what was asked for and not done. The verdict shows it.
-func (r *activeRun) recordWarnings(missed []checker.Note) error {
+func (r *activeRun) recordWarnings(missed []verdicts.Note) error {
 	return folder.Warn(r.run, slices.Concat(missed, remarksOf(r.cluster.Can.ListWarnings), r.LeftOut))
 }

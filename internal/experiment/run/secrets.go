@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
@@ -15,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // maskOfSettings returns the mask for the secrets in a system's settings. These have a ${NAME} for each secret.
@@ -91,7 +91,7 @@ func (r *activeRun) hideSecretsInNodes() error {
 	if failures == nil {
 		return nil
 	}
-	return folder.Warn(r.run, folder.Notes(checker.CodeSystemRemark, "the files of the nodes are incomplete, or may still have secrets: "+failures.Error()))
+	return folder.Warn(r.run, folder.Notes(verdicts.CodeSystemRemark, "the files of the nodes are incomplete, or may still have secrets: "+failures.Error()))
 }
 
 // maskedError is an error that may quote the log of a node.

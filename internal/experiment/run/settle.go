@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A final read that is stale makes a history divergent. But after a short wait a node may only be slow,
@@ -38,7 +38,7 @@ func (r *activeRun) awaitAgreement(ctx context.Context, w load.Work) (inTime boo
 		return false, nil
 	}
 	text := fmt.Sprintf("the nodes agreed only after %s; use a longer --settle than %s", timetext.Length(time.Since(began)), r.Settle)
-	return false, folder.Warn(r.run, folder.Notes(checker.CodeSettledLate, text))
+	return false, folder.Warn(r.run, folder.Notes(verdicts.CodeSettledLate, text))
 }
 
 func settlesWithin(ctx context.Context, w load.Work, limit time.Duration) bool {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -13,15 +13,15 @@ func TestWhichUnfinishedRollingRestartsAreReported(t *testing.T) {
 	type rolls = []nemesis.RollingRestartResult
 	for name, c := range map[string]struct {
 		rolls rolls
-		want  []checker.Code
+		want  []verdicts.Code
 	}{
 		"complete":            {rolls{{Restarted: 3, Nodes: 3}}, nil},
 		"the last of several": {rolls{{Restarted: 3, Nodes: 3}, {Nodes: 3}}, nil},
-		"some nodes":          {rolls{{Restarted: 1, Nodes: 3}}, []checker.Code{checker.CodeFaultMissed}},
-		"no node":             {rolls{{Nodes: 3}}, []checker.Code{checker.CodeScheduleUnplayed}},
-		"a node lags":         {rolls{{Restarted: 3, Nodes: 3}, {Nodes: 3, NotInSync: errors.New("n1 lags")}}, []checker.Code{checker.CodeNotBack}},
+		"some nodes":          {rolls{{Restarted: 1, Nodes: 3}}, []verdicts.Code{verdicts.CodeFaultMissed}},
+		"no node":             {rolls{{Nodes: 3}}, []verdicts.Code{verdicts.CodeScheduleUnplayed}},
+		"a node lags":         {rolls{{Restarted: 3, Nodes: 3}, {Nodes: 3, NotInSync: errors.New("n1 lags")}}, []verdicts.Code{verdicts.CodeNotBack}},
 	} {
-		var got []checker.Code
+		var got []verdicts.Code
 		for _, warning := range unfinishedRolls(c.rolls) {
 			got = append(got, warning.Code)
 		}

@@ -49,7 +49,7 @@ func (r *activeRun) isPromiseBroken(ctx context.Context) bool {
 }
 
 // judgeSoFar checks the part of the history that has been recorded.
-func (r *activeRun) judgeSoFar(ctx context.Context) (*checker.Verdict, error) {
+func (r *activeRun) judgeSoFar(ctx context.Context) (*verdicts.Verdict, error) {
 	h, err := folder.HistorySoFar(r.run)
 	if err != nil {
 		return nil, err
@@ -60,9 +60,9 @@ func (r *activeRun) judgeSoFar(ctx context.Context) (*checker.Verdict, error) {
 // isFinal reports whether a verdict has a violation that nothing can explain that happens later.
 // What seems lost may still arrive.
 func isFinal(v *verdicts.PathResult) bool {
-	later := []checker.Kind{checker.KindLost, checker.KindStuck, checker.KindLostWrite, checker.KindPartialWrite}
+	later := []verdicts.Kind{verdicts.KindLost, verdicts.KindStuck, verdicts.KindLostWrite, verdicts.KindPartialWrite}
 	for kind := range v.AnomalyCounts {
-		if v.Kept == checker.Violated && kind.Breaks(v.Promise) && !slices.Contains(later, kind) {
+		if v.Kept == verdicts.Violated && kind.Breaks(v.Promise) && !slices.Contains(later, kind) {
 			return true
 		}
 	}

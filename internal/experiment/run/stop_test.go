@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An element that the last read missed may only be late.
@@ -15,10 +16,10 @@ func TestWhatMayStillArriveStopsNoRun(t *testing.T) {
 	c.Invoke(histories.Event{F: "read"}).OK(histories.Event{Value: histories.List()})
 	h, err := rec.History()
 	must(t, err)
-	for promise, want := range map[checker.Level]bool{checker.OrderedLag: false, checker.Linearizable: true} {
+	for promise, want := range map[verdicts.Level]bool{verdicts.OrderedLag: false, verdicts.Linearizable: true} {
 		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Set, Promise: promise})
 		must(t, err)
-		if isFinal(&v.PathResult) != want || v.AnomalyCounts[checker.KindLost] == 0 {
+		if isFinal(&v.PathResult) != want || v.AnomalyCounts[verdicts.KindLost] == 0 {
 			t.Errorf("%s: final: %v, %v", promise, isFinal(&v.PathResult), v.AnomalyCounts)
 		}
 	}

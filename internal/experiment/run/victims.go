@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -26,7 +26,7 @@ type victimTracker struct {
 	*activeRun
 	// lost are the nodes that did not come back, and are not waited for again.
 	lost     []string
-	warnings []checker.Note
+	warnings []verdicts.Note
 }
 
 // awaitRecovery implements nemesis.Nemesis.AwaitVictims.
@@ -71,5 +71,5 @@ func (v *victimTracker) warnNotRecovered(node, fault, why string, waited time.Du
 		effect = "The run ended before another fault could begin; give it more time with --time and --fault-rest"
 	}
 	text := fmt.Sprintf("%s was not back %v after the end of %s: %s. %s", node, waited.Round(time.Second), fault, why, effect)
-	v.warnings = append(v.warnings, checker.Note{Code: checker.CodeNotBack, Text: text})
+	v.warnings = append(v.warnings, verdicts.Note{Code: verdicts.CodeNotBack, Text: text})
 }

@@ -10,11 +10,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/experiment/run"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // slowToRejoin is a place whose nodes show no role, or are not ready, for some time after each fault.
@@ -77,8 +77,8 @@ func TestTheNextFaultWaitsForTheLastVictim(t *testing.T) {
 			if rest := time.Duration(faults[1].From-faults[0].To) - waited; rest < 0 || rest > 2*time.Second {
 				t.Errorf("%+v: the second fault came %v after a wait of %v", in, rest, waited)
 			}
-			gaveUp := slices.ContainsFunc(r.Run.Info.Notes, func(n checker.Note) bool {
-				return n.Code == checker.CodeNotBack && strings.Contains(n.Text, "weakened cluster; give it more time with --fault-rest")
+			gaveUp := slices.ContainsFunc(r.Run.Info.Notes, func(n verdicts.Note) bool {
+				return n.Code == verdicts.CodeNotBack && strings.Contains(n.Text, "weakened cluster; give it more time with --fault-rest")
 			})
 			if gaveUp != (in.rejoin == time.Hour) {
 				t.Errorf("%+v: the warnings are %v", in, r.Run.Info.Notes)

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -134,7 +134,7 @@ type Job struct {
 // Ended is a run that is over. Run, Verdict and Failure are what experiment.Run returns.
 type Ended struct {
 	Run     *runs.Run
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	Failure error
 	// Mistaken is set if the failure is a mistake in the description of the system.
 	Mistaken bool

@@ -12,7 +12,7 @@ import (
 )
 
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
-func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
+func collect(v *verdicts.Verdict, r *policy.Ruling) []Finding {
 	byPath := verdictsByPath(v, r)
 	episodes := ofEpisodes(v, r, byPath)
 
@@ -22,7 +22,7 @@ func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
 			a := &of.Anomalies[i]
 			f := Finding{Kind: kindOfAnomaly(a.Kind, of), Path: path, Proof: a, Count: of.AnomalyCounts[a.Kind]}
 			// An element that vanished at one node is not yet a loss, because other nodes may have it.
-			if a.Kind == checker.KindLost && v.JudgeLoss().Status != checker.LossProven {
+			if a.Kind == verdicts.KindLost && v.JudgeLoss().Status != verdicts.LossProven {
 				f.Kind = Divergence
 			}
 			all = append(all, f.withIncidentAmong(episodes))
@@ -46,7 +46,7 @@ func collect(v *checker.Verdict, r *policy.Ruling) []Finding {
 }
 
 // ofEpisodes returns a finding for each episode of a verdict, in the order in which the checker ranks them.
-func ofEpisodes(v *checker.Verdict, r *policy.Ruling, byPath map[string]*verdicts.PathResult) []Finding {
+func ofEpisodes(v *verdicts.Verdict, r *policy.Ruling, byPath map[string]*verdicts.PathResult) []Finding {
 	var findings []Finding
 	for n, e := range v.RankedEpisodes(r.IncidentRank) {
 		f := Finding{Kind: kindOfEpisode(v, &e), Incident: incidentOf(v, r, e, n), Proof: e.Proof, Episode: n}
@@ -64,7 +64,7 @@ func ofEpisodes(v *checker.Verdict, r *policy.Ruling, byPath map[string]*verdict
 // lossWithoutStory is for a loss that only a count shows, as when the final reads of a counter are too low.
 func lossWithoutStory(all []Finding) Finding {
 	for _, f := range all {
-		if proofKind(f) == checker.KindUnconverged || proofKind(f) == checker.KindStuck {
+		if proofKind(f) == verdicts.KindUnconverged || proofKind(f) == verdicts.KindStuck {
 			return Finding{Kind: Loss, Path: f.Path, Proof: f.Proof, Count: f.Count}
 		}
 	}
@@ -74,7 +74,7 @@ func lossWithoutStory(all []Finding) Finding {
 // verdictsByPath returns the verdict whose anomalies are reported for each read path. It prefers the verdict that a
 // broken requirement rests on. That may come from a further check, for example of several paths together, or with the
 // help of the system's own log.
-func verdictsByPath(v *checker.Verdict, r *policy.Ruling) map[string]*verdicts.PathResult {
+func verdictsByPath(v *verdicts.Verdict, r *policy.Ruling) map[string]*verdicts.PathResult {
 	byPath := map[string]*verdicts.PathResult{}
 	maps.Copy(byPath, v.Paths)
 	if len(v.Paths) == 0 || len(v.Anomalies) > 0 {
@@ -82,7 +82,7 @@ func verdictsByPath(v *checker.Verdict, r *policy.Ruling) map[string]*verdicts.P
 	}
 	// The loop runs backwards, so that the first broken requirement of a path wins.
 	for _, requirement := range slices.Backward(r.Findings) {
-		isBroken := requirement.Counts() == checker.Violated
+		isBroken := requirement.Counts() == verdicts.Violated
 		isProvenByAnomalies := requirement.Level != "" || requirement.About.IsStaleness()
 		if isBroken && isProvenByAnomalies && requirement.Reads != nil {
 			byPath[requirement.Path] = requirement.Reads
@@ -92,17 +92,17 @@ func verdictsByPath(v *checker.Verdict, r *policy.Ruling) map[string]*verdicts.P
 }
 
 // incidentOf adds to the n-th of the ranked episodes what a run knows about it.
-func incidentOf(v *checker.Verdict, r *policy.Ruling, e checker.Episode, n int) *checker.Incident {
+func incidentOf(v *verdicts.Verdict, r *policy.Ruling, e verdicts.Episode, n int) *verdicts.Incident {
 	explained := v.Incident
 	if n == 0 {
 		explained = v.IncidentBy(r.IncidentRank)
 	} else if explained == nil || explained.Path != e.Path || explained.Text != e.Text {
-		explained = &checker.Incident{}
+		explained = &verdicts.Incident{}
 	}
-	return &checker.Incident{Episode: e, Quotes: explained.Quotes, Why: explained.Why}
+	return &verdicts.Incident{Episode: e, Quotes: explained.Quotes, Why: explained.Why}
 }
 
-func kindOfEpisode(v *checker.Verdict, e *checker.Episode) Kind {
+func kindOfEpisode(v *verdicts.Verdict, e *verdicts.Episode) Kind {
 	switch {
 	case e.Divergence != nil && e.Divergence.Kind == divergence.Lost:
 		return Loss
@@ -116,34 +116,34 @@ func kindOfEpisode(v *checker.Verdict, e *checker.Episode) Kind {
 	return Lag
 }
 
-func kindOfAnomaly(kind checker.Kind, of *verdicts.PathResult) Kind {
+func kindOfAnomaly(kind verdicts.Kind, of *verdicts.PathResult) Kind {
 	switch {
 	case policy.ShowsLoss(kind):
 		return Loss
 	case kind.OfLog():
 		return LogConflict
-	case kind == checker.KindConflict, kind == checker.KindDualLeader:
+	case kind == verdicts.KindConflict, kind == verdicts.KindDualLeader:
 		return Conflict
-	case kind.Divergent(), kind == checker.KindNotLinearizable && of.Verdict == checker.ClassDivergent:
+	case kind.Divergent(), kind == verdicts.KindNotLinearizable && of.Class == verdicts.ClassDivergent:
 		return Divergence
-	case kind == checker.KindNotLinearizable:
+	case kind == verdicts.KindNotLinearizable:
 		return Unexplained
-	case isOfTransactionsOrMessages(kind), kind.Breaks(checker.OrderedLag), isCheckedOnRequest(kind):
+	case isOfTransactionsOrMessages(kind), kind.Breaks(verdicts.OrderedLag), isCheckedOnRequest(kind):
 		return Anomaly
 	}
 	return Lag
 }
 
 // isOfTransactionsOrMessages leaves out the cycles that need real time or the order of a client. They show lag.
-func isOfTransactionsOrMessages(kind checker.Kind) bool {
-	ofMessages := []checker.Kind{checker.KindOvertaken, checker.KindUnseen, checker.KindUnsent, checker.KindInconsistentOffsets}
-	hasOwnLevel := kind.Breaks(checker.Serializable) || (kind.Breaks(checker.ExactlyOnce) && !kind.Breaks(checker.OrderedLag))
+func isOfTransactionsOrMessages(kind verdicts.Kind) bool {
+	ofMessages := []verdicts.Kind{verdicts.KindOvertaken, verdicts.KindUnseen, verdicts.KindUnsent, verdicts.KindInconsistentOffsets}
+	hasOwnLevel := kind.Breaks(verdicts.Serializable) || (kind.Breaks(verdicts.ExactlyOnce) && !kind.Breaks(verdicts.OrderedLag))
 	return hasOwnLevel || slices.Contains(ofMessages, kind)
 }
 
 // isCheckedOnRequest reports whether a kind is the proof for a level that is checked only if it is required.
-func isCheckedOnRequest(kind checker.Kind) bool {
-	return slices.Contains([]checker.Level{checker.Sequential, checker.CausalConvergent, checker.Causal, checker.StrongSessionReadAtomic}, checker.Level(kind))
+func isCheckedOnRequest(kind verdicts.Kind) bool {
+	return slices.Contains([]verdicts.Level{verdicts.Sequential, verdicts.CausalConvergent, verdicts.Causal, verdicts.StrongSessionReadAtomic}, verdicts.Level(kind))
 }
 
 // withIncidentAmong gives the finding of an anomaly the first episode on its path that explains it, if there is one.
@@ -168,7 +168,7 @@ func (f Finding) withIncidentAmong(episodes []Finding) Finding {
 }
 
 // includesEndOf reports whether the last operation of an anomaly is one of the reads of an episode.
-func (f *Finding) includesEndOf(a *checker.Anomaly) bool {
+func (f *Finding) includesEndOf(a *verdicts.Anomaly) bool {
 	e := f.Incident
 	if len(a.Witness) == 0 || e.FromMS == nil || e.ToMS == nil {
 		return false
@@ -179,7 +179,7 @@ func (f *Finding) includesEndOf(a *checker.Anomaly) bool {
 }
 
 // isProvenBy reports whether an episode has a story, and an anomaly has all the operations that it calls wrong.
-func (f *Finding) isProvenBy(a *checker.Anomaly) bool {
+func (f *Finding) isProvenBy(a *verdicts.Anomaly) bool {
 	story := f.Story()
 	if story == nil || story.Kind == divergence.Lost {
 		return false
@@ -190,7 +190,7 @@ func (f *Finding) isProvenBy(a *checker.Anomaly) bool {
 			continue
 		}
 		hasWrongOperation = true
-		isInProof := slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.Index == fact.Index })
+		isInProof := slices.ContainsFunc(a.Witness, func(op verdicts.Witness) bool { return op.Index == fact.Index })
 		if !isInProof {
 			return false
 		}
@@ -231,16 +231,16 @@ func vagueness(f Finding) int {
 	return 1
 }
 
-func proofKind(f Finding) checker.Kind {
+func proofKind(f Finding) verdicts.Kind {
 	if f.Proof == nil {
-		return checker.KindNotLinearizable
+		return verdicts.KindNotLinearizable
 	}
 	return f.Proof.Kind
 }
 
 // onlyCachesLack reports whether what counts as lost is a change of leader that the brokers never got. The store may
 // still have such a change, so its story says more than the count.
-func onlyCachesLack(v *checker.Verdict, all []Finding) bool {
+func onlyCachesLack(v *verdicts.Verdict, all []Finding) bool {
 	return v.Model == checker.Leadership.String() && len(all) > 0 && all[0].Story() != nil
 }
 

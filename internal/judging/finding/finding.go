@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Kind says what went wrong. A greater kind is worse.
@@ -48,8 +48,8 @@ type Finding struct {
 	// Path is the read path, or "" if the reads have none.
 	Path string
 	// Incident has the story and the picture, and Proof the operations. Either may be nil.
-	Incident *checker.Incident
-	Proof    *checker.Anomaly
+	Incident *verdicts.Incident
+	Proof    *verdicts.Anomaly
 	// Count is how many anomalies of the proof's kind the path has.
 	Count int
 	// IsAboutProof is set if the incident only tells how the proof's read came to be wrong. For example, the proof is
@@ -71,7 +71,7 @@ func (f *Finding) Story() *divergence.Story {
 func (f *Finding) HasDeposedLeader() bool { return f.Incident != nil && f.Incident.DeposedLeader }
 
 // ProofID returns the same text for anomalies of one kind with the same operations, and "" for nil.
-func ProofID(a *checker.Anomaly) string {
+func ProofID(a *verdicts.Anomaly) string {
 	if a == nil {
 		return ""
 	}
@@ -91,7 +91,7 @@ type Result struct {
 }
 
 // Choose returns the worst finding that breaks a requirement. For a pass, that is the worst of all.
-func Choose(v *checker.Verdict, r *policy.Ruling) Result {
+func Choose(v *verdicts.Verdict, r *policy.Ruling) Result {
 	all := collect(v, r)
 	deciding := r.Deciding(v)
 	if v.Election != nil {
@@ -101,7 +101,7 @@ func Choose(v *checker.Verdict, r *policy.Ruling) Result {
 	switch {
 	case deciding == nil:
 		main = ofPass(v, r.Final(v).Class, all)
-	case deciding.Answer != checker.Violated, deciding.About == checker.AboutInvariant, deciding.IsBrokenByMetadata():
+	case deciding.Answer != verdicts.Violated, deciding.About == verdicts.AboutInvariant, deciding.IsBrokenByMetadata():
 		// The result is about this very requirement, so a finding that breaks another one must not take its place.
 		main = worstFor(all, r, deciding)
 	default:
@@ -113,7 +113,7 @@ func Choose(v *checker.Verdict, r *policy.Ruling) Result {
 }
 
 // For returns the worst finding that shows why one requirement was not met.
-func For(v *checker.Verdict, r *policy.Ruling, requirement *policy.Finding) Finding {
+func For(v *verdicts.Verdict, r *policy.Ruling, requirement *policy.Finding) Finding {
 	if v.Election != nil {
 		return ofElection(v, r, requirement)
 	}
@@ -143,7 +143,7 @@ func worstFor(all []Finding, r *policy.Ruling, requirement *policy.Finding) Find
 func ofFailure(all []Finding, r *policy.Ruling, deciding *policy.Finding) Finding {
 	broken := []*policy.Finding{deciding}
 	for i := range r.Findings {
-		if r.Findings[i].Counts() == checker.Violated {
+		if r.Findings[i].Counts() == verdicts.Violated {
 			broken = append(broken, &r.Findings[i])
 		}
 	}
@@ -159,13 +159,13 @@ func ofFailure(all []Finding, r *policy.Ruling, deciding *policy.Finding) Findin
 }
 
 // ofPass returns the finding that a pass should mention: the worst of what was allowed.
-func ofPass(v *checker.Verdict, class checker.Class, all []Finding) Finding {
+func ofPass(v *verdicts.Verdict, class verdicts.Class, all []Finding) Finding {
 	// If the copies of the metadata differ, the result is about them, and not about any operations.
 	if len(all) == 0 || v.Metadata.Differs() {
 		return Finding{}
 	}
 	worst := all[0]
-	if class == checker.ClassDivergent {
+	if class == verdicts.ClassDivergent {
 		// Lag or a stale leader would not explain why the history is called divergent.
 		if worst.Kind < Anomaly {
 			return Finding{}
@@ -182,7 +182,7 @@ func ofPass(v *checker.Verdict, class checker.Class, all []Finding) Finding {
 }
 
 // ofElection returns the worst overlap of two leaders that concerns a requirement, which is nil in a pass.
-func ofElection(v *checker.Verdict, r *policy.Ruling, requirement *policy.Finding) Finding {
+func ofElection(v *verdicts.Verdict, r *policy.Ruling, requirement *policy.Finding) Finding {
 	for n, e := range v.RankedEpisodes(r.IncidentRank) {
 		if requirement == nil || requirement.Concerns(&e) {
 			return Finding{Kind: StaleLeader, Requirement: requirement, Incident: incidentOf(v, r, e, n), Episode: n}

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -21,25 +22,25 @@ const (
 )
 
 func TestTheFindingIsTheWorstThatBreaksARequirement(t *testing.T) {
-	failOn := func(conditions ...checker.About) policy.Flags { return policy.Flags{FailOn: conditions} }
+	failOn := func(conditions ...verdicts.About) policy.Flags { return policy.Flags{FailOn: conditions} }
 	for name, test := range map[string]struct {
 		steps  []string
-		level  checker.Level
+		level  verdicts.Level
 		flags  policy.Flags
 		kind   finding.Kind
 		node   string
-		breaks checker.About // empty for a pass
+		breaks verdicts.About // empty for a pass
 		others []finding.Kind
 	}{
-		"a stale leader alone": {[]string{staleLeader}, checker.Linearizable, policy.Flags{}, finding.StaleLeader, "a", checker.AboutLevel, nil},
-		"a divergence is worse": {[]string{staleLeader, goesBack}, checker.Linearizable, policy.Flags{}, finding.Divergence, "c", checker.AboutLevel,
+		"a stale leader alone": {[]string{staleLeader}, verdicts.Linearizable, policy.Flags{}, finding.StaleLeader, "a", verdicts.AboutLevel, nil},
+		"a divergence is worse": {[]string{staleLeader, goesBack}, verdicts.Linearizable, policy.Flags{}, finding.Divergence, "c", verdicts.AboutLevel,
 			[]finding.Kind{finding.StaleLeader}},
-		"a divergence that breaks nothing": {[]string{staleLeader, goesBack}, checker.None, failOn(checker.AboutStaleLeader), finding.StaleLeader, "a",
-			checker.AboutStaleLeader, []finding.Kind{finding.Divergence}},
-		"the order of the conditions does not matter": {[]string{staleLeader, goesBack}, checker.None, failOn(checker.AboutStaleLeader, checker.AboutDivergence),
-			finding.Divergence, "c", checker.AboutDivergence, []finding.Kind{finding.StaleLeader}},
-		"a pass has the worst of all": {[]string{staleLeader, goesBack}, checker.None, policy.Flags{}, finding.Divergence, "c", "", []finding.Kind{finding.StaleLeader}},
-		"a limit that no read breaks": {[]string{staleLeader}, checker.None, policy.Flags{MaxOverlap: time.Millisecond}, finding.StaleLeader, "a", checker.AboutOverlap, nil},
+		"a divergence that breaks nothing": {[]string{staleLeader, goesBack}, verdicts.None, failOn(verdicts.AboutStaleLeader), finding.StaleLeader, "a",
+			verdicts.AboutStaleLeader, []finding.Kind{finding.Divergence}},
+		"the order of the conditions does not matter": {[]string{staleLeader, goesBack}, verdicts.None, failOn(verdicts.AboutStaleLeader, verdicts.AboutDivergence),
+			finding.Divergence, "c", verdicts.AboutDivergence, []finding.Kind{finding.StaleLeader}},
+		"a pass has the worst of all": {[]string{staleLeader, goesBack}, verdicts.None, policy.Flags{}, finding.Divergence, "c", "", []finding.Kind{finding.StaleLeader}},
+		"a limit that no read breaks": {[]string{staleLeader}, verdicts.None, policy.Flags{MaxOverlap: time.Millisecond}, finding.StaleLeader, "a", verdicts.AboutOverlap, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := choose(t, test.level, test.flags, test.steps...)
@@ -47,7 +48,7 @@ func TestTheFindingIsTheWorstThatBreaksARequirement(t *testing.T) {
 			for _, other := range got.Others {
 				others = append(others, other.Kind)
 			}
-			var breaks checker.About
+			var breaks verdicts.About
 			if got.Requirement != nil {
 				breaks = got.Requirement.About
 			}
@@ -62,11 +63,11 @@ func TestTheFindingIsTheWorstThatBreaksARequirement(t *testing.T) {
 }
 
 func TestALostWriteIsToldOnceWithItsOwnProof(t *testing.T) {
-	got := choose(t, checker.Linearizable, policy.Flags{}, staleLeader, losesWrite)
+	got := choose(t, verdicts.Linearizable, policy.Flags{}, staleLeader, losesWrite)
 	if got.Kind != finding.Loss || got.Story() == nil || got.Story().LostChange != "the change of z to 2" {
 		t.Fatalf("got kind %d: %+v", got.Kind, got.Incident)
 	}
-	isLostWrite := func(op checker.Witness) bool { return op.F == "write" && op.Key == "z" && op.Value.Display() == "2" }
+	isLostWrite := func(op verdicts.Witness) bool { return op.F == "write" && op.Key == "z" && op.Value.Display() == "2" }
 	if got.Proof == nil || !slices.ContainsFunc(got.Proof.Witness, isLostWrite) {
 		t.Errorf("the proof lacks the lost write: %+v", got.Proof)
 	}
@@ -75,7 +76,7 @@ func TestALostWriteIsToldOnceWithItsOwnProof(t *testing.T) {
 	}
 }
 
-func choose(t *testing.T, level checker.Level, flags policy.Flags, steps ...string) finding.Result {
+func choose(t *testing.T, level verdicts.Level, flags policy.Flags, steps ...string) finding.Result {
 	t.Helper()
 	v, err := checker.Check(t.Context(), script.History(t, steps...), checker.Options{Promise: level})
 	if err != nil {

@@ -3,10 +3,10 @@ package finding
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // othersThan returns the worst finding on each topic that the main finding does not cover.
@@ -20,7 +20,7 @@ func othersThan(main Finding, all []Finding, r *policy.Ruling) (others []Finding
 			f.Kind = StaleLeader
 			isCovered = told[f.topic()]
 		}
-		isAllowedIsolation := f.Kind == Anomaly && proofKind(f).Breaks(checker.Serializable) && !r.Breaks(f.Path, proofKind(f))
+		isAllowedIsolation := f.Kind == Anomaly && proofKind(f).Breaks(verdicts.Serializable) && !r.Breaks(f.Path, proofKind(f))
 		if isCovered || isAllowedIsolation || f.Kind < StaleLeader { // the table of paths has the lag
 			continue
 		}
@@ -63,14 +63,14 @@ func (f *Finding) isAbout(index int, value histories.Value) bool {
 	if story := f.Story(); story != nil {
 		return slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return fact.Index == index && fact.Value == value })
 	}
-	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, func(op checker.Witness) bool { return op.Index == index && (op.Value == value || op.F == "txn") })
+	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, func(op verdicts.Witness) bool { return op.Index == index && (op.Value == value || op.F == "txn") })
 }
 
 // A topic is what two findings have in common if one line can stand for both.
 type topic struct {
 	kind    Kind
 	story   divergence.Kind
-	anomaly checker.Kind
+	anomaly verdicts.Kind
 }
 
 func (f *Finding) topic() topic {

@@ -3,16 +3,16 @@ package finding
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Shows reports whether a finding is a reason why a requirement is broken or undecided.
 func (f *Finding) Shows(requirement *policy.Finding, r *policy.Ruling) bool {
 	switch about := requirement.About; {
-	case requirement.Answer != checker.Violated:
+	case requirement.Answer != verdicts.Violated:
 		// The only finding that explains an undecided requirement is a stale node that may have acted as leader.
-		isAboutLeaders := about == checker.AboutStaleLeader || about == checker.AboutOverlap
+		isAboutLeaders := about == verdicts.AboutStaleLeader || about == verdicts.AboutOverlap
 		hasUnknownRole := f.Kind == Lag && f.Incident != nil && f.Incident.Open != nil
 		return isAboutLeaders && hasUnknownRole
 	case requirement.IsBrokenByMetadata():
@@ -21,15 +21,15 @@ func (f *Finding) Shows(requirement *policy.Finding, r *policy.Ruling) bool {
 		return f.breaksLevel(requirement, r)
 	case about.IsStaleness():
 		return f.isOn(requirement) && f.isStalestRead(requirement)
-	case about == checker.AboutLog:
+	case about == verdicts.AboutLog:
 		return f.Kind >= LogConflict
-	case about == checker.AboutLostWrites && requirement.From == policy.Default: // a divergence may be allowed
+	case about == verdicts.AboutLostWrites && requirement.From == policy.Default: // a divergence may be allowed
 		return f.Kind == Loss
-	case about == checker.AboutDivergence, about == checker.AboutLostWrites:
+	case about == verdicts.AboutDivergence, about == verdicts.AboutLostWrites:
 		return f.Kind >= Divergence
-	case about == checker.AboutStaleLeader:
+	case about == verdicts.AboutStaleLeader:
 		return f.HasDeposedLeader()
-	case about == checker.AboutOverlap:
+	case about == verdicts.AboutOverlap:
 		return f.HasDeposedLeader() && isDuring(f.Incident, requirement.Verdict.WorstFailover())
 	}
 	return false
@@ -44,18 +44,18 @@ func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) boo
 		return true
 	case r.Excuses(requirement.Path, kind) != "", slices.Contains(requirement.AllowedKinds, kind):
 		return false
-	case f.Kind == Loss && slices.Contains(requirement.AllowedKinds, checker.KindLost):
+	case f.Kind == Loss && slices.Contains(requirement.AllowedKinds, verdicts.KindLost):
 		return false
 	case f.Kind == Loss && isOfTransactionsOrMessages(kind): // at-most-once, for example, allows it
 		return kind.Breaks(level)
 	case f.Kind == Loss: // it concerns every path
-		return level.Implies(checker.OrderedLag) || level.Implies(checker.Eventual) || level.Implies(checker.AtLeastOnce)
+		return level.Implies(verdicts.OrderedLag) || level.Implies(verdicts.Eventual) || level.Implies(verdicts.AtLeastOnce)
 	case !f.isOn(requirement):
 		return false
 	}
-	isUnwritten := kind == checker.KindPhantom && level.Implies(checker.Causal) // such a read has no past
-	diverges := f.Kind >= Divergence || (f.Kind == Anomaly && requirement.Reads.Verdict == checker.ClassDivergent)
-	return isUnwritten || (diverges && level.Implies(checker.OrderedLag))
+	isUnwritten := kind == verdicts.KindPhantom && level.Implies(verdicts.Causal) // such a read has no past
+	diverges := f.Kind >= Divergence || (f.Kind == Anomaly && requirement.Reads.Class == verdicts.ClassDivergent)
+	return isUnwritten || (diverges && level.Implies(verdicts.OrderedLag))
 }
 
 // isOn reports whether a requirement covers the path of a finding.
@@ -71,17 +71,17 @@ func (f *Finding) isOn(requirement *policy.Finding) bool {
 // isStalestRead reports whether the proof of a finding breaks a limit on staleness. For a limit on a percentile, the
 // checks keep no anomaly of its own.
 func (f *Finding) isStalestRead(requirement *policy.Finding) bool {
-	if requirement.Reads.AnomalyCounts[checker.KindTooStale] > 0 {
-		return proofKind(*f) == checker.KindTooStale
+	if requirement.Reads.AnomalyCounts[verdicts.KindTooStale] > 0 {
+		return proofKind(*f) == verdicts.KindTooStale
 	}
 	if e := f.Incident; e != nil && !f.IsAboutProof {
 		return f.Kind <= StaleLeader && e.StalenessMS != nil && *e.StalenessMS >= requirement.Reads.StalenessMS.Max
 	}
-	return proofKind(*f) == checker.KindStale // the anomalies begin with the stalest
+	return proofKind(*f) == verdicts.KindStale // the anomalies begin with the stalest
 }
 
 // isDuring reports whether an incident is about the two leaders of a failover, which may be nil.
-func isDuring(e *checker.Incident, failover *checker.Failover) bool {
+func isDuring(e *verdicts.Incident, failover *verdicts.Failover) bool {
 	if failover == nil || failover.Old != e.Node {
 		return false
 	}

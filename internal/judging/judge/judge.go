@@ -28,6 +28,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options say what is required of a subject.
@@ -45,7 +46,7 @@ type Options struct {
 	// MaxOverlap, if positive, limits how long an old and a new leader may both act.
 	MaxOverlap time.Duration
 	// FailOn has the conditions of --fail-on, such as stale-leader, that must not occur.
-	FailOn []checker.About
+	FailOn []verdicts.About
 	// Allow has the known weaknesses that --allow accepts.
 	Allow []policy.Allowance
 	// ByWork applies to an application's leader election. Two leaders then overlap only while both
@@ -83,7 +84,7 @@ func Judge(ctx context.Context, s Subject, o Options) Result {
 
 // Rule is like Judge for a verdict that the caller has just computed with o.Check. It modifies v
 // and keeps it in the result. It applies only the requirements in o, and writes no file.
-func Rule(ctx context.Context, s Subject, v *checker.Verdict, o Options) Result {
+func Rule(ctx context.Context, s Subject, v *verdicts.Verdict, o Options) Result {
 	return Result{Subject: s, Options: o, Verdict: v}.conclude(ctx)
 }
 
@@ -127,7 +128,7 @@ func (r *Result) checkHistory(ctx context.Context) error {
 func (r Result) conclude(ctx context.Context) Result {
 	r.addSubjectNotes()
 	if why := r.Verdict.Facts.NothingTested; why != "" {
-		r.Verdict.Doubt(checker.CodeNothingTested, why)
+		r.Verdict.Doubt(verdicts.CodeNothingTested, why)
 	}
 	if r.Options.MaxOutage > 0 {
 		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
@@ -156,11 +157,11 @@ func (r *Result) applyRequirements(ctx context.Context) {
 	request := policy.Request{
 		System: r.Subject.System(), Now: o.Now, OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
 		RunNamesLevel: r.Subject.Run != nil && r.Subject.Run.Info.Settings["require"] != "",
-		Recheck: func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+		Recheck: func(paths []string, level verdicts.Level, allowed []verdicts.Kind) (*verdicts.Verdict, error) {
 			return recheck(paths, level, 0 /* limit */, allowed)
 		},
-		RecheckStaleness: func(paths []string, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error) {
-			return recheck(paths, checker.None, limit, allowed)
+		RecheckStaleness: func(paths []string, limit time.Duration, allowed []verdicts.Kind) (*verdicts.Verdict, error) {
+			return recheck(paths, verdicts.None, limit, allowed)
 		},
 		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow, ByWork: o.ByWork},
 	}
@@ -168,7 +169,7 @@ func (r *Result) applyRequirements(ctx context.Context) {
 	withholdPass(r.Ruling, noDoubtsRequirement, policy.WholeOf(r.Verdict), r.collectDoubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	// A pass must not exit with 0 if the run itself failed, or its verdict could not be saved.
-	if r.RunErr != nil && r.Answer() == checker.Holds {
+	if r.RunErr != nil && r.Answer() == verdicts.Holds {
 		r.Verdict.Final.ExitCode = ExitFailed
 	}
 	r.chooseIncident()
@@ -199,10 +200,10 @@ func (r *Result) chooseIncident() {
 // doubts.
 //
 // The verdict can also have a doubt that the subject lacks, such as that the run failed.
-func (r *Result) collectDoubts() []checker.Note {
+func (r *Result) collectDoubts() []verdicts.Note {
 	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
 	if len(r.Subject.Doubts) == 0 && v.IsInDoubt() {
-		return []checker.Note{{Code: checker.CodeNotDecided, Text: "the history shows less than it seems to; see the warnings"}}
+		return []verdicts.Note{{Code: verdicts.CodeNotDecided, Text: "the history shows less than it seems to; see the warnings"}}
 	}
 	return r.Subject.Doubts
 }
@@ -210,27 +211,27 @@ func (r *Result) collectDoubts() []checker.Note {
 // withholdPass turns a pass into undecided if there are doubts. It adds each doubt to the ruling's
 // list of requirements, as an undecided entry with the name in requirement. It ignores what the
 // policy requires and allows, so no policy can get around it.
-func withholdPass(ruling *policy.Ruling, requirement string, basis policy.Basis, doubts []checker.Note) {
+func withholdPass(ruling *policy.Ruling, requirement string, basis policy.Basis, doubts []verdicts.Note) {
 	// If a consistency level already fails or is undecided, there is no pass to withhold.
 	// WithoutAdded leaves additional requirements, such as --fail-on, out of this test. If only
 	// such a requirement fails, the doubts must still be listed, or the report would say that
 	// everything else holds.
-	if ruling.WithoutAdded().Answer != checker.Holds {
+	if ruling.WithoutAdded().Answer != verdicts.Holds {
 		return
 	}
 	for _, doubt := range doubts {
-		if ruling.Answer == checker.Holds {
-			ruling.Answer = checker.Undecided
+		if ruling.Answer == verdicts.Holds {
+			ruling.Answer = verdicts.Undecided
 		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Basis: basis})
+		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: verdicts.AboutRun, From: policy.Promise, Answer: verdicts.Undecided, Why: doubt.Text, Basis: basis})
 	}
 }
 
 // newRecheck returns the function with which a policy checks the subject again, for other read
 // paths, levels, limits on staleness or allowed anomalies. Each new verdict gets the subject's doubts too.
-func (r *Result) newRecheck(ctx context.Context) func([]string, checker.Level, time.Duration, []checker.Kind) (*checker.Verdict, error) {
+func (r *Result) newRecheck(ctx context.Context) func([]string, verdicts.Level, time.Duration, []verdicts.Kind) (*verdicts.Verdict, error) {
 	s, first := r.Subject, r.checkOptions()
-	return func(paths []string, level checker.Level, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error) {
+	return func(paths []string, level verdicts.Level, limit time.Duration, allowed []verdicts.Kind) (*verdicts.Verdict, error) {
 		if err := s.load(); err != nil {
 			return nil, err
 		}
@@ -249,7 +250,7 @@ func (r *Result) newRecheck(ctx context.Context) func([]string, checker.Level, t
 }
 
 // checkAgain checks the subject with only the limit on staleness that o has. The caller must have called load.
-func (s *Subject) checkAgain(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
+func (s *Subject) checkAgain(ctx context.Context, o checker.Options) (*verdicts.Verdict, error) {
 	if s.Run == nil {
 		return checker.CheckWithLog(ctx, s.History, s.Log, o)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 var readPaths = []string{"a", "b"}
@@ -45,16 +46,16 @@ func randomPolicy(r *rand.Rand) *policy.Policy {
 	if r.IntN(8) == 0 {
 		return nil
 	}
-	levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool { return checker.Register.Ask(l) != nil })
+	levels := slices.DeleteFunc(verdicts.Levels(), func(l verdicts.Level) bool { return checker.Register.Ask(l) != nil })
 	required := map[string]policy.Requirement{}
-	for _, path := range append([]string{policy.Every, checker.Together}, readPaths...) {
+	for _, path := range append([]string{policy.Every, verdicts.Together}, readPaths...) {
 		if r.IntN(2) == 0 {
 			required[path] = policy.Requirement{Level: levels[r.IntN(len(levels))], MaxStaleness: time.Duration(r.IntN(2)) * time.Hour, Line: 1}
 		}
 	}
 	p := &policy.Policy{Name: policy.File, Require: map[string]map[string]policy.Requirement{policy.Every: required}}
 	percent := []int{0, 80, 100}[r.IntN(3)]
-	for _, kind := range checker.Kinds() {
+	for _, kind := range verdicts.Kinds() {
 		if r.IntN(100) < percent {
 			p.Allow = append(p.Allow, policy.Allowance{Kind: kind, System: policy.Every, Path: policy.Every, Expires: time.Now()})
 		}
@@ -88,8 +89,8 @@ func storeVerdict(t *testing.T, files fstest.MapFS) fstest.MapFS {
 }
 
 func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
-	unread := checker.Note{Code: checker.CodeFilesUnread, Text: "a file was not read"}
-	counts := map[checker.Answer]int{}
+	unread := verdicts.Note{Code: verdicts.CodeFilesUnread, Text: "a file was not read"}
+	counts := map[verdicts.Answer]int{}
 	for seed := range uint64(scale.Count(t, 2000)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		text := randomHistory(r)
@@ -103,7 +104,7 @@ func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
 		besideUnread := readRun(t, storeVerdict(t, runFiles(text, runs.Finished)))
 		besideUnread.AddDoubt(unread)
 		results := map[string]Result{
-			"a history beside an unread file":    Judge(t.Context(), Subject{History: h, Doubts: []checker.Note{unread}}, o),
+			"a history beside an unread file":    Judge(t.Context(), Subject{History: h, Doubts: []verdicts.Note{unread}}, o),
 			"a stored run beside an unread file": Stored(t.Context(), besideUnread, o),
 			"a part of a history that is unread": Judge(t.Context(), Subject{History: h}, o).AsPartOf(t.Context(), Failed("all", ErrInterrupted), Group{Distinct: true}, true),
 		}
@@ -116,15 +117,15 @@ func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
 			if result.Err != nil {
 				t.Fatalf("seed %d, %s: %v", seed, name, result.Err)
 			}
-			if result.Answer() == checker.Holds || result.Verdict.Final.Answer != result.Answer() {
+			if result.Answer() == verdicts.Holds || result.Verdict.Final.Answer != result.Answer() {
 				t.Fatalf("seed %d, %s: the answer is %s, and is shown as %s", seed, name, result.Answer(), result.Verdict.Final.Answer)
 			}
-			if sound.Answer() == checker.Holds && result.Answer() == checker.Violated {
+			if sound.Answer() == verdicts.Holds && result.Answer() == verdicts.Violated {
 				t.Fatalf("seed %d, %s: a doubt has become a violation", seed, name)
 			}
 		}
 	}
-	if least := scale.Floor(t, 200); counts[checker.Holds] < least || counts[checker.Violated] < least {
+	if least := scale.Floor(t, 200); counts[verdicts.Holds] < least || counts[verdicts.Violated] < least {
 		t.Errorf("without doubts, the answers are too uniform: %v", counts)
 	}
 }
@@ -142,11 +143,11 @@ func TestNoPolicyPassesARequiredPathThatNeverAnswered(t *testing.T) {
 		}
 		// Without an entry for every path, the silent one has the default promise.
 		every := entries[policy.Every]
-		together, hasTogether := entries[checker.Together]
-		isRequiredAlone := every.Level != checker.None || every.MaxStaleness > 0
-		isRequiredTogether := hasTogether && (together.Level != checker.None || together.MaxStaleness > 0)
-		if want == checker.Holds && (isRequiredAlone || isRequiredTogether) {
-			want = checker.Undecided
+		together, hasTogether := entries[verdicts.Together]
+		isRequiredAlone := every.Level != verdicts.None || every.MaxStaleness > 0
+		isRequiredTogether := hasTogether && (together.Level != verdicts.None || together.MaxStaleness > 0)
+		if want == verdicts.Holds && (isRequiredAlone || isRequiredTogether) {
+			want = verdicts.Undecided
 			withheld++
 		}
 		first := strings.Count(text, "\n")

@@ -13,10 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // answerOfFlagsAndPolicy judges a story in both ways, and fails if they differ. The policy replaces the promises of the paths.
-func answerOfFlagsAndPolicy(t *testing.T, story string, promises map[string]checker.Level, limit time.Duration, failOn ...checker.About) checker.Answer {
+func answerOfFlagsAndPolicy(t *testing.T, story string, promises map[string]verdicts.Level, limit time.Duration, failOn ...verdicts.About) verdicts.Answer {
 	t.Helper()
 	text := "version: 1\nrequire: {'*': {'*': none}}\n"
 	if limit > 0 {
@@ -30,7 +31,7 @@ func answerOfFlagsAndPolicy(t *testing.T, story string, promises map[string]chec
 		t.Fatal(err)
 	}
 	subject := judge.Subject{History: script.History(t, story)}
-	byFlags := judge.Judge(t.Context(), subject, judge.Options{Check: checker.Options{Promise: checker.None, MaxStaleness: limit}, FailOn: failOn})
+	byFlags := judge.Judge(t.Context(), subject, judge.Options{Check: checker.Options{Promise: verdicts.None, MaxStaleness: limit}, FailOn: failOn})
 	byPolicy := judge.Judge(t.Context(), subject, judge.Options{Check: checker.Options{Promises: promises}, Policy: p})
 	if byFlags.Err != nil || byPolicy.Err != nil {
 		t.Fatalf("%v; %v\n%s", byFlags.Err, byPolicy.Err, story)
@@ -53,7 +54,7 @@ func TestALimitOnStalenessIsDecidedForEveryKindOfRead(t *testing.T) {
 		"transactions":        "2s txn [[:append 1 5]]; 30s a txn [[:r 1 []]]; 33s a txn [[:r 1 [5]]]",
 		"another path":        "1s write x 1; 1.5s write x 2 info; 2s a read x 2 path=p; 30s b read x 1 path=q; 33s b read x 2 path=q",
 	} {
-		for limit, want := range map[time.Duration]checker.Answer{27 * time.Second: checker.Violated, 29 * time.Second: checker.Holds} {
+		for limit, want := range map[time.Duration]verdicts.Answer{27 * time.Second: verdicts.Violated, 29 * time.Second: verdicts.Holds} {
 			if got := answerOfFlagsAndPolicy(t, story, nil, limit); got != want {
 				t.Errorf("%s, within %v: got %s, want %s", name, limit, got, want)
 			}
@@ -64,7 +65,7 @@ func TestALimitOnStalenessIsDecidedForEveryKindOfRead(t *testing.T) {
 func TestALimitOnStalenessDoesNotHoldWithoutAnOrder(t *testing.T) {
 	t.Parallel()
 	const story = "0s..1s a write x 1; 0s..1s b write x 2; 2s a read x 1; 30s a read x 2; 60s a read x 1"
-	if got := answerOfFlagsAndPolicy(t, story, nil, time.Second); got == checker.Holds {
+	if got := answerOfFlagsAndPolicy(t, story, nil, time.Second); got == verdicts.Holds {
 		t.Error("the limit holds, although some read is 29 s old in either order")
 	}
 }
@@ -86,23 +87,23 @@ func randomPathsStory(random *rand.Rand) string {
 
 func TestFlagsAndPoliciesAgreeWhateverThePathsPromise(t *testing.T) {
 	t.Parallel()
-	levels := []checker.Level{checker.None, checker.OrderedLag, checker.Linearizable, checker.Linearizable, checker.Causal}
-	answers := map[checker.Answer]int{}
+	levels := []verdicts.Level{verdicts.None, verdicts.OrderedLag, verdicts.Linearizable, verdicts.Linearizable, verdicts.Causal}
+	answers := map[verdicts.Answer]int{}
 	for seed := range uint64(scale.Count(t, 20_000)) {
 		random := rand.New(rand.NewPCG(seed, 3))
 		story := randomPathsStory(random)
-		promises := map[string]checker.Level{}
+		promises := map[string]verdicts.Level{}
 		for _, path := range []string{"p", "q", "r"} {
 			promises[path] = levels[random.IntN(len(levels))]
 		}
 		h := script.History(t, story)
 		hasOrder := reference.Holds(h, reference.Question{Lag: true, Path: -1})
-		if got := answerOfFlagsAndPolicy(t, story, promises, 0, checker.AboutDivergence); !hasOrder && got != checker.Violated {
+		if got := answerOfFlagsAndPolicy(t, story, promises, 0, verdicts.AboutDivergence); !hasOrder && got != verdicts.Violated {
 			t.Fatalf("no order explains the reads, but the condition is %s: %v\n%s", got, promises, story)
 		}
 		limit := time.Duration(1+2*random.IntN(6)) * time.Second / 2
 		got := answerOfFlagsAndPolicy(t, story, promises, limit)
-		if got == checker.Violated && reference.Holds(h, reference.Question{Lag: true, MaxLag: limit.Nanoseconds(), Path: -1}) {
+		if got == verdicts.Violated && reference.Holds(h, reference.Question{Lag: true, MaxLag: limit.Nanoseconds(), Path: -1}) {
 			t.Fatalf("an order keeps the limit of %v, but it is violated\n%s", limit, story)
 		}
 		answers[got]++

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/forensics"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file computes the final answer when the input is not a history, but Kafka's log files or the
@@ -20,14 +20,14 @@ import (
 // Logs compares the report with the requirements in o, as Rule does for a verdict. doubts are
 // reasons not to trust a pass, such as unread files. Logs adds them to the report, and sets the
 // report's summary and final answer.
-func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ruling {
+func Logs(report *forensics.Report, doubts []verdicts.Note, o Options) *policy.Ruling {
 	for _, doubt := range doubts {
 		report.Doubt(doubt.Text)
 	}
 	flags := policy.Flags{Level: o.Check.Promise, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow}
 	ruling := o.Policy.JudgeLogs(report, policy.Request{Now: o.Now, Flags: flags})
-	if flags.Level != checker.None { // the report's own doubts are about a divergence
-		doubts = xslices.ConvertAll(report.Doubts, func(text string) checker.Note { return checker.Note{Text: text} })
+	if flags.Level != verdicts.None { // the report's own doubts are about a divergence
+		doubts = xslices.ConvertAll(report.Doubts, func(text string) verdicts.Note { return verdicts.Note{Text: text} })
 	}
 	withholdPass(ruling, policy.OneOrder, policy.Basis{}, doubts)
 	report.Summary = cmp.Or(decidingSummary(report, ruling), report.Summary)
@@ -38,7 +38,7 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 // decidingSummary returns the summary of the most serious finding in the report that keeps it from
 // passing, or "". The report's findings are sorted with the most serious first.
 func decidingSummary(report *forensics.Report, ruling *policy.Ruling) string {
-	if ruling.Answer == checker.Holds {
+	if ruling.Answer == verdicts.Holds {
 		return ""
 	}
 	for _, found := range report.Findings {
@@ -52,13 +52,13 @@ func decidingSummary(report *forensics.Report, ruling *policy.Ruling) string {
 
 // finalOfLogs is like Ruling.Final for a report. Logs contain no reads, and so cannot show
 // linearizability. Their best class is ordered lag.
-func finalOfLogs(report *forensics.Report, ruling *policy.Ruling) checker.Final {
-	classes := map[string]checker.Class{forensics.Divergent: checker.ClassDivergent, forensics.Undecided: checker.ClassUndecided}
-	final := checker.Final{
-		Answer: ruling.Answer, ExitCode: ruling.Answer.ExitCode(), Class: cmp.Or(classes[report.Verdict], checker.ClassOrderedLag),
+func finalOfLogs(report *forensics.Report, ruling *policy.Ruling) verdicts.Final {
+	classes := map[string]verdicts.Class{forensics.Divergent: verdicts.ClassDivergent, forensics.Undecided: verdicts.ClassUndecided}
+	final := verdicts.Final{
+		Answer: ruling.Answer, ExitCode: ruling.Answer.ExitCode(), Class: cmp.Or(classes[report.Verdict], verdicts.ClassOrderedLag),
 		Reason: report.Reason, Policy: ruling.Policy, Requirements: ruling.Requirements(),
 	}
-	if ruling.Answer == checker.Holds {
+	if ruling.Answer == verdicts.Holds {
 		return final
 	}
 	deciding := ruling.Findings[slices.IndexFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == ruling.Answer })]

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/html"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // These are parts of the field "metadata" in run.json.
@@ -37,23 +37,23 @@ func TestTheMetadataCountsUnlessADivergenceIsAllowed(t *testing.T) {
 	allow, _ := AddAllowances(nil, "divergence")
 	for _, test := range []struct {
 		name, metadata string
-		want           checker.Answer
+		want           verdicts.Answer
 	}{
-		{"agreement", "", checker.Holds},
-		{"a difference", ghostTopic, checker.Violated},
-		{"a gap", silentBroker, checker.Undecided},
-		{"a difference beside a gap", ghostTopic + silentBroker, checker.Violated},
+		{"agreement", "", verdicts.Holds},
+		{"a difference", ghostTopic, verdicts.Violated},
+		{"a gap", silentBroker, verdicts.Undecided},
+		{"a difference beside a gap", ghostTopic + silentBroker, verdicts.Violated},
 	} {
 		files := runWithMetadata(test.metadata)
-		got := []checker.Answer{
+		got := []verdicts.Answer{
 			new(Judge(t.Context(), readRun(t, files), Options{})).Answer(),
 			new(Stored(t.Context(), readRun(t, storeVerdict(t, files)), Options{})).Answer(),
-			new(Stored(t.Context(), readRun(t, files), Options{FailOn: []checker.About{checker.AboutDivergence}})).Answer(),
+			new(Stored(t.Context(), readRun(t, files), Options{FailOn: []verdicts.About{verdicts.AboutDivergence}})).Answer(),
 		}
-		if slices.ContainsFunc(got, func(a checker.Answer) bool { return a != test.want }) {
+		if slices.ContainsFunc(got, func(a verdicts.Answer) bool { return a != test.want }) {
 			t.Errorf("%s: got %v, want %s each time", test.name, got, test.want)
 		}
-		if allowed := Judge(t.Context(), readRun(t, files), Options{Allow: allow}); allowed.Answer() != checker.Holds {
+		if allowed := Judge(t.Context(), readRun(t, files), Options{Allow: allow}); allowed.Answer() != verdicts.Holds {
 			t.Errorf("%s: got %s although a divergence is allowed", test.name, allowed.Answer())
 		}
 	}
@@ -97,11 +97,11 @@ func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 
 func TestAResultAboutTheMetadataBlamesNoReads(t *testing.T) {
 	s := readRun(t, runWithMetadata(ghostTopic))
-	s.AddDoubt(checker.Note{Code: checker.CodeScheduleUnplayed, Text: "a line was left out"})
+	s.AddDoubt(verdicts.Note{Code: verdicts.CodeScheduleUnplayed, Text: "a line was left out"})
 	r := Judge(t.Context(), s, Options{})
 	judged := reports.Judged{Verdict: r.Verdict, Ruling: r.Ruling}
 	o := judged.Opening()
-	if r.Answer() != checker.Violated || o.Finding != "without faults, "+r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings) > 0 {
+	if r.Answer() != verdicts.Violated || o.Finding != "without faults, "+r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings) > 0 {
 		t.Errorf("got %s, and %#v", r.Answer(), o)
 	}
 }

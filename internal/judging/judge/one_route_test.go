@@ -13,12 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestFlagsAndTheEquivalentPolicyGiveOneAnswer(t *testing.T) {
 	t.Parallel()
-	levels := []checker.Level{checker.None, checker.OrderedLag, checker.Linearizable, checker.MonotonicReads, checker.ReadYourWrites, checker.Eventual}
-	answers := map[checker.Answer]int{}
+	levels := []verdicts.Level{verdicts.None, verdicts.OrderedLag, verdicts.Linearizable, verdicts.MonotonicReads, verdicts.ReadYourWrites, verdicts.Eventual}
+	answers := map[verdicts.Answer]int{}
 	const breaksLevelOnlyTogether = 4336
 	for _, seed := range scale.Seeds(t, 40_000, breaksLevelOnlyTogether) {
 		story := asyncstore.Generate(seed)

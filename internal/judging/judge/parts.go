@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // When the user checks several files, each is checked alone. But they may be parts of one history,
@@ -200,7 +201,7 @@ func (r *Result) MayBePart(foundInFolder bool) bool {
 
 // hasPhantom reports whether some read returned a value that nobody wrote.
 func (r *Result) hasPhantom() bool {
-	return r.Err == nil && r.Verdict.AnomalyCounts[checker.KindPhantom] > 0
+	return r.Err == nil && r.Verdict.AnomalyCounts[verdicts.KindPhantom] > 0
 }
 
 // AsPartOf adjusts the result for one file, given the result whole for its merged group. If merging
@@ -211,10 +212,10 @@ func (r *Result) hasPhantom() bool {
 // different clients.
 func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundInFolder bool) Result {
 	likelyOneTest := group.Simultaneous || (foundInFolder && group.Distinct)
-	class := checker.ClassUndecided
+	class := verdicts.ClassUndecided
 	switch {
 	case whole.Err == nil:
-		class = whole.Verdict.Verdict
+		class = whole.Verdict.Class
 	case errors.Is(whole.Err, ErrInterrupted), formats.IsDoubtful(whole.Err):
 		// The merged history was not read in time, or is ambiguous. It may still be one test.
 	default: // the files do not fit together
@@ -226,22 +227,22 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundIn
 		return r
 	}
 	v := r.Verdict
-	passes := r.Answer() == checker.Holds
-	wholePasses := whole.Answer() == checker.Holds
+	passes := r.Answer() == verdicts.Holds
+	wholePasses := whole.Answer() == verdicts.Holds
 	mergeExplainsPhantoms := r.hasPhantom() && whole.Err == nil && !whole.hasPhantom()
 	switch {
 	case passes && !wholePasses && likelyOneTest:
 		r.Remark(hint)
-		doubt := checker.Note{Code: checker.CodeTryMerge, Text: hint + ", or --unrelated if they are not"}
+		doubt := verdicts.Note{Code: verdicts.CodeTryMerge, Text: hint + ", or --unrelated if they are not"}
 		r.Subject.AddDoubt(doubt)
 		r.Subject.addDoubtsTo(v)
-	case passes && whole.Answer() == checker.Violated:
+	case passes && whole.Answer() == verdicts.Violated:
 		r.Remark(hint) // the summary of several files omits the warnings of a file that passes
-		v.Warn(checker.CodeTryMerge, hint)
+		v.Warn(verdicts.CodeTryMerge, hint)
 	case !passes && (wholePasses || mergeExplainsPhantoms):
 		// The other files are a better explanation than a wrong initial value, so replace that hint.
-		v.Unwarn(checker.CodeTryInitial)
-		v.Warn(checker.CodeTryMerge, hint)
+		v.Unwarn(verdicts.CodeTryInitial)
+		v.Warn(verdicts.CodeTryMerge, hint)
 	default:
 		return r
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A stored run can be checked again, possibly with other flags or another policy. This file decides
@@ -46,7 +47,7 @@ type question struct {
 //	no policy, or the same policy as the run        the run's own
 //	a local policy that takes precedence            the local policy
 //	any other local policy                          the run's own
-func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
+func questionFor(run *runs.Run, stored *verdicts.Final, given Options) (q question, err error) {
 	// First reconstruct the run's own requirements, q.own.
 	required := run.Info.Required
 	q.mustUseStoredAnswer = required != nil && required.Incomplete && stored != nil
@@ -84,8 +85,8 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 // The local policy applies if the run had no policy, or if the run passed under an earlier version
 // of stalemate.yaml. So editing that file can fail a run that passed. But if a run did not pass
 // under its policy, relaxing the file changes nothing without an explicit --policy.
-func localPolicyTakesPrecedence(ownPolicy string, stored *checker.Final) bool {
-	hasPassed := stored != nil && stored.Answer == checker.Holds
+func localPolicyTakesPrecedence(ownPolicy string, stored *verdicts.Final) bool {
+	hasPassed := stored != nil && stored.Answer == verdicts.Holds
 	return ownPolicy == "" || (ownPolicy == policy.File && hasPassed)
 }
 
@@ -97,7 +98,7 @@ func usesRunSettings(o checker.Options) bool {
 
 // noticeFor returns a message on how r relates to the answer in the run's folder, or "" if there is
 // nothing to point out.
-func (q *question) noticeFor(r *Result, stored *checker.Final) string {
+func (q *question) noticeFor(r *Result, stored *verdicts.Final) string {
 	differs := stored != nil && stored.Answer != r.Answer()
 	switch {
 	case r.Revised: // r has been saved in place of another answer

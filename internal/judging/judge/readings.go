@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A file from another tool can be ambiguous. For example, a column of times may hold the start or
@@ -35,7 +36,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
 	agreement, err := read.Confirm(r.answerAndClass(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
 		other := judgeReading(formats.Reading{History: h, Initial: initial})
-		if ctx.Err() != nil && other.Answer() != checker.Violated {
+		if ctx.Err() != nil && other.Answer() != verdicts.Violated {
 			return formats.Judgement{}, ErrInterrupted
 		}
 		return other.answerAndClass(), nil
@@ -44,7 +45,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	case err == nil:
 	case ctx.Err() == nil:
 		return Failed(s.Name, err)
-	case r.Answer() != checker.Undecided:
+	case r.Answer() != verdicts.Undecided:
 		return Failed(s.Name, errReadingsUnchecked)
 	default: // the verdict already says that it is undecided, and why
 		r.Remark(readingsUncheckedText)
@@ -74,14 +75,14 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	// An assumption names a less plausible reading that may give another answer. Only a pass needs
 	// it as a warning.
 	for _, assumption := range agreement.Assumptions {
-		if r.Answer() == checker.Holds {
-			r.Verdict.Warn(checker.CodeAssumed, assumption)
+		if r.Answer() == verdicts.Holds {
+			r.Verdict.Warn(verdicts.CodeAssumed, assumption)
 		} else {
 			r.Remark(assumption)
 		}
 	}
 	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
-		return !slices.Contains(read.RoutineNotes, note) || (r.Answer() != checker.Violated && slices.Contains(read.Summary, note))
+		return !slices.Contains(read.RoutineNotes, note) || (r.Answer() != verdicts.Violated && slices.Contains(read.Summary, note))
 	})
 	if agreement.Note != "" {
 		r.Remark(agreement.Note)
@@ -94,7 +95,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 func (r *Result) answerAndClass() formats.Judgement {
 	j := formats.Judgement{Answer: formats.AnswerOf(r.Answer(), r.Err)}
 	if r.Err == nil {
-		j.Class = r.Verdict.Verdict
+		j.Class = r.Verdict.Class
 	}
 	return j
 }
@@ -103,8 +104,8 @@ func (r *Result) answerAndClass() formats.Judgement {
 // undecided. The reason in such a finding includes the verdict's advice, which has just changed.
 func (r *Result) refreshUndecidedLeaderFindings(ctx context.Context) {
 	for _, f := range r.Ruling.Findings {
-		isAboutLeaders := f.About == checker.AboutStaleLeader || f.About == checker.AboutOverlap || f.About == checker.AboutUntested
-		if isAboutLeaders && f.Answer == checker.Undecided {
+		isAboutLeaders := f.About == verdicts.AboutStaleLeader || f.About == verdicts.AboutOverlap || f.About == verdicts.AboutUntested
+		if isAboutLeaders && f.Answer == verdicts.Undecided {
 			r.applyRequirements(ctx)
 			return
 		}

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTimeRunsOutBetweenTwoReadings(t *testing.T) {
@@ -26,7 +26,7 @@ func TestTimeRunsOutBetweenTwoReadings(t *testing.T) {
 		t.Fatal(err)
 	}
 	subject := Subject{Name: "log"}
-	if r := Files(t.Context(), subject, read, Options{}); r.Answer() != checker.Violated {
+	if r := Files(t.Context(), subject, read, Options{}); r.Answer() != verdicts.Violated {
 		t.Fatalf("with enough time, got %q and %v", r.Answer(), r.Err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

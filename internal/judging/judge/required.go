@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A run saves its requirements (flags such as --fail-on, and the text of its policy) in run.json,
@@ -61,7 +61,7 @@ func (o Options) withRequirements(r *runs.Required) (_ Options, err error) {
 		return o, fmt.Errorf("expected a limit above zero, found %v", shortest)
 	}
 	if r.Require != "" {
-		if o.Check.Promise, err = checker.ParseLevel(r.Require); err != nil {
+		if o.Check.Promise, err = verdicts.ParseLevel(r.Require); err != nil {
 			return o, err
 		}
 	}
@@ -86,7 +86,7 @@ func (o Options) withRequirements(r *runs.Required) (_ Options, err error) {
 
 // AddConditions parses a comma-separated list of conditions, as --fail-on takes it, and appends the
 // new ones to all.
-func AddConditions(all []checker.About, list string) ([]checker.About, error) {
+func AddConditions(all []verdicts.About, list string) ([]verdicts.About, error) {
 	for name := range strings.SplitSeq(list, ",") {
 		about, err := policy.ParseCondition(strings.TrimSpace(name))
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ErrInterrupted is wrapped by the error for a history that was not read to its end, because of a
@@ -20,7 +21,7 @@ type Result struct {
 	Options Options
 	// Verdict is what the checker found, together with the subject's doubts and the final answer.
 	// It is the content of verdict.json.
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	// Ruling has the answer to each requirement, from the flags, the policy or the system's own
 	// promises.
 	Ruling *policy.Ruling
@@ -49,7 +50,7 @@ type Result struct {
 func Failed(name string, why error) Result { return Result{Subject: Subject{Name: name}, Err: why} }
 
 // Answer returns the final answer, or "" if there is no verdict.
-func (r *Result) Answer() checker.Answer {
+func (r *Result) Answer() verdicts.Answer {
 	if r.Err != nil {
 		return ""
 	}
@@ -58,16 +59,16 @@ func (r *Result) Answer() checker.Answer {
 
 // HasOnlyMissedItsAim reports whether a run is undecided for no other reason than that its faults missed their aim.
 func (r *Result) HasOnlyMissedItsAim() bool {
-	if r.Answer() != checker.Undecided || len(r.Verdict.Doubts) == 0 {
+	if r.Answer() != verdicts.Undecided || len(r.Verdict.Doubts) == 0 {
 		return false
 	}
-	isOtherDoubt := func(n checker.Note) bool { return !slices.Contains(missedAimCodes, n.Code) }
+	isOtherDoubt := func(n verdicts.Note) bool { return !slices.Contains(missedAimCodes, n.Code) }
 	return !slices.ContainsFunc(r.Verdict.Doubts, isOtherDoubt)
 }
 
-var missedAimCodes = []checker.Code{
-	checker.CodeMomentMissed, checker.CodeLeaderUnchanged, checker.CodeOldLeaderUnasked, checker.CodeLeaderSilenced,
-	checker.CodeNoFault, checker.CodeFaultMissed, checker.CodeFaultUnplayed,
+var missedAimCodes = []verdicts.Code{
+	verdicts.CodeMomentMissed, verdicts.CodeLeaderUnchanged, verdicts.CodeOldLeaderUnasked, verdicts.CodeLeaderSilenced,
+	verdicts.CodeNoFault, verdicts.CodeFaultMissed, verdicts.CodeFaultUnplayed,
 }
 
 // CheckOptions returns the options with which the history was checked, including the settings that

@@ -6,12 +6,12 @@ import (
 	"io/fs"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file judges stored runs, and decides when the verdict in a run's folder is reused or
@@ -67,8 +67,8 @@ func Again(ctx context.Context, s Subject, o Options) Result {
 
 // judgeRun judges a run. stored is the verdict in its folder, or nil. If mayReuse is set, that
 // verdict may be used instead of a new check.
-func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Options, mayReuse bool, save savePolicy) Result {
-	var final *checker.Final
+func judgeRun(ctx context.Context, s Subject, stored *verdicts.Verdict, given Options, mayReuse bool, save savePolicy) Result {
+	var final *verdicts.Final
 	if stored != nil {
 		final = stored.Final
 	}
@@ -107,7 +107,7 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 
 // hasSameOutcome reports whether r has the stored answer, decided by the same requirement. stored
 // may be nil.
-func (r *Result) hasSameOutcome(stored *checker.Final) bool {
+func (r *Result) hasSameOutcome(stored *verdicts.Final) bool {
 	return stored != nil && stored.Answer == r.Answer() && stored.Requirement == r.Verdict.Final.Requirement
 }
 
@@ -128,14 +128,14 @@ func (r *Result) restoreStoredAnswer() {
 // If q is the run's own question, or the folder has no verdict yet, it also saves the new verdict
 // as far as save allows. What it saves is always judged by the run's own requirements. So one check
 // may be judged twice: once for the folder, and once for the user.
-func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict, save savePolicy) Result {
+func (q *question) checkAndStore(ctx context.Context, s Subject, stored *verdicts.Verdict, save savePolicy) Result {
 	v, err := s.checkRun(ctx, q.Check, save)
 	if err != nil {
 		return Result{Subject: s, Options: q.Options, Err: err}
 	}
 	lost := findLostEvidence(stored, v)
 	if lost != "" && usesRunSettings(q.Check) {
-		s.AddDoubt(checker.Note{Code: checker.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
+		s.AddDoubt(verdicts.Note{Code: verdicts.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
 	}
 	// Never save if the folder is read-only, if it has lost evidence, or if the checker ran with
 	// other settings than the run's.
@@ -167,9 +167,9 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 // findLostEvidence compares the stored verdict of a run that did not pass with the new verdict v.
 // It names the evidence that has disappeared from the folder since, or returns "". For example, if
 // the end of the history was deleted together with its stale reads, the rest must not pass.
-func findLostEvidence(stored, v *checker.Verdict) string {
+func findLostEvidence(stored, v *verdicts.Verdict) string {
 	switch {
-	case stored == nil || stored.Final == nil || stored.Final.Answer == checker.Holds:
+	case stored == nil || stored.Final == nil || stored.Final.Answer == verdicts.Holds:
 		return ""
 	case stored.WithLog != nil && v.WithLog == nil: // the system's own record of its commits is gone
 		return runs.LogFile
@@ -182,20 +182,20 @@ func findLostEvidence(stored, v *checker.Verdict) string {
 }
 
 // isCutOff reports whether the file of a verdict's history lacks its end.
-func isCutOff(v *checker.Verdict) bool {
+func isCutOff(v *verdicts.Verdict) bool {
 	return v.Warns(histories.CodeCutOff) || v.Warns(histories.CodeTruncated)
 }
 
 // producesOwnVerdict reports whether the checker runs with the same settings as for the run's own
 // question. A check with another engine does not count, since it is only a second opinion.
 func (q *question) producesOwnVerdict() bool {
-	usualEngine := q.Check.Engine == "" || q.Check.Engine == checker.EngineAuto
+	usualEngine := q.Check.Engine == "" || q.Check.Engine == verdicts.EngineAuto
 	return usualEngine && usesRunSettings(q.Check) && q.Check.Promise == q.own.Check.Promise && q.Check.MaxStaleness == q.own.Check.MaxStaleness
 }
 
 // updateStoredVerdict saves r.Verdict in the run's folder. stored is the verdict that is there now,
 // or nil. A check that hit a search limit never replaces one that did not.
-func (r *Result) updateStoredVerdict(stored *checker.Verdict) error {
+func (r *Result) updateStoredVerdict(stored *verdicts.Verdict) error {
 	toStore := *r.Verdict
 	if stored != nil && hitSearchLimit(&toStore) && !hitSearchLimit(stored) {
 		return nil
@@ -213,7 +213,7 @@ func (r *Result) updateStoredVerdict(stored *checker.Verdict) error {
 }
 
 // storedAnswer returns the answer of a stored verdict. One that was never compared with requirements has no final answer.
-func storedAnswer(stored *checker.Verdict) checker.Answer {
+func storedAnswer(stored *verdicts.Verdict) verdicts.Answer {
 	if stored.Final == nil {
 		return stored.Answer()
 	}
@@ -221,13 +221,13 @@ func storedAnswer(stored *checker.Verdict) checker.Answer {
 }
 
 // hitSearchLimit reports whether the checker ran out of time, steps or memory.
-func hitSearchLimit(v *checker.Verdict) bool {
-	return slices.ContainsFunc(v.Doubts, func(doubt checker.Note) bool { return doubt.Code == checker.CodeSearchLimit })
+func hitSearchLimit(v *verdicts.Verdict) bool {
+	return slices.ContainsFunc(v.Doubts, func(doubt verdicts.Note) bool { return doubt.Code == verdicts.CodeSearchLimit })
 }
 
 // formatAnswer returns an answer with its deciding requirement, such as "FAIL (no stale-leader
 // reads)".
-func formatAnswer(final *checker.Final) string {
+func formatAnswer(final *verdicts.Final) string {
 	if final.Requirement == "" {
 		return reports.Result(final.Answer)
 	}

@@ -7,12 +7,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -24,7 +24,7 @@ var ErrUnreadable = errors.New("the stored verdict cannot be read")
 
 // isUpToDate reports whether the run's stored verdict v, which may be nil, can be used without a
 // new check.
-func (s *Subject) isUpToDate(v *checker.Verdict) bool {
+func (s *Subject) isUpToDate(v *verdicts.Verdict) bool {
 	if v == nil || s.Run.Info.VerdictOutdated {
 		return false
 	}
@@ -33,7 +33,7 @@ func (s *Subject) isUpToDate(v *checker.Verdict) bool {
 
 // storedVerdict returns the verdict in the run's folder, or nil if there is none. A damaged verdict
 // is an error, except in a run that did not finish.
-func (s *Subject) storedVerdict() (*checker.Verdict, error) {
+func (s *Subject) storedVerdict() (*verdicts.Verdict, error) {
 	text, err := s.readFile(runs.VerdictFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -55,18 +55,18 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 // DoubtsOfOrphan returns a doubt, which prevents a pass, if file is the history of a run that did
 // not pass and whose run.json is missing. Only run.json says what was required of the run. Without
 // these requirements, the same history might now pass.
-func DoubtsOfOrphan(file string) []checker.Note {
+func DoubtsOfOrphan(file string) []verdicts.Note {
 	if filepath.Base(file) != runs.HistoryFile {
 		return nil
 	}
 	s := OfRun(&runs.Run{Dir: filepath.Dir(file)})
 	v, _ := s.storedVerdict()
 	isVerdictOfRun := v != nil && v.Tested != nil && v.Final != nil
-	if !isVerdictOfRun || v.Final.Answer == checker.Holds {
+	if !isVerdictOfRun || v.Final.Answer == verdicts.Holds {
 		return nil
 	}
 	text := fmt.Sprintf("this is a run with the answer %s, but its %s is missing; to check the history alone, name the file", formatAnswer(v.Final), runs.InfoFile)
-	return []checker.Note{{Code: checker.CodeFilesUnread, Text: text}}
+	return []verdicts.Note{{Code: verdicts.CodeFilesUnread, Text: text}}
 }
 
 // Files returns the folder of the subject's run.
@@ -145,7 +145,7 @@ func (s *Subject) readClientEvents() error {
 	if err != nil {
 		return err
 	}
-	s.AddDoubt(checker.Note{Code: checker.CodeUnfinished, Text: "only what clients saw was checked; `stalemate check` adds what the system committed, from the disks of the nodes"})
+	s.AddDoubt(verdicts.Note{Code: verdicts.CodeUnfinished, Text: "only what clients saw was checked; `stalemate check` adds what the system committed, from the disks of the nodes"})
 	s.History, err = histories.FromEvents(leadership.SoFar(events))
 	return err
 }

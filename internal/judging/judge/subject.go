@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Subject is what gets judged: a history, together with everything else that is known about it. The
@@ -32,7 +33,7 @@ type Subject struct {
 	FolderNotes, Input []string
 	// Doubts are reasons not to trust a pass that the history itself cannot show, such as an unread
 	// file next to it. They turn a pass into undecided.
-	Doubts []checker.Note
+	Doubts []verdicts.Note
 
 	// readOnlyFiles is the folder of a run that must not be changed, and is otherwise nil. See
 	// ReadRun.
@@ -87,7 +88,7 @@ func (s *Subject) load() (err error) {
 
 // checkRun runs the checker on the subject's run, and reads from its folder whatever is not loaded
 // yet.
-func (s *Subject) checkRun(ctx context.Context, o checker.Options, save savePolicy) (v *checker.Verdict, err error) {
+func (s *Subject) checkRun(ctx context.Context, o checker.Options, save savePolicy) (v *verdicts.Verdict, err error) {
 	switch {
 	case s.readOnlyFiles != nil:
 		return runcheck.JudgeHistory(ctx, &s.Run.Info, s.History, s.Log, o)
@@ -102,10 +103,10 @@ func (s *Subject) checkRun(ctx context.Context, o checker.Options, save savePoli
 }
 
 // AddDoubt adds a doubt. It does not affect other copies of the subject.
-func (s *Subject) AddDoubt(doubt checker.Note) { s.Doubts = append(slices.Clip(s.Doubts), doubt) }
+func (s *Subject) AddDoubt(doubt verdicts.Note) { s.Doubts = append(slices.Clip(s.Doubts), doubt) }
 
 // addDoubtsTo adds the subject's doubts to a verdict. Calling it twice does not duplicate them.
-func (s *Subject) addDoubtsTo(v *checker.Verdict) {
+func (s *Subject) addDoubtsTo(v *verdicts.Verdict) {
 	for _, doubt := range s.Doubts {
 		v.Doubt(doubt.Code, doubt.Text)
 	}

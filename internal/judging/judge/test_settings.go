@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The folder of a Jepsen or Maelstrom test says which workload produced its history (folders.Test).
@@ -38,7 +39,7 @@ func applyTestSettings(o checker.Options, t folders.Test) (_ checker.Options, no
 
 // maySupportLevel reports whether histories of a model can be checked for a level. It also returns
 // true for the zero model, which is yet to be detected.
-func maySupportLevel(m checker.Model, level checker.Level) bool {
+func maySupportLevel(m checker.Model, level verdicts.Level) bool {
 	return m == (checker.Model{}) || m.Ask(level) == nil
 }
 

@@ -3,10 +3,10 @@ package runcheck
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file gives the package access to the systems that come with stalemate, such as ZooKeeper and
@@ -32,14 +32,14 @@ var BuiltInPaths = map[string][]string{
 func isBuiltIn(system string) bool { return BuiltInPaths[system] != nil }
 
 // recorderOf returns what kind of code recorded a run's history.
-func recorderOf(info *runs.Info) checker.Recorder {
+func recorderOf(info *runs.Info) verdicts.Recorder {
 	switch {
 	case info.Deployment == string(systems.InProcess):
-		return checker.RecorderOfGoTest
+		return verdicts.RecorderOfGoTest
 	case isBuiltIn(info.System):
-		return checker.RecorderOfBuiltInSystem
+		return verdicts.RecorderOfBuiltInSystem
 	}
-	return checker.RecorderOfExperimentFile
+	return verdicts.RecorderOfExperimentFile
 }
 
 // BuiltIn has the functions that need the code of the built-in systems.
@@ -49,10 +49,10 @@ type BuiltIn struct {
 	// nodes' disks. It reports whether that was needed.
 	CompleteHistory func(context.Context, *runs.Run) (bool, error)
 	// ExplainAnomalies sets the cause of each anomaly that the traces of the run's nodes explain.
-	ExplainAnomalies func(context.Context, *runs.Run, *checker.Verdict) error
+	ExplainAnomalies func(context.Context, *runs.Run, *verdicts.Verdict) error
 	// CauseOfDivergence returns an anomaly's cause without its details, or "" if that cause cannot
 	// make nodes diverge.
-	CauseOfDivergence func(*checker.Anomaly) string
+	CauseOfDivergence func(*verdicts.Anomaly) string
 	// HasFixedWriters reports whether the experiment file of a run names the nodes that get writes.
 	HasFixedWriters func(*runs.Run) bool
 }
@@ -61,8 +61,8 @@ type BuiltIn struct {
 var builtIn = BuiltIn{
 	Systems:           func() []systems.System { return nil },
 	CompleteHistory:   func(context.Context, *runs.Run) (bool, error) { return false, nil },
-	ExplainAnomalies:  func(context.Context, *runs.Run, *checker.Verdict) error { return nil },
-	CauseOfDivergence: func(*checker.Anomaly) string { return "" },
+	ExplainAnomalies:  func(context.Context, *runs.Run, *verdicts.Verdict) error { return nil },
+	CauseOfDivergence: func(*verdicts.Anomaly) string { return "" },
 	HasFixedWriters:   func(*runs.Run) bool { return false },
 }
 
@@ -78,4 +78,4 @@ func Named(name string) systems.System {
 }
 
 // CauseOfDivergence calls the registered BuiltIn.CauseOfDivergence.
-func CauseOfDivergence(a *checker.Anomaly) string { return builtIn.CauseOfDivergence(a) }
+func CauseOfDivergence(a *verdicts.Anomaly) string { return builtIn.CauseOfDivergence(a) }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -37,7 +37,7 @@ var spareExplanations = map[histories.SpareReason]string{
 // diskWarnings returns warnings about the power losses among a run's faults. If one was milder than
 // it could have been, the run has tested less than it seems. If one was harsher than ext4 would be,
 // it may be the reason for a failure, so that warning is given only if the run has not passed.
-func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
+func diskWarnings(t *verdicts.Tested, passed bool) (warnings []verdicts.Note) {
 	var (
 		reasons                           []histories.SpareReason
 		sparedExamples                    []string // an example for each reason
@@ -63,18 +63,18 @@ func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 		}
 	}
 	if len(sparedExamples) > 0 {
-		warnings = append(warnings, newNote(checker.CodePowerLossMild, "a power loss spared what was not synced, so its loss was not tested: "+strings.Join(sparedExamples, "; ")))
+		warnings = append(warnings, newNote(verdicts.CodePowerLossMild, "a power loss spared what was not synced, so its loss was not tested: "+strings.Join(sparedExamples, "; ")))
 	}
 	if shouldTear && !didTear {
-		warnings = append(warnings, newNote(checker.CodePowerLossMild, nemesis.TornPowerLoss+" dropped unsynced writes, but none was long enough to tear"))
+		warnings = append(warnings, newNote(verdicts.CodePowerLossMild, nemesis.TornPowerLoss+" dropped unsynced writes, but none was long enough to tear"))
 	}
 	if replacedExample != "" && !passed {
-		warnings = append(warnings, newNote(checker.CodePowerLossHarsh, "a power loss dropped the content of "+replacedExample+
+		warnings = append(warnings, newNote(verdicts.CodePowerLossHarsh, "a power loss dropped the content of "+replacedExample+
 			", which was renamed over another file, or truncated and written again, without a sync; "+
 			"POSIX allows that, but by default ext4 writes such a file early, at the rename or when it is closed (auto_da_alloc)"))
 	}
 	if leftEmptyExample != "" && !passed {
-		warnings = append(warnings, newNote(checker.CodePowerLossHarsh, "a power loss left "+leftEmptyExample+" empty; "+
+		warnings = append(warnings, newNote(verdicts.CodePowerLossHarsh, "a power loss left "+leftEmptyExample+" empty; "+
 			"ext4 would lose the content too, but usually also the name if the file is new, as folder-power-loss does"))
 	}
 	return warnings

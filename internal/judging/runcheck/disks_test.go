@@ -46,7 +46,7 @@ func TestWhatAPowerLossDidReachesTheWarnings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tested := checker.Model{}.Tested(h)
+		tested := checker.NewTested(h, checker.Model{})
 		if got := tested.Faults[0].Disks; !reflect.DeepEqual(got, f.Disks) {
 			t.Errorf("the verdict has %+v, want %+v", got, f.Disks)
 		}

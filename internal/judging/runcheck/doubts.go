@@ -5,42 +5,42 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file describes runs that did not go as planned. A doubt is a reason why a run shows less
 // than it seems to, and turns a pass into undecided. A warning only informs the user.
 
 // newNote returns a note, which can serve as a warning or as a doubt.
-func newNote(code checker.Code, text string) checker.Note {
-	return checker.Note{Code: code, Text: text}
+func newNote(code verdicts.Code, text string) verdicts.Note {
+	return verdicts.Note{Code: code, Text: text}
 }
 
 // earlyEndDoubts returns a doubt if the run was interrupted, was killed or failed.
-func earlyEndDoubts(info *runs.Info, h *histories.History) []checker.Note {
+func earlyEndDoubts(info *runs.Info, h *histories.History) []verdicts.Note {
 	if u := unfinishedProgress(info, h); u != nil {
-		return []checker.Note{newNote(checker.CodeUnfinished, u.String())}
+		return []verdicts.Note{newNote(verdicts.CodeUnfinished, u.String())}
 	}
 	if info.Outcome != runs.Broken {
 		return nil
 	}
 	if info.BrokenInvariant != "" {
-		return []checker.Note{newNote(checker.CodeRunFailed, "the run ended at the broken invariant")}
+		return []verdicts.Note{newNote(verdicts.CodeRunFailed, "the run ended at the broken invariant")}
 	}
 	reason := info.Error // keep only its first part, since an excerpt from a log may follow
 	if end := strings.IndexAny(reason, ";\n"); end > 0 {
 		reason = reason[:end]
 	}
-	return []checker.Note{newNote(checker.CodeRunFailed, "the run failed: "+reason)}
+	return []verdicts.Note{newNote(verdicts.CodeRunFailed, "the run failed: "+reason)}
 }
 
 // unfinishedProgress returns how far an interrupted or killed run got, and nil for any other run. A
 // run whose stored outcome is still Running was killed. The runs that "stalemate watch" writes have
 // no planned length, so they are never unfinished.
-func unfinishedProgress(info *runs.Info, h *histories.History) *checker.Unfinished {
+func unfinishedProgress(info *runs.Info, h *histories.History) *verdicts.Unfinished {
 	planned, err := time.ParseDuration(info.Settings["time"])
 	if err != nil || (info.Outcome != runs.Interrupted && info.Outcome != runs.Running) {
 		return nil
@@ -53,18 +53,18 @@ func unfinishedProgress(info *runs.Info, h *histories.History) *checker.Unfinish
 		// A test of a leader election has no operations. All its events are in h.Faults.
 		ran = min(planned, time.Duration(h.Faults[len(h.Faults)-1].Time))
 	}
-	return &checker.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}
+	return &verdicts.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}
 }
 
 // guardsOffWarnings returns a warning if the run had guards switched off. A guard is a protection
 // in one of our models of Kafka, which users can disable to see what it prevents.
-func guardsOffWarnings(info *runs.Info) []checker.Note {
+func guardsOffWarnings(info *runs.Info) []verdicts.Note {
 	off := info.GuardsOff
 	switch len(off) {
 	case 0:
 		return nil
 	case 1:
-		return []checker.Note{newNote(checker.CodeGuardsOff, "the guard "+off[0]+" was switched off")}
+		return []verdicts.Note{newNote(verdicts.CodeGuardsOff, "the guard "+off[0]+" was switched off")}
 	}
-	return []checker.Note{newNote(checker.CodeGuardsOff, "the guards "+english.List(off)+" were switched off")}
+	return []verdicts.Note{newNote(verdicts.CodeGuardsOff, "the guards "+english.List(off)+" were switched off")}
 }

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A verdict's incident is the one episode (period) of wrong answers that reports explain in detail. The
@@ -16,7 +16,7 @@ import (
 // ExplainIncident adds the relevant lines of the servers' logs to v's incident. If the incident is
 // about a deposed leader, it also adds the system's own explanation of why that can happen. files
 // is the run's folder. [Judge] already does this, so call it only after choosing another incident.
-func ExplainIncident(info *runs.Info, files fs.FS, v *checker.Verdict) {
+func ExplainIncident(info *runs.Info, files fs.FS, v *verdicts.Verdict) {
 	addLogQuotes(files, v)
 	incident := v.Incident
 	if incident == nil {
@@ -43,7 +43,7 @@ func failoverDescription(info *runs.Info, key string) systems.Failover {
 
 // overlapBound names what limits the time in which an old and a new leader both act, for the run's
 // worst failover. It returns "" if no failover was measured.
-func overlapBound(info *runs.Info, v *checker.Verdict) string {
+func overlapBound(info *runs.Info, v *verdicts.Verdict) string {
 	worst := v.WorstFailover()
 	if worst == nil {
 		return ""
@@ -54,7 +54,7 @@ func overlapBound(info *runs.Info, v *checker.Verdict) string {
 // addLogQuotes sets v.Quotes to the lines of the servers' logs that explain the incident. If there
 // is a violation but no incident, as with a lost write, it quotes the lines around the first
 // anomaly.
-func addLogQuotes(files fs.FS, v *checker.Verdict) {
+func addLogQuotes(files fs.FS, v *verdicts.Verdict) {
 	var focus serverlog.Focus // the part of the logs to quote from
 	var hasTimes bool
 	switch {
@@ -64,7 +64,7 @@ func addLogQuotes(files fs.FS, v *checker.Verdict) {
 		focus, hasTimes = serverlog.FocusOnProof(*v.Incident.Proof)
 	case v.Incident != nil:
 		focus, hasTimes = serverlog.FocusOn(v.Incident.Episode)
-	case v.Answer() == checker.Violated && len(v.Anomalies) > 0:
+	case v.Answer() == verdicts.Violated && len(v.Anomalies) > 0:
 		focus, hasTimes = serverlog.FocusOnProof(v.Anomalies[0])
 	}
 	if !hasTimes {
@@ -75,6 +75,6 @@ func addLogQuotes(files fs.FS, v *checker.Verdict) {
 	case err == nil:
 		v.Quotes = quotes[0]
 	case !errors.Is(err, fs.ErrNotExist):
-		v.Warn(checker.CodeCausesUnchecked, "no line of the servers' logs is quoted: "+err.Error())
+		v.Warn(verdicts.CodeCausesUnchecked, "no line of the servers' logs is quoted: "+err.Error())
 	}
 }

@@ -11,13 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds faults at the leader that missed their aim. A fault that kills the leader aims at an election. One
 // that cuts it off or pauses it also aims at reads from the old leader, after its successor has written.
 
 // missedAimNotes returns at most one note, about the first step of a failover that the faults did not reach.
-func missedAimNotes(info *runs.Info, h *histories.History, v *checker.Verdict) []checker.Note {
+func missedAimNotes(info *runs.Info, h *histories.History, v *verdicts.Verdict) []verdicts.Note {
 	if notes := singleBrokerWarnings(h); notes != nil {
 		return notes
 	}
@@ -32,8 +33,8 @@ func missedAimNotes(info *runs.Info, h *histories.History, v *checker.Verdict) [
 
 // faultsAimedAtLeader returns the faults that were meant to depose a leader and took effect. It returns none if the
 // history names no leaders, in which case LeaderChanged is nil.
-func faultsAimedAtLeader(t *checker.Tested) []checker.TestedFault {
-	return xslices.Filter(t.Faults, func(f checker.TestedFault) bool { return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil })
+func faultsAimedAtLeader(t *verdicts.Tested) []verdicts.TestedFault {
+	return xslices.Filter(t.Faults, func(f verdicts.TestedFault) bool { return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil })
 }
 
 // hasOnlyFaultsOfTrouble reports whether a trouble has chosen the faults. They then aim at its race, which
@@ -57,15 +58,15 @@ func isRequestedByName(info *runs.Info, name string) bool {
 // After a kill, the election may also follow the restart.
 //
 // A fault that was requested by name has to succeed once. Of the faults of a group or a schedule, any one is enough.
-func leaderUnchangedDoubts(info *runs.Info, t *checker.Tested) []checker.Note {
+func leaderUnchangedDoubts(info *runs.Info, t *verdicts.Tested) []verdicts.Note {
 	aimed := faultsAimedAtLeader(t)
-	hits := xslices.Filter(aimed, func(f checker.TestedFault) bool {
+	hits := xslices.Filter(aimed, func(f verdicts.TestedFault) bool {
 		return *f.LeaderChanged && (f.Traits.Any(histories.Kills) || !wasReplacedAfterFault(f, t.LeaderChanges))
 	})
 	var missed []string
 	what := "the leader never changed under "
 	for _, f := range aimed {
-		standsForFault := func(hit checker.TestedFault) bool { return hit.Name == f.Name || !isRequestedByName(info, f.Name) }
+		standsForFault := func(hit verdicts.TestedFault) bool { return hit.Name == f.Name || !isRequestedByName(info, f.Name) }
 		if slices.ContainsFunc(hits, standsForFault) {
 			continue
 		}
@@ -84,7 +85,7 @@ func leaderUnchangedDoubts(info *runs.Info, t *checker.Tested) []checker.Note {
 	if advice := adviceToRunLonger(info, limitsOfFault(info), "make these faults longer in the schedule"); advice != "" {
 		text += "; if the system elects leaders, " + advice + "; if not, choose faults at any node, such as isolate-node"
 	}
-	return []checker.Note{newNote(checker.CodeLeaderUnchanged, text)}
+	return []verdicts.Note{newNote(verdicts.CodeLeaderUnchanged, text)}
 }
 
 // limitsOfFault names the flags that limited the length of the run's faults at the leader.
@@ -101,14 +102,14 @@ func limitsOfFault(info *runs.Info) string {
 // A run notices a new leader with some delay. If a fault lasts from 2 s to 6 s, a change that is
 // recorded at 6.1 s may have happened during the fault. So the writes must also show that there was
 // no working leader: they were unavailable for nearly the whole fault, which is taken to mean 90 %.
-func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange) bool {
+func wasReplacedAfterFault(f verdicts.TestedFault, changes []verdicts.LeaderChange) bool {
 	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
 		return false
 	}
 	during := func(at *float64) bool { return at != nil && *f.FromMS <= *at && *at <= *f.ToMS }
 	// A change may have happened during the fault if its time is unknown, or if the takeover or the
 	// new leader's first write falls within the fault.
-	mayBeDuringFault := func(c checker.LeaderChange) bool {
+	mayBeDuringFault := func(c verdicts.LeaderChange) bool {
 		return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS)
 	}
 	return !slices.ContainsFunc(changes, mayBeDuringFault)
@@ -116,9 +117,9 @@ func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange
 
 // oldLeaderUnaskedDoubts returns a doubt if a living leader was replaced, but the run could not have shown that it
 // still acts. Transactions and messages are left out, since their checks have no rule for reads at an old leader.
-func oldLeaderUnaskedDoubts(info *runs.Info, h *histories.History, v *checker.Verdict) []checker.Note {
+func oldLeaderUnaskedDoubts(info *runs.Info, h *histories.History, v *verdicts.Verdict) []verdicts.Note {
 	aimed := faultsAimedAtLeader(v.Tested)
-	i := slices.IndexFunc(aimed, func(f checker.TestedFault) bool { return f.Traits.Any(histories.Cuts | histories.Pauses) })
+	i := slices.IndexFunc(aimed, func(f verdicts.TestedFault) bool { return f.Traits.Any(histories.Cuts | histories.Pauses) })
 	if i < 0 || !checksOldLeaders(h, v) {
 		return nil
 	}
@@ -130,16 +131,16 @@ func oldLeaderUnaskedDoubts(info *runs.Info, h *histories.History, v *checker.Ve
 	if advice := adviceToRunLonger(info, "--time, which gives more failovers", "run the schedule again"); advice != "" {
 		text += "; " + advice
 	}
-	return []checker.Note{newNote(checker.CodeOldLeaderUnasked, text)}
+	return []verdicts.Note{newNote(verdicts.CodeOldLeaderUnasked, text)}
 }
 
 // checksOldLeaders reports whether the run's clients and its check are of a kind that can catch an old leader.
-func checksOldLeaders(h *histories.History, v *checker.Verdict) bool {
+func checksOldLeaders(h *histories.History, v *verdicts.Verdict) bool {
 	if v.Election != nil {
 		return true
 	}
 	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
-	return model.Subject() == checker.OfObjects && readsAtLeaders(h, model)
+	return model.Subject() == verdicts.OfObjects && readsAtLeaders(h, model)
 }
 
 // brokerPaths are the paths on which Kafka's clients ask a broker who leads. A controller that is also a broker
@@ -170,7 +171,7 @@ func readsAtLeaders(h *histories.History, model checker.Model) bool {
 // whySyncWasUntested returns a reason if a run of ZooKeeper read on the path sync, but no old leader answered after its
 // successor's first write. That window lasts about a tick, and on a busy machine the election often takes longer. Such
 // a run would show sync as linearizable, which it is known not to be.
-func whySyncWasUntested(info *runs.Info, h *histories.History, v *checker.Verdict) string {
+func whySyncWasUntested(info *runs.Info, h *histories.History, v *verdicts.Verdict) string {
 	readsSync := info.System == "zookeeper" && slices.Contains(h.Paths, "sync")
 	if !readsSync || len(v.Facts.DeposedLeaders) > 0 {
 		return ""

@@ -13,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-func faultAtLeader(name string, traits histories.Traits, deposed bool) checker.TestedFault {
-	return checker.TestedFault{Fault: checker.Fault{Name: name}, Traits: traits, TookEffect: true, AimedAtLeader: true, LeaderChanged: &deposed}
+func faultAtLeader(name string, traits histories.Traits, deposed bool) verdicts.TestedFault {
+	return verdicts.TestedFault{Fault: verdicts.Fault{Name: name}, Traits: traits, TookEffect: true, AimedAtLeader: true, LeaderChanged: &deposed}
 }
 
 // cutWithReadAt returns a history in which the leader n1 is cut off, and one node is read.
@@ -27,8 +27,8 @@ func cutWithReadAt(node string) *histories.History {
 
 func TestARunThatReadsOnlyFromReplicasNeedNotAskTheOldLeader(t *testing.T) {
 	info := &runs.Info{Settings: map[string]string{"faults": "isolate-leader"}}
-	faults := []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, true)}
-	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{Faults: faults, LeaderChanges: []checker.LeaderChange{{}}}})
+	faults := []verdicts.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, true)}
+	v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{Faults: faults, LeaderChanges: []verdicts.LeaderChange{{}}}})
 	if got := missedAimNotes(info, cutWithReadAt("n2"), v); got != nil {
 		t.Errorf("got %v", got)
 	}
@@ -44,7 +44,7 @@ func TestAReadAtABrokerDoesNotAskTheController(t *testing.T) {
 	}
 }
 
-func codesOf(notes []checker.Note) (codes []checker.Code) {
+func codesOf(notes []verdicts.Note) (codes []verdicts.Code) {
 	for _, n := range notes {
 		codes = append(codes, n.Code)
 	}
@@ -54,25 +54,25 @@ func codesOf(notes []checker.Note) (codes []checker.Code) {
 func TestFaultsThatMissedTheirAim(t *testing.T) {
 	cut, missedCut := faultAtLeader("isolate-leader", histories.Cuts, true), faultAtLeader("isolate-leader", histories.Cuts, false)
 	kill := faultAtLeader("kill-leader", histories.Kills, true)
-	unchanged, unasked := []checker.Code{checker.CodeLeaderUnchanged}, []checker.Code{checker.CodeOldLeaderUnasked}
+	unchanged, unasked := []verdicts.Code{verdicts.CodeLeaderUnchanged}, []verdicts.Code{verdicts.CodeOldLeaderUnasked}
 	for _, test := range []struct {
 		name, requested string
-		faults          []checker.TestedFault
+		faults          []verdicts.TestedFault
 		oldLeaderReads  int
-		want            []checker.Code
+		want            []verdicts.Code
 	}{
-		{"a hit", "isolate-leader", []checker.TestedFault{cut}, 1, nil},
-		{"a hit after a miss", "isolate-leader", []checker.TestedFault{missedCut, cut}, 1, nil},
-		{"only misses", "isolate-leader", []checker.TestedFault{missedCut}, 0, unchanged},
-		{"another fault does not stand in for a named one", "kill-leader,isolate-leader", []checker.TestedFault{kill, missedCut}, 1, unchanged},
-		{"one hit is enough for groups", "kill,cut", []checker.TestedFault{kill, missedCut}, 1, nil},
-		{"nobody asked the old leader", "isolate-leader", []checker.TestedFault{cut}, 0, unasked},
-		{"nobody can ask a dead leader", "kill-leader", []checker.TestedFault{kill}, 0, nil},
-		{"a fault that aims at no failover", "isolate-node", []checker.TestedFault{{TookEffect: true, Traits: histories.Cuts, LeaderChanged: new(false)}}, 0, nil},
+		{"a hit", "isolate-leader", []verdicts.TestedFault{cut}, 1, nil},
+		{"a hit after a miss", "isolate-leader", []verdicts.TestedFault{missedCut, cut}, 1, nil},
+		{"only misses", "isolate-leader", []verdicts.TestedFault{missedCut}, 0, unchanged},
+		{"another fault does not stand in for a named one", "kill-leader,isolate-leader", []verdicts.TestedFault{kill, missedCut}, 1, unchanged},
+		{"one hit is enough for groups", "kill,cut", []verdicts.TestedFault{kill, missedCut}, 1, nil},
+		{"nobody asked the old leader", "isolate-leader", []verdicts.TestedFault{cut}, 0, unasked},
+		{"nobody can ask a dead leader", "kill-leader", []verdicts.TestedFault{kill}, 0, nil},
+		{"a fault that aims at no failover", "isolate-node", []verdicts.TestedFault{{TookEffect: true, Traits: histories.Cuts, LeaderChanged: new(false)}}, 0, nil},
 	} {
 		info := &runs.Info{Settings: map[string]string{"faults": test.requested}}
 		v := verdicttest.OfHistory(verdicts.HistoryResult{
-			Tested: &checker.Tested{Faults: test.faults, LeaderChanges: []checker.LeaderChange{{Reads: test.oldLeaderReads}}},
+			Tested: &verdicts.Tested{Faults: test.faults, LeaderChanges: []verdicts.LeaderChange{{Reads: test.oldLeaderReads}}},
 		})
 		if got := codesOf(missedAimNotes(info, cutWithReadAt("n1"), v)); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
@@ -86,7 +86,7 @@ func TestAnElectionAfterTheRestartCountsForAKill(t *testing.T) {
 		f.FromMS = new(1000.0)
 		f.ToMS = new(2000.0)
 		f.WritesUnavailableMS = 1900
-		tested := &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: new(2900.0)}}}
+		tested := &verdicts.Tested{Faults: []verdicts.TestedFault{f}, LeaderChanges: []verdicts.LeaderChange{{AtMS: new(2900.0)}}}
 		if got := leaderUnchangedDoubts(new(runs.Info), tested); (got == nil) != isHit {
 			t.Errorf("%v: got %v", traits, got)
 		}
@@ -95,7 +95,7 @@ func TestAnElectionAfterTheRestartCountsForAKill(t *testing.T) {
 
 func TestTheFaultsOfATroubleAimOnlyAtItsRace(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		Tested: &checker.Tested{Faults: []checker.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, false)}},
+		Tested: &verdicts.Tested{Faults: []verdicts.TestedFault{faultAtLeader("isolate-leader", histories.Cuts, false)}},
 	})
 	for _, info := range []*runs.Info{
 		{Trouble: &runs.Trouble{MomentCame: true}, Settings: map[string]string{"faults": "none"}},
@@ -120,8 +120,8 @@ func TestSyncIsTestedOnlyWhileTheOldLeaderAnswers(t *testing.T) {
 	} {
 		h := &histories.History{Nodes: []string{"", "zk1"}, Paths: []string{"", test.path}}
 		h.Operations = []histories.Operation{{F: histories.Read, Node: 1, Path: 1, Invoked: firstWrite + 1, Completed: firstWrite + 2, Outcome: test.outcome}}
-		change := checker.LeaderChange{Old: "zk1", FirstWriteEvent: new(firstWrite), Reads: 1}
-		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{change}}})
+		change := verdicts.LeaderChange{Old: "zk1", FirstWriteEvent: new(firstWrite), Reads: 1}
+		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{change}}})
 		if why := whySyncWasUntested(&runs.Info{System: "zookeeper"}, h, v); (why == "") != test.isTested {
 			t.Errorf("%s: got %q", test.name, why)
 		}
@@ -129,29 +129,29 @@ func TestSyncIsTestedOnlyWhileTheOldLeaderAnswers(t *testing.T) {
 }
 
 func TestANamedFaultHasToTakeEffect(t *testing.T) {
-	idle := checker.TestedFault{Fault: checker.Fault{Name: "slow-link"}, Why: "no traffic"}
-	effective := checker.TestedFault{Fault: idle.Fault, TookEffect: true}
+	idle := verdicts.TestedFault{Fault: verdicts.Fault{Name: "slow-link"}, Why: "no traffic"}
+	effective := verdicts.TestedFault{Fault: idle.Fault, TookEffect: true}
 	kill := faultAtLeader("kill-leader", histories.Kills, true)
 	for _, test := range []struct {
 		requested string
-		faults    []checker.TestedFault
+		faults    []verdicts.TestedFault
 		doubts    int
 	}{
-		{"kill-leader, slow-link 50ms", []checker.TestedFault{idle, kill, idle}, 1},
-		{"kill-leader,slow-link", []checker.TestedFault{idle, kill, effective}, 0},
-		{"kill,cut", []checker.TestedFault{idle, kill}, 0},
+		{"kill-leader, slow-link 50ms", []verdicts.TestedFault{idle, kill, idle}, 1},
+		{"kill-leader,slow-link", []verdicts.TestedFault{idle, kill, effective}, 0},
+		{"kill,cut", []verdicts.TestedFault{idle, kill}, 0},
 	} {
 		info := &runs.Info{Settings: map[string]string{"faults": test.requested}}
-		if got := noFaultDoubts(info, &checker.Tested{Faults: test.faults}); len(got) != test.doubts {
+		if got := noFaultDoubts(info, &verdicts.Tested{Faults: test.faults}); len(got) != test.doubts {
 			t.Errorf("%s: got %v", test.requested, got)
 		}
 	}
 }
 
 func TestARecordedNoteIsADoubtByItsCode(t *testing.T) {
-	for code, want := range map[checker.Code]checker.Answer{
-		checker.CodeFaultMissed: checker.Undecided, checker.CodeNodesDown: checker.Undecided, checker.CodeStoppedEarly: checker.Undecided,
-		checker.CodeRateMissed: checker.Holds, checker.CodeLeftovers: checker.Holds, "a-code-of-another-release": checker.Holds,
+	for code, want := range map[verdicts.Code]verdicts.Answer{
+		verdicts.CodeFaultMissed: verdicts.Undecided, verdicts.CodeNodesDown: verdicts.Undecided, verdicts.CodeStoppedEarly: verdicts.Undecided,
+		verdicts.CodeRateMissed: verdicts.Holds, verdicts.CodeLeftovers: verdicts.Holds, "a-code-of-another-release": verdicts.Holds,
 	} {
 		info := &runs.Info{Model: "register", Outcome: runs.Finished}
 		info.Warn(newNote(code, "a note"))

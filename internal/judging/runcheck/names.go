@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file makes the verdict of a run easier to read, with names and facts that the history does
@@ -82,7 +83,7 @@ func WithNodeNames(info *runs.Info, h *histories.History) *histories.History {
 
 // markKnownStalePaths marks the read paths that users expect to be linearizable, although the
 // system does not promise that (KnownStale). It sets OnlyExpected in the verdict of each such path.
-func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
+func markKnownStalePaths(info *runs.Info, v *verdicts.Verdict) {
 	s := Named(info.System)
 	if s == nil {
 		return
@@ -94,7 +95,7 @@ func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
 				pathVerdict = &v.PathResult
 			}
 			if pathVerdict != nil && path.KnownStale {
-				pathVerdict.OnlyExpected = checker.Linearizable
+				pathVerdict.OnlyExpected = verdicts.Linearizable
 			}
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds nodes that were still down at the end of a run, after all faults had been
@@ -55,9 +55,9 @@ func (s failureStreak) showsNodeDown(end int64) bool {
 
 // nodesDownDoubts returns a doubt for each node that was down at the end. It returns nothing if
 // the run has already reported such nodes itself.
-func nodesDownDoubts(info *runs.Info, h *histories.History) (notes []checker.Note) {
+func nodesDownDoubts(info *runs.Info, h *histories.History) (notes []verdicts.Note) {
 	spans := h.FaultSpans()
-	if len(spans) == 0 || hasNote(info, checker.CodeNodesDown) || len(info.NotRestarted) > 0 {
+	if len(spans) == 0 || hasNote(info, verdicts.CodeNodesDown) || len(info.NotRestarted) > 0 {
 		return nil
 	}
 	var lastFaultEnd int32 // a position in the history, as is op.Invoked
@@ -90,7 +90,7 @@ func nodesDownDoubts(info *runs.Info, h *histories.History) (notes []checker.Not
 	}
 	for node, s := range streaks {
 		if s.showsNodeDown(end) {
-			notes = append(notes, newNote(checker.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %s on failed; look in its log for why",
+			notes = append(notes, newNote(verdicts.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %s on failed; look in its log for why",
 				h.Nodes[node], s.reads, timetext.Time(time.Duration(s.from)))))
 		}
 	}

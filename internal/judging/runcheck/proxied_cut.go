@@ -3,9 +3,9 @@ package runcheck
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // proxiedCutDoubts checks a test of an application's leader election whose network partitions
@@ -15,7 +15,7 @@ import (
 // The likely reason is the proxy. It keeps its sockets open, so the kernel answers keepalive probes
 // on behalf of the leader. A lock that lasts as long as a connection, such as PostgreSQL's advisory
 // lock, is then never released, and the run has not tested a real partition.
-func proxiedCutDoubts(info *runs.Info, v *checker.Verdict) []checker.Note {
+func proxiedCutDoubts(info *runs.Info, v *verdicts.Verdict) []verdicts.Note {
 	if v.Election == nil || !info.Proxied {
 		return nil
 	}
@@ -33,7 +33,7 @@ func proxiedCutDoubts(info *runs.Info, v *checker.Verdict) []checker.Note {
 			continue
 		}
 		// A takeover counts if the checker attributes it to this fault, or if it occurred during it.
-		isDueToCut := func(t checker.Takeover) bool {
+		isDueToCut := func(t verdicts.Takeover) bool {
 			return t.Fault == f.Name || (t.AtMS >= *f.FromMS && t.AtMS <= *f.ToMS)
 		}
 		if slices.ContainsFunc(v.Election.Takeovers, isDueToCut) {
@@ -44,7 +44,7 @@ func proxiedCutDoubts(info *runs.Info, v *checker.Verdict) []checker.Note {
 	if name == "" {
 		return nil
 	}
-	return []checker.Note{newNote(checker.CodeProxiedCut, name+" moved no lead, so no partition was tested. The cut was made by a proxy, which keeps connections open. "+
+	return []verdicts.Note{newNote(verdicts.CodeProxiedCut, name+" moved no lead, so no partition was tested. The cut was made by a proxy, which keeps connections open. "+
 		"If the lock lasts as long as a connection, put the store under processes and let it listen on ${ip}, which gives real partitions. "+
 		"If a lease is longer than the cut was, raise --depose-within")}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // leadersAsSeenWarning explains the limits of a run on the user's own Kafka brokers.
@@ -35,7 +36,7 @@ const leadersAsSeenWarning = "what the system committed is not known, so a leade
 // run's own settings. If they set a promise (the required consistency level), it applies to every read path.
 //
 // If the run was killed before it had written its history, that is recovered first.
-func RecoverAndJudge(ctx context.Context, run *runs.Run, o checker.Options) (*histories.History, *checker.Verdict, error) {
+func RecoverAndJudge(ctx context.Context, run *runs.Run, o checker.Options) (*histories.History, *verdicts.Verdict, error) {
 	h, justRecovered, err := readOrRecoverHistory(ctx, run)
 	if err != nil {
 		return nil, nil, err
@@ -45,7 +46,7 @@ func RecoverAndJudge(ctx context.Context, run *runs.Run, o checker.Options) (*hi
 }
 
 // JudgeWithoutWriting is like RecoverAndJudge, but does not save a history that it has recovered.
-func JudgeWithoutWriting(ctx context.Context, run *runs.Run, o checker.Options) (*histories.History, *checker.Verdict, error) {
+func JudgeWithoutWriting(ctx context.Context, run *runs.Run, o checker.Options) (*histories.History, *verdicts.Verdict, error) {
 	if !lacksHistory(run) {
 		return RecoverAndJudge(ctx, run, o)
 	}
@@ -59,7 +60,7 @@ func JudgeWithoutWriting(ctx context.Context, run *runs.Run, o checker.Options) 
 }
 
 // JudgeRead is like RecoverAndJudge for a run whose history the caller has already read.
-func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
+func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*verdicts.Verdict, error) {
 	const justRecovered = false
 	return judgeAndExplain(ctx, run, h, o, justRecovered)
 }
@@ -67,7 +68,7 @@ func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o check
 // judgeAndExplain checks h with JudgeHistory, and then adds what the other files in the run's
 // folder explain: causes, quotes from logs, and advice. justRecovered is set if the caller has just
 // recovered the history.
-func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, justRecovered bool) (*checker.Verdict, error) {
+func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, justRecovered bool) (*verdicts.Verdict, error) {
 	log, err := run.Log()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -79,11 +80,11 @@ func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o
 	addCauses(ctx, run, v)
 	ExplainIncident(&run.Info, os.DirFS(run.Dir), v)
 	v.Advice = adviceForViolations(&run.Info, v)
-	if v.Warns(checker.CodeNeverResumed) && builtIn.HasFixedWriters(run) {
+	if v.Warns(verdicts.CodeNeverResumed) && builtIn.HasFixedWriters(run) {
 		v.Advice = append(v.Advice, "if another node can take over, let writers follow it with writes: leader")
 	}
 	if justRecovered || wasRecovered(run) {
-		v.Warn(checker.CodeRecovered, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")
+		v.Warn(verdicts.CodeRecovered, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")
 	}
 	return v, nil
 }
@@ -91,7 +92,7 @@ func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o
 // JudgeHistory checks a run's history without reading any file. info is the content of run.json,
 // and log is the system's own record of what it committed, or nil. If there are doubts about the
 // run, everything that would hold becomes undecided.
-func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, log *histories.Log, o checker.Options) (*checker.Verdict, error) {
+func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, log *histories.Log, o checker.Options) (*verdicts.Verdict, error) {
 	o, err := Options(info, o)
 	if err != nil {
 		return nil, err
@@ -109,25 +110,25 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		return nil, prependCrashes(info, err)
 	}
 	if droppedVersions {
-		v.Warn(checker.CodeVersionsUnused, "the client returned versions, which the model "+v.Model+" does not check")
+		v.Warn(verdicts.CodeVersionsUnused, "the client returned versions, which the model "+v.Model+" does not check")
 	}
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
-		v.Warn(checker.CodeLeadersAsSeen, leadersAsSeenWarning)
+		v.Warn(verdicts.CodeLeadersAsSeen, leadersAsSeenWarning)
 	}
 	// Summarize what the run tested. The warnings and doubts below are based on this summary.
-	v.Tested = o.Model.Tested(h)
+	v.Tested = checker.NewTested(h, o.Model)
 	v.Unfinished = unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmlessFailures(&v.Tested.Writes, info)
 	addRunNotes(v, info, h)
 	// If a node came back late after a fault, more nodes were down than the history shows. So
 	// remove the verdict's claims that a majority was connected during an outage.
-	if v.Warns(checker.CodeNotBack) {
+	if v.Warns(verdicts.CodeNotBack) {
 		v.DoubtMajorities()
 	}
 	// The warnings about disk faults depend on whether the run passed, so they come after the
 	// doubts.
-	passed := v.Answer() == checker.Holds
+	passed := v.Answer() == verdicts.Holds
 	for _, n := range diskWarnings(v.Tested, passed) {
 		v.Warn(n.Code, n.Text)
 	}
@@ -137,7 +138,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	// If the run may have misread the system's responses, even a violation cannot be trusted.
 	// Withdrawn makes everything undecided.
 	for _, n := range info.Notes {
-		if n.Code == checker.CodeDoubtfulAnswers {
+		if n.Code == verdicts.CodeDoubtfulAnswers {
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
@@ -154,7 +155,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 // addRunNotes adds the notes in run.json to v, and those that follow from the run's settings and history.
 // checker.IsRunDoubt says which of them are doubts. The first doubt becomes the reason of the verdict, so causes come
 // before their consequences. addServerDetails also updates v.Tested, which the later steps read.
-func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History) {
+func addRunNotes(v *verdicts.Verdict, info *runs.Info, h *histories.History) {
 	silenced := silencedLeaderDoubts(info, h, v.Tested)
 	if len(silenced) > 0 {
 		v.Facts.LeaderWasSilenced = true
@@ -177,14 +178,14 @@ func addRunNotes(v *checker.Verdict, info *runs.Info, h *histories.History) {
 	// The checker may have advised changing the load (CodeTryLoad). Drop that general advice if the
 	// user's own system has a more specific warning (CodeSystemRemark), such as that its programs
 	// are slow, since that warning has its own remedy.
-	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
-		v.Unwarn(checker.CodeTryLoad)
+	if !isBuiltIn(info.System) && v.Warns(verdicts.CodeSystemRemark) && v.Warns(verdicts.CodeTryLoad) {
+		v.Unwarn(verdicts.CodeTryLoad)
 	}
 }
 
-func addNotes(v *checker.Verdict, notes []checker.Note) {
+func addNotes(v *verdicts.Verdict, notes []verdicts.Note) {
 	for _, n := range notes {
-		if checker.IsRunDoubt(n.Code) {
+		if verdicts.IsRunDoubt(n.Code) {
 			v.Doubt(n.Code, n.Text)
 		} else {
 			v.Warn(n.Code, n.Text)
@@ -218,9 +219,9 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 		}
 	}
 	if o.Promise == "" {
-		o.Promises = make(map[string]checker.Level, len(info.Promises))
+		o.Promises = make(map[string]verdicts.Level, len(info.Promises))
 		for path, level := range info.Promises {
-			o.Promises[path] = checker.Level(level)
+			o.Promises[path] = verdicts.Level(level)
 		}
 	}
 	o.MaxStaleness = cmp.Or(o.MaxStaleness, info.MaxStaleness)
@@ -232,7 +233,7 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 }
 
 // SaveVerdict writes a run's verdict into its folder.
-func SaveVerdict(run *runs.Run, v *checker.Verdict) error {
+func SaveVerdict(run *runs.Run, v *verdicts.Verdict) error {
 	text, err := VerdictJSON(v)
 	if err == nil {
 		err = backUpStoredVerdict(run, v)
@@ -247,7 +248,7 @@ func SaveVerdict(run *runs.Run, v *checker.Verdict) error {
 }
 
 // VerdictJSON returns the content of verdict.json.
-func VerdictJSON(v *checker.Verdict) ([]byte, error) {
+func VerdictJSON(v *verdicts.Verdict) ([]byte, error) {
 	text, err := json.MarshalIndent(v, "", "  ")
 	return append(text, '\n'), err
 }
@@ -255,7 +256,7 @@ func VerdictJSON(v *checker.Verdict) ([]byte, error) {
 // adviceForViolations returns a built-in system's advice for the promises that the run violated.
 // The most serious comes first: lost writes, then divergent paths, then the other paths. It also
 // stores the advice for each path in that path's verdict.
-func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) {
+func adviceForViolations(info *runs.Info, v *verdicts.Verdict) (advice []string) {
 	s := Named(info.System)
 	if s == nil {
 		return nil
@@ -269,13 +270,13 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 			lost = append(lost, w.Lost)
 		}
 		// checker.Together stands for the check of all read paths together.
-		for _, path := range append(w.Paths, systems.Path{Name: checker.Together, Advice: w.Together}) {
+		for _, path := range append(w.Paths, systems.Path{Name: verdicts.Together, Advice: w.Together}) {
 			p := v.Paths[path.Name]
-			if p == nil || p.Kept != checker.Violated || path.Advice == "" {
+			if p == nil || p.Kept != verdicts.Violated || path.Advice == "" {
 				continue
 			}
 			p.Advice = []string{path.Advice}
-			if p.Verdict == checker.ClassDivergent {
+			if p.Class == verdicts.ClassDivergent {
 				divergent = append(divergent, path.Advice)
 			} else {
 				others = append(others, path.Advice)
@@ -298,7 +299,7 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 //   - Conflicts: a conditional write or a transaction lost a race with another client.
 //
 // The numbers are ignored if one is negative, or if they add up to more than the failed writes.
-func addHarmlessFailures(writes *checker.Outcomes, info *runs.Info) {
+func addHarmlessFailures(writes *verdicts.Outcomes, info *runs.Info) {
 	harmless := info.Harmless
 	isNegative := min(harmless.Accepted, harmless.Declined, harmless.Conflicts) < 0
 	if isNegative || harmless.Accepted+harmless.Declined+harmless.Conflicts > writes.Failed {

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file brings what run.json records about the servers themselves, such as their crashes, into
@@ -21,7 +22,7 @@ func prependCrashes(info *runs.Info, err error) error {
 		return err
 	}
 	for _, c := range slices.Backward(info.Crashes) {
-		err = fmt.Errorf("%s: %s\n%w", reports.Crashed, strings.TrimSuffix(checker.Crash(c).String()+": "+c.Line, ": "), err)
+		err = fmt.Errorf("%s: %s\n%w", reports.Crashed, strings.TrimSuffix(verdicts.Crash(c).String()+": "+c.Line, ": "), err)
 	}
 	return err
 }
@@ -29,7 +30,7 @@ func prependCrashes(info *runs.Info, err error) error {
 // addServerDetails copies the run's information about its servers into t, the verdict's summary of
 // what was tested. It returns a doubt, which keeps the run from passing, for each node that could
 // not be restarted after a fault.
-func addServerDetails(t *checker.Tested, info *runs.Info) (doubts []checker.Note) {
+func addServerDetails(t *verdicts.Tested, info *runs.Info) (doubts []verdicts.Note) {
 	if len(info.Activity) > 0 {
 		t.Activity = info.Activity
 	}
@@ -37,11 +38,11 @@ func addServerDetails(t *checker.Tested, info *runs.Info) (doubts []checker.Note
 	t.SessionTimeoutMS = float64(info.SessionTimeout.Milliseconds())
 	t.BrokenInvariant = info.BrokenInvariant
 	for _, c := range info.Crashes {
-		t.Crashes = append(t.Crashes, checker.Crash(c))
+		t.Crashes = append(t.Crashes, verdicts.Crash(c))
 	}
 	for _, n := range info.NotRestarted {
-		t.NotRestarted = append(t.NotRestarted, checker.NotRestarted(n))
-		doubts = append(doubts, newNote(checker.CodeNotRestarted, checker.NotRestarted(n).String()))
+		t.NotRestarted = append(t.NotRestarted, verdicts.NotRestarted(n))
+		doubts = append(doubts, newNote(verdicts.CodeNotRestarted, verdicts.NotRestarted(n).String()))
 	}
 	return doubts
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds runs whose own writes kept them from seeing stale reads. Before ZooKeeper 3.6, a
@@ -42,14 +42,14 @@ const maxWriteTime = time.Second
 // silencedLeaderDoubts returns at most one doubt, about the first failover in which a pending
 // write silenced the old leader. It returns none if the old leader of any failover did answer a
 // read while it was deposed, because the run has then tested stale-leader reads after all.
-func silencedLeaderDoubts(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
+func silencedLeaderDoubts(info *runs.Info, h *histories.History, t *verdicts.Tested) []verdicts.Note {
 	version := info.Versions["zookeeper"]
 	if info.System != "zookeeper" || !fourletter.WriteBlocksReads(version) {
 		return nil
 	}
 	terms := histories.Terms(h.Faults)
 	faults := histories.FaultSpans(h.Faults)
-	var warning []checker.Note
+	var warning []verdicts.Note
 	for _, change := range t.LeaderChanges {
 		// The old leader can serve stale reads from its successor's first write until it resigns.
 		// Skip the failovers that have no such period.
@@ -75,7 +75,7 @@ func silencedLeaderDoubts(info *runs.Info, h *histories.History, t *checker.Test
 			text := fmt.Sprintf("the run's own write silenced the old leader %s, so no stale-leader read was tested: ZooKeeper %s answers no read "+
 				"while a write is pending, and the write at event %d could not be committed. Runs keep writes away in two of three failovers, so run again with a longer --time",
 				change.Old, version, write.Invoked)
-			warning = []checker.Note{newNote(checker.CodeLeaderSilenced, text)}
+			warning = []verdicts.Note{newNote(verdicts.CodeLeaderSilenced, text)}
 		}
 	}
 	return warning

@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestALeaderThatOurWriteSilencedWasNotTested(t *testing.T) {
@@ -45,8 +46,8 @@ func TestALeaderThatOurWriteSilencedWasNotTested(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", c.rule, err)
 		}
-		tested, why, _ := v.JudgeLeaders(checker.AboutUntested, 0)
-		if v.Warns(checker.CodeLeaderSilenced) != c.isSilenced || (tested == checker.Violated) != c.isSilenced {
+		tested, why, _ := v.JudgeLeaders(verdicts.AboutUntested, 0)
+		if v.Warns(verdicts.CodeLeaderSilenced) != c.isSilenced || (tested == verdicts.Violated) != c.isSilenced {
 			t.Errorf("%s: the test of stale-leader reads is %s (%s), with the warnings %q", c.rule, tested, why, v.Warnings())
 		}
 	}

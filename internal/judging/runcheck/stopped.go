@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -15,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -37,7 +37,7 @@ var modelsWithUnreliableNode = []string{"leadership", "log", "coordination"}
 
 // stoppedNodeDoubts returns a doubt, which keeps the run from passing, for the first fault whose
 // target kept working. It also marks every such fault in t as having had no effect.
-func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested) (doubts []checker.Note) {
+func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *verdicts.Tested) (doubts []verdicts.Note) {
 	switch {
 	case info.Deployment == string(systems.Simulator), info.Deployment == string(systems.InProcess):
 		return nil
@@ -48,7 +48,7 @@ func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested)
 	// linearizable may have come from a cache in the client.
 	needsNode := func(op *histories.Operation) bool {
 		readPath := h.Paths[op.Path] // the way of reading, or "" for a write
-		return readPath == "" || info.Promises[readPath] == string(checker.Linearizable)
+		return readPath == "" || info.Promises[readPath] == string(verdicts.Linearizable)
 	}
 	// Kills count too if stalemate started the nodes, or if they are the user's containers. They do
 	// not count in the user's pods, since Kubernetes may restart a killed pod at any time.
@@ -74,7 +74,7 @@ func isInContainers(info *runs.Info) bool {
 // doubtWritesAtStoppedNodes adds a doubt to v if a paused or dead node acknowledged writes. It is for a history
 // that does not come from a run. Without a run's settings, we do not know which reads may come from
 // a cache, so only writes count.
-func doubtWritesAtStoppedNodes(h *histories.History, v *checker.Verdict) {
+func doubtWritesAtStoppedNodes(h *histories.History, v *verdicts.Verdict) {
 	if slices.Contains(modelsWithUnreliableNode, v.Model) {
 		return
 	}
@@ -115,8 +115,8 @@ func stoppedPeriodInLog(f *histories.FaultSpan) (from, to int64, ok bool) {
 	return from + margin, to - margin, stopsNodes && f.To != histories.OpenTime
 }
 
-func notStoppedNote(fault, why string) checker.Note {
-	return newNote(checker.CodeFaultLeaked, fault+" did not stop its node: "+why+
+func notStoppedNote(fault, why string) verdicts.Note {
+	return newNote(verdicts.CodeFaultLeaked, fault+" did not stop its node: "+why+
 		". Its server may run outside the node's own processes. If a client went to another node, it has to name that in the field node")
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAnAnswerOfAStoppedNodeIsADoubt(t *testing.T) {
@@ -20,15 +21,15 @@ func TestAnAnswerOfAStoppedNodeIsADoubt(t *testing.T) {
 `
 	for _, c := range []struct {
 		fault, trait, node, promise, place string
-		want                               checker.Answer
+		want                               verdicts.Answer
 	}{
-		{"pause-node", "pauses", "n1", "linearizable", "local", checker.Undecided},
-		{"kill-node", "kills", "n1", "linearizable", "local", checker.Undecided},
-		{"pause-node", "pauses", "n2", "linearizable", "local", checker.Holds},
-		{"isolate-node", "cuts", "n1", "linearizable", "local", checker.Holds},
-		{"pause-node", "pauses", "n1", "ordered-lag", "local", checker.Holds},  // a cache
-		{"kill-node", "kills", "n1", "linearizable", "connect", checker.Holds}, // a pod
-		{"own-crash", "kills", "n1", "linearizable", "local", checker.Holds},
+		{"pause-node", "pauses", "n1", "linearizable", "local", verdicts.Undecided},
+		{"kill-node", "kills", "n1", "linearizable", "local", verdicts.Undecided},
+		{"pause-node", "pauses", "n2", "linearizable", "local", verdicts.Holds},
+		{"isolate-node", "cuts", "n1", "linearizable", "local", verdicts.Holds},
+		{"pause-node", "pauses", "n1", "ordered-lag", "local", verdicts.Holds},  // a cache
+		{"kill-node", "kills", "n1", "linearizable", "connect", verdicts.Holds}, // a pod
+		{"own-crash", "kills", "n1", "linearizable", "local", verdicts.Holds},
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(fmt.Sprintf(text, c.fault, c.trait, c.node)), histories.ReadOptions{})
 		if err != nil {
@@ -36,7 +37,7 @@ func TestAnAnswerOfAStoppedNodeIsADoubt(t *testing.T) {
 		}
 		info := &runs.Info{System: "mine", Deployment: c.place, Model: "register", Promises: map[string]string{"get": c.promise}, Outcome: runs.Finished}
 		v, err := JudgeHistory(t.Context(), info, h, nil, checker.Options{})
-		if err != nil || v.Answer() != c.want || v.Warns(checker.CodeFaultLeaked) != (c.want == checker.Undecided) {
+		if err != nil || v.Answer() != c.want || v.Warns(verdicts.CodeFaultLeaked) != (c.want == verdicts.Undecided) {
 			t.Errorf("%+v: found %+v, %v", c, v, err)
 		}
 	}

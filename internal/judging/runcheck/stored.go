@@ -7,9 +7,9 @@ import (
 	"os"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A run can be checked again later, which replaces its stored verdict. This file keeps that from
@@ -22,15 +22,15 @@ const formerVerdictFile = "verdict.former.json"
 
 // addCauses sets the causes of v's anomalies from the traces of the run's nodes, and otherwise from
 // the stored verdict. Causes never change the answer, so an error only gives a warning.
-func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
+func addCauses(ctx context.Context, run *runs.Run, v *verdicts.Verdict) {
 	if len(allAnomalies(v)) == 0 {
 		return
 	}
 	err := builtIn.ExplainAnomalies(ctx, run, v)
 	if inherited := inheritCauses(run, v); err != nil && inherited {
-		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are those of the stored verdict: "+err.Error())
+		v.Warn(verdicts.CodeCausesUnchecked, "the causes of anomalies are those of the stored verdict: "+err.Error())
 	} else if err != nil {
-		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
+		v.Warn(verdicts.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
 	}
 	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
 		if e.Proof != nil && e.Proof.Cause == "" { // v.Incident has the same pointer, and so gets the cause too
@@ -40,7 +40,7 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 }
 
 // allAnomalies returns the anomalies of a verdict and of its read paths.
-func allAnomalies(v *checker.Verdict) (all []*checker.Anomaly) {
+func allAnomalies(v *verdicts.Verdict) (all []*verdicts.Anomaly) {
 	for _, of := range v.Parts() {
 		for i := range of.Anomalies {
 			all = append(all, &of.Anomalies[i])
@@ -51,8 +51,8 @@ func allAnomalies(v *checker.Verdict) (all []*checker.Anomaly) {
 
 // findCause returns the cause that v gives for the same anomaly as a, or "". Two anomalies are the
 // same if they have the same kind, key and witnessing operations.
-func findCause(v *checker.Verdict, a *checker.Anomaly) string {
-	same := func(x, y checker.Witness) bool {
+func findCause(v *verdicts.Verdict, a *verdicts.Anomaly) string {
+	same := func(x, y verdicts.Witness) bool {
 		isSameEvent := x.Index == y.Index && x.Process == y.Process && x.Node == y.Node
 		return isSameEvent && x.Value == y.Value // one event may send several messages
 	}
@@ -68,18 +68,18 @@ func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 // readStoredVerdict returns the verdict in a file of the run's folder, and the file's content. If
 // the file is missing or damaged, it returns an empty verdict and no error, since checking the run
 // again is the remedy in both cases.
-func readStoredVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
+func readStoredVerdict(run *runs.Run, file string) (*verdicts.Verdict, []byte) {
 	if text, err := os.ReadFile(run.Path(file)); err == nil {
 		if v, err := migrate.ParseVerdict(text, file); err == nil {
 			return v, text
 		}
 	}
-	return &checker.Verdict{}, nil
+	return &verdicts.Verdict{}, nil
 }
 
 // inheritCauses copies stored causes to the anomalies that have none, and reports whether it copied
 // any.
-func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
+func inheritCauses(run *runs.Run, v *verdicts.Verdict) (inherited bool) {
 	for _, file := range []string{runs.VerdictFile, formerVerdictFile} {
 		stored, _ := readStoredVerdict(run, file)
 		for _, a := range allAnomalies(v) {
@@ -95,7 +95,7 @@ func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 // backUpStoredVerdict copies the stored verdict to formerVerdictFile if v, which is about to
 // replace it, has another answer or lacks one of its causes. An existing backup is never
 // overwritten, because it is the closest to the original run.
-func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
+func backUpStoredVerdict(run *runs.Run, v *verdicts.Verdict) error {
 	if _, err := os.Stat(run.Path(formerVerdictFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -117,5 +117,5 @@ func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 // disks.
 func wasRecovered(run *runs.Run) bool {
 	stored, _ := readStoredVerdict(run, runs.VerdictFile)
-	return stored.Warns(checker.CodeRecovered)
+	return stored.Warns(verdicts.CodeRecovered)
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file handles runs in which a fault erased a node's data as a side effect. Killing a
@@ -44,13 +44,13 @@ const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pa
 // discountAfterWipe returns the verdict for a run that had a wipe. A clean pass stays, with a
 // warning. Any other verdict is replaced by an undecided one, which names the wipe as the possible
 // reason.
-func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
+func discountAfterWipe(v *verdicts.Verdict, wipe string) *verdicts.Verdict {
 	lostWrites := v.Lost != nil && v.Lost.Writes > 0
-	diverged := v.Verdict == checker.ClassDivergent || v.Metadata.Differs()
+	diverged := v.Class == verdicts.ClassDivergent || v.Metadata.Differs()
 	// A run can pass with these findings if no promise forbids them, but the wipe may have caused them.
 	hasFindings := lostWrites || diverged || len(v.Tested.Crashes) > 0
-	if v.Answer() == checker.Holds && !hasFindings {
-		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
+	if v.Answer() == verdicts.Holds && !hasFindings {
+		v.Warn(verdicts.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
 		return v
 	}
 	var consequence string
@@ -66,7 +66,7 @@ func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 	default:
 		consequence = "the run did not pass"
 	}
-	w := v.Withdrawn(checker.CodeTmpfsEmptied, wipe+", which may be why "+consequence+"; "+tmpfsRemedy)
+	w := v.Withdrawn(verdicts.CodeTmpfsEmptied, wipe+", which may be why "+consequence+"; "+tmpfsRemedy)
 	// Do not report the nodes that crashed or stayed down either, since the wipe may be the reason.
 	tested := *v.Tested
 	tested.Crashes = nil

@@ -1,8 +1,8 @@
 package runcheck
 
 import (
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // addTroubleResult records in v whether the run triggered the race that its trouble aims at. A
@@ -10,12 +10,12 @@ import (
 // write and its push to the brokers. The names of fields and codes call that race the "moment".
 //
 // A run that missed the race gets a doubt, and so cannot pass.
-func addTroubleResult(info *runs.Info, v *checker.Verdict) {
+func addTroubleResult(info *runs.Info, v *verdicts.Verdict) {
 	t := info.Trouble
 	if t == nil {
 		return
 	}
-	v.Tested.Trouble = new(checker.TestedTrouble(*t))
+	v.Tested.Trouble = new(verdicts.TestedTrouble(*t))
 	text := "the trouble " + t.Name + " was not tested: " + t.Text
 	switch {
 	case t.MomentCame && v.Incident != nil:
@@ -23,6 +23,6 @@ func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 		v.Tested.Trouble.Text = "for example, " + t.Text
 	case t.MomentCame: // the run has tested its trouble
 	default:
-		v.Doubt(checker.CodeMomentMissed, text)
+		v.Doubt(verdicts.CodeMomentMissed, text)
 	}
 }

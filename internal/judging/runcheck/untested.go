@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds runs that did not test what they were meant to: writes never resumed, or a fault
@@ -31,7 +31,7 @@ const (
 // writesNeverResumed applies these thresholds to a stall, which lasts from the last successful
 // write (FromMS) to the last attempt (ToMS). HealthyMS is the part of the stall in which no fault
 // was in force.
-func writesNeverResumed(s *checker.Stall) bool {
+func writesNeverResumed(s *verdicts.Stall) bool {
 	if s.Attempts < minStalledAttempts {
 		return false
 	}
@@ -41,7 +41,7 @@ func writesNeverResumed(s *checker.Stall) bool {
 
 // noRecoveryWarnings returns a warning if writes were failing at the end, but not for long enough
 // to say that they never resumed.
-func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
+func noRecoveryWarnings(info *runs.Info, t *verdicts.Tested) []verdicts.Note {
 	s := t.Stalled
 	isStalled := s != nil && s.Attempts >= minStalledAttempts && s.HealthyMS >= shortRecoveryMS
 	if !isStalled || writesNeverResumed(s) {
@@ -51,7 +51,7 @@ func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	if advice := adviceToRunLonger(info, "--time or --fault-rest", "use a longer --time"); advice != "" {
 		text += "; " + advice
 	}
-	return []checker.Note{newNote(checker.CodeNoRecoverySeen, text)}
+	return []verdicts.Note{newNote(verdicts.CodeNoRecoverySeen, text)}
 }
 
 // adviceToRunLonger returns the advice to raise the named flags. If the run had a schedule of
@@ -59,7 +59,7 @@ func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 // "" for a run that ended early, because more time would not have helped.
 func adviceToRunLonger(info *runs.Info, flags, adviceForSchedule string) string {
 	switch {
-	case info.Outcome != runs.Finished || hasNote(info, checker.CodeStoppedEarly):
+	case info.Outcome != runs.Finished || hasNote(info, verdicts.CodeStoppedEarly):
 		return ""
 	case info.Settings["schedule"] != "":
 		return adviceForSchedule
@@ -68,14 +68,14 @@ func adviceToRunLonger(info *runs.Info, flags, adviceForSchedule string) string 
 }
 
 // hasNote reports whether run.json has a warning with this code.
-func hasNote(info *runs.Info, code checker.Code) bool {
-	return slices.ContainsFunc(info.Notes, func(n checker.Note) bool { return n.Code == code })
+func hasNote(info *runs.Info, code verdicts.Code) bool {
+	return slices.ContainsFunc(info.Notes, func(n verdicts.Note) bool { return n.Code == code })
 }
 
 // neverResumedDoubts returns a doubt if writes did not resume after the faults.
-func neverResumedDoubts(t *checker.Tested) (doubts []checker.Note) {
+func neverResumedDoubts(t *verdicts.Tested) (doubts []verdicts.Note) {
 	if s := t.Stalled; s != nil && writesNeverResumed(s) {
-		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %s to %s, although no fault was in force for %s of that time; "+
+		doubts = append(doubts, newNote(verdicts.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %s to %s, although no fault was in force for %s of that time; "+
 			"look in the nodes' logs for why they did not recover", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)), timetext.Length(timetext.FromMS(s.HealthyMS)))))
 	}
 	return doubts
@@ -83,21 +83,21 @@ func neverResumedDoubts(t *checker.Tested) (doubts []checker.Note) {
 
 // ineffectiveFaultDoubts returns the doubts about faults that leaked, took no effect or were not injected, each with
 // its remedy.
-func ineffectiveFaultDoubts(info *runs.Info, t *checker.Tested) []checker.Note {
+func ineffectiveFaultDoubts(info *runs.Info, t *verdicts.Tested) []verdicts.Note {
 	// A partition has leaked if the nodes that it should have separated still reached each other.
-	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
+	if i := slices.IndexFunc(t.Faults, func(f verdicts.TestedFault) bool { return f.Leaked }); i >= 0 {
 		text := t.Faults[i].Name + " did not separate the nodes: " + t.Faults[i].Why
 		if info.Deployment == string(systems.Processes) && !isBuiltIn(info.System) { // containers name their own remedies
 			text += "; give each node its own address with ${ip} (docs/reference/experiment-files.md)"
 		}
-		return []checker.Note{newNote(checker.CodeFaultLeaked, text)}
+		return []verdicts.Note{newNote(verdicts.CodeFaultLeaked, text)}
 	}
 	return noFaultDoubts(info, t)
 }
 
 // noFaultDoubts returns a doubt if the user asked for faults that took no effect. A run that
 // failed before its first fault gets none here, since its failure is already a doubt.
-func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
+func noFaultDoubts(info *runs.Info, t *verdicts.Tested) (doubts []verdicts.Note) {
 	// Find out what the user asked for.
 	setting := "faults" // the flag with which the user asked for faults
 	if info.Settings["schedule"] != "" {
@@ -107,7 +107,7 @@ func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 		setting = "trouble"
 	}
 	requested := info.Settings[setting]
-	tookEffect := func(f checker.TestedFault) bool { return f.TookEffect }
+	tookEffect := func(f verdicts.TestedFault) bool { return f.TookEffect }
 	if requested == "" || requested == "none" {
 		return nil
 	}
@@ -118,28 +118,28 @@ func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 	// If faults were injected, say why the first had no effect. Otherwise say why none was
 	// injected.
 	case len(t.Faults) > 0:
-		doubts = append(doubts, newNote(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
-	case hasNote(info, checker.CodeStoppedEarly):
-		doubts = append(doubts, newNote(checker.CodeNoFault, "the run was stopped before its first fault"))
+		doubts = append(doubts, newNote(verdicts.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
+	case hasNote(info, verdicts.CodeStoppedEarly):
+		doubts = append(doubts, newNote(verdicts.CodeNoFault, "the run was stopped before its first fault"))
 	case info.Outcome == runs.Finished:
-		doubts = append(doubts, newNote(checker.CodeNoFault, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, requested)))
+		doubts = append(doubts, newNote(verdicts.CodeNoFault, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, requested)))
 	case info.Outcome != runs.Broken:
-		doubts = append(doubts, newNote(checker.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
+		doubts = append(doubts, newNote(verdicts.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
 	}
 	return doubts
 }
 
 // idleFaultDoubts returns a doubt for each fault that was requested by name and injected, but never took effect.
-func idleFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
+func idleFaultDoubts(info *runs.Info, t *verdicts.Tested) (doubts []verdicts.Note) {
 	var seen []string
 	for _, f := range t.Faults {
 		if slices.Contains(seen, f.Name) {
 			continue
 		}
 		seen = append(seen, f.Name)
-		tookEffect := slices.ContainsFunc(t.Faults, func(other checker.TestedFault) bool { return other.Name == f.Name && other.TookEffect })
+		tookEffect := slices.ContainsFunc(t.Faults, func(other verdicts.TestedFault) bool { return other.Name == f.Name && other.TookEffect })
 		if !tookEffect && isRequestedByName(info, f.Name) {
-			doubts = append(doubts, newNote(checker.CodeNoFault, "the fault "+f.Name+" never took effect: "+f.Why+"; use a longer --time, or leave it out"))
+			doubts = append(doubts, newNote(verdicts.CodeNoFault, "the fault "+f.Name+" never took effect: "+f.Why+"; use a longer --time, or leave it out"))
 		}
 	}
 	return doubts

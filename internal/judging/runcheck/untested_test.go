@@ -6,30 +6,30 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestRunsThatTestedNothing(t *testing.T) {
-	effective, idle := checker.TestedFault{TookEffect: true}, checker.TestedFault{Why: "no traffic"}
-	kept := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(bool)}
+	effective, idle := verdicts.TestedFault{TookEffect: true}, verdicts.TestedFault{Why: "no traffic"}
+	kept := verdicts.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(bool)}
 	for _, test := range []struct {
 		name, want string
-		faults     []checker.TestedFault
-		stall      checker.Stall
+		faults     []verdicts.TestedFault
+		stall      verdicts.Stall
 	}{
-		{"one fault is enough", "", []checker.TestedFault{idle, effective}, checker.Stall{}},
-		{"no fault", "no fault was injected", nil, checker.Stall{}},
-		{"no effect", "no fault took effect", []checker.TestedFault{idle}, checker.Stall{}},
-		{"no election", "the leader never changed", []checker.TestedFault{kept}, checker.Stall{}},
-		{"an election at the end", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 25e3, ToMS: 30e3, HealthyMS: 1e3, Attempts: 99}},
-		{"a recovery that the end cut short", "none of the last 99 writes", []checker.TestedFault{effective}, checker.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}},
-		{"two failures at a low rate", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 1e3, ToMS: 30e3, HealthyMS: 25e3, Attempts: 2}},
-		{"no recovery", "writes never resumed", []checker.TestedFault{effective}, checker.Stall{FromMS: 20e3, ToMS: 30e3, HealthyMS: 6e3, Attempts: 99}},
-		{"no recovery in a short run", "writes never resumed", []checker.TestedFault{effective}, checker.Stall{FromMS: 2e3, ToMS: 9e3, HealthyMS: 3e3, Attempts: 99}},
+		{"one fault is enough", "", []verdicts.TestedFault{idle, effective}, verdicts.Stall{}},
+		{"no fault", "no fault was injected", nil, verdicts.Stall{}},
+		{"no effect", "no fault took effect", []verdicts.TestedFault{idle}, verdicts.Stall{}},
+		{"no election", "the leader never changed", []verdicts.TestedFault{kept}, verdicts.Stall{}},
+		{"an election at the end", "", []verdicts.TestedFault{effective}, verdicts.Stall{FromMS: 25e3, ToMS: 30e3, HealthyMS: 1e3, Attempts: 99}},
+		{"a recovery that the end cut short", "none of the last 99 writes", []verdicts.TestedFault{effective}, verdicts.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}},
+		{"two failures at a low rate", "", []verdicts.TestedFault{effective}, verdicts.Stall{FromMS: 1e3, ToMS: 30e3, HealthyMS: 25e3, Attempts: 2}},
+		{"no recovery", "writes never resumed", []verdicts.TestedFault{effective}, verdicts.Stall{FromMS: 20e3, ToMS: 30e3, HealthyMS: 6e3, Attempts: 99}},
+		{"no recovery in a short run", "writes never resumed", []verdicts.TestedFault{effective}, verdicts.Stall{FromMS: 2e3, ToMS: 9e3, HealthyMS: 3e3, Attempts: 99}},
 	} {
-		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
+		tested := &verdicts.Tested{Faults: test.faults, Stalled: &test.stall}
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
 		got := strings.Join(histories.Texts(slices.Concat(neverResumedDoubts(tested), ineffectiveFaultDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested))), "; ")
 		if !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") {
@@ -43,9 +43,9 @@ func TestALeaderThatIsReplacedOnlyAfterItsFaultWasNotDeposed(t *testing.T) {
 		changeMS, unavailableMS float64
 		warns                   bool
 	}{{8100, 5100, true}, {7900, 5100, false}, {8100, 2000, false}} {
-		f := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: test.unavailableMS}
-		f.Fault = checker.Fault{Name: "isolate-leader", FromMS: new(3000.0), ToMS: new(8000.0)}
-		got := leaderUnchangedDoubts(new(runs.Info), &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: &test.changeMS}}})
+		f := verdicts.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: test.unavailableMS}
+		f.Fault = verdicts.Fault{Name: "isolate-leader", FromMS: new(3000.0), ToMS: new(8000.0)}
+		got := leaderUnchangedDoubts(new(runs.Info), &verdicts.Tested{Faults: []verdicts.TestedFault{f}, LeaderChanges: []verdicts.LeaderChange{{AtMS: &test.changeMS}}})
 		if (got != nil) != test.warns {
 			t.Errorf("%+v: %v", test, got)
 		}
@@ -53,25 +53,25 @@ func TestALeaderThatIsReplacedOnlyAfterItsFaultWasNotDeposed(t *testing.T) {
 }
 
 func TestAdviceFitsTheRun(t *testing.T) {
-	stopped := []checker.Note{newNote(checker.CodeStoppedEarly, "stopped")}
-	kept := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(bool)}
-	stall := &checker.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}
+	stopped := []verdicts.Note{newNote(verdicts.CodeStoppedEarly, "stopped")}
+	kept := verdicts.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(bool)}
+	stall := &verdicts.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}
 	for _, test := range []struct {
 		setting  string
-		recorded []checker.Note
-		faults   []checker.TestedFault
+		recorded []verdicts.Note
+		faults   []verdicts.TestedFault
 		advice   string
 		given    bool
 	}{
 		{"faults", nil, nil, "a longer --time", true},
 		{"faults", stopped, nil, "longer", false},
-		{"faults", nil, []checker.TestedFault{kept}, "--fault-for", true},
-		{"faults", stopped, []checker.TestedFault{kept}, "longer", false},
-		{"schedule", nil, []checker.TestedFault{kept}, "--fault-", false},
+		{"faults", nil, []verdicts.TestedFault{kept}, "--fault-for", true},
+		{"faults", stopped, []verdicts.TestedFault{kept}, "longer", false},
+		{"schedule", nil, []verdicts.TestedFault{kept}, "--fault-", false},
 	} {
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{test.setting: "kill"}}
 		info.Warn(test.recorded...)
-		tested := &checker.Tested{Faults: test.faults, Stalled: stall}
+		tested := &verdicts.Tested{Faults: test.faults, Stalled: stall}
 		got := histories.Texts(slices.Concat(neverResumedDoubts(tested), ineffectiveFaultDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested)))
 		if len(got) != 2 || strings.Contains(strings.Join(got, " "), test.advice) != test.given {
 			t.Errorf("%+v: %q", test, got)

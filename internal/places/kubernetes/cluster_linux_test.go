@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/places/internal/helper"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The exit codes.
@@ -32,11 +32,11 @@ func (l lab) expectStaleLeader(linearizable string) {
 			cutOff = append(cutOff, f.Targets...)
 		}
 	}
-	if !slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return slices.Contains(cutOff, e.Node) && e.StaleReads >= 10 }) {
+	if !slices.ContainsFunc(v.Episodes, func(e verdicts.Episode) bool { return slices.Contains(cutOff, e.Node) && e.StaleReads >= 10 }) {
 		l.Errorf("no cut-off leader served stale reads: %+v", v.Episodes)
 	}
-	if path := v.Paths[linearizable]; path.Verdict != checker.ClassLinearizable || path.Reads == 0 {
-		l.Errorf("the path %s is %s, after %d reads", linearizable, path.Verdict, path.Reads)
+	if path := v.Paths[linearizable]; path.Class != verdicts.ClassLinearizable || path.Reads == 0 {
+		l.Errorf("the path %s is %s, after %d reads", linearizable, path.Class, path.Reads)
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // programVariable names the built program. scripts/with-images sets it.
@@ -140,7 +140,7 @@ func (p *process) ends(code int, texts ...string) string {
 }
 
 // verdict returns the verdict of the last run.
-func (l lab) verdict() (v checker.Verdict) {
+func (l lab) verdict() (v verdicts.Verdict) {
 	l.must(json.Unmarshal([]byte(l.read(l.path("store/*/latest/verdict.json"))), &v))
 	return v
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options settle what a file leaves open. The zero value detects everything.
@@ -49,8 +50,8 @@ func (o Options) ForCheck(check checker.Options) Options {
 	o.Initial = check.Default
 	o.MaxStaleness = check.MaxStaleness
 	o.Timed = check.MaxStaleness > 0
-	o.BySession = check.Promise != "" && !check.Promise.Implies(checker.Linearizable)
-	o.AllowsUntimed = checker.Sequential.Implies(check.Promise)
+	o.BySession = check.Promise != "" && !check.Promise.Implies(verdicts.Linearizable)
+	o.AllowsUntimed = verdicts.Sequential.Implies(check.Promise)
 	o.Tokens = check.Model == checker.FencedLock
 	o.KeepsFunctions = check.Model != (checker.Model{}) && !slices.Contains(checker.Models(), check.Model)
 	return o

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Result is the first plausible reading of a history, and what was detected while reading it. An
@@ -71,7 +72,7 @@ func (r Result) CheckOptions(o checker.Options) checker.Options {
 	}
 	o.Model = cmp.Or(o.Model, checker.Leadership)
 	if o.Promise == "" && o.Promises == nil {
-		o.Promises = map[string]checker.Level{"": checker.OrderedLag}
+		o.Promises = map[string]verdicts.Level{"": verdicts.OrderedLag}
 	}
 	return o
 }

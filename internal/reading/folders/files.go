@@ -93,7 +93,7 @@ func (s *search) addHistory(path string, test Test) {
 }
 
 // report matches the beginning of a page, a picture, JUnit's XML, SARIF or verdict.json.
-var report = regexp.MustCompile(`(?i)^\s*((<\?xml[^>]*>\s*)?<(!doctype (html|svg)|html|svg|testsuite)|\{\s*("final":\s*\{\s*"answer"|"format":\s*\d+,\s*"verdict"|"\$schema":\s*"[^"]*sarif))`)
+var report = regexp.MustCompile(`(?i)^\s*((<\?xml[^>]*>\s*)?<(!doctype (html|svg)|html|svg|testsuite)|\{\s*("format":\s*\d+,\s*"(final|verdict)"|"\$schema":\s*"[^"]*sarif))`)
 
 // isReport reports whether a text is a report on a history. A report quotes operations, but the
 // history that they belong to is in another file.

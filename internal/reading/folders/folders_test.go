@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -165,7 +166,7 @@ func TestWhatATestRecords(t *testing.T) {
 	} {
 		for _, end := range []string{"\n", "\r\n"} {
 			test := TestIn(tree{logFile: strings.ReplaceAll(c.log, "\n", end), resultsFile: c.results}.write(t))
-			model, level := "-", checker.Level("-")
+			model, level := "-", verdicts.Level("-")
 			if test.Model != (checker.Model{}) {
 				model = test.Model.String()
 			}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Test is what a run of Jepsen or Maelstrom records of its workload and options. The verdict
@@ -19,7 +20,7 @@ type Test struct {
 	// Workload describes the test and where it is recorded, if that settles anything below.
 	Workload string
 	Model    checker.Model
-	Level    checker.Level
+	Level    verdicts.Level
 	// Keyed is set if values are [key value].
 	Keyed bool
 	// Stateless is set if there is nothing that could be inconsistent.
@@ -42,14 +43,14 @@ func (t Test) Promises() bool { return t.Workload != "" }
 var maelstromWorkloads = map[string]Test{
 	"echo":            {Stateless: true},
 	"unique-ids":      {Model: checker.UniqueIDs},
-	"broadcast":       {Model: checker.Set, Level: checker.Eventual},
-	"g-set":           {Model: checker.Set, Level: checker.Eventual},
-	"g-counter":       {Model: checker.Counter, Level: checker.Eventual},
-	"pn-counter":      {Model: checker.Counter, Level: checker.Eventual},
-	"lin-kv":          {Model: checker.CASRegister, Level: checker.Linearizable, Keyed: true},
-	"kafka":           {Model: checker.Log, Level: checker.ExactlyOnce, pollsInText: true},
-	"txn-list-append": {Model: checker.ListAppend, Level: checker.StrictSerializable},
-	"txn-rw-register": {Model: checker.RWRegister, Level: checker.StrictSerializable},
+	"broadcast":       {Model: checker.Set, Level: verdicts.Eventual},
+	"g-set":           {Model: checker.Set, Level: verdicts.Eventual},
+	"g-counter":       {Model: checker.Counter, Level: verdicts.Eventual},
+	"pn-counter":      {Model: checker.Counter, Level: verdicts.Eventual},
+	"lin-kv":          {Model: checker.CASRegister, Level: verdicts.Linearizable, Keyed: true},
+	"kafka":           {Model: checker.Log, Level: verdicts.ExactlyOnce, pollsInText: true},
+	"txn-list-append": {Model: checker.ListAppend, Level: verdicts.StrictSerializable},
+	"txn-rw-register": {Model: checker.RWRegister, Level: verdicts.StrictSerializable},
 }
 
 // TestIn returns what the folder of a run records. Anything that it leaves open stays at the
@@ -77,14 +78,14 @@ func TestIn(dir string) Test {
 	switch {
 	case maelstrom:
 		t.Workload = fmt.Sprintf("Maelstrom's workload %s, according to %s", workload, source)
-		if t.Level == checker.Eventual && results != nil { // only a test that ended has results
+		if t.Level == verdicts.Eventual && results != nil { // only a test that ended has results
 			t.FinalReads = log.clientCount()
 		}
-		if t.Level != checker.StrictSerializable {
+		if t.Level != verdicts.StrictSerializable {
 			models = nil // the option has a default, but only transactions use it
 		}
 	case has("recovered-count", "unexpected-count", "duplicated-count"):
-		return Test{Workload: "Jepsen's total-queue, according to the fields of " + resultsFile, Model: checker.MessageQueue, Level: checker.AtLeastOnce}
+		return Test{Workload: "Jepsen's total-queue, according to the fields of " + resultsFile, Model: checker.MessageQueue, Level: verdicts.AtLeastOnce}
 	case has("stable-count", "never-read-count"):
 		t.Notes = []string{"Jepsen's set-full may allow stale reads, and the folder does not say whether it did; if so, set --require eventual"}
 		return t
@@ -102,25 +103,25 @@ func TestIn(dir string) Test {
 }
 
 // elleNames has the levels for which Elle has another name too.
-var elleNames = map[string]checker.Level{
-	"strong-serializable": checker.StrictSerializable, "PL-SS": checker.StrictSerializable,
-	"PL-3": checker.Serializable, "conflict-serializable": checker.Serializable,
-	"PL-2.99": checker.RepeatableRead, "PL-SI": checker.SnapshotIsolation,
-	"PL-2": checker.ReadCommitted, "PL-1": checker.ReadUncommitted, "prefix": checker.PrefixConsistent,
+var elleNames = map[string]verdicts.Level{
+	"strong-serializable": verdicts.StrictSerializable, "PL-SS": verdicts.StrictSerializable,
+	"PL-3": verdicts.Serializable, "conflict-serializable": verdicts.Serializable,
+	"PL-2.99": verdicts.RepeatableRead, "PL-SI": verdicts.SnapshotIsolation,
+	"PL-2": verdicts.ReadCommitted, "PL-1": verdicts.ReadUncommitted, "prefix": verdicts.PrefixConsistent,
 }
 
 // levelOf returns the one of Elle's models that implies all the others.
-func levelOf(models []string) (checker.Level, bool) {
-	var levels []checker.Level
+func levelOf(models []string) (verdicts.Level, bool) {
+	var levels []verdicts.Level
 	for _, name := range models {
-		level := cmp.Or(elleNames[name], checker.Level(name))
+		level := cmp.Or(elleNames[name], verdicts.Level(name))
 		if checker.ListAppend.Ask(level) != nil {
 			return "", false
 		}
 		levels = append(levels, level)
 	}
 	for _, level := range levels {
-		if !slices.ContainsFunc(levels, func(other checker.Level) bool { return !level.Implies(other) }) {
+		if !slices.ContainsFunc(levels, func(other verdicts.Level) bool { return !level.Implies(other) }) {
 			return level, true
 		}
 	}

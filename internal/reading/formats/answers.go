@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An Answer is what a check says about one reading, as users see it.
@@ -24,7 +25,7 @@ const (
 // A Judgement is the answer about one reading, and the class of its verdict if it has one.
 type Judgement struct {
 	Answer Answer
-	Class  checker.Class
+	Class  verdicts.Class
 }
 
 // A Judge checks one reading, in which keys begin with the value initial. The answer is "" if no model can
@@ -32,15 +33,15 @@ type Judgement struct {
 type Judge func(h *histories.History, initial histories.Value) (Judgement, error)
 
 // AnswerOf returns the answer of a check that may have failed.
-func AnswerOf(a checker.Answer, err error) Answer {
+func AnswerOf(a verdicts.Answer, err error) Answer {
 	switch {
 	case errors.Is(err, checker.ErrNothingChecked):
 		return nothingChecked
 	case err != nil:
 		return ""
-	case a == checker.Holds:
+	case a == verdicts.Holds:
 		return passes
-	case a == checker.Violated:
+	case a == verdicts.Violated:
 		return fails
 	}
 	return undecided
@@ -54,7 +55,7 @@ func Checking(ctx context.Context, o checker.Options) Judge {
 		if err != nil {
 			return Judgement{Answer: AnswerOf("", err)}, ctx.Err()
 		}
-		return Judgement{AnswerOf(v.Answer(), nil), v.Verdict}, ctx.Err()
+		return Judgement{AnswerOf(v.Answer(), nil), v.Class}, ctx.Err()
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A blurredHistory is one history, as it happened and as a bad clock shows it.
@@ -49,7 +50,7 @@ func blur(t *testing.T, random *rand.Rand, events []histories.Event) blurredHist
 }
 
 // check returns the verdicts on both histories, or nil. What holds for the exact one is never violated.
-func (b blurredHistory) check(m checker.Model, promise checker.Level) (exact, blurred *checker.Verdict) {
+func (b blurredHistory) check(m checker.Model, promise verdicts.Level) (exact, blurred *verdicts.Verdict) {
 	b.Helper()
 	o := checker.Options{Model: m, Promise: promise}
 	exact, exactErr := checker.Check(context.Background(), b.exact, o)
@@ -59,20 +60,20 @@ func (b blurredHistory) check(m checker.Model, promise checker.Level) (exact, bl
 	} else if err != nil {
 		b.Fatalf("%v; %s", err, b.about)
 	}
-	if (exact.Kept == checker.Holds && blurred.Kept == checker.Violated) || blurred.Warns(checker.CodeInternalError) {
+	if (exact.Kept == verdicts.Holds && blurred.Kept == verdicts.Violated) || blurred.Warns(verdicts.CodeInternalError) {
 		b.Fatalf("%s holds, but is %s: %s %q; %s", promise, blurred.Kept, blurred.Reason, blurred.Warnings(), b.about)
 	}
 	return exact, blurred
 }
 
 // ignoresClock requires that a violation of a level is found with any clock. It returns 1 if that took the order of a client.
-func (b blurredHistory) ignoresClock(m checker.Model, promise checker.Level) (found int) {
+func (b blurredHistory) ignoresClock(m checker.Model, promise verdicts.Level) (found int) {
 	b.Helper()
 	exact, blurred := b.check(m, promise)
-	if exact == nil || exact.Kept != checker.Violated || !b.blurred.ClientsOverlap {
+	if exact == nil || exact.Kept != verdicts.Violated || !b.blurred.ClientsOverlap {
 		return 0
 	}
-	if blurred.Kept != checker.Violated {
+	if blurred.Kept != verdicts.Violated {
 		b.Fatalf("%s is violated, but is %s: %s; %s", promise, blurred.Kept, blurred.Reason, b.about)
 	}
 	return 1
@@ -97,18 +98,18 @@ func TestAClientOfRegistersKeepsItsOrderWithAnyClock(t *testing.T) {
 		}
 		b := blur(t, random, events)
 		if m.Values == 0 {
-			found += b.ignoresClock(checker.CASRegister, checker.Causal)
-			found += b.ignoresClock(checker.CASRegister, checker.Sequential)
+			found += b.ignoresClock(checker.CASRegister, verdicts.Causal)
+			found += b.ignoresClock(checker.CASRegister, verdicts.Sequential)
 		}
-		b.check(checker.CASRegister, checker.ReadYourWrites)
-		for _, level := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
+		b.check(checker.CASRegister, verdicts.ReadYourWrites)
+		for _, level := range []verdicts.Level{verdicts.Linearizable, verdicts.OrderedLag} {
 			_, v := b.check(checker.CASRegister, level)
-			holds := reference.Holds(b.blurred, reference.Question{Lag: level == checker.OrderedLag, Path: -1})
+			holds := reference.Holds(b.blurred, reference.Question{Lag: level == verdicts.OrderedLag, Path: -1})
 			switch {
 			case v == nil:
-			case v.Kept == checker.Violated && holds, v.Kept == checker.Holds && !holds:
+			case v.Kept == verdicts.Violated && holds, v.Kept == verdicts.Holds && !holds:
 				t.Fatalf("%s is %s (%s), and trying every order says %v; %s", level, v.Kept, v.Reason, holds, b.about)
-			case v.Kept == checker.Undecided && b.blurred.ClientsOverlap:
+			case v.Kept == verdicts.Undecided && b.blurred.ClientsOverlap:
 				t.Fatalf("%s is undecided (%s); %s", level, v.Reason, b.about)
 			case !holds:
 				broken++
@@ -134,8 +135,8 @@ func TestAnErrorOfTheClocksHidesNothingFromASingleClient(t *testing.T) {
 			continue
 		}
 		b := blur(t, random, events)
-		found += b.ignoresClock(checker.CASRegister, checker.OrderedLag)
-		found += b.ignoresClock(checker.CASRegister, checker.Linearizable)
+		found += b.ignoresClock(checker.CASRegister, verdicts.OrderedLag)
+		found += b.ignoresClock(checker.CASRegister, verdicts.Linearizable)
 	}
 	if found < scale.Floor(t, 1000) {
 		t.Errorf("only %d violations", found)
@@ -154,12 +155,12 @@ func TestALimitOnStalenessUsesTheOrderOfEachClient(t *testing.T) {
 		}
 		b := blur(t, random, events)
 		limit := time.Millisecond / 2
-		v, err := checker.Check(t.Context(), b.blurred, checker.Options{Model: checker.CASRegister, Promise: checker.OrderedLag, MaxStaleness: limit})
+		v, err := checker.Check(t.Context(), b.blurred, checker.Options{Model: checker.CASRegister, Promise: verdicts.OrderedLag, MaxStaleness: limit})
 		if err != nil {
 			continue // nothing was read
 		}
 		holds := reference.Holds(b.blurred, reference.Question{Lag: true, MaxLag: limit.Nanoseconds(), Path: -1})
-		if (v.Kept == checker.Violated && holds) || (v.Kept == checker.Holds && !holds) {
+		if (v.Kept == verdicts.Violated && holds) || (v.Kept == verdicts.Holds && !holds) {
 			t.Fatalf("the limit is %s (%s), and trying every order says %v; %s", v.Kept, v.Reason, holds, b.about)
 		}
 	}
@@ -176,11 +177,11 @@ func TestAClientOfTransactionsKeepsItsOrderWithAnyClock(t *testing.T) {
 			m = checker.ListAppend
 		}
 		b := blur(t, random, transactions.Events())
-		for _, level := range []checker.Level{checker.StrongSessionReadAtomic, checker.Causal, checker.Sequential} {
+		for _, level := range []verdicts.Level{verdicts.StrongSessionReadAtomic, verdicts.Causal, verdicts.Sequential} {
 			found += b.ignoresClock(m, level)
 		}
-		exact, blurred := b.check(m, checker.StrictSerializable)
-		if exact != nil && (blurred.Kept == checker.Undecided || (blurred.Kept == checker.Holds && !transactions.IsCausal())) {
+		exact, blurred := b.check(m, verdicts.StrictSerializable)
+		if exact != nil && (blurred.Kept == verdicts.Undecided || (blurred.Kept == verdicts.Holds && !transactions.IsCausal())) {
 			t.Fatalf("strict-serializable is %s; %s", blurred.Kept, b.about)
 		}
 	}
@@ -193,20 +194,20 @@ func TestAClientOfTransactionsKeepsItsOrderWithAnyClock(t *testing.T) {
 // is sequential. Only real time and the order of client 1 together show the violation.
 func TestRealTimeAndTheOrderOfAClientConnectKeys(t *testing.T) {
 	const log = "client,op,key,value,call_ms,return_ms\n1,write,x,1,0,10\n1,write,y,1,10,11\n2,read,y,1,4,6\n3,read,x,,%d,13\n"
-	for lastCall, want := range map[int]checker.Answer{11: checker.Holds, 12: checker.Violated} {
+	for lastCall, want := range map[int]verdicts.Answer{11: verdicts.Holds, 12: verdicts.Violated} {
 		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{fmt.Sprintf(log, lastCall)}})
-		if v.Kept != want || (want == checker.Holds && v.Warns(checker.CodeClientsOverlap)) {
+		if v.Kept != want || (want == verdicts.Holds && v.Warns(verdicts.CodeClientsOverlap)) {
 			t.Errorf("a last read from %d ms on is %s (%s) with the warnings %q, want %s", lastCall, v.Kept, v.Reason, v.Warnings(), want)
 		}
 	}
 }
 
 func TestAClientOfOtherObjectsKeepsItsOrderWithinTheClockError(t *testing.T) {
-	for rows, want := range map[string]checker.Answer{
-		"1,enqueue,1,0,1\n1,enqueue,2,2,3\n1,dequeue,2,50,51\n1,dequeue,1,70,71\n": checker.Violated,
-		"1,enqueue,1,0,1\n2,enqueue,2,2,3\n1,dequeue,2,50,51\n1,dequeue,1,70,71\n": checker.Holds,
-		"1,add,1,0,1\n1,read,0,2,3\n2,read,0,3,4\n2,read,1,50,51\n":                checker.Violated,
-		"1,read,1,2,3\n1,write,1,2,2\n":                                            checker.Holds,
+	for rows, want := range map[string]verdicts.Answer{
+		"1,enqueue,1,0,1\n1,enqueue,2,2,3\n1,dequeue,2,50,51\n1,dequeue,1,70,71\n": verdicts.Violated,
+		"1,enqueue,1,0,1\n2,enqueue,2,2,3\n1,dequeue,2,50,51\n1,dequeue,1,70,71\n": verdicts.Holds,
+		"1,add,1,0,1\n1,read,0,2,3\n2,read,0,3,4\n2,read,1,50,51\n":                verdicts.Violated,
+		"1,read,1,2,3\n1,write,1,2,2\n":                                            verdicts.Holds,
 	} {
 		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{"client,op,value,call_ms,return_ms\n" + rows}})
 		if v.Kept != want {

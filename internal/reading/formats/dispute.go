@@ -3,10 +3,10 @@ package formats
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A Reading is the history that some choices give.
@@ -34,9 +34,9 @@ func (s *readingSearch) compareClasses(q *mapping.Question, c mapping.Choice, pa
 	ifOther := fmt.Sprintf("if %s (%s)", c.Text, other.departing.FormatFlags())
 	const text = "%s. It only lags %s, and it diverges %s"
 	switch {
-	case s.class == checker.ClassOrderedLag && other.class == checker.ClassDivergent:
+	case s.class == verdicts.ClassOrderedLag && other.class == verdicts.ClassDivergent:
 		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifFirst, ifOther), first, other.reading}
-	case s.class == checker.ClassDivergent && other.class == checker.ClassOrderedLag:
+	case s.class == verdicts.ClassDivergent && other.class == verdicts.ClassOrderedLag:
 		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifOther, ifFirst), other.reading, first}
 	}
 }

@@ -13,11 +13,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // These tests show that reading a file removes no evidence, and invents none.
 
-func checkWith(t *testing.T, o checker.Options, text string) *checker.Verdict {
+func checkWith(t *testing.T, o checker.Options, text string) *verdicts.Verdict {
 	t.Helper()
 	got := mustRead(t, convert.Options{}.ForCheck(o), text)
 	v, err := checker.Check(t.Context(), got.History, got.CheckOptions(o))
@@ -35,26 +36,26 @@ func TestReadsOfNilBesideAnInitialValue(t *testing.T) {
 	)
 	for _, test := range []struct {
 		name, text string
-		want       checker.Answer
+		want       verdicts.Answer
 		warns      bool
 	}{
-		{"a written key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,,404"), checker.Violated, false},
-		{"an empty value", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,a,,200"), checker.Violated, false},
-		{"an untouched key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,b,,404"), checker.Violated, false},
-		{"a key began empty", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,7,200"), checker.Holds, true},
-		{"it began empty and vanishes", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404"), checker.Violated, true},
-		{"a timeout", rows(header + "0,1,get,a,0,200 2,3,put,a,7,200 4,5,get,a,,timeout"), checker.Holds, false},
-		{"Knossos's rule", jepsen + "{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 1}", checker.Holds, true},
+		{"a written key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,,404"), verdicts.Violated, false},
+		{"an empty value", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,a,,200"), verdicts.Violated, false},
+		{"an untouched key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,b,,404"), verdicts.Violated, false},
+		{"a key began empty", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,7,200"), verdicts.Holds, true},
+		{"it began empty and vanishes", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404"), verdicts.Violated, true},
+		{"a timeout", rows(header + "0,1,get,a,0,200 2,3,put,a,7,200 4,5,get,a,,timeout"), verdicts.Holds, false},
+		{"Knossos's rule", jepsen + "{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 1}", verdicts.Holds, true},
 	} {
 		v := checkWith(t, checker.Options{Default: histories.Int(0)}, test.text)
-		if v.Kept != test.want || v.Warns(checker.CodeNilReads) != test.warns {
+		if v.Kept != test.want || v.Warns(verdicts.CodeNilReads) != test.warns {
 			t.Errorf("%s: got %s with the warnings %q, want %s", test.name, v.Kept, v.Warnings(), test.want)
 		}
 	}
 }
 
 func TestAnEmptyTextAsTheInitialValue(t *testing.T) {
-	for key, want := range map[string]checker.Answer{"a": checker.Violated, "b": checker.Holds} {
+	for key, want := range map[string]verdicts.Answer{"a": verdicts.Violated, "b": verdicts.Holds} {
 		text := rows("start_ms,end_ms,op,key,value,status 0,1,append,a,x,200 2,3,get,a,x,200 4,5,get," + key + ",,404")
 		if v := checkWith(t, checker.Options{Default: histories.String("")}, text); v.Kept != want {
 			t.Errorf("%s is absent: got %s, want %s", key, v.Kept, want)
@@ -63,9 +64,9 @@ func TestAnEmptyTextAsTheInitialValue(t *testing.T) {
 }
 
 func TestAPollThatFailsTestsNoOldLeader(t *testing.T) {
-	for last, want := range map[string]checker.Answer{"1,,,refused": checker.Violated, "1,1,4,": checker.Holds} {
+	for last, want := range map[string]verdicts.Answer{"1,,,refused": verdicts.Violated, "1,1,4,": verdicts.Holds} {
 		v := checkWith(t, checker.Options{}, pollLog("broker,leader,leader_epoch,error", "1,1,4, 2,1,4,; 2,2,5,; "+last))
-		if got, why, _ := v.JudgeLeaders(checker.AboutUntested, 0); got != want {
+		if got, why, _ := v.JudgeLeaders(verdicts.AboutUntested, 0); got != want {
 			t.Errorf("%s: got %s, want %s: %s", last, got, want, why)
 		}
 	}
@@ -78,7 +79,7 @@ func TestPollsWithoutAStateCountForOutages(t *testing.T) {
 		"2000,3,,,refused 2000,4,1,4, 6000,3,,,refused 6000,4,1,4,": 0,
 	} {
 		v := checkWith(t, checker.Options{}, rows("ts_ms,broker,leader,leader_epoch,error 0,3,1,4, "+middle+" 7000,3,2,5,"))
-		if v.LongestOutage.MS != want || v.Kept != checker.Holds {
+		if v.LongestOutage.MS != want || v.Kept != verdicts.Holds {
 			t.Errorf("%s: got %s and an outage of %v ms, want %v", middle, v.Kept, v.LongestOutage.MS, want)
 		}
 	}
@@ -94,15 +95,15 @@ func TestADeclinedCompareAndSetIsAnAnswer(t *testing.T) {
 		"a,leader,1,cas,2,3,failed":     {"holds", "holds"}, // the role may be the client's belief
 	} {
 		v := checkWith(t, checker.Options{}, rows(failover+"2,5000,5010,"+last))
-		if got := [2]string{judged(v, checker.AboutStaleLeader, 0), judged(v, checker.AboutOverlap, time.Second)}; got != want {
+		if got := [2]string{judged(v, verdicts.AboutStaleLeader, 0), judged(v, verdicts.AboutOverlap, time.Second)}; got != want {
 			t.Errorf("%s: got %q, want %q", last, got, want)
 		}
 	}
 }
 
 func TestTheResultOfACompareAndSetBesideItsNewValue(t *testing.T) {
-	for results, want := range map[[2]string]checker.Answer{
-		{"true", "false"}: checker.Holds, {"1", "0"}: checker.Holds, {"true", "true"}: checker.Violated,
+	for results, want := range map[[2]string]verdicts.Answer{
+		{"true", "false"}: verdicts.Holds, {"1", "0"}: verdicts.Holds, {"true", "true"}: verdicts.Violated,
 	} {
 		text := "op,expected,value,result,start_ms,end_ms set,,1,,0,1 cas,1,2," + results[0] + ",2,3 cas,7,3," + results[1] + ",4,5 get,,2,,6,7"
 		if v := checkWith(t, checker.Options{}, rows(text)); v.Kept != want {
@@ -122,14 +123,14 @@ func TestRolesCountBesideEventsAboutLeaders(t *testing.T) {
 		returned  = "2,get,x,2,8000,8010,b,replica,3,ok 2,get,x,2,9000,9010,a,primary,3,ok"
 	)
 	for _, events := range []string{"", first, second, late, first + second, first + late} {
-		for last, want := range map[string]checker.Answer{deposed: checker.Violated, following: checker.Holds, returned: checker.Holds} {
+		for last, want := range map[string]verdicts.Answer{deposed: verdicts.Violated, following: verdicts.Holds, returned: verdicts.Holds} {
 			text := "client,op,key,value,start_ms,end_ms,server,role,term,status " + events + writes + last
 			withoutTerms := strings.Replace(text, "term", "note", 1)
 			for _, text := range []string{text, withoutTerms} {
 				v := checkWith(t, checker.Options{}, rows(text))
-				staleLeader, why, _ := v.JudgeLeaders(checker.AboutStaleLeader, 0)
-				overlap, whyOverlap, _ := v.JudgeLeaders(checker.AboutOverlap, time.Second)
-				if staleLeader != want || (overlap == checker.Violated) != (want == checker.Violated) {
+				staleLeader, why, _ := v.JudgeLeaders(verdicts.AboutStaleLeader, 0)
+				overlap, whyOverlap, _ := v.JudgeLeaders(verdicts.AboutOverlap, time.Second)
+				if staleLeader != want || (overlap == verdicts.Violated) != (want == verdicts.Violated) {
 					t.Errorf("got %s (%s) and %s (%s), want %s for\n%s", staleLeader, why, overlap, whyOverlap, want, rows(text))
 				}
 			}
@@ -138,10 +139,10 @@ func TestRolesCountBesideEventsAboutLeaders(t *testing.T) {
 }
 
 func TestAFirstWriteAtAFollower(t *testing.T) {
-	for term, want := range map[int]checker.Answer{2: checker.Holds, 1: checker.Undecided} {
+	for term, want := range map[int]verdicts.Answer{2: verdicts.Holds, 1: verdicts.Undecided} {
 		steps := fmt.Sprintf("b follower write x 1 ok %d; b follower read x 1 ok 2; b follower read x 1 ok 2; a leader read x 1 ok 2", term)
 		v := checkWith(t, checker.Options{}, roleLog(steps))
-		if got, why, _ := v.JudgeLeaders(checker.AboutOverlap, time.Second); got != want {
+		if got, why, _ := v.JudgeLeaders(verdicts.AboutOverlap, time.Second); got != want {
 			t.Errorf("a write in term %d: got %s, want %s: %s", term, got, want, why)
 		}
 	}
@@ -161,9 +162,9 @@ func TestAHostMayBeAPartOfTheNameOfAHolder(t *testing.T) {
 }
 
 func TestAClientOutlastsAReadThatTimesOut(t *testing.T) {
-	for timeout, want := range map[string]checker.Answer{"get,,4,5,b": checker.Violated, "get,,4,7,b": checker.Violated, "set,3,4,5,b": checker.Holds, "get,,4,5,": checker.Holds} {
+	for timeout, want := range map[string]verdicts.Answer{"get,,4,5,b": verdicts.Violated, "get,,4,7,b": verdicts.Violated, "set,3,4,5,b": verdicts.Holds, "get,,4,5,": verdicts.Holds} {
 		text := rows("client,op,value,start_ms,end_ms,server,status 1,set,1,0,1,a,ok 1,set,2,2,3,a,ok 1," + timeout + ",timeout 1,get,1,6,8,b,ok")
-		if v := checkWith(t, checker.Options{Promise: checker.ReadYourWrites}, text); v.Kept != want {
+		if v := checkWith(t, checker.Options{Promise: verdicts.ReadYourWrites}, text); v.Kept != want {
 			t.Errorf("%s: got %s, want %s", timeout, v.Kept, want)
 		}
 	}
@@ -218,14 +219,14 @@ func TestEqualTimesDoNotOrderTwoClients(t *testing.T) {
 		}
 		text := tableOf(all, []int{0, 1, 2})
 		v := checkWith(t, checker.Options{}, text)
-		if isHealthy && v.Kept != checker.Holds {
+		if isHealthy && v.Kept != verdicts.Holds {
 			t.Fatalf("seed %d: a linearizable store is %s: %s\n%s", seed, v.Kept, v.Reason, text)
 		}
 		renamed := tableOf(all, random.Perm(3))
 		if other := checkWith(t, checker.Options{}, renamed); other.Kept != v.Kept {
 			t.Fatalf("seed %d: %s for\n%s\nbut %s for\n%s", seed, v.Kept, text, other.Kept, renamed)
 		}
-		if v.Kept == checker.Violated {
+		if v.Kept == verdicts.Violated {
 			violations++
 		}
 	}

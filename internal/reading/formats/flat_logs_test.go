@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // rows puts each word of a text on its own line.
@@ -24,7 +25,7 @@ func TestLogsOfScripts(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		files   []string
-		promise checker.Level
+		promise verdicts.Level
 		want    Answer
 		shows   string // a part of the verdict's JSON
 	}{
@@ -35,8 +36,8 @@ func TestLogsOfScripts(t *testing.T) {
 		{"writer and reader", []string{"start_ms,end_ms,op,id,amount 0,1,insert,a,5 2,3,insert,b,6", "start_ms,end_ms,op,id,amount 4,5,select,a,5"}, "", passes, ""},
 
 		{"all consumed", []string{messages + "5,consume,c,t,0,0,a, 5,consume,c,t,0,1,b, 6,consume,c,t,0,2,c,"}, "", passes, ""},
-		{"a lost message", []string{messages + "5,consume,c,t,0,0,a, 6,consume,c,t,0,2,c,"}, checker.AtLeastOnce, fails, "lost-write"},
-		{"redelivery", []string{messages + "5,consume,c,t,0,0,a, 6,consume,c,t,0,1,b, 7,consume,c,t,0,1,b, 8,consume,c,t,0,2,c,"}, checker.AtLeastOnce, passes, ""},
+		{"a lost message", []string{messages + "5,consume,c,t,0,0,a, 6,consume,c,t,0,2,c,"}, verdicts.AtLeastOnce, fails, "lost-write"},
+		{"redelivery", []string{messages + "5,consume,c,t,0,0,a, 6,consume,c,t,0,1,b, 7,consume,c,t,0,1,b, 8,consume,c,t,0,2,c,"}, verdicts.AtLeastOnce, passes, ""},
 		{"a rebalance", []string{messages + "5,consume,c,t,0,0,a, 6,consume,d,t,0,1,b, 7,consume,c,t,0,2,c,"}, "", passes, ""},
 		{"retries and timeouts", []string{messages + "3,produce,p,t,,,d,false 4,produce,p,t,0,3,d,true 4,produce,p,t,0,-1,e,false " +
 			"5,consume,c,t,0,0,a, 5,consume,c,t,0,1,b, 6,consume,c,t,0,2,c, 7,consume,c,t,0,3,d,"}, "", passes, ""},
@@ -76,12 +77,12 @@ func TestLogsOfScripts(t *testing.T) {
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
 		{"leaders among operations", []string{"start_ms,end_ms,op,value,server 0,0,leads,,a 1,2,update,1,a 3,4,update,2,a 5,6,select,1,b"}, "", fails, `"register"`},
-		{"lag without a marker", []string{markers + "6,7,read,k,1,b"}, checker.OrderedLag, passes, ""},
-		{"final reads", []string{markers + "4,,start-kill,,,a 5,,stop-kill,,,a 6,,final-reads,,, 7,8,read,k,1,b"}, checker.OrderedLag, fails, "stuck"},
-		{"final reads without a time", []string{markers + ",,final_reads,,, 7,8,read,k,1,b"}, checker.OrderedLag, fails, "stuck"},
-		{"a stale read before the final reads", []string{markers + "4,5,read,k,1,b ,,final-reads,,, 7,8,read,k,2,b"}, checker.OrderedLag, passes, ""},
+		{"lag without a marker", []string{markers + "6,7,read,k,1,b"}, verdicts.OrderedLag, passes, ""},
+		{"final reads", []string{markers + "4,,start-kill,,,a 5,,stop-kill,,,a 6,,final-reads,,, 7,8,read,k,1,b"}, verdicts.OrderedLag, fails, "stuck"},
+		{"final reads without a time", []string{markers + ",,final_reads,,, 7,8,read,k,1,b"}, verdicts.OrderedLag, fails, "stuck"},
+		{"a stale read before the final reads", []string{markers + "4,5,read,k,1,b ,,final-reads,,, 7,8,read,k,2,b"}, verdicts.OrderedLag, passes, ""},
 		{"the manual's marker", []string{`{"op":"write","value":1,"start":0,"end":1} {"process":"nemesis","type":"info","f":"final-reads"} {"op":"read","start":2,"end":3}`},
-			checker.OrderedLag, fails, "stuck"},
+			verdicts.OrderedLag, fails, "stuck"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var texts []string

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func read(o convert.Options, texts ...string) (Result, error) {
@@ -161,7 +162,7 @@ func linearizable(all []deed, clockError int64) bool {
 	}, ops)
 }
 
-func verdict(t *testing.T, s spelling) *checker.Verdict {
+func verdict(t *testing.T, s spelling) *verdicts.Verdict {
 	t.Helper()
 	got, err := read(s.o, s.texts...)
 	if err != nil {
@@ -175,14 +176,14 @@ func verdict(t *testing.T, s spelling) *checker.Verdict {
 }
 
 func TestEverySpellingGivesOneVerdict(t *testing.T) {
-	seen := map[checker.Class]bool{}
+	seen := map[verdicts.Class]bool{}
 	for seed := range uint64(scale.Count(t, 60)) {
 		all := randomDeeds(rand.New(rand.NewPCG(seed, 0)), false)
 		want := ""
 		for _, s := range spellings(all) {
 			v := verdict(t, s)
 			got := fmt.Sprint(v.Levels, v.Operations, v.StaleReads, v.StalenessMS)
-			if want, seen[v.Verdict] = cmp.Or(want, got), true; got != want || (v.Kept == checker.Holds) != linearizable(all, 0) {
+			if want, seen[v.Class] = cmp.Or(want, got), true; got != want || (v.Kept == verdicts.Holds) != linearizable(all, 0) {
 				t.Fatalf("seed %d: got %s, want %s for\n%s", seed, got, want, s.texts)
 			}
 		}
@@ -200,7 +201,7 @@ func TestTiesAndClockErrors(t *testing.T) {
 		all, clockError := randomDeeds(random, true), random.Int64N(3)
 		holds := func(header, row string) bool {
 			o := convert.Options{ClockError: time.Duration(clockError) * time.Millisecond}
-			return verdict(t, spelling{o, []string{header + "op,key,value,call_ms,return_ms\n" + asRows(all, row+"$f,$K,$J,$C,$R", scaled(1, 1))}}).Kept == checker.Holds
+			return verdict(t, spelling{o, []string{header + "op,key,value,call_ms,return_ms\n" + asRows(all, row+"$f,$K,$J,$C,$R", scaled(1, 1))}}).Kept == verdicts.Holds
 		}
 		if want := linearizable(all, clockError); holds("", "") != want || (holds("client,", "$P,") && !want) {
 			t.Fatalf("seed %d: porcupine says %v", seed, want)

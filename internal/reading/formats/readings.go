@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A reading of a history is one choice for each of its questions. An answer counts only if all
@@ -66,13 +66,13 @@ type branch struct {
 	questions     []*mapping.Question
 	// These are set when it has been checked. The queue does not keep them, since a history is large.
 	reading Reading
-	class   checker.Class
+	class   verdicts.Class
 }
 
 type readingSearch struct {
 	first  Result
 	answer Answer
-	class  checker.Class // of the first reading
+	class  verdicts.Class // of the first reading
 	judge  Judge
 	// tried and agreed count supported readings.
 	tried, agreed, triedUnsupported int
@@ -123,7 +123,7 @@ func (s *readingSearch) tryBranch(b *branch, c mapping.Choice) (Answer, error) {
 	// Who made an operation does not matter for linearizability. But in a log of locks, for example, it
 	// decides which operations there are.
 	isAboutSessions := (c.Fields["node"] != "" || c.Fields["process"] != "") && !s.first.IsTranslated()
-	if ((c.Support == mapping.Excuse || c.Support == mapping.UnlikelyExcuse) && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
+	if ((c.Support == mapping.Excuse || c.Support == mapping.UnlikelyExcuse) && passed) || (isAboutSessions && s.class == verdicts.ClassLinearizable && passed) {
 		return "", nil
 	}
 	b.isUnsupported = b.isUnsupported || c.Support >= mapping.UnlikelyExcuse || (c.Support == mapping.WeakExcuse && passed) || s.isRefutedEarly(b, c)

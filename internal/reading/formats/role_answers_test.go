@@ -9,9 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-func checkRead(t *testing.T, o convert.Options, text string) *checker.Verdict {
+func checkRead(t *testing.T, o convert.Options, text string) *verdicts.Verdict {
 	t.Helper()
 	got := mustRead(t, o, text)
 	v, err := checker.Check(t.Context(), got.History, got.CheckOptions(checker.Options{}))
@@ -22,7 +23,7 @@ func checkRead(t *testing.T, o convert.Options, text string) *checker.Verdict {
 }
 
 // judged returns the answer to a requirement about leaders, followed by the assumptions that it names.
-func judged(v *checker.Verdict, about checker.About, limit time.Duration) string {
+func judged(v *verdicts.Verdict, about verdicts.About, limit time.Duration) string {
 	answer, _, assumes := v.JudgeLeaders(about, limit)
 	text := string(answer)
 	for _, one := range v.Explain(assumes) {
@@ -59,7 +60,7 @@ func TestTermsThatAnswersImply(t *testing.T) {
 		for _, term := range v.Leaders {
 			leaders = append(leaders, term.Node)
 		}
-		got := [...]string{strings.Join(leaders, " "), judged(v, checker.AboutStaleLeader, 0), judged(v, checker.AboutOverlap, 100*time.Millisecond)}
+		got := [...]string{strings.Join(leaders, " "), judged(v, verdicts.AboutStaleLeader, 0), judged(v, verdicts.AboutOverlap, 100*time.Millisecond)}
 		if want := [...]string{test.leaders, test.staleLeader, test.overlap}; got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
@@ -89,7 +90,7 @@ func TestTermsThatPollsImply(t *testing.T) {
 		"1,1,4 2,1,4; 1,2,5 2,2,5; 1,2,5 2,2,5": "holds",
 	} {
 		v := checkRead(t, convert.Options{}, pollLog("broker,leader,leader_epoch", rounds))
-		if got, why, _ := v.JudgeLeaders(checker.AboutStaleLeader, 0); string(got) != want {
+		if got, why, _ := v.JudgeLeaders(verdicts.AboutStaleLeader, 0); string(got) != want {
 			t.Errorf("%s: got %s, want %s: %s", rounds, got, want, why)
 		}
 	}
@@ -103,7 +104,7 @@ func TestAPolledLeaderThatIsDown(t *testing.T) {
 		failover + "; a,primary b,primary; a,replica b,primary": "violated",
 	} {
 		v := checkRead(t, convert.Options{}, pollLog("node,role", rounds))
-		if got := judged(v, checker.AboutOneLeader, 0); got != want {
+		if got := judged(v, verdicts.AboutOneLeader, 0); got != want {
 			t.Errorf("%s: got %s, want %s", rounds, got, want)
 		}
 	}

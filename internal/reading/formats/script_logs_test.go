@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func mustRead(t *testing.T, o convert.Options, texts ...string) Result {
@@ -117,24 +118,24 @@ func roleLog(steps string) string {
 }
 
 // judgeLeaders returns the answers about stale leaders, and about an overlap of at most 100 ms.
-func judgeLeaders(t *testing.T, h *histories.History) (staleLeader, overlap checker.Answer) {
+func judgeLeaders(t *testing.T, h *histories.History) (staleLeader, overlap verdicts.Answer) {
 	t.Helper()
 	v, err := checker.Check(t.Context(), h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	staleLeader, _, _ = v.JudgeLeaders(checker.AboutStaleLeader, 0)
-	overlap, _, _ = v.JudgeLeaders(checker.AboutOverlap, 100*time.Millisecond)
+	staleLeader, _, _ = v.JudgeLeaders(verdicts.AboutStaleLeader, 0)
+	overlap, _, _ = v.JudgeLeaders(verdicts.AboutOverlap, 100*time.Millisecond)
 	return staleLeader, overlap
 }
 
 func TestRolesOnAnswers(t *testing.T) {
 	const failover = "a leader write x 1; b follower read x 1; b leader write x 2; "
 	const partitions = "a leader write x 1; b leader write y 1; a leader write x 2; b leader write y 2; "
-	const holds, violated, open = checker.Holds, checker.Violated, checker.Undecided
+	const holds, violated, open = verdicts.Holds, verdicts.Violated, verdicts.Undecided
 	for name, test := range map[string]struct {
 		steps                string
-		staleLeader, overlap checker.Answer // overlap is not compared if it is empty
+		staleLeader, overlap verdicts.Answer // overlap is not compared if it is empty
 	}{
 		"old leader":                {failover + "a leader read x 1", violated, violated},
 		"old leader follows":        {failover + "a follower read x 1", holds, holds},
@@ -179,7 +180,7 @@ func TestWaysToWriteARole(t *testing.T) {
 		{`"in_recovery":"f"`, `"in_recovery":"f"`, `"in_recovery":"t"`},
 		{`"leader":"a"`, `"leader":"b"`, `"leader":"b"`},
 	} {
-		for last, want := range map[string]checker.Answer{way[0]: checker.Violated, way[2]: checker.Holds} {
+		for last, want := range map[string]verdicts.Answer{way[0]: verdicts.Violated, way[2]: verdicts.Holds} {
 			oneRecord := operations(`"op":"write","value":1,"server":"a",`+way[0], `"op":"write","value":2,"server":"b",`+way[1], `"op":"read","value":1,"server":"a",`+last)
 			twoRecords := lines(`"process":0,"type":"invoke","f":"write","value":1,"node":"a"`, `"process":0,"type":"ok","f":"write",`+way[0],
 				`"process":0,"type":"invoke","f":"write","value":2,"node":"b"`, `"process":0,"type":"ok","f":"write",`+way[1],
@@ -204,7 +205,7 @@ func TestFollowingTheAdviceOnRoles(t *testing.T) {
 		t.Errorf("got the advice %q", advice)
 	}
 	followed := header + "\n" + row + "\n0;write;2;10;15;n2;leader\n0;read;1;20;25;n1;leader\n"
-	if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, followed).History); got != checker.Violated {
+	if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, followed).History); got != verdicts.Violated {
 		t.Errorf("got %s after following the advice", got)
 	}
 
@@ -234,7 +235,7 @@ func TestAppendedEventsGetATranslation(t *testing.T) {
 			}
 			text += line + "\n"
 		}
-		if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, text).History); got != checker.Violated {
+		if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, text).History); got != verdicts.Violated {
 			t.Errorf("got %s for\n%s", got, text)
 		}
 	}
@@ -254,7 +255,7 @@ func TestTheScopeOfLeadersMayBeOpen(t *testing.T) {
 	if got := mustRead(t, convert.Options{}, text); len(mapping.OpenQuestions(got.Questions)) != 1 {
 		t.Errorf("got the questions %+v", got.Questions)
 	}
-	for scope, want := range map[mapping.LeaderScope]checker.Answer{mapping.LeaderPerCluster: checker.Violated, mapping.LeaderPerKey: checker.Holds} {
+	for scope, want := range map[mapping.LeaderScope]verdicts.Answer{mapping.LeaderPerCluster: verdicts.Violated, mapping.LeaderPerKey: verdicts.Holds} {
 		if _, got := judgeLeaders(t, mustRead(t, convert.Options{Mapping: mapping.Mapping{LeaderPer: scope}}, text).History); got != want {
 			t.Errorf("%s: got %s for the overlap, want %s", scope, got, want)
 		}

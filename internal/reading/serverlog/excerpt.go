@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // An Entry is a line together with the lines that continue it, such as a stack trace.
@@ -25,7 +25,7 @@ type Excerpt struct {
 	Lines   int
 	LeftOut map[int]int
 	// Quotes has the quotes for each focus of the request.
-	Quotes [][]checker.Quote
+	Quotes [][]verdicts.Quote
 }
 
 // Request says what an Excerpt should have.

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // foldedLog has lines of two nodes, each with the fold that it should get.
 var foldedLog = []struct {
 	node string
-	mark checker.QuoteKind
+	mark verdicts.QuoteKind
 	text string
 	want Fold
 }{
@@ -97,7 +97,7 @@ func TestAProbeIsNeitherRareNorQuoted(t *testing.T) {
 		}
 	}
 	quotes := slices.Concat(x.Quotes...)
-	isProbe := func(q checker.Quote) bool {
+	isProbe := func(q verdicts.Quote) bool {
 		return strings.HasPrefix(q.Text, "refused") || strings.HasPrefix(q.Text, "asked")
 	}
 	if len(quotes) == 0 || slices.ContainsFunc(quotes, isProbe) {

@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 // Options are what a Follower knows about the system.
 type Options struct {
 	// Phrases are the lines that get each mark; see systems.Phrases.
-	Phrases map[checker.QuoteKind][]*regexp.Regexp
+	Phrases map[verdicts.QuoteKind][]*regexp.Regexp
 	// Mask, if not nil, replaces the secrets in a line.
 	Mask func(string) string
 }
@@ -222,8 +222,8 @@ func (f *Follower) writeLine(node string, at time.Duration, text string) {
 	_, _ = f.out.Write(line.Append(f.out.AvailableBuffer())) // it keeps its error for Close
 }
 
-func (f *Follower) markOf(text string) (mark checker.QuoteKind, key string) {
-	for _, mark := range []checker.QuoteKind{checker.QuoteStepDown, checker.QuoteTakeOver, Probe} {
+func (f *Follower) markOf(text string) (mark verdicts.QuoteKind, key string) {
+	for _, mark := range []verdicts.QuoteKind{verdicts.QuoteStepDown, verdicts.QuoteTakeOver, Probe} {
 		for _, phrase := range f.options.Phrases[mark] {
 			if found := phrase.FindStringSubmatch(text); found != nil {
 				return mark, strings.Join(found[1:], "")

@@ -21,13 +21,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Probe marks a line that only our own polling and reconnecting cause. No quote is of this kind.
-const Probe checker.QuoteKind = "probe"
+const Probe verdicts.QuoteKind = "probe"
 
 // Line is a line that a node printed.
 type Line struct {
@@ -36,7 +36,7 @@ type Line struct {
 	Node string
 	// Mark is set if the line has one of the system's phrases. Key is the partition of which the phrase
 	// speaks; it is empty for the whole cluster.
-	Mark checker.QuoteKind
+	Mark verdicts.QuoteKind
 	Key  string
 	Text string
 }
@@ -117,7 +117,7 @@ func parseLine(text []byte) (Line, error) {
 	}
 	at := time.Duration(math.Round(seconds*1000)) * time.Millisecond
 	mark, key, _ := strings.Cut(fields[2], " ")
-	return Line{At: at, Node: fields[1], Mark: checker.QuoteKind(mark), Key: key, Text: rest}, nil
+	return Line{At: at, Node: fields[1], Mark: verdicts.QuoteKind(mark), Key: key, Text: rest}, nil
 }
 
 func toMilliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const (
@@ -31,7 +31,7 @@ type Focus struct {
 }
 
 // FocusOn returns the focus of an episode. It has none without times.
-func FocusOn(e checker.Episode) (f Focus, ok bool) {
+func FocusOn(e verdicts.Episode) (f Focus, ok bool) {
 	if e.FromMS == nil || e.ToMS == nil {
 		return f, false
 	}
@@ -51,7 +51,7 @@ func FocusOn(e checker.Episode) (f Focus, ok bool) {
 }
 
 // FocusOnProof returns the time that the operations of an anomaly span. There is none without times.
-func FocusOnProof(a checker.Anomaly) (f Focus, ok bool) {
+func FocusOnProof(a verdicts.Anomaly) (f Focus, ok bool) {
 	for _, w := range a.Witness {
 		if w.CallMS == nil {
 			continue
@@ -67,7 +67,7 @@ func FocusOnProof(a checker.Anomaly) (f Focus, ok bool) {
 
 // A quoteSlot keeps the best lines for one purpose, no two of one shape.
 type quoteSlot struct {
-	kind checker.QuoteKind
+	kind verdicts.QuoteKind
 	room int
 	// cost says how well a line fits: the lower, the better.
 	cost func(Line, frequency) (cost float64, fits bool)
@@ -103,7 +103,7 @@ func secondsOutside(at, from, to time.Duration) float64 { return max(0, from-at,
 
 // rareNear returns a slot for rare lines of a node near a period, or of any node if that is "".
 func (c *shapeCounts) rareNear(node string, from, to time.Duration, room int) *quoteSlot {
-	return &quoteSlot{kind: checker.QuoteRare, room: room, cost: func(l Line, f frequency) (float64, bool) {
+	return &quoteSlot{kind: verdicts.QuoteRare, room: room, cost: func(l Line, f frequency) (float64, bool) {
 		distance := secondsOutside(l.At, from, to)
 		fits := (node == "" || l.Node == node) && distance <= maxRareLineDistance.Seconds() && c.isRare(f)
 		return float64(f.lines) * (distance + 0.05), fits
@@ -115,7 +115,7 @@ const maxStepDownDelay = time.Minute
 
 // quoteSlots returns one slot for each kind of line that should be quoted for a focus.
 func (c *shapeCounts) quoteSlots(x Focus) []*quoteSlot {
-	fatal := &quoteSlot{kind: checker.QuoteFatal, room: 1, cost: func(l Line, f frequency) (float64, bool) {
+	fatal := &quoteSlot{kind: verdicts.QuoteFatal, room: 1, cost: func(l Line, f frequency) (float64, bool) {
 		since := x.From
 		if x.Successor != "" {
 			since = min(since, x.Since)
@@ -129,16 +129,16 @@ func (c *shapeCounts) quoteSlots(x Focus) []*quoteSlot {
 	case x.Successor == "":
 		return []*quoteSlot{fatal, c.rareNear(x.Node, x.From, x.From, 2), c.rareNear(x.Node, x.To, x.To, 2), c.rareNear("", x.From, x.From, 1)}
 	}
-	stepDown := &quoteSlot{kind: checker.QuoteStepDown, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
-		fits := l.Mark == checker.QuoteStepDown && l.Node == x.Node && l.Key == x.Key
+	stepDown := &quoteSlot{kind: verdicts.QuoteStepDown, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
+		fits := l.Mark == verdicts.QuoteStepDown && l.Node == x.Node && l.Key == x.Key
 		return l.At.Seconds(), fits && max(x.To-maxRareLineDistance, x.Since) <= l.At && l.At <= x.To+maxStepDownDelay
 	}}
-	takeOver := &quoteSlot{kind: checker.QuoteTakeOver, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
-		fits := l.Mark == checker.QuoteTakeOver && l.Node == x.Successor && l.Key == x.Key
+	takeOver := &quoteSlot{kind: verdicts.QuoteTakeOver, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
+		fits := l.Mark == verdicts.QuoteTakeOver && l.Node == x.Successor && l.Key == x.Key
 		return secondsOutside(l.At, x.TookOver, x.TookOver), fits && x.Since <= l.At && l.At <= x.TookOver+maxRareLineDistance
 	}}
 	// A leader may also give up as soon as it misses its followers, and go on answering all the same.
-	afterFault := &quoteSlot{kind: checker.QuoteRare, room: 2, unless: stepDown, cost: func(l Line, f frequency) (float64, bool) {
+	afterFault := &quoteSlot{kind: verdicts.QuoteRare, room: 2, unless: stepDown, cost: func(l Line, f frequency) (float64, bool) {
 		fits := l.Node == x.Node && x.Since <= l.At && l.At < x.To && c.isRare(f)
 		return float64(f.lines) * (1 + (l.At - x.Since).Seconds()), fits
 	}}
@@ -150,7 +150,7 @@ func (c *shapeCounts) quoteSlots(x Focus) []*quoteSlot {
 }
 
 // Quotes returns the few lines that matter for each focus, in the order of time.
-func (g Log) Quotes(all []Focus) ([][]checker.Quote, error) {
+func (g Log) Quotes(all []Focus) ([][]verdicts.Quote, error) {
 	c, err := g.countShapes()
 	if err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func (g Log) Quotes(all []Focus) ([][]checker.Quote, error) {
 	return g.selectQuotes(c, all)
 }
 
-func (g Log) selectQuotes(c *shapeCounts, all []Focus) ([][]checker.Quote, error) {
+func (g Log) selectQuotes(c *shapeCounts, all []Focus) ([][]verdicts.Quote, error) {
 	slots := xslices.ConvertAll(all, c.quoteSlots)
 	err := g.Each(func(l Line) bool {
 		if !l.mayBeQuoted() {
@@ -175,14 +175,14 @@ func (g Log) selectQuotes(c *shapeCounts, all []Focus) ([][]checker.Quote, error
 		}
 		return true
 	})
-	quotes := make([][]checker.Quote, len(all))
+	quotes := make([][]verdicts.Quote, len(all))
 	for i := range all {
 		quotes[i] = quotesIn(slots[i])
 	}
 	return quotes, err
 }
 
-func quotesIn(slots []*quoteSlot) (quotes []checker.Quote) {
+func quotesIn(slots []*quoteSlot) (quotes []verdicts.Quote) {
 	var taken []Line
 	for _, s := range slots {
 		if s.unless != nil && len(s.unless.kept) > 0 {
@@ -191,10 +191,10 @@ func quotesIn(slots []*quoteSlot) (quotes []checker.Quote) {
 		for _, c := range s.kept {
 			if !slices.Contains(taken, c.Line) {
 				taken = append(taken, c.Line)
-				quotes = append(quotes, checker.Quote{Kind: s.kind, Node: c.Node, AtMS: toMilliseconds(c.At), Text: shorten.ToBytes(c.Text, maxQuoteBytes)})
+				quotes = append(quotes, verdicts.Quote{Kind: s.kind, Node: c.Node, AtMS: toMilliseconds(c.At), Text: shorten.ToBytes(c.Text, maxQuoteBytes)})
 			}
 		}
 	}
-	slices.SortStableFunc(quotes, func(a, b checker.Quote) int { return cmp.Compare(a.AtMS, b.AtMS) })
+	slices.SortStableFunc(quotes, func(a, b verdicts.Quote) int { return cmp.Compare(a.AtMS, b.AtMS) })
 	return quotes
 }

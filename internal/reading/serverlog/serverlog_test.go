@@ -13,9 +13,9 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const ms = time.Millisecond
@@ -113,7 +113,7 @@ func TestUnusualFilesAreFollowed(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "n1", "server.log")
 	var out bytes.Buffer
-	phrases := map[checker.QuoteKind][]*regexp.Regexp{checker.QuoteStepDown: {regexp.MustCompile(`Follower (\S+) starts`)}}
+	phrases := map[verdicts.QuoteKind][]*regexp.Regexp{verdicts.QuoteStepDown: {regexp.MustCompile(`Follower (\S+) starts`)}}
 	f := Follow(dir, &out, Options{Phrases: phrases})
 	f.Begin(clock.Now())
 	printTo(t, path, "\x1b[31mred\x1b[0m\n"+strings.Repeat("é", 100_000)+"\nFollower t-1 starts\n")
@@ -175,7 +175,7 @@ func quoted(t *testing.T, x Focus, lines ...Line) (got []string) {
 func TestPhrasesAreQuotedForTheirNodeKeyAndTime(t *testing.T) {
 	x := deposed
 	x.Key = "t-1"
-	down, over := checker.QuoteStepDown, checker.QuoteTakeOver
+	down, over := verdicts.QuoteStepDown, verdicts.QuoteTakeOver
 	got := quoted(t, x,
 		Line{3000 * ms, "n1", down, "t-1", "an earlier change"},
 		Line{9800 * ms, "n2", over, "t-1", "leads"},

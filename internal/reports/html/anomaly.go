@@ -12,12 +12,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // anomaly is one anomaly of the verdict, prepared for display.
 type anomaly struct {
 	ID    string
-	Kind  checker.Kind
+	Kind  verdicts.Kind
 	Title string
 	Path  string
 	// Count is how many of its kind the path has.
@@ -65,13 +66,13 @@ func byCause(all []*anomaly) (causes [][]*anomaly) {
 	return causes
 }
 
-func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *checker.Anomaly) *anomaly {
+func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *verdicts.Anomaly) *anomaly {
 	proof := from
 	from = naming.Anomaly(in.Verdict, from)
 	a := &anomaly{
 		Kind: from.Kind, Title: from.Kind.Title(), Path: path,
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
-		Severe: from.Kind.Divergent() || from.Kind == checker.KindLost || from.Kind.OfLog(), key: -1, drawing: -1,
+		Severe: from.Kind.Divergent() || from.Kind == verdicts.KindLost || from.Kind.OfLog(), key: -1, drawing: -1,
 	}
 	a.Rows = reports.WitnessTable(in.Verdict, from, maxText).Rows()
 	for _, w := range from.Witness {

@@ -5,19 +5,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // twoDivergences returns a comparison in which both models have a picture.
 func twoDivergences(t *testing.T) *reports.Comparison {
 	c := &reports.Comparison{}
 	for _, system := range []string{"push", "kraft"} {
-		run := &reports.CompareRun{Verdict: checker.ClassDivergent, Episode: &skippedAmidReads(t, 10).Verdict.Incident.Episode}
+		run := &reports.CompareRun{Verdict: verdicts.ClassDivergent, Episode: &skippedAmidReads(t, 10).Verdict.Incident.Episode}
 		c.Troubles = append(c.Troubles, reports.CompareCell{
-			Trouble: "lost-push", System: system, Place: systems.Simulator, Runs: 1, Verdicts: map[checker.Class]int{run.Verdict: 1}, Example: run,
+			Trouble: "lost-push", System: system, Place: systems.Simulator, Runs: 1, Verdicts: map[verdicts.Class]int{run.Verdict: 1}, Example: run,
 		})
 	}
 	return c
@@ -36,7 +36,7 @@ func TestHostileTextStaysTextInAComparison(t *testing.T) {
 	run := cell.Example
 	run.Command = hostile
 	run.Dir = hostile
-	run.Moment = &checker.TestedTrouble{Text: hostile}
+	run.Moment = &verdicts.TestedTrouble{Text: hostile}
 	run.Episode.Text = hostile
 	run.Episode.Copies.Lanes[0].Name = hostile
 	for breakout, write := range map[string]func(io.Writer, *reports.Comparison) error{`"><script`: WriteComparison, "\n# heading": reports.CompareMarkdown} {

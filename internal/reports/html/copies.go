@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/cells"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // copiesFigure draws the copies of an episode. Each moment has a column that is as wide as its values need, so every
@@ -48,7 +48,7 @@ var (
 
 // newCopiesFigure prepares a picture of a part of a table. A value or a name looks the same in all parts.
 // A shortened name also differs from the nodes of the verdict, which may be nil.
-func newCopiesFigure(p *svg, part, whole *divergence.Copies, v *checker.Verdict) *copiesFigure {
+func newCopiesFigure(p *svg, part, whole *divergence.Copies, v *verdicts.Verdict) *copiesFigure {
 	names := naming.NodesWithReads(v)
 	var parts, keys []string
 	for _, lane := range whole.Lanes {
@@ -66,14 +66,14 @@ func newCopiesFigure(p *svg, part, whole *divergence.Copies, v *checker.Verdict)
 	}
 }
 
-func drawCopies(table cells.Table, e *checker.Episode, v *checker.Verdict) string {
+func drawCopies(table cells.Table, e *verdicts.Episode, v *verdicts.Verdict) string {
 	title := e.Summary()
 	remark := ""
 	if e.Divergence.IsTold() {
 		title = e.Divergence.Summary
 	} else if e.Diverges() && e.Proof != nil {
 		remark = e.Proof.Kind.Text()
-	} else if cmp.Or(v.Paths[e.Path], &v.PathResult).Verdict == checker.ClassOrderedLag {
+	} else if cmp.Or(v.Paths[e.Path], &v.PathResult).Class == verdicts.ClassOrderedLag {
 		remark = "This is only lag: one order of the changes explains all answers on this path."
 	}
 	return atBothWidths(func(p *svg) string {

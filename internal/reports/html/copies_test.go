@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // skippedAmidReads returns a history in which n2 restarts, and skips a change. Its two reads that show this are a
@@ -108,7 +109,7 @@ func TestAPassNamesWhatItAllows(t *testing.T) {
 		"1: a read x 1; a claims":      `PASS:</span> <span class="sentence">the deposed leader a served stale reads, which is allowed.`,
 		"1: c read x 2; 1: c read x 1": `PASS:</span> <span class="sentence">c went back from x = 2 to 1, which is allowed.`,
 	} {
-		in := Input{History: notation.History(t, start, story), Options: checker.Options{Promise: checker.None}}
+		in := Input{History: notation.History(t, start, story), Options: checker.Options{Promise: verdicts.None}}
 		var err error
 		in.Verdict, err = checker.Check(t.Context(), in.History, in.Options)
 		if err != nil {

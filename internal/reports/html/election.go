@@ -5,12 +5,13 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // electionFigure draws when each instance of an election acted as leader.
 type electionFigure struct {
 	incidentFigure
-	election *checker.Election
+	election *verdicts.Election
 }
 
 const (
@@ -20,7 +21,7 @@ const (
 )
 
 // drawElection draws the time around an incident, or the whole run if that is nil.
-func drawElection(e *checker.Election, incident *checker.Incident, line *checker.Timeline, c *clock) string {
+func drawElection(e *verdicts.Election, incident *verdicts.Incident, line *checker.Timeline, c *clock) string {
 	return atBothWidths(func(p *svg) string {
 		f := &electionFigure{incidentFigure{svg: p, clock: c, incident: incident, line: line, episodeMark: episodeMark{ViewTo: c.end}}, e}
 		return f.draw()
@@ -95,7 +96,7 @@ func (f *electionFigure) overlapName() string {
 
 // drawSharedTenures marks when a node had the role beside another. In an overlap of three, none need take part all along.
 func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
-	tenures := slices.DeleteFunc(slices.Clone(f.election.Tenures), func(t checker.Tenure) bool { return t.ToMS*1000 < f.From || t.FromMS*1000 > f.To })
+	tenures := slices.DeleteFunc(slices.Clone(f.election.Tenures), func(t verdicts.Tenure) bool { return t.ToMS*1000 < f.From || t.FromMS*1000 > f.To })
 	tenures = tenures[:min(len(tenures), maxSharedTenures)]
 	for _, own := range tenures {
 		for _, other := range tenures {

@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // maxListed is how many episodes, and how many faults, a page lists.
 const maxListed = 50
 
-func listedEpisodes(in Input) []checker.Episode {
+func listedEpisodes(in Input) []verdicts.Episode {
 	all := in.judged().Episodes()
 	return all[:min(len(all), maxListed)]
 }
@@ -30,7 +30,7 @@ type episodeMark struct {
 	ViewTo   float64 `json:"viewTo"`
 }
 
-func (c *clock) episodeMark(e checker.Episode) episodeMark {
+func (c *clock) episodeMark(e verdicts.Episode) episodeMark {
 	m := episodeMark{Path: slices.Index(c.h.Paths, e.Path), Key: c.keyOf(e), From: float64(e.FirstEvent) * perPosition, To: float64(e.LastEvent) * perPosition}
 	began := m.From
 	if c.timed && e.FromMS != nil && e.ToMS != nil {
@@ -54,7 +54,7 @@ func (c *clock) episodeMark(e checker.Episode) episodeMark {
 }
 
 // keyOf returns the index of the key that shows an episode best, or -1.
-func (c *clock) keyOf(e checker.Episode) int {
+func (c *clock) keyOf(e verdicts.Episode) int {
 	if e.Proof != nil {
 		for _, w := range slices.Backward(e.Proof.Witness) {
 			if i, found := operationAt(c.h, int32(w.Index)); found && c.h.Operations[i].F == histories.Read {

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/cells"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // WriteSVG writes the picture that the page begins with, as a file of its own. If there is none, the picture says so.
@@ -27,7 +28,7 @@ func WriteSVG(w io.Writer, in Input) error {
 		return err
 	}
 	text := "No node is known to have served a stale or contradictory read."
-	if in.Verdict.Verdict == checker.ClassDivergent {
+	if in.Verdict.Class == verdicts.ClassDivergent {
 		text = "This divergence has no picture. The other reports have its proof."
 	}
 	empty := svg{width: figureWidth}
@@ -50,7 +51,7 @@ func (f figure) File() template.URL {
 }
 
 // drawStory draws the cells that prove the story of an episode, and the full table too if that has more.
-func drawStory(e *checker.Episode, v *checker.Verdict) figure {
+func drawStory(e *verdicts.Episode, v *verdicts.Verdict) figure {
 	proving := cells.Proving(e)
 	f := figure{SVG: template.HTML(drawCopies(proving, e, v))} // it escapes its texts
 	if proving.Omitted > 0 {
@@ -64,19 +65,19 @@ func drawStory(e *checker.Episode, v *checker.Verdict) figure {
 const maxSmallHistory = 60
 
 // openingProof returns the anomaly with whose operations the page begins, or nil if it begins with the incident.
-func openingProof(in Input, o *reports.Opening) *checker.Anomaly {
+func openingProof(in Input, o *reports.Opening) *verdicts.Anomaly {
 	if o.Proof == nil || o.Incident == nil {
 		return o.Proof
 	}
 	model, _ := checker.ParseModel(in.Verdict.Model)
-	hasNodeLanes := model.Subject() == checker.OfObjects && o.Incident.Node != ""
+	hasNodeLanes := model.Subject() == verdicts.OfObjects && o.Incident.Node != ""
 	isSmall := len(in.History.Operations) <= maxSmallHistory
 	switch {
-	case in.judged().Final().Answer != checker.Violated:
+	case in.judged().Final().Answer != verdicts.Violated:
 		return nil
 	case o.Incident.Copies == nil && (isSmall || !hasNodeLanes):
 		return o.Proof
-	case isSmall && (o.Proof.DeadEnd != nil || model.Subject() != checker.OfObjects):
+	case isSmall && (o.Proof.DeadEnd != nil || model.Subject() != verdicts.OfObjects):
 		return o.Proof
 	}
 	return nil
@@ -102,7 +103,7 @@ func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 
 // drawIncidentFigures draws an incident, which may be nil, and first what its headline is about. A deposed leader that
 // diverged gets two pictures: one of its failover, and one of the copies.
-func drawIncidentFigures(in Input, incident *checker.Incident, line *checker.Timeline, c *clock) (all []figure) {
+func drawIncidentFigures(in Input, incident *verdicts.Incident, line *checker.Timeline, c *clock) (all []figure) {
 	j := in.judged()
 	add := func(svg string) { all = append(all, figure{SVG: template.HTML(svg)}) } // it escapes its texts
 	if election := in.Verdict.Election; election != nil {
@@ -110,7 +111,7 @@ func drawIncidentFigures(in Input, incident *checker.Incident, line *checker.Tim
 		return all
 	}
 	broken := finding.Choose(in.Verdict, j.Ruling).Requirement
-	failsByLeader := broken != nil && (broken.About == checker.AboutStaleLeader || broken.About == checker.AboutOverlap)
+	failsByLeader := broken != nil && (broken.About == verdicts.AboutStaleLeader || broken.About == verdicts.AboutOverlap)
 	hasFailover := incident != nil && incident.Successor != nil
 	beginsWithReads := (incident != nil && incident.Copies == nil) || (hasFailover && (failsByLeader || !incident.Divergence.IsTold()))
 	if beginsWithReads {

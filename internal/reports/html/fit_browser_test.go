@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 //go:embed testdata/picture_faults.js
@@ -28,7 +29,7 @@ func pageOfPicture(picture template.HTML) string {
 }
 
 // proofPicture draws an anomaly of a history.
-func proofPicture(t *testing.T, in Input, a *checker.Anomaly) template.HTML {
+func proofPicture(t *testing.T, in Input, a *verdicts.Anomaly) template.HTML {
 	t.Helper()
 	line, err := newTimeline(in)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The measures of the picture, in pixels.
@@ -33,7 +34,7 @@ var (
 type incidentFigure struct {
 	*svg
 	*clock
-	incident *checker.Incident
+	incident *verdicts.Incident
 	line     *checker.Timeline
 	episodeMark
 	// reads has the reads in view by node. They are of the incident's path, and of its key if it has one.
@@ -43,7 +44,7 @@ type incidentFigure struct {
 	spans []histories.FaultSpan
 }
 
-func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
+func drawIncident(incident *verdicts.Incident, line *checker.Timeline, c *clock) string {
 	title := incident.Summary()
 	if incident.DeposedLeader || incident.Node == "" { // otherwise it begins with a name
 		title = english.Capitalized(title)
@@ -280,7 +281,7 @@ func (f *incidentFigure) caption() (lines []string, color string) {
 	color = lagTextColor
 	text := english.Count(e.StaleReads, "stale read")
 	switch {
-	case e.Kind == checker.EpisodeRolledBack:
+	case e.Kind == verdicts.EpisodeRolledBack:
 		text = "shows writes that are then lost"
 	case e.ContradictoryReads > 0:
 		text = english.Count(e.ContradictoryReads, "contradictory read")

@@ -10,10 +10,10 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // deposedBroker has a cluster that c1 leads, and two keys. b2 leads t-4 until b3 takes over at 14 s, and
@@ -51,7 +51,7 @@ func deposedBroker(t *testing.T) Input {
 	}
 	log := serverlog.Line{At: 15_010 * time.Millisecond, Node: "b2", Mark: serverlog.Probe, Text: "srvr from port 1"}.Append(nil)
 	log = serverlog.Line{At: 15_015 * time.Millisecond, Node: "b2", Mark: serverlog.Probe, Text: "srvr from port 2"}.Append(log)
-	log = serverlog.Line{At: 15_020 * time.Millisecond, Node: "b2", Mark: checker.QuoteStepDown, Key: "t-4", Text: "now a follower"}.Append(log)
+	log = serverlog.Line{At: 15_020 * time.Millisecond, Node: "b2", Mark: verdicts.QuoteStepDown, Key: "t-4", Text: "now a follower"}.Append(log)
 	in := testInput(t, "deposed", r.history())
 	in.Files = fstest.MapFS{runs.ServersFile: {Data: log}}
 	return in

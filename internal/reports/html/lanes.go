@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lanesFigure draws a proof, and each operation as a bar from its call to its return. The axis keeps only the order of
@@ -38,7 +39,7 @@ var (
 )
 
 // drawLanes draws the bars of a proof, and as many of the optional ones as fit, beginning with the first.
-func drawLanes(p *svg, title string, required, optional []*bar, arrows []checker.Link, line *checker.Timeline, c *clock) string {
+func drawLanes(p *svg, title string, required, optional []*bar, arrows []verdicts.Link, line *checker.Timeline, c *clock) string {
 	f := &lanesFigure{svg: p, clock: c, left: 110, barHeight: 24}
 	all := slices.Concat(required, optional)
 	var y float64

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // openingBars returns the bars of the picture that a page begins with, each as its look and its texts.
@@ -100,7 +101,7 @@ func TestOverlappingOperationsOfOneClientGetTwoLanes(t *testing.T) {
 
 func TestAProofMarksAWriteThatTheSystemsLogLacksAsLost(t *testing.T) {
 	in := testInput(t, "lost", notation.History(t, "default every=1s; 0: write x 1; 1: read x 1"))
-	proof := checker.Anomaly{Kind: checker.KindLogLost, Witness: []checker.Witness{checker.Describe(in.History, 0)}}
+	proof := verdicts.Anomaly{Kind: verdicts.KindLogLost, Witness: []verdicts.Witness{checker.Describe(in.History, 0)}}
 	got := openingBars(t, `<figure id="incident">`+string(proofPicture(t, in, &proof)))
 	if !slices.Equal(got, []string{"lost: write x 1 | acknowledged, but lost"}) {
 		t.Errorf("got %q", got)

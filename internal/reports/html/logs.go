@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // maxLogBytes is how much of the servers' logs a page contains, before compression.
@@ -20,22 +20,22 @@ type pageLogs struct {
 	// LeftOut counts the lines that the page lacks, by the second in which they arrived.
 	LeftOut map[int]int
 	// Quotes has the lines that matter for each listed episode.
-	Quotes [][]checker.Quote
+	Quotes [][]verdicts.Quote
 }
 
 type logEntry struct {
-	At   int64             `json:"at"`
-	Node string            `json:"node"`
-	Text string            `json:"text"`
-	More []string          `json:"more,omitempty"`
-	Kind checker.QuoteKind `json:"kind,omitempty"`
+	At   int64              `json:"at"`
+	Node string             `json:"node"`
+	Text string             `json:"text"`
+	More []string           `json:"more,omitempty"`
+	Kind verdicts.QuoteKind `json:"kind,omitempty"`
 	// Probe is set for a line that stalemate itself caused, which is hidden at first.
 	Probe bool `json:"probe,omitempty"`
 }
 
 // newLogs returns the logs for a page, and a sentence about what it lacks of them.
-func newLogs(in Input, episodes []checker.Episode, moments []time.Duration) (logs pageLogs, note string) {
-	logs = pageLogs{Entries: []logEntry{}, LeftOut: map[int]int{}, Quotes: make([][]checker.Quote, len(episodes))}
+func newLogs(in Input, episodes []verdicts.Episode, moments []time.Duration) (logs pageLogs, note string) {
+	logs = pageLogs{Entries: []logEntry{}, LeftOut: map[int]int{}, Quotes: make([][]verdicts.Quote, len(episodes))}
 	if in.Files == nil {
 		return logs, ""
 	}
@@ -57,7 +57,7 @@ func newLogs(in Input, episodes []checker.Episode, moments []time.Duration) (log
 		if e.Mark == serverlog.Probe {
 			entry.Kind = ""
 		} else if e.Mark == "" && e.Rare {
-			entry.Kind = checker.QuoteRare
+			entry.Kind = verdicts.QuoteRare
 		}
 		logs.Entries = append(logs.Entries, entry)
 	}

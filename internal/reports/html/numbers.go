@@ -3,8 +3,8 @@ package html
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // numbersView has the tables and plots of the page. Each table has its heads in the first row.
@@ -14,8 +14,8 @@ type numbersView struct {
 	HasTogether, IsLogShort                                    bool
 	RecordsBehind, Confirmed, Leaders, Tested, NodesOf         string
 	Log                                                        string // what the system's own log adds
-	NotRestarted                                               []checker.NotRestarted
-	Episodes                                                   []checker.Episode
+	NotRestarted                                               []verdicts.NotRestarted
+	Episodes                                                   []verdicts.Episode
 	Outages                                                    []outage
 	Staleness                                                  []*plot
 	Plots                                                      []*plot
@@ -33,7 +33,7 @@ func newNumbersView(in Input, d *picture) numbersView {
 	n := numbersView{
 		Paths: j.PathTable().Rows(), Convergence: reports.ConvergenceTable(v, maxListed).Rows(),
 		Failovers: reports.FailoverTable(v, maxListed).Rows(), FailoverNotes: reports.FailoverNotes(v),
-		HasTogether: v.Paths[checker.Together] != nil, RecordsBehind: reports.RecordsBehind(v), Confirmed: reports.Confirmed(v), Leaders: reports.Leaders(v),
+		HasTogether: v.Paths[verdicts.Together] != nil, RecordsBehind: reports.RecordsBehind(v), Confirmed: reports.Confirmed(v), Leaders: reports.Leaders(v),
 		Tested: reports.Checked(v), Episodes: listedEpisodes(in), Outages: newOutages(v), Staleness: d.staleness(),
 	}
 	if first := pathsOf(in)[0]; first.Verdict.StaleReads > 0 && len(first.Verdict.Nodes) > 1 {

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // outlineRow is one of the few events that tell an episode.
@@ -20,13 +21,13 @@ type outlineRow struct {
 	Class string `json:"type"`
 }
 
-var quoteLabels = map[checker.QuoteKind]string{
-	checker.QuoteStepDown: "gave up its role", checker.QuoteTakeOver: "took over", checker.QuoteFatal: "fatal", checker.QuoteRare: "rare line",
+var quoteLabels = map[verdicts.QuoteKind]string{
+	verdicts.QuoteStepDown: "gave up its role", verdicts.QuoteTakeOver: "took over", verdicts.QuoteFatal: "fatal", verdicts.QuoteRare: "rare line",
 }
 
 // outlineEpisode returns the fault of an episode, the takeover, its first and last wrong read and the
 // servers' lines about it, in the order of time.
-func (p *picture) outlineEpisode(e checker.Episode, quotes []checker.Quote) []outlineRow {
+func (p *picture) outlineEpisode(e verdicts.Episode, quotes []verdicts.Quote) []outlineRow {
 	rows := []outlineRow{}
 	for _, f := range e.Faults() {
 		name := f.Label()
@@ -55,7 +56,7 @@ func (p *picture) outlineEpisode(e checker.Episode, quotes []checker.Quote) []ou
 }
 
 // operationRows returns the row of the operation that completed at a position, if there is one.
-func (p *picture) operationRows(e checker.Episode, which string, position int) []outlineRow {
+func (p *picture) operationRows(e verdicts.Episode, which string, position int) []outlineRow {
 	h := p.in.History
 	i, _ := operationAt(h, int32(position))
 	for i--; i >= 0 && int(h.Operations[i].Completed) != position; {
@@ -73,7 +74,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 		row.Text += ", path " + path
 	}
 	switch seen := p.line.Seen[i]; {
-	case e.Kind == checker.EpisodeRolledBack:
+	case e.Kind == verdicts.EpisodeRolledBack:
 		row.Label = which + " sight of a write that was rolled back"
 	case p.line.Broken[i] != "" || e.StaleReads == 0:
 		row.Label = which + " wrong read"

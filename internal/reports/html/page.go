@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // pageView is the data for the template. Each table has its heads in the first row.
@@ -22,11 +23,11 @@ type pageView struct {
 	Class           string // of the verdict, for the colour
 	reports.Opening
 	// Color is the answer whose colour the label has.
-	Color   checker.Answer
+	Color   verdicts.Answer
 	Trouble string // the name of the trouble that was run
 	// ProofText stands in for the story of a finding that has none. ProofID is the anomaly that proves the finding.
 	ProofText, ProofID string
-	Crashes            []checker.Crash
+	Crashes            []verdicts.Crash
 	Figures            []figure
 	Metadata           reports.MetadataSection
 	Warnings           []string
@@ -69,7 +70,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
 		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), in.History.Warnings),
 		Crashes: reports.Crashes(v), Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
-		Pictureless: err != nil || model.Subject() != checker.OfObjects || v.Reads == 0 || v.Election != nil,
+		Pictureless: err != nil || model.Subject() != verdicts.OfObjects || v.Reads == 0 || v.Election != nil,
 		Input:       v.Input, Replay: replay(in.Info),
 	}
 	slices.Sort(p.Warnings)
@@ -107,7 +108,7 @@ func (p *pageView) addAnomalies(all []*anomaly) {
 	}
 	p.ProofID = all[0].ID
 	// The picture of a dead end says more than that no order exists.
-	if p.Incident == nil && (p.Proof.Kind != checker.KindNotLinearizable || p.Proof.DeadEnd == nil) {
+	if p.Incident == nil && (p.Proof.Kind != verdicts.KindNotLinearizable || p.Proof.DeadEnd == nil) {
 		p.ProofText = all[0].Text + "."
 	}
 }

@@ -4,20 +4,20 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // pathsOf returns the verdicts of all paths, the most relevant first: broken
 // promises, then undecided ones, then divergent, then by stale reads.
 func pathsOf(in Input) []reports.PathAnswer {
 	out := in.judged().Paths()
-	holds := map[checker.Answer]int{checker.Violated: 0, checker.Undecided: 1, checker.Holds: 2}
-	class := map[checker.Class]int{checker.ClassDivergent: 0, checker.ClassUndecided: 1, checker.ClassOrderedLag: 2, checker.ClassLinearizable: 3}
+	holds := map[verdicts.Answer]int{verdicts.Violated: 0, verdicts.Undecided: 1, verdicts.Holds: 2}
+	class := map[verdicts.Class]int{verdicts.ClassDivergent: 0, verdicts.ClassUndecided: 1, verdicts.ClassOrderedLag: 2, verdicts.ClassLinearizable: 3}
 	slices.SortStableFunc(out, func(a, b reports.PathAnswer) int {
 		return cmp.Or(
 			cmp.Compare(holds[a.Answer], holds[b.Answer]),
-			cmp.Compare(class[a.Verdict.Verdict], class[b.Verdict.Verdict]),
+			cmp.Compare(class[a.Verdict.Class], class[b.Verdict.Class]),
 			cmp.Compare(b.Verdict.StalenessMS.Max, a.Verdict.StalenessMS.Max),
 		)
 	})
@@ -28,7 +28,7 @@ func pathsOf(in Input) []reports.PathAnswer {
 func pathOrder(in Input) []string {
 	out := []string{}
 	for _, p := range pathsOf(in) {
-		if p.Name != checker.Together {
+		if p.Name != verdicts.Together {
 			out = append(out, historyPath(p.Name))
 		}
 	}

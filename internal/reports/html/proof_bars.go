@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // How many characters the texts of a bar have room for.
@@ -25,9 +26,9 @@ const (
 
 // drawProof chooses the bars and arrows that show an anomaly, and draws them. If the anomaly has a dead end, the
 // operations near its witness are drawn too.
-func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *checker.Timeline, c *clock) string {
+func drawProof(title string, v *verdicts.Verdict, a *verdicts.Anomaly, line *checker.Timeline, c *clock) string {
 	positions := positionsAround(a)
-	shown := checker.Anomaly{Witness: slices.Clone(a.Witness), Cycle: a.Cycle}
+	shown := verdicts.Anomaly{Witness: slices.Clone(a.Witness), Cycle: a.Cycle}
 	for _, position := range positions[len(a.Witness):] {
 		i, found := operationAt(c.h, int32(position))
 		if !found { // a stored verdict may belong to another history
@@ -55,8 +56,8 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 		markWrongReads(bars, operations, line, a.Cycle)
 	}
 	for n, b := range bars {
-		endsStepBack := n == len(a.Witness)-1 && (a.Kind == checker.KindRegress || a.Kind == checker.Kind(checker.MonotonicReads))
-		if endsStepBack || line.Broken[operations[n]] == checker.KindRegress {
+		endsStepBack := n == len(a.Witness)-1 && (a.Kind == verdicts.KindRegress || a.Kind == verdicts.Kind(verdicts.MonotonicReads))
+		if endsStepBack || line.Broken[operations[n]] == verdicts.KindRegress {
 			b.look = wrongBar
 			b.below = "went back to an older value"
 		} else if isLost(v, b.op) || (n < len(a.Witness) && showsLoss(a, b.op)) {
@@ -70,22 +71,22 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 }
 
 // showsLoss reports whether an operation of a witness is the acknowledged write that the anomaly finds to be gone.
-func showsLoss(a *checker.Anomaly, op *histories.Operation) bool {
-	return (a.Kind == checker.KindLost || a.Kind == checker.KindLogLost) && op.F != histories.Read && op.Outcome == histories.Happened
+func showsLoss(a *verdicts.Anomaly, op *histories.Operation) bool {
+	return (a.Kind == verdicts.KindLost || a.Kind == verdicts.KindLogLost) && op.F != histories.Read && op.Outcome == histories.Happened
 }
 
 // isLost reports whether a story of the verdict says that a write was lost.
-func isLost(v *checker.Verdict, write *histories.Operation) bool {
+func isLost(v *verdicts.Verdict, write *histories.Operation) bool {
 	isWrite := func(f divergence.Fact) bool { return f.Role == divergence.MissedWrite && f.Index == int(write.Invoked) }
-	return slices.ContainsFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool {
+	return slices.ContainsFunc(v.RankedEpisodes(nil), func(e verdicts.Episode) bool {
 		return e.Divergence != nil && e.Divergence.Kind == divergence.Lost && slices.ContainsFunc(e.Divergence.Facts, isWrite)
 	})
 }
 
 // positionsAround returns the operations of the witness, then the write that was missed, and then the others of a
 // dead end. Of these, the nearest to the operation that cannot be placed come first, and the earlier before the later.
-func positionsAround(a *checker.Anomaly) (positions []int) {
-	positions = xslices.ConvertAll(a.Witness, func(w checker.Witness) int { return w.Index })
+func positionsAround(a *verdicts.Anomaly) (positions []int) {
+	positions = xslices.ConvertAll(a.Witness, func(w verdicts.Witness) int { return w.Index })
 	end := a.DeadEnd
 	if end == nil {
 		return positions
@@ -106,7 +107,7 @@ func positionsAround(a *checker.Anomaly) (positions []int) {
 
 // newBars returns a bar for each operation of a witness, and its index in the history. It returns none if the history
 // lacks one of them.
-func newBars(v *checker.Verdict, a *checker.Anomaly, c *clock) (bars []*bar, operations []int32) {
+func newBars(v *verdicts.Verdict, a *verdicts.Anomaly, c *clock) (bars []*bar, operations []int32) {
 	witness, show := naming.ShortenOperations(a.Witness, barKeyAndValueWidth)
 	nodes := naming.ShortenNodes(v, witness, barNodeWidth)
 	var labels []string
@@ -140,14 +141,14 @@ func joinKnown(texts ...string) string {
 }
 
 // placeOf returns the line of an operation in the user's log, if it has one.
-func placeOf(w *checker.Witness) string {
+func placeOf(w *verdicts.Witness) string {
 	if w.Line == 0 {
 		return ""
 	}
 	return fmt.Sprint("line ", w.Line)
 }
 
-func versionOf(w *checker.Witness) string {
+func versionOf(w *verdicts.Witness) string {
 	switch {
 	case w.Version == nil:
 		return ""
@@ -157,12 +158,12 @@ func versionOf(w *checker.Witness) string {
 	return fmt.Sprint("version ", *w.Version)
 }
 
-func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
-	states := xslices.ConvertAll(end.Order, func(step checker.OrderStep) string { return step.State })
+func markDeadEnd(bars []*bar, end *verdicts.DeadEnd) {
+	states := xslices.ConvertAll(end.Order, func(step verdicts.OrderStep) string { return step.State })
 	shortStates := shorten.Among(states, barStateWidth)
 	for _, b := range bars {
 		position := int(b.op.Invoked)
-		step := slices.IndexFunc(end.Order, func(s checker.OrderStep) bool { return s.Operation == position })
+		step := slices.IndexFunc(end.Order, func(s verdicts.OrderStep) bool { return s.Operation == position })
 		switch {
 		case step >= 0:
 			b.look = placedBar
@@ -187,7 +188,7 @@ func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
 
 // markWrongReads marks the reads that are stale or contradictory, and what they missed. If there are none and no cycle shows the violation,
 // it marks the operation that completes the proof.
-func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, cycle []checker.Link) {
+func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, cycle []verdicts.Link) {
 	for n, i := range operations {
 		switch {
 		case line.Broken[i] != "":
@@ -196,7 +197,7 @@ func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, cyc
 		case line.Seen[i].Missed != checker.NoPlace:
 			bars[n].look = wrongBar
 			bars[n].below = "stale"
-		case slices.ContainsFunc(cycle, func(l checker.Link) bool { return l.From == n }):
+		case slices.ContainsFunc(cycle, func(l verdicts.Link) bool { return l.From == n }):
 			bars[n].look = otherWrongBar
 			bars[n].below = "in the cycle"
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Input is the data for a report.
@@ -22,7 +23,7 @@ type Input struct {
 	// Name of the run or file, for the title.
 	Name    string
 	History *histories.History
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	// Ruling compares the verdict with a policy. If it is nil, the verdict's own promises count.
 	Ruling *policy.Ruling
 	// Options are the options of the verdict.

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // carried unpacks what a page carries.
@@ -205,8 +206,8 @@ func TestHistoryWithoutTimesIsDrawnByPosition(t *testing.T) {
 
 func TestThePageCountsLostWritesByThemselves(t *testing.T) {
 	in := testInput(t, "lost", hostileHistory(t))
-	in.Verdict.Lost = &checker.Lost{Writes: 3, Acknowledged: 40}
-	in.Verdict.Tested = &checker.Tested{}
+	in.Verdict.Lost = &verdicts.Lost{Writes: 3, Acknowledged: 40}
+	in.Verdict.Tested = &verdicts.Tested{}
 	page := render(t, in, 1000)
 	if want := "3 of 40 acknowledged writes"; !strings.Contains(page, want) {
 		t.Errorf("the page does not say %q", want)
@@ -215,7 +216,7 @@ func TestThePageCountsLostWritesByThemselves(t *testing.T) {
 
 func TestThePageLinksToEachKindOnce(t *testing.T) {
 	in := testInput(t, "causes", longHistory(t, 6_000))
-	kinds := map[checker.Kind]bool{}
+	kinds := map[verdicts.Kind]bool{}
 	for i := range in.Verdict.Anomalies {
 		in.Verdict.Anomalies[i].Cause = fmt.Sprint("cause ", i)
 		kinds[in.Verdict.Anomalies[i].Kind] = true

@@ -4,15 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestTheHeadlineOfAViolationOfNoClass(t *testing.T) {
 	v := verdicttest.OfReads(verdicts.PathResult{
-		Verdict: checker.ClassUndecided, Kept: checker.Violated,
-		Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
+		Class: verdicts.ClassUndecided, Kept: verdicts.Violated,
+		Levels: map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: verdicts.Violated},
 		Reason: "n1 served 1 stale read",
 	})
 	p := Input{Verdict: v}.judged().Opening()

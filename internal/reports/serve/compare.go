@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // compareView is the data for the comparison of two runs.
@@ -58,7 +58,7 @@ func (s *Server) compare(w http.ResponseWriter, r *http.Request) error {
 }
 
 // rank orders the decided classes from best to worst.
-var rank = map[checker.Class]int{checker.ClassLinearizable: 0, checker.ClassOrderedLag: 1, checker.ClassDivergent: 2}
+var rank = map[verdicts.Class]int{verdicts.ClassLinearizable: 0, verdicts.ClassOrderedLag: 1, verdicts.ClassDivergent: 2}
 
 // sentence returns what changed.
 func (v *compareView) sentence() string {
@@ -69,15 +69,15 @@ func (v *compareView) sentence() string {
 	left := resultOf(v.Sides[0].Info.System, a).Word
 	right := resultOf(v.Sides[1].Info.System, b).Word
 	switch {
-	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b) && left != right:
+	case a.Class == b.Class && fateOf(a) == fateOf(b) && left != right:
 		return fmt.Sprintf("Both runs are judged %s, but the result is “%s” on the left and “%s” on the right.", reports.VerdictWord(&a.PathResult), left, right)
-	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b):
+	case a.Class == b.Class && fateOf(a) == fateOf(b):
 		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(&a.PathResult), fateOf(a).Clause())
-	case a.Verdict == b.Verdict:
+	case a.Class == b.Class:
 		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.VerdictWord(&a.PathResult), fateOf(a).Clause(), fateOf(b).Clause())
-	case a.Verdict == checker.ClassUndecided || b.Verdict == checker.ClassUndecided:
+	case a.Class == verdicts.ClassUndecided || b.Class == verdicts.ClassUndecided:
 		return fmt.Sprintf("The left run is judged %s, the right run %s, so it is not known which is better.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
-	case rank[b.Verdict] > rank[a.Verdict]:
+	case rank[b.Class] > rank[a.Class]:
 		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
 	}
 	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))

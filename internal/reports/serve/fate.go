@@ -3,8 +3,8 @@ package serve
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // fate is what happened to a promise. If nothing was promised, nothing was kept
@@ -21,18 +21,18 @@ const (
 )
 
 // fateOf returns what happened to all promises of a run.
-func fateOf(v *checker.Verdict) fate {
-	promised := slices.ContainsFunc(reports.Paths(&v.HistoryResult), func(p reports.PathVerdict) bool { return p.Verdict.Promise != checker.None })
+func fateOf(v *verdicts.Verdict) fate {
+	promised := slices.ContainsFunc(reports.Paths(&v.HistoryResult), func(p reports.PathVerdict) bool { return p.Verdict.Promise != verdicts.None })
 	return newFate(promised, v.Answer())
 }
 
-func newFate(promised bool, a checker.Answer) fate {
+func newFate(promised bool, a verdicts.Answer) fate {
 	switch {
-	case a == checker.Violated: // perhaps only according to the system's own log
+	case a == verdicts.Violated: // perhaps only according to the system's own log
 		return broken
 	case !promised:
 		return unpromised
-	case a == checker.Holds:
+	case a == verdicts.Holds:
 		return kept
 	}
 	return undecided

@@ -3,41 +3,40 @@ package serve
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestFateOfAPromise(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		v      checker.Verdict
+		v      verdicts.Verdict
 		want   fate
 		clause string
 	}{
-		{"a promise that held was kept", checker.Verdict{HistoryResult: verdicts.HistoryResult{PathResult: verdicts.PathResult{Promise: checker.OrderedLag, Kept: checker.Holds}}}, kept, "every promise was kept"},
-		{"one that did not was broken", checker.Verdict{
-			HistoryResult: verdicts.HistoryResult{PathResult: verdicts.PathResult{Promise: checker.OrderedLag, Kept: checker.Violated}},
+		{"a promise that held was kept", verdicts.Verdict{HistoryResult: verdicts.HistoryResult{PathResult: verdicts.PathResult{Promise: verdicts.OrderedLag, Kept: verdicts.Holds}}}, kept, "every promise was kept"},
+		{"one that did not was broken", verdicts.Verdict{
+			HistoryResult: verdicts.HistoryResult{PathResult: verdicts.PathResult{Promise: verdicts.OrderedLag, Kept: verdicts.Violated}},
 		}, broken, "a promise was broken"},
-		{"nobody knows of one that was not decided", checker.Verdict{
-			HistoryResult: verdicts.HistoryResult{PathResult: verdicts.PathResult{Promise: checker.OrderedLag, Kept: checker.Undecided}},
+		{"nobody knows of one that was not decided", verdicts.Verdict{
+			HistoryResult: verdicts.HistoryResult{PathResult: verdicts.PathResult{Promise: verdicts.OrderedLag, Kept: verdicts.Undecided}},
 		}, undecided, "a promise is undecided"},
-		{"a divergent run of a system that promises nothing has kept nothing", checker.Verdict{
+		{"a divergent run of a system that promises nothing has kept nothing", verdicts.Verdict{
 			HistoryResult: verdicts.HistoryResult{
-				PathResult: verdicts.PathResult{Promise: checker.None, Verdict: checker.ClassDivergent, Kept: checker.Holds},
+				PathResult: verdicts.PathResult{Promise: verdicts.None, Class: verdicts.ClassDivergent, Kept: verdicts.Holds},
 			},
 		}, unpromised, "nothing was promised"},
-		{"one path that promises something is enough", checker.Verdict{
+		{"one path that promises something is enough", verdicts.Verdict{
 			HistoryResult: verdicts.HistoryResult{
-				PathResult: verdicts.PathResult{Promise: checker.None, Kept: checker.Holds},
+				PathResult: verdicts.PathResult{Promise: verdicts.None, Kept: verdicts.Holds},
 				Paths: map[string]*verdicts.PathResult{
-					"broker": {Promise: checker.None, Kept: checker.Holds}, "quorum": {Promise: checker.Linearizable, Kept: checker.Holds},
+					"broker": {Promise: verdicts.None, Kept: verdicts.Holds}, "quorum": {Promise: verdicts.Linearizable, Kept: verdicts.Holds},
 				},
 			},
 		}, kept, "every promise was kept"},
-		{"the system's own log breaks a promise too", checker.Verdict{
+		{"the system's own log breaks a promise too", verdicts.Verdict{
 			HistoryResult: verdicts.HistoryResult{
-				PathResult: verdicts.PathResult{Promise: checker.OrderedLag, Kept: checker.Holds},
-				WithLog:    &checker.WithLog{Kept: checker.Violated},
+				PathResult: verdicts.PathResult{Promise: verdicts.OrderedLag, Kept: verdicts.Holds},
+				WithLog:    &verdicts.WithLog{Kept: verdicts.Violated},
 			},
 		}, broken, "a promise was broken"},
 	} {

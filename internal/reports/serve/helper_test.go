@@ -16,6 +16,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // The lines of a history of one register that n2 answers late. Its first six
@@ -63,7 +64,7 @@ func finish(t *testing.T, run *runs.Run) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.VersionedRegister, Promise: checker.OrderedLag})
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.VersionedRegister, Promise: verdicts.OrderedLag})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // runsOnPage is the maximum number of runs on a page of the list.
@@ -44,7 +44,7 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	v := indexView{
 		Title: "Runs", DemoPage: runfolder.DemoPage, Store: s.o.Store, Stored: len(all), System: q.Get("system"), Verdict: q.Get("verdict"), OnlyDemo: q.Has("demo"),
-		Verdicts: []string{string(checker.ClassDivergent), string(checker.ClassOrderedLag), string(checker.ClassLinearizable), string(checker.ClassUndecided), notJudged},
+		Verdicts: []string{string(verdicts.ClassDivergent), string(verdicts.ClassOrderedLag), string(verdicts.ClassLinearizable), string(verdicts.ClassUndecided), notJudged},
 	}
 	v.Pages = s.store.savedPages()
 	groupsDemo := !v.OnlyDemo && v.System == "" && v.Verdict == "" && slices.Contains(v.Pages, runfolder.DemoPage)

@@ -1,8 +1,8 @@
 package serve
 
 import (
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // result is the final answer about a run, in the words of every other report. A run may keep every promise, and yet
@@ -20,7 +20,7 @@ type result struct {
 }
 
 // resultOf returns the result of a run of a system.
-func resultOf(system string, v *checker.Verdict) result {
+func resultOf(system string, v *verdicts.Verdict) result {
 	j := reports.ByStoredAnswer("", v)
 	j.System = system
 	opening := j.Opening()

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestAPassWithAFindingIsNotGreen(t *testing.T) {
@@ -17,7 +18,7 @@ func TestAPassWithAFindingIsNotGreen(t *testing.T) {
 		"1: a read x 1; a claims":      keptWithFinding,
 		"1: c read x 2; 1: c read x 1": keptWithFinding,
 	} {
-		v, err := checker.Check(t.Context(), script.History(t, start, story), checker.Options{Promise: checker.None})
+		v, err := checker.Check(t.Context(), script.History(t, start, story), checker.Options{Promise: verdicts.None})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +30,7 @@ func TestAPassWithAFindingIsNotGreen(t *testing.T) {
 
 func TestTheListSaysEachWordOnce(t *testing.T) {
 	h := script.History(t, "default every=1s; 0: a write x 1; 0: a write x 2; 1: c read x 2; 1: c read x 1")
-	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
+	v, err := checker.Check(t.Context(), h, checker.Options{Promise: verdicts.None})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,15 +12,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // runView is the data for a run's page.
 type runView struct {
 	Title     string
 	Run       *run
-	Verdict   *checker.Verdict
+	Verdict   *verdicts.Verdict
 	Paths     []pathRow
 	Anomalies []anomalyRow
 	Settings  []setting
@@ -32,7 +32,7 @@ type runView struct {
 }
 
 type anomalyRow struct {
-	checker.Anomaly
+	verdicts.Anomaly
 	Path  string
 	Count int
 }
@@ -86,7 +86,7 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) error {
 // anomalies returns one anomaly of each kind and path.
 func anomalies(x *run) (out []anomalyRow) {
 	for _, p := range x.paths() {
-		seen := map[checker.Kind]bool{}
+		seen := map[verdicts.Kind]bool{}
 		for _, a := range p.Verdict.Anomalies {
 			if !seen[a.Kind] {
 				seen[a.Kind] = true

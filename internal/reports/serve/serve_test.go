@@ -12,7 +12,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -314,20 +313,20 @@ func TestAVerdictOfALaterVersionIsRefused(t *testing.T) {
 
 func TestTheListShowsWhichRunsHadADeposedLeader(t *testing.T) {
 	store := t.TempDir()
-	for minute, v := range []checker.Verdict{
+	for minute, v := range []verdicts.Verdict{
 		{
-			HistoryResult: verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}},
+			HistoryResult: verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}},
 		},
 		{
-			HistoryResult: verdicts.HistoryResult{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 7}}}},
+			HistoryResult: verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{{Reads: 7}}}},
 		},
 		{
 			HistoryResult: verdicts.HistoryResult{
 				PathResult: verdicts.PathResult{
-					Verdict: checker.ClassUndecided, Kept: checker.Violated,
-					Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
+					Class: verdicts.ClassUndecided, Kept: verdicts.Violated,
+					Levels: map[verdicts.Level]verdicts.Answer{verdicts.Linearizable: verdicts.Violated},
 				},
-				Episodes: []checker.Episode{{Node: "n3", DeposedLeader: true}, {Node: "n2"}, {Node: "n1", DeposedLeader: true}, {Node: "n3", DeposedLeader: true}},
+				Episodes: []verdicts.Episode{{Node: "n3", DeposedLeader: true}, {Node: "n2"}, {Node: "n1", DeposedLeader: true}, {Node: "n3", DeposedLeader: true}},
 			},
 		},
 	} {

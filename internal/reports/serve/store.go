@@ -12,12 +12,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // store reads the runs of a folder. It caches what it has read of a run until one of
@@ -75,7 +75,7 @@ type summary struct {
 	Untested bool
 	// Asked counts the reads that reached old leaders.
 	Asked      int
-	Unfinished *checker.Unfinished
+	Unfinished *verdicts.Unfinished
 }
 
 func newStore(root *os.Root) *store { return &store{root: root, known: map[string]*entry{}} }
@@ -173,7 +173,7 @@ func (s *store) busy(id string) bool {
 	return false
 }
 
-func summarize(system string, v *checker.Verdict) *summary {
+func summarize(system string, v *verdicts.Verdict) *summary {
 	if v == nil {
 		return nil
 	}
@@ -184,7 +184,7 @@ func summarize(system string, v *checker.Verdict) *summary {
 		}
 	}
 	slices.Sort(deposed)
-	asked, _ := cmp.Or(v.Tested, &checker.Tested{}).OldLeaderReads()
+	asked, _ := cmp.Or(v.Tested, &verdicts.Tested{}).OldLeaderReads()
 	return &summary{
 		Deposed: slices.Compact(deposed), Untested: reports.Untested(v) != "", Asked: asked, Unfinished: v.Unfinished,
 		Result: resultOf(system, v), Badge: finalBadge(v), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
@@ -196,7 +196,7 @@ func summarize(system string, v *checker.Verdict) *summary {
 type run struct {
 	ID      string
 	Info    runs.Info
-	Verdict *checker.Verdict // nil if there is none yet
+	Verdict *verdicts.Verdict // nil if there is none yet
 }
 
 // paths returns the verdict of each read path, or none if the run has no verdict.

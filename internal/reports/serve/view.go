@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -31,21 +30,21 @@ var functions = template.FuncMap{
 
 // badge is the word for a verdict, and the class that gives it its colour.
 type badge struct {
-	Class checker.Class
+	Class verdicts.Class
 	Word  string
 }
 
-func badgeOf(v *checker.Verdict) badge {
+func badgeOf(v *verdicts.Verdict) badge {
 	if reports.ResultOf(v.Answer(), v) == reports.Crashed {
-		return badge{v.Verdict, "crashed"}
+		return badge{v.Class, "crashed"}
 	}
 	return badgeOfPath(&v.PathResult)
 }
 
-func badgeOfPath(v *verdicts.PathResult) badge { return badge{v.Verdict, reports.VerdictWord(v)} }
+func badgeOfPath(v *verdicts.PathResult) badge { return badge{v.Class, reports.VerdictWord(v)} }
 
 // finalBadge is badgeOf for a whole run, which includes what the system's own log shows.
-func finalBadge(v *checker.Verdict) badge {
+func finalBadge(v *verdicts.Verdict) badge {
 	j := reports.ByPromises("", v)
 	if final := j.Final(); reports.ResultOf(final.Answer, v) != reports.Crashed {
 		return badge{final.Class, j.ClassWord()}
@@ -122,7 +121,7 @@ func took(i runs.Info) string {
 // pathRow is a line of the table of read paths.
 type pathRow struct {
 	Name    string
-	Promise checker.Level
+	Promise verdicts.Level
 	Fate    fate
 	Badge   badge
 	Stale   string
@@ -137,7 +136,7 @@ func pathRows(x *run) []pathRow {
 
 func newPathRow(name string, v *verdicts.PathResult) pathRow {
 	r := pathRow{
-		Name: cmp.Or(name, "all reads"), Promise: v.Promise, Fate: newFate(v.Promise != checker.None, v.Kept), Badge: badgeOfPath(v),
+		Name: cmp.Or(name, "all reads"), Promise: v.Promise, Fate: newFate(v.Promise != verdicts.None, v.Kept), Badge: badgeOfPath(v),
 		Stale: fmt.Sprintf("%s / %s", count(v.StaleReads), count(v.Reads)),
 	}
 	if !v.Measured && v.StaleReads == 0 {

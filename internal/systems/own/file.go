@@ -15,13 +15,13 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/text/yamltext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // file is the content of an experiment file.
@@ -139,8 +139,8 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	},
 	"reads": func(f *file, n *yaml.Node) error {
 		return f.entries(n, func(key, value *yaml.Node) error {
-			if _, err := checker.ParseLevel(value.Value); err != nil {
-				return f.fail(value.Line, "no promise %s; %s", quoteName(value.Value), suggest.Listed(value.Value, checker.Levels(), "stalemate help levels"))
+			if _, err := verdicts.ParseLevel(value.Value); err != nil {
+				return f.fail(value.Line, "no promise %s; %s", quoteName(value.Value), suggest.Listed(value.Value, verdicts.Levels(), "stalemate help levels"))
 			}
 			f.reads = append(f.reads, systems.Path{Name: key.Value, Promise: value.Value})
 			return nil

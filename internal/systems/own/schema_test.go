@@ -11,7 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // schema is the part of JSON Schema that schema.json uses.
@@ -113,7 +113,7 @@ func TestTheSchemaAgreesWithTheParser(t *testing.T) {
 	var promises schema
 	must(t, json.Unmarshal(s.Properties["reads"].AdditionalProperties, &promises))
 	var levels []string
-	for _, l := range checker.Levels() {
+	for _, l := range verdicts.Levels() {
 		levels = append(levels, string(l))
 	}
 	if got, want := slices.Sorted(slices.Values(promises.Enum)), slices.Sorted(slices.Values(levels)); !slices.Equal(got, want) {

@@ -10,13 +10,13 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/postgres"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // temporary is where temporary folders are made before a test sets another place.
@@ -34,7 +34,7 @@ func need(t *testing.T) {
 }
 
 // run does an experiment on real servers, and sees to it that they leave nothing.
-func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) *checker.Verdict {
+func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) *verdicts.Verdict {
 	t.Helper()
 	store := runtest.Store(t)
 	// The folder is the test's own, but other users have to reach it.
@@ -68,17 +68,17 @@ func TestAHealthyPrimaryAndItsStandbyContradictEachOther(t *testing.T) {
 	need(t)
 	for round := 1; ; round++ {
 		v := run(t, postgres.NewSystem(), func(x *experiment.Experiment) { x.Seed, x.Rate = int64(round), 4000 })
-		if p := v.Paths[postgres.PathPrimary]; p == nil || p.Kept != checker.Holds || p.StaleReads > 0 {
+		if p := v.Paths[postgres.PathPrimary]; p == nil || p.Kept != verdicts.Holds || p.StaleReads > 0 {
 			t.Fatalf("the primary by itself: %+v", p)
 		}
-		if p := v.Paths[postgres.PathStandby]; p == nil || p.Kept != checker.Holds {
+		if p := v.Paths[postgres.PathStandby]; p == nil || p.Kept != verdicts.Holds {
 			t.Fatalf("the standby by itself: %+v", p)
 		}
 		if v.Lost == nil || v.Lost.Writes > 0 || v.Lost.Acknowledged == 0 {
 			t.Errorf("lost writes: %+v", v.Lost)
 		}
-		together := v.Paths[checker.Together]
-		if together.Verdict == checker.ClassDivergent && together.AnomalyCounts["long-fork"]+together.AnomalyCounts[checker.KindFork] > 0 {
+		together := v.Paths[verdicts.Together]
+		if together.Class == verdicts.ClassDivergent && together.AnomalyCounts["long-fork"]+together.AnomalyCounts[verdicts.KindFork] > 0 {
 			return
 		}
 		if round == 10 {
@@ -105,7 +105,7 @@ func failOver(t *testing.T, place systems.Place, fault string) {
 	t.Helper()
 	s := postgres.NewSystem()
 	s.Commit, s.Servers = postgres.CommitLocal, 3
-	var v *checker.Verdict
+	var v *verdicts.Verdict
 	for round := 1; ; round++ {
 		v = run(t, s, func(x *experiment.Experiment) {
 			x.Place, x.Workload, x.Load, x.Clients, x.Rate = place, "register", 5*time.Second, 2, 1000
@@ -117,13 +117,13 @@ func failOver(t *testing.T, place systems.Place, fault string) {
 			break
 		}
 	}
-	if v.Lost == nil || v.Lost.Writes == 0 || v.Answer() != checker.Violated {
+	if v.Lost == nil || v.Lost.Writes == 0 || v.Answer() != verdicts.Violated {
 		t.Errorf("lost writes: %+v; the promises %s", v.Lost, v.Answer())
 	}
-	if p := v.Paths[postgres.PathStandby]; p.Kept != checker.Holds {
+	if p := v.Paths[postgres.PathStandby]; p.Kept != verdicts.Holds {
 		t.Errorf("the standbys: %s", p.Reason)
 	}
-	if p := v.Paths[postgres.PathAny]; p.Verdict != checker.ClassDivergent {
+	if p := v.Paths[postgres.PathAny]; p.Class != verdicts.ClassDivergent {
 		t.Errorf("with the old primary: %s", p.Reason)
 	}
 }

@@ -5,13 +5,13 @@ import (
 	"go/version"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Symptom describes the failure that a result is about, and the run in which it happened.
 type Symptom struct {
-	Kind          checker.Kind
+	Kind          verdicts.Kind
 	Path          string // the read path that has the anomaly; empty if the run had only one
 	IsAboutWrites bool   // all operations of the proof are writes
 	IsLoss        bool
@@ -36,10 +36,10 @@ var bugs = []struct {
 	fits    func(Symptom) bool
 }{
 	{"nats", "NATS-4320", "a conditional write can succeed after another write has changed the key", map[string]string{"2.9.10": "2.9.21"}, func(s Symptom) bool {
-		return s.Kind == checker.KindConflict && s.IsAboutWrites && !s.IsLoss && !s.Faults.Any(dataLoss)
+		return s.Kind == verdicts.KindConflict && s.IsAboutWrites && !s.IsLoss && !s.Faults.Any(dataLoss)
 	}},
 	{"zookeeper", "ZOOKEEPER-4925", "a server that catches up can miss committed writes", map[string]string{"3.9.3": "3.9.4"}, func(s Symptom) bool {
-		missesWrites := s.Kind == checker.KindFork || s.Kind == checker.KindStuck
+		missesWrites := s.Kind == verdicts.KindFork || s.Kind == verdicts.KindStuck
 		// A cache that is fed by watches forks in every version.
 		readsServer := slices.Contains([]string{"get", "sync", "check", "write"}, cmp.Or(s.Path, s.Settings["read"]))
 		return missesWrites && readsServer && s.Faults.Any(histories.Restarts|histories.Cuts) && !s.Faults.Any(dataLoss)
@@ -48,7 +48,7 @@ var bugs = []struct {
 		return s.IsLoss && s.Settings["size"] == "1" && s.Settings["compact"] != "true" && s.Faults.Any(histories.Kills) && !s.Faults.Any(histories.Wipes)
 	}},
 	{"etcd", "etcd-18089", "a watch can miss a delete after a compaction", map[string]string{"3.4.0": "3.4.34", "3.5.0": "3.5.16"}, func(s Symptom) bool {
-		missesEvent := checker.Kind(s.Kind) == checker.KindPollSkip || checker.Kind(s.Kind) == checker.KindLostWrite
+		missesEvent := verdicts.Kind(s.Kind) == verdicts.KindPollSkip || verdicts.Kind(s.Kind) == verdicts.KindLostWrite
 		return missesEvent && s.Settings["compact"] == "true" && s.Faults == 0
 	}},
 }

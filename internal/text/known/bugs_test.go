@@ -7,17 +7,17 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const killed = histories.Restarts | histories.Kills
 
 func TestBugThatFits(t *testing.T) {
 	type settings = map[string]string
-	conflict := Symptom{Kind: checker.KindConflict, IsAboutWrites: true}
-	fork := Symptom{Kind: checker.KindFork, Path: "get", Faults: killed}
-	loss := Symptom{Kind: checker.KindLogLost, IsLoss: true, Faults: killed | histories.CutsPower, Settings: settings{"size": "1"}}
+	conflict := Symptom{Kind: verdicts.KindConflict, IsAboutWrites: true}
+	fork := Symptom{Kind: verdicts.KindFork, Path: "get", Faults: killed}
+	loss := Symptom{Kind: verdicts.KindLogLost, IsLoss: true, Faults: killed | histories.CutsPower, Settings: settings{"size": "1"}}
 	skip := Symptom{Kind: "poll-skip", Settings: settings{"compact": "true"}}
 	for _, c := range []struct {
 		name, system, version string
@@ -35,7 +35,7 @@ func TestBugThatFits(t *testing.T) {
 		{"unknown version", "nats", "devel", conflict, nil, "", ""},
 		{"other system", "redis", "2.9.10", conflict, nil, "", ""},
 		{"conflict of reads", "nats", "2.9.10", conflict, func(s *Symptom) { s.IsAboutWrites = false }, "", ""},
-		{"other kind", "nats", "2.9.10", conflict, func(s *Symptom) { s.Kind = checker.KindStale }, "", ""},
+		{"other kind", "nats", "2.9.10", conflict, func(s *Symptom) { s.Kind = verdicts.KindStale }, "", ""},
 		{"lost write", "nats", "2.9.10", conflict, func(s *Symptom) { s.IsLoss = true }, "", ""},
 		{"power loss", "nats", "2.9.10", conflict, func(s *Symptom) { s.Faults = killed | histories.CutsPower }, "", ""},
 		{"crash", "nats", "2.9.10", conflict, func(s *Symptom) { s.Crashed = true }, "", ""},
@@ -45,7 +45,7 @@ func TestBugThatFits(t *testing.T) {
 		{"fixed version", "zookeeper", "3.9.4", fork, nil, "", ""},
 		{"fork of a cache", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Path = "watch" }, "", ""},
 		{"unknown path", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Path = "" }, "", ""},
-		{"stale leader", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Kind = checker.KindStale }, "", ""},
+		{"stale leader", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Kind = verdicts.KindStale }, "", ""},
 		{"nobody caught up", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = 0 }, "", ""},
 		{"wiped disk", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults |= histories.Wipes }, "", ""},
 		{"upgrade", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Settings = settings{"upgrade-to": "3.9.4"} }, "", ""},
@@ -81,17 +81,17 @@ func TestBugsOfRealRuns(t *testing.T) {
 	for _, c := range []struct {
 		system string
 		faults histories.Traits
-		want   map[checker.Kind]string
+		want   map[verdicts.Kind]string
 	}{
-		{"nats", 0, map[checker.Kind]string{"conflict": "NATS-4320"}},
-		{"etcd", 0, map[checker.Kind]string{"lost-write": "etcd-18089", "poll-skip": "etcd-18089"}},
-		{"zookeeper", killed, map[checker.Kind]string{"fork": "ZOOKEEPER-4925", "stuck": "ZOOKEEPER-4925"}},
+		{"nats", 0, map[verdicts.Kind]string{"conflict": "NATS-4320"}},
+		{"etcd", 0, map[verdicts.Kind]string{"lost-write": "etcd-18089", "poll-skip": "etcd-18089"}},
+		{"zookeeper", killed, map[verdicts.Kind]string{"fork": "ZOOKEEPER-4925", "stuck": "ZOOKEEPER-4925"}},
 	} {
 		type operation struct{ F string }
 		var run struct {
 			Versions, Settings map[string]string
 			Anomalies          []struct {
-				Kind    checker.Kind
+				Kind    verdicts.Kind
 				Witness []operation
 			}
 		}
@@ -102,7 +102,7 @@ func TestBugsOfRealRuns(t *testing.T) {
 		if err := json.Unmarshal(text, &run); err != nil {
 			t.Fatal(err)
 		}
-		got := map[checker.Kind]string{}
+		got := map[verdicts.Kind]string{}
 		for _, a := range run.Anomalies {
 			hasRead := slices.ContainsFunc(a.Witness, func(o operation) bool { return o.F == "read" || o.F == "poll" })
 			symptom := Symptom{Kind: a.Kind, IsAboutWrites: !hasRead, IsLoss: a.Kind == "lost-write", Faults: c.faults, Settings: run.Settings}

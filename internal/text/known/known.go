@@ -2,7 +2,7 @@
 // It also has some of their published bugs. Reports look a system up here, so that this also applies to runs that were stored earlier.
 package known
 
-import "github.com/stalemate-io/stalemate/checker"
+import "github.com/stalemate-io/stalemate/internal/verdicts"
 
 // Behaviour is what is known about one system.
 type Behaviour struct {
@@ -23,7 +23,7 @@ type Behaviour struct {
 
 // Weakness is a kind of divergence that a system's makers document for a read path.
 type Weakness struct {
-	Kind checker.Kind
+	Kind verdicts.Kind
 	Path string
 	// Reason is a clause that says why the system behaves so.
 	Reason string
@@ -39,7 +39,7 @@ var (
 		StaleLeaderFix:   "For a fresh read, do a write or a version check before the get, since sync asks no quorum. Test that with --read check.",
 		LossFix:          "ZooKeeper keeps acknowledged writes as long as a majority keeps its disks and syncs them. Do not set forceSync=no.",
 		Weaknesses: []Weakness{
-			{checker.KindFork, "watch", "a ZooKeeper watch fires once and carries no data, so a cache gets the changes of different keys in no particular order"},
+			{verdicts.KindFork, "watch", "a ZooKeeper watch fires once and carries no data, so a cache gets the changes of different keys in no particular order"},
 		},
 	}
 	Etcd = Behaviour{
@@ -67,8 +67,8 @@ var (
 		StaleLeaderPaths: []string{"leader", "get", "watch"},
 		StaleLeaderFix:   "Let clients remember the highest revision and refuse older ones, and write with the revision that was read (Update).",
 		Weaknesses: []Weakness{
-			{checker.KindFork, "get", anyCopyAnswers},
-			{checker.KindRegress, "get", anyCopyAnswers},
+			{verdicts.KindFork, "get", anyCopyAnswers},
+			{verdicts.KindRegress, "get", anyCopyAnswers},
 		},
 	}
 	Kafka = Behaviour{

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/repeat"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -176,7 +176,7 @@ func (c *Case) String() string {
 
 // ParseCase parses the text that Case.String returns. The error is a *histories.InputError.
 func ParseCase(name, text string) (*Case, error) {
-	c := &Case{Plan: &Plan{Workload: toys.Leadership, Require: map[string]checker.Level{}}}
+	c := &Case{Plan: &Plan{Workload: toys.Leadership, Require: map[string]verdicts.Level{}}}
 	seen := map[string]bool{}
 	for n, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
@@ -216,7 +216,7 @@ func (c *Case) line(verb, rest string, again bool) (err error) {
 		if path == "" || c.Require[path] != "" {
 			return fmt.Errorf("require %s: expected a read path and a level, and each path once", rest)
 		}
-		c.Require[path], err = checker.ParseLevel(level)
+		c.Require[path], err = verdicts.ParseLevel(level)
 		return err
 	}
 	if again {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
@@ -53,7 +52,7 @@ func (f Failure) Slug() string {
 }
 
 // failures lists the failures in a verdict on some events.
-func (p *Plan) failures(v *checker.Verdict, events []histories.Event) []Failure {
+func (p *Plan) failures(v *verdicts.Verdict, events []histories.Event) []Failure {
 	if v == nil {
 		return nil
 	}
@@ -78,7 +77,7 @@ func pathOf(events []histories.Event) string {
 }
 
 func (p *Plan) failuresOver(path string, v *verdicts.PathResult) []Failure {
-	if v.Kept != checker.Violated {
+	if v.Kept != verdicts.Violated {
 		return nil
 	}
 	var out []Failure
@@ -100,7 +99,7 @@ func (p *Plan) failuresOver(path string, v *verdicts.PathResult) []Failure {
 }
 
 // causeOf returns the cause of an anomaly as a case names it. Cases have one name for all late pushes.
-func causeOf(a *checker.Anomaly) string {
+func causeOf(a *verdicts.Anomaly) string {
 	if cause := toys.CauseOf(a); cause != toys.CauseSuperseded {
 		return cause
 	}
@@ -110,8 +109,8 @@ func causeOf(a *checker.Anomaly) string {
 // acrossKeys reports whether the witness of an anomaly contains several keys. Such
 // anomalies are no failures of the workload data, since partitions are independent: a
 // broker may be the leader of one, and a deposed leader of another.
-func acrossKeys(a *checker.Anomaly) bool {
-	return slices.ContainsFunc(a.Witness, func(w checker.Witness) bool { return w.Key != a.Witness[0].Key })
+func acrossKeys(a *verdicts.Anomaly) bool {
+	return slices.ContainsFunc(a.Witness, func(w verdicts.Witness) bool { return w.Key != a.Witness[0].Key })
 }
 
 // general returns the error of an invariant without names, numbers and details.

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys/push"
 	"github.com/stalemate-io/stalemate/internal/toys/repeat"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -40,7 +41,7 @@ type Plan struct {
 	// stale read means that the node is stuck. 0 means never. End is when the run ends.
 	Heal, Final, End time.Duration
 	// Require is the level that each read path must keep.
-	Require map[string]checker.Level
+	Require map[string]verdicts.Level
 }
 
 // Outcome is the result of a run.
@@ -48,7 +49,7 @@ type Outcome struct {
 	Events []histories.Event
 	// Verdict is nil if clients got no answers, or if the metadata log violated an
 	// invariant.
-	Verdict *checker.Verdict
+	Verdict *verdicts.Verdict
 	// Failures lists each failure once. Their causes are known only if the run was traced.
 	Failures []Failure
 }
@@ -131,7 +132,7 @@ func (p *Plan) play(ctx context.Context, k *toys.Cluster, clients []protocol.Cli
 }
 
 // judge returns the verdict on a history, or nil if there is nothing to check.
-func (p *Plan) judge(ctx context.Context, events []histories.Event) (*checker.Verdict, error) {
+func (p *Plan) judge(ctx context.Context, events []histories.Event) (*verdicts.Verdict, error) {
 	h, err := histories.FromEvents(events)
 	if err != nil {
 		return nil, err

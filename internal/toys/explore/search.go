@@ -11,10 +11,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Search is a search of one system over a range of seeds.
@@ -28,7 +28,7 @@ type Search struct {
 	Off, On []string
 	// Require is the level that each read path must keep. Default is the result of
 	// Requirements without a level.
-	Require map[string]checker.Level
+	Require map[string]verdicts.Level
 	// First is the first of Runs seeds. They are divided among Shards shards, of which this
 	// search runs number Shard, from 0.
 	First         uint64
@@ -94,8 +94,8 @@ func (s *Search) withDefaults() *Search {
 
 // Requirements returns the level that each read path of a system must keep: level, or what
 // the system promises if level is empty.
-func Requirements(system, workload string, level checker.Level) map[string]checker.Level {
-	out := map[string]checker.Level{}
+func Requirements(system, workload string, level verdicts.Level) map[string]verdicts.Level {
+	out := map[string]verdicts.Level{}
 	trial := toys.Trial{Config: toys.Config{Settings: processes.Settings{System: system}}, Workload: workload}
 	for path, promise := range trial.Options().Promises {
 		out[path] = cmp.Or(level, promise)

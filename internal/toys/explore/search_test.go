@@ -10,10 +10,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // TestPlansRepeatRandomRuns checks that a plan repeats the history of its random run,
@@ -205,7 +205,7 @@ func TestKeepsItsPromise(t *testing.T) {
 
 // TestRequirement requires more of a read path than it promises.
 func TestRequirement(t *testing.T) {
-	s := &Search{System: "kraft", First: 1, Runs: 8, Require: Requirements("kraft", toys.Leadership, checker.Linearizable)}
+	s := &Search{System: "kraft", First: 1, Runs: 8, Require: Requirements("kraft", toys.Leadership, verdicts.Linearizable)}
 	r, err := s.Run(context.Background())
 	if err != nil {
 		t.Fatal(err)

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -107,7 +107,7 @@ func (s *shrinker) keep(f func(leadership.Op) bool) bool {
 // them can be removed at once.
 func (s *shrinker) witnessed(o *Outcome) {
 	keys := map[string]bool{}
-	var proof []checker.Witness
+	var proof []verdicts.Witness
 	for _, a := range anomalies(o.Verdict) {
 		if string(a.Kind) != s.failure.Kind || causeOf(&a) != s.failure.Cause {
 			continue
@@ -119,7 +119,7 @@ func (s *shrinker) witnessed(o *Outcome) {
 	}
 	same := func(op leadership.Op) bool { return keys[op.Partition.String()] }
 	proves := func(op leadership.Op) bool {
-		return slices.ContainsFunc(proof, func(w checker.Witness) bool { return begins(op, &w) })
+		return slices.ContainsFunc(proof, func(w verdicts.Witness) bool { return begins(op, &w) })
 	}
 	for _, f := range []func(leadership.Op) bool{
 		proves,
@@ -138,7 +138,7 @@ func (s *shrinker) witnessed(o *Outcome) {
 // begins reports whether an operation of the plan is probably the one in a witness.
 // Operations on data are recorded a moment later than planned, since their client first
 // asks who leads.
-func begins(op leadership.Op, w *checker.Witness) bool {
+func begins(op leadership.Op, w *verdicts.Witness) bool {
 	if w.CallMS == nil || w.Key != op.Partition.String() {
 		return false
 	}
@@ -153,7 +153,7 @@ func begins(op leadership.Op, w *checker.Witness) bool {
 }
 
 // anomalies lists the anomalies of all read paths.
-func anomalies(v *checker.Verdict) []checker.Anomaly {
+func anomalies(v *verdicts.Verdict) []verdicts.Anomaly {
 	if v == nil {
 		return nil
 	}

@@ -36,8 +36,8 @@ func (p *player) checkExpectation(ctx context.Context, s Step) error {
 	if v == nil {
 		return fmt.Errorf("no read used the path %s", s.Words[0])
 	}
-	fmt.Fprintf(p.out, "\n  verdict on path %s: %s", s.Words[0], strings.ReplaceAll(string(v.Verdict), "-", " "))
-	found := slices.DeleteFunc(slices.Clone(s.Words[2:]), func(kind string) bool { return v.AnomalyCounts[checker.Kind(kind)] == 0 })
+	fmt.Fprintf(p.out, "\n  verdict on path %s: %s", s.Words[0], strings.ReplaceAll(string(v.Class), "-", " "))
+	found := slices.DeleteFunc(slices.Clone(s.Words[2:]), func(kind string) bool { return v.AnomalyCounts[verdicts.Kind(kind)] == 0 })
 	if len(found) > 0 {
 		fmt.Fprintf(p.out, " (%s)", strings.Join(found, ", "))
 	}
@@ -45,11 +45,11 @@ func (p *player) checkExpectation(ctx context.Context, s Step) error {
 	if a := selectAnomaly(v, found); a != nil {
 		wrap(p.out, "    ", fmt.Sprintf("%s (%s): %s. Cause: %s.", a.Kind.Title(), a.Kind, a.Text, a.Cause))
 	}
-	if string(v.Verdict) != s.Words[1] {
-		return fmt.Errorf("path %s is %s, expected %s", s.Words[0], v.Verdict, s.Words[1])
+	if string(v.Class) != s.Words[1] {
+		return fmt.Errorf("path %s is %s, expected %s", s.Words[0], v.Class, s.Words[1])
 	}
 	for _, kind := range s.Words[2:] {
-		if v.AnomalyCounts[checker.Kind(kind)] == 0 {
+		if v.AnomalyCounts[verdicts.Kind(kind)] == 0 {
 			return fmt.Errorf("expected the anomaly %s on the path %s, found %v", kind, s.Words[0], v.AnomalyCounts)
 		}
 	}
@@ -57,11 +57,11 @@ func (p *player) checkExpectation(ctx context.Context, s Step) error {
 }
 
 // selectAnomaly returns an anomaly of the first kind that is named, or else the gravest. It is nil if there is none.
-func selectAnomaly(v *verdicts.PathResult, named []string) (gravest *checker.Anomaly) {
+func selectAnomaly(v *verdicts.PathResult, named []string) (gravest *verdicts.Anomaly) {
 	for i := range v.Anomalies {
 		switch a := &v.Anomalies[i]; {
-		case len(named) > 0 && a.Kind != checker.Kind(named[0]):
-		case len(named) == 0 && !a.Kind.Divergent() && a.Kind != checker.KindStale: // consequences of stale reads
+		case len(named) > 0 && a.Kind != verdicts.Kind(named[0]):
+		case len(named) == 0 && !a.Kind.Divergent() && a.Kind != verdicts.KindStale: // consequences of stale reads
 		case gravest == nil || a.Kind.Graver(gravest.Kind) < 0:
 			gravest = a
 		}

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/processes"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/data"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -43,7 +43,7 @@ type player struct {
 	lanes   lanes
 	info    runs.Info
 	events  []histories.Event // the whole history, once there is a verdict
-	verdict *checker.Verdict
+	verdict *verdicts.Verdict
 	path    string // of the last read; used if the verdict has no separate paths
 }
 

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A result is what a program answered in one case.
@@ -93,7 +93,7 @@ func (r runner) mayHaveHitLimit(c testCase, output []byte, elapsed time.Duration
 	if c.kind == simulatedRun {
 		return false
 	}
-	gaveUp := bytes.Contains(output, []byte(`"`+checker.CodeSearchLimit+`"`))
+	gaveUp := bytes.Contains(output, []byte(`"`+verdicts.CodeSearchLimit+`"`))
 	return gaveUp || c.hasOwnTimeout() || elapsed > r.checkTimeout/8
 }
 

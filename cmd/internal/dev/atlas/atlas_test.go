@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -40,22 +39,22 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 }
 
 func TestTheOrderOfRunsDoesNotMatter(t *testing.T) {
-	verdict := func(class checker.Class, stale int, lost int) checker.Verdict {
-		v := checker.Verdict{
+	verdict := func(class verdicts.Class, stale int, lost int) verdicts.Verdict {
+		v := verdicts.Verdict{
 			HistoryResult: verdicts.HistoryResult{
-				PathResult: verdicts.PathResult{AnomalyCounts: map[checker.Kind]int{"lost-write": lost}},
+				PathResult: verdicts.PathResult{AnomalyCounts: map[verdicts.Kind]int{"lost-write": lost}},
 				Paths:      map[string]*verdicts.PathResult{"get": {}},
 			},
 		}
-		v.Paths["get"].Verdict, v.Paths["get"].Reads, v.Paths["get"].StaleReads = class, 100, stale
+		v.Paths["get"].Class, v.Paths["get"].Reads, v.Paths["get"].StaleReads = class, 100, stale
 		return v
 	}
-	a := tallyOf(1, "1.0", verdict(checker.ClassOrderedLag, 3, 0))
-	b := tallyOf(2, "1.1", verdict(checker.ClassDivergent, 4, 7))
-	c := tallyOf(3, "1.0", verdict(checker.ClassDivergent, 0, 2))
+	a := tallyOf(1, "1.0", verdict(verdicts.ClassOrderedLag, 3, 0))
+	b := tallyOf(2, "1.1", verdict(verdicts.ClassDivergent, 4, 7))
+	c := tallyOf(3, "1.0", verdict(verdicts.ClassDivergent, 0, 2))
 	want := tally{
 		Seeds: []int{1, 2, 3}, Versions: []string{"1.0", "1.1"},
-		Paths: map[string]readTally{"get": {Class: checker.ClassDivergent, Runs: 2, Reads: 300, Stale: 7}},
+		Paths: map[string]readTally{"get": {Class: verdicts.ClassDivergent, Runs: 2, Reads: 300, Stale: 7}},
 		Harms: map[string]harmTally{"lost": {2, 7}},
 	}
 	for _, got := range []tally{a.plus(b).plus(c), c.plus(a.plus(b)), tally{}.plus(b).plus(c).plus(a)} {

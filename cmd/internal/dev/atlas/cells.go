@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // section is what was seen of a system, a table for each of its settings.
@@ -29,7 +29,7 @@ type row struct {
 type cell struct {
 	// Class is the worst of the runs' verdicts; of acknowledged writes it is divergent where
 	// some were lost.
-	Class   checker.Class
+	Class   verdicts.Class
 	Text    string
 	Command string
 }
@@ -73,15 +73,15 @@ func (s system) headingWithVersions(done tallies) string {
 }
 
 // describeRuns tells what runs showed of a claim, and how bad that is.
-func (c documentedGuarantee) describeRuns(runs tally) (checker.Class, string) {
+func (c documentedGuarantee) describeRuns(runs tally) (verdicts.Class, string) {
 	if c.Path == writes {
 		switch {
 		case runs.Acknowledged == 0:
 			return "", notRun
 		case runs.Lost > 0:
-			return checker.ClassDivergent, "some lost"
+			return verdicts.ClassDivergent, "some lost"
 		}
-		return checker.ClassLinearizable, "none lost"
+		return verdicts.ClassLinearizable, "none lost"
 	}
 	path, ok := runs.Paths[c.Path]
 	if !ok {

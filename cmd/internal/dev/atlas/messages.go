@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // What Kafka does to messages, which is a table of its own: settings of clients by failures of
@@ -32,16 +32,16 @@ var failures = []struct{ name, length string }{
 // harms are what is counted, by kinds of anomalies.
 var harms = []struct {
 	name  string
-	kinds []checker.Kind
+	kinds []verdicts.Kind
 }{
-	{"lost", []checker.Kind{"lost-write", "partial-write"}},
-	{"twice", []checker.Kind{"duplicate"}},
-	{"out of order", []checker.Kind{"int-nonmonotonic-send"}}, // among messages that were sent at once: other messages only follow lost ones
-	{"replaced", []checker.Kind{"inconsistent-offsets"}},
-	{"uncommitted", []checker.Kind{"aborted-read", "precommitted-read", "read-cycle"}},
-	{"polled again or passed over", []checker.Kind{"poll-skip", "int-poll-skip", "nonmonotonic-poll", "int-nonmonotonic-poll"}},
-	{"unreadable", []checker.Kind{"unseen"}},
-	{"unknown", []checker.Kind{"unsent"}},
+	{"lost", []verdicts.Kind{"lost-write", "partial-write"}},
+	{"twice", []verdicts.Kind{"duplicate"}},
+	{"out of order", []verdicts.Kind{"int-nonmonotonic-send"}}, // among messages that were sent at once: other messages only follow lost ones
+	{"replaced", []verdicts.Kind{"inconsistent-offsets"}},
+	{"uncommitted", []verdicts.Kind{"aborted-read", "precommitted-read", "read-cycle"}},
+	{"polled again or passed over", []verdicts.Kind{"poll-skip", "int-poll-skip", "nonmonotonic-poll", "int-nonmonotonic-poll"}},
+	{"unreadable", []verdicts.Kind{"unseen"}},
+	{"unknown", []verdicts.Kind{"unsent"}},
 }
 
 // messagesTable tells of each cell in how many of its runs something went wrong. A generation

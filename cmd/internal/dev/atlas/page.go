@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // renderSummary returns a table with a row for each system with its usual settings: which ways to read were never
@@ -17,7 +17,7 @@ func renderSummary(done tallies) string {
 	b.WriteString("\n| system | always the newest value | sometimes behind | contradictory | acknowledged writes lost |\n|---|---|---|---|---|\n")
 	for _, s := range systems {
 		runs := s.sumRuns(done, s.summaryFaults(), s.settings[0])
-		paths, writesLost := map[checker.Class][]string{}, ""
+		paths, writesLost := map[verdicts.Class][]string{}, ""
 		for _, c := range s.claims {
 			class, text := c.describeRuns(runs)
 			if c.Path == writes {
@@ -26,9 +26,9 @@ func renderSummary(done tallies) string {
 				paths[class] = append(paths[class], c.summaryName())
 			}
 		}
-		behind := slices.Concat(paths[checker.ClassOrderedLag], paths[checker.ClassUndecided])
+		behind := slices.Concat(paths[verdicts.ClassOrderedLag], paths[verdicts.ClassUndecided])
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", s.headingWithVersions(done),
-			strings.Join(paths[checker.ClassLinearizable], ", "), strings.Join(behind, ", "), strings.Join(paths[checker.ClassDivergent], ", "), writesLost)
+			strings.Join(paths[verdicts.ClassLinearizable], ", "), strings.Join(behind, ", "), strings.Join(paths[verdicts.ClassDivergent], ", "), writesLost)
 	}
 	return b.String()
 }

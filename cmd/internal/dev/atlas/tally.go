@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // tally sums up runs. The tables are written from tallies alone, which are kept in the
@@ -24,12 +24,12 @@ type tally struct {
 }
 
 type readTally struct {
-	Class checker.Class `json:"class"` // the worst verdict
-	Runs  int           `json:"runs"`  // that had this verdict
-	Reads int           `json:"reads"`
-	Stale int           `json:"stale,omitempty"`
-	Back  int           `json:"back,omitempty"`   // reads of an older value after a newer one
-	LagMS float64       `json:"lag_ms,omitempty"` // the longest
+	Class verdicts.Class `json:"class"` // the worst verdict
+	Runs  int            `json:"runs"`  // that had this verdict
+	Reads int            `json:"reads"`
+	Stale int            `json:"stale,omitempty"`
+	Back  int            `json:"back,omitempty"`   // reads of an older value after a newer one
+	LagMS float64        `json:"lag_ms,omitempty"` // the longest
 }
 
 type harmTally struct {
@@ -38,13 +38,13 @@ type harmTally struct {
 }
 
 // classes are the verdicts, the best first.
-var classes = []checker.Class{checker.ClassLinearizable, checker.ClassOrderedLag, checker.ClassUndecided, checker.ClassDivergent}
+var classes = []verdicts.Class{verdicts.ClassLinearizable, verdicts.ClassOrderedLag, verdicts.ClassUndecided, verdicts.ClassDivergent}
 
 // tallyOf sums up one run.
-func tallyOf(seed int, version string, v checker.Verdict) tally {
+func tallyOf(seed int, version string, v verdicts.Verdict) tally {
 	t := tally{Seeds: []int{seed}, Versions: []string{version}, Paths: map[string]readTally{}, Harms: map[string]harmTally{}}
 	for name, path := range v.Paths {
-		t.Paths[name] = readTally{path.Verdict, 1, path.Reads, path.StaleReads, path.AnomalyCounts["monotonic-reads"], path.StalenessMS.Max}
+		t.Paths[name] = readTally{path.Class, 1, path.Reads, path.StaleReads, path.AnomalyCounts["monotonic-reads"], path.StalenessMS.Max}
 	}
 	if v.Lost != nil {
 		t.Acknowledged, t.Lost = v.Lost.Acknowledged, v.Lost.Writes

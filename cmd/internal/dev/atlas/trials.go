@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // trial is an experiment that is repeated with several seeds.
@@ -82,7 +82,7 @@ func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) 
 	if err := os.RemoveAll(filepath.Join(dir, "nodes")); err != nil {
 		return tally{}, err
 	}
-	verdict, err := jsonl.ReadOne[checker.Verdict](filepath.Join(dir, runs.VerdictFile))
+	verdict, err := jsonl.ReadOne[verdicts.Verdict](filepath.Join(dir, runs.VerdictFile))
 	if err != nil {
 		return tally{}, err
 	}

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A replicatedStore has 100 registers and 30 clients. It is sequential, and not linearizable: each client reads a
@@ -92,17 +92,17 @@ func (s replicatedStore) write(out *bufio.Writer, operations int) error {
 // A levelRow is a level, and a history that keeps it.
 type levelRow struct {
 	name  string
-	level checker.Level
+	level verdicts.Level
 	store replicatedStore
 }
 
 var levelRows = []levelRow{
-	{"causal", checker.Causal, replicatedStore{}},
-	{"causal-convergent", checker.CausalConvergent, replicatedStore{}},
-	{"causal-convergent, 1% of writes time out", checker.CausalConvergent, replicatedStore{timeoutEvery: 100}},
-	{"sequential, versions", checker.Sequential, replicatedStore{hasVersions: true}},
-	{"sequential, versions, 1% of writes time out", checker.Sequential, replicatedStore{hasVersions: true, timeoutEvery: 100}},
-	{"sequential, no versions", checker.Sequential, replicatedStore{}},
+	{"causal", verdicts.Causal, replicatedStore{}},
+	{"causal-convergent", verdicts.CausalConvergent, replicatedStore{}},
+	{"causal-convergent, 1% of writes time out", verdicts.CausalConvergent, replicatedStore{timeoutEvery: 100}},
+	{"sequential, versions", verdicts.Sequential, replicatedStore{hasVersions: true}},
+	{"sequential, versions, 1% of writes time out", verdicts.Sequential, replicatedStore{hasVersions: true, timeoutEvery: 100}},
+	{"sequential, no versions", verdicts.Sequential, replicatedStore{}},
 }
 
 // checkLevels measures some levels. Each takes turns with the check of the same file for linearizability.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // lists has the elements of each key as text.
@@ -33,7 +33,7 @@ func (before lists) step(steps []histories.Value) (bool, lists) {
 
 // porcupineOnLists checks the transactions of a txnStore, all of which commit. The checker
 // has no model of lists that it could give to porcupine.
-func porcupineOnLists(ctx context.Context, h *histories.History) (checker.Answer, error) {
+func porcupineOnLists(ctx context.Context, h *histories.History) (verdicts.Answer, error) {
 	var ops []porcupine.Operation
 	for _, op := range h.Operations {
 		steps, _ := h.Data.Unpack(op.Result).Elements()
@@ -51,9 +51,9 @@ func porcupineOnLists(ctx context.Context, h *histories.History) (checker.Answer
 	}, ops)
 	switch {
 	case holds:
-		return checker.Holds, nil
+		return verdicts.Holds, nil
 	case ctx.Err() != nil:
-		return checker.Undecided, nil
+		return verdicts.Undecided, nil
 	}
-	return checker.Violated, nil
+	return verdicts.Violated, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // modelRow is a history that is checked in memory.
@@ -82,16 +83,16 @@ func (r modelRow) generateHistory() (*histories.History, error) {
 }
 
 // A checkFunc answers whether a history keeps the promise of its model.
-type checkFunc func(context.Context, *histories.History) (checker.Answer, error)
+type checkFunc func(context.Context, *histories.History) (verdicts.Answer, error)
 
 func checkWith(o checker.Options) checkFunc {
-	return func(ctx context.Context, h *histories.History) (checker.Answer, error) {
+	return func(ctx context.Context, h *histories.History) (verdicts.Answer, error) {
 		v, err := checker.Check(ctx, h, o)
 		if ctx.Err() != nil {
-			return checker.Undecided, nil
+			return verdicts.Undecided, nil
 		}
 		if err != nil {
-			return checker.Undecided, err
+			return verdicts.Undecided, err
 		}
 		return v.Kept, nil
 	}
@@ -105,7 +106,7 @@ func (r modelRow) checkFuncs() (ours, porcupine checkFunc) {
 		o.Default = new(object).balancesValue(0)
 	}
 	ours = checkWith(o)
-	switch o.Engine = checker.EnginePorcupine; r.model {
+	switch o.Engine = verdicts.EnginePorcupine; r.model {
 	case checker.Log, checker.MessageQueue, checker.Coordination:
 		return ours, nil
 	case checker.ListAppend:
@@ -118,7 +119,7 @@ func (r modelRow) checkFuncs() (ours, porcupine checkFunc) {
 
 // timeCheck returns the answer of a check and its CPU time. It is an error if the answer is wrong.
 // A short check is repeated, and the least time counts.
-func (r modelRow) timeCheck(j checkFunc, h *histories.History, limit time.Duration) (answer checker.Answer, fastest time.Duration, err error) {
+func (r modelRow) timeCheck(j checkFunc, h *histories.History, limit time.Duration) (answer verdicts.Answer, fastest time.Duration, err error) {
 	for n := 0; n < 5 && fastest < 200*time.Millisecond; n++ {
 		runtime.GC()
 		before := cpuTime()
@@ -128,7 +129,7 @@ func (r modelRow) timeCheck(j checkFunc, h *histories.History, limit time.Durati
 		if took := cpuTime() - before; n == 0 || took < fastest {
 			fastest = took
 		}
-		if err == nil && answer != checker.Undecided && r.broken != (answer == checker.Violated) {
+		if err == nil && answer != verdicts.Undecided && r.broken != (answer == verdicts.Violated) {
 			err = fmt.Errorf("the answer is %q", answer)
 		}
 		if err != nil {
@@ -183,12 +184,12 @@ func (b *bench) checkModels() error {
 			}
 			theirs = formatMilliseconds(reference)
 			ratio = fmt.Sprintf("%.1f", float64(reference)/float64(took))
-			if decided == checker.Undecided {
+			if decided == verdicts.Undecided {
 				theirs = "stopped"
 				ratio = ">" + ratio
 			}
 		}
-		if answer == checker.Undecided {
+		if answer == verdicts.Undecided {
 			own = "undecided"
 			ratio = "-"
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
@@ -28,11 +29,11 @@ func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
 	}
 }
 
-func wanted(r modelRow) checker.Answer {
+func wanted(r modelRow) verdicts.Answer {
 	if r.broken {
-		return checker.Violated
+		return verdicts.Violated
 	}
-	return checker.Holds
+	return verdicts.Holds
 }
 
 func TestPorcupineJudgesLists(t *testing.T) {
@@ -62,7 +63,7 @@ func TestOtherFormsHaveSpacesAndStrings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := checkWith(checker.Options{})(t.Context(), h); err != nil || got != checker.Holds || len(h.Operations) != 200 {
+		if got, err := checkWith(checker.Options{})(t.Context(), h); err != nil || got != verdicts.Holds || len(h.Operations) != 200 {
 			t.Errorf("%d operations: %s, %v", len(h.Operations), got, err)
 		}
 	}

@@ -8,19 +8,20 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 	for _, c := range []struct {
 		store generator
-		holds checker.Level
-		class checker.Class
+		holds verdicts.Level
+		class verdicts.Class
 	}{
-		{txnStore{}.write, checker.StrictSerializable, checker.ClassLinearizable},
-		{txnStore{skew: true}.write, "strong-snapshot-isolation", checker.ClassOrderedLag},
-		{txnStore{fork: 500}.write, checker.ReadCommitted, checker.ClassDivergent},
-		{logStore{}.write, "exactly-once", checker.ClassOrderedLag},
-		{logStore{lose: 100}.write, "at-most-once", checker.ClassOrderedLag},
+		{txnStore{}.write, verdicts.StrictSerializable, verdicts.ClassLinearizable},
+		{txnStore{skew: true}.write, "strong-snapshot-isolation", verdicts.ClassOrderedLag},
+		{txnStore{fork: 500}.write, verdicts.ReadCommitted, verdicts.ClassDivergent},
+		{logStore{}.write, "exactly-once", verdicts.ClassOrderedLag},
+		{logStore{lose: 100}.write, "at-most-once", verdicts.ClassOrderedLag},
 	} {
 		file := filepath.Join(t.TempDir(), "history.jsonl")
 		if err := c.store.toFile(file, 2000); err != nil {
@@ -34,8 +35,8 @@ func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Levels[c.holds] != checker.Holds || v.Verdict != c.class || c.holds == "at-most-once" && v.AnomalyCounts["lost-write"] == 0 {
-			t.Errorf("store for %s: %s, %s: %s", c.holds, v.Verdict, v.Reason, v.StrongestHeld)
+		if v.Levels[c.holds] != verdicts.Holds || v.Class != c.class || c.holds == "at-most-once" && v.AnomalyCounts["lost-write"] == 0 {
+			t.Errorf("store for %s: %s, %s: %s", c.holds, v.Class, v.Reason, v.StrongestHeld)
 		}
 	}
 }

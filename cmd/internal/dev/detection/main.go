@@ -15,12 +15,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const pageFile = "docs/results/detection.md"
@@ -102,12 +102,12 @@ func updateTable(ctx context.Context, scratch string, only *regexp.Regexp, sampl
 		if sample > 0 {
 			s.runs = min(s.runs, sample)
 		}
-		verdicts, err := s.runAllSeeds(ctx)
+		results, err := s.runAllSeeds(ctx)
 		if err != nil {
 			return err
 		}
 		for _, path := range s.paths {
-			row := s.formatRow(path, verdicts)
+			row := s.formatRow(path, results)
 			fmt.Print(row)
 			table += row
 		}
@@ -126,20 +126,20 @@ func buildModuleCopy(ctx context.Context, source, dir string) error {
 	return tool.Run(exec.CommandContext(ctx, "go", "build", "-C", dir, "-buildvcs=false"))
 }
 
-func (s subject) runAllSeeds(ctx context.Context) (verdicts []*checker.Verdict, err error) {
-	var jobs []measure.Job[*checker.Verdict]
+func (s subject) runAllSeeds(ctx context.Context) (results []*verdicts.Verdict, err error) {
+	var jobs []measure.Job[*verdicts.Verdict]
 	for seed := 1; seed <= s.runs; seed++ {
-		do := func(ctx context.Context) (*checker.Verdict, error) { return s.run(ctx, seed) }
-		jobs = append(jobs, measure.Job[*checker.Verdict]{Name: fmt.Sprint(s.name, ", seed ", seed), Do: do})
+		do := func(ctx context.Context) (*verdicts.Verdict, error) { return s.run(ctx, seed) }
+		jobs = append(jobs, measure.Job[*verdicts.Verdict]{Name: fmt.Sprint(s.name, ", seed ", seed), Do: do})
 	}
-	err = measure.All(ctx, jobs, s.atOnce, func(_ string, v *checker.Verdict) error {
-		verdicts = append(verdicts, v)
+	err = measure.All(ctx, jobs, s.atOnce, func(_ string, v *verdicts.Verdict) error {
+		results = append(results, v)
 		return nil
 	})
-	return verdicts, err
+	return results, err
 }
 
-func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
+func (s subject) run(ctx context.Context, seed int) (*verdicts.Verdict, error) {
 	c := exec.Command("bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
 		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", string(s.bug)),
 	})...)
@@ -149,10 +149,10 @@ func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
 
 // formatRow counts the runs. One fails only if an episode names the node that was stale, and on a path that
 // may lag only if that node was a deposed leader.
-func (s subject) formatRow(path string, verdicts []*checker.Verdict) string {
+func (s subject) formatRow(path string, results []*verdicts.Verdict) string {
 	var fail, pass int
 	var stale, failovers, asked []int
-	for _, v := range verdicts {
+	for _, v := range results {
 		of := &v.PathResult
 		if len(v.Paths) > 0 {
 			of = v.Paths[path]
@@ -165,13 +165,13 @@ func (s subject) formatRow(path string, verdicts []*checker.Verdict) string {
 			answer = v.Answer() // which also considers the system's own log
 		}
 		if s.mayLag {
-			answer = of.Levels[checker.Linearizable]
+			answer = of.Levels[verdicts.Linearizable]
 		}
-		names := func(e checker.Episode) bool { return e.Path == path && e.Node != "" && (e.DeposedLeader || !s.mayLag) }
+		names := func(e verdicts.Episode) bool { return e.Path == path && e.Node != "" && (e.DeposedLeader || !s.mayLag) }
 		switch {
-		case answer == checker.Holds:
+		case answer == verdicts.Holds:
 			pass++
-		case answer == checker.Violated && slices.ContainsFunc(v.Episodes, names):
+		case answer == verdicts.Violated && slices.ContainsFunc(v.Episodes, names):
 			fail++
 		}
 		reads, _ := v.Tested.OldLeaderReads()
@@ -179,5 +179,5 @@ func (s subject) formatRow(path string, verdicts []*checker.Verdict) string {
 		failovers = append(failovers, len(v.Tested.LeaderChanges))
 		asked = append(asked, reads)
 	}
-	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(verdicts), fail, pass, median.Of(stale), median.Of(failovers), median.Of(asked))
+	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(results), fail, pass, median.Of(stale), median.Of(failovers), median.Of(asked))
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/toys"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -150,7 +150,7 @@ func allSubjects() []subject {
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
 		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss(), "--set", "snapshotSizeFactor=-1"}, excused: isZooKeeper2354}, // which avoids ZOOKEEPER-2846
-		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: policyRequiring("push", "broker", checker.OrderedLag), excused: lateRetry},
+		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: policyRequiring("push", "broker", verdicts.OrderedLag), excused: lateRetry},
 		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
 		subject{group: correct, name: "kraft-log", system: []string{"kraft", "--on", "local", "--workload", "log", "--guards-on", "data-flush"}},
 	)
@@ -164,7 +164,7 @@ func unguardedToy(g toys.VisibleGuard) subject {
 	case g.Workload != toys.Data:
 		s.system = append(s.system, "--workload", g.Workload)
 		s.policy = policyRequiring(g.System, g.Path, g.Broken)
-	case g.Broken == checker.Linearizable:
+	case g.Broken == verdicts.Linearizable:
 		s.obstacle = "its workload runs only in the simulator"
 	default:
 		s.system = append(s.system, "--workload", "log")
@@ -176,6 +176,6 @@ func unguardedToy(g toys.VisibleGuard) subject {
 }
 
 // policyRequiring returns a policy that requires a level on a path. Most paths of the toys promise nothing.
-func policyRequiring(system, path string, level checker.Level) string {
+func policyRequiring(system, path string, level verdicts.Level) string {
 	return fmt.Sprintf("version: 1\nrequire:\n  %s:\n    %s: %s\n", system, path, level)
 }

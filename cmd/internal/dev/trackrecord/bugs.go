@@ -3,8 +3,8 @@ package main
 import (
 	"regexp"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // bug is a published bug. The hunt sees none of this but the system and the affected version.
@@ -12,9 +12,9 @@ type bug struct {
 	id, source, effect      string
 	system, affected, fixed string
 	symptom                 *regexp.Regexp  // see classifyRun
-	warning                 checker.Code    // takes the place of the symptom, for a bug that no client sees
+	warning                 verdicts.Code   // takes the place of the symptom, for a bug that no client sees
 	differs                 kafkameta.Field // takes the place of the symptom, for a bug that leaves a difference in Kafka's metadata
-	breaks                  checker.About   // takes the place of the symptom, for a bug that breaks a requirement in the schedule's command
+	breaks                  verdicts.About  // takes the place of the symptom, for a bug that breaks a requirement in the schedule's command
 	unless                  *regexp.Regexp  // what the bug cannot cause, so that a run with it shows another bug
 	crashAt                 string          // the file of its crash point, if crashes at other files show the symptom by another bug
 	schedule                string          // in examples/schedules, if there is one
@@ -89,7 +89,7 @@ var bugs = []bug{
 	},
 	{
 		id: "KAFKA-15489", source: kafkaIssues + "KAFKA-15489", effect: "two controllers are active",
-		system: "kafka-kraft", affected: "3.5.1", fixed: "3.7.0", schedule: "kafka-15489", warning: checker.CodeDeposedController,
+		system: "kafka-kraft", affected: "3.5.1", fixed: "3.7.0", schedule: "kafka-15489", warning: verdicts.CodeDeposedController,
 		lacks: "A hunt keeps only runs that break a requirement, and no client reads from a controller. The run's warning and its logs show the bug.",
 	},
 	{
@@ -102,7 +102,7 @@ var bugs = []bug{
 	},
 	{
 		id: "KAFKA-14296", source: kafkaIssues + "KAFKA-14296", effect: "a replaced leader keeps its role during its controlled shutdown",
-		system: "kafka-kraft", affected: "3.3.1", fixed: "3.3.2", schedule: "kafka-14296", breaks: checker.AboutOverlap,
+		system: "kafka-kraft", affected: "3.3.1", fixed: "3.3.2", schedule: "kafka-14296", breaks: verdicts.AboutOverlap,
 	},
 	{
 		id: "KAFKA-16583", source: kafkaIssues + "KAFKA-16583", effect: "an upgraded controller does not start",

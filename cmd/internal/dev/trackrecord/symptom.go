@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	_ "github.com/stalemate-io/stalemate/internal/experiment" // registers the systems, whose known symptoms do not count
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // anomalyPattern matches a promise that one of these kinds of anomalies broke.
@@ -26,7 +26,7 @@ func anomalyPattern(kinds ...string) *regexp.Regexp {
 // The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that
 // crashed or did not restart.
 func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
-	v, err := jsonl.ReadOne[checker.Verdict](filepath.Join(run, runs.VerdictFile))
+	v, err := jsonl.ReadOne[verdicts.Verdict](filepath.Join(run, runs.VerdictFile))
 	if err != nil {
 		return false, false, err
 	}
@@ -37,8 +37,8 @@ func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
 		return differsIn(v.Metadata, b.differs), false, nil
 	}
 	if b.breaks != "" {
-		return v.Final != nil && slices.ContainsFunc(v.Final.Requirements, func(r checker.Requirement) bool {
-			return r.About == b.breaks && r.Answer == checker.Violated
+		return v.Final != nil && slices.ContainsFunc(v.Final.Requirements, func(r verdicts.Requirement) bool {
+			return r.About == b.breaks && r.Answer == verdicts.Violated
 		}), false, nil
 	}
 	var promises *policy.Policy
@@ -53,7 +53,7 @@ func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
 		}
 	}
 	for _, f := range ruling.Findings {
-		if f.Answer != checker.Violated {
+		if f.Answer != verdicts.Violated {
 			continue
 		}
 		for _, kind := range f.Kinds {

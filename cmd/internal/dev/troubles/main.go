@@ -15,10 +15,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 const resultsFile = "docs/results/troubles.jsonl"
@@ -28,11 +28,11 @@ var tables = map[string]func([]result) string{"docs/results/systems.md": wholeTa
 
 // result is what one run has shown.
 type result struct {
-	Run        string        `json:"run"` // the words after "stalemate run", without the seed
-	Seed       int           `json:"seed"`
-	MomentCame bool          `json:"moment_came"`
-	Broker     checker.Class `json:"broker"`
-	WorstLagMS int           `json:"worst_lag_ms"` // on the path broker
+	Run        string         `json:"run"` // the words after "stalemate run", without the seed
+	Seed       int            `json:"seed"`
+	MomentCame bool           `json:"moment_came"`
+	Broker     verdicts.Class `json:"broker"`
+	WorstLagMS int            `json:"worst_lag_ms"` // on the path broker
 }
 
 func main() {
@@ -75,7 +75,7 @@ func runOnce(ctx context.Context, run string, seed int) (result, error) {
 	if broker == nil || v.Tested.Trouble == nil {
 		return result{}, errors.New("the run did not reach its end")
 	}
-	return result{Run: run, Seed: seed, MomentCame: v.Tested.Trouble.MomentCame, Broker: broker.Verdict, WorstLagMS: int(broker.StalenessMS.Max)}, nil
+	return result{Run: run, Seed: seed, MomentCame: v.Tested.Trouble.MomentCame, Broker: broker.Class, WorstLagMS: int(broker.StalenessMS.Max)}, nil
 }
 
 func readResults(file string) (all []result, err error) {

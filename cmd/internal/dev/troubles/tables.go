@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // subject is a system in a place.
@@ -45,11 +45,11 @@ func allRuns() (runs []string) {
 // cell sums up the results of one command.
 type cell struct {
 	runs, moments, worstLagMS int
-	classes                   map[checker.Class]int
+	classes                   map[verdicts.Class]int
 }
 
 func cellOf(results []result, run string) cell {
-	c := cell{classes: map[checker.Class]int{}}
+	c := cell{classes: map[verdicts.Class]int{}}
 	for _, r := range results {
 		if r.Run != run {
 			continue
@@ -69,11 +69,11 @@ func (c cell) worstVerdict() string {
 	switch {
 	case c.runs == 0:
 		return "-"
-	case c.classes[checker.ClassDivergent] > 0:
+	case c.classes[verdicts.ClassDivergent] > 0:
 		return "**divergent**"
-	case c.classes[checker.ClassOrderedLag] > 0:
+	case c.classes[verdicts.ClassOrderedLag] > 0:
 		return "lag"
-	case c.classes[checker.ClassLinearizable] > 0:
+	case c.classes[verdicts.ClassLinearizable] > 0:
 		return "linearizable"
 	}
 	return "undecided"
@@ -84,7 +84,7 @@ func (c cell) String() string {
 	if c.runs == 0 {
 		return text
 	}
-	if n := c.classes[checker.ClassDivergent]; n > 0 {
+	if n := c.classes[verdicts.ClassDivergent]; n > 0 {
 		text += fmt.Sprint(" in ", n)
 	}
 	lag := fmt.Sprintf("%.1f s", float64(c.worstLagMS)/1000)

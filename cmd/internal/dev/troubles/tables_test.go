@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestThePagesShowTheStoredResults(t *testing.T) {
@@ -28,10 +28,10 @@ func TestThePagesShowTheStoredResults(t *testing.T) {
 
 func TestACellHasTheWorstOfItsRuns(t *testing.T) {
 	got := cellOf([]result{
-		{Run: "a", Broker: checker.ClassOrderedLag, WorstLagMS: 2500, MomentCame: true},
-		{Run: "a", Broker: checker.ClassDivergent, WorstLagMS: 300, MomentCame: true},
-		{Run: "a", Broker: checker.ClassUndecided},
-		{Run: "b", Broker: checker.ClassDivergent, WorstLagMS: 9000},
+		{Run: "a", Broker: verdicts.ClassOrderedLag, WorstLagMS: 2500, MomentCame: true},
+		{Run: "a", Broker: verdicts.ClassDivergent, WorstLagMS: 300, MomentCame: true},
+		{Run: "a", Broker: verdicts.ClassUndecided},
+		{Run: "b", Broker: verdicts.ClassDivergent, WorstLagMS: 9000},
 	}, "a").String()
 	if want := "**divergent** in 1, 2.5 s, 2/3"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/kernel"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file tells the user what the nodes have done beyond the reach of faults.
@@ -50,7 +50,7 @@ func (a *requestOutcome) addRemarksTo(run *runs.Run) error {
 	for _, r := range a.remarks {
 		texts = append(texts, r.String())
 	}
-	return folder.Warn(run, folder.Notes(checker.CodeSystemRemark, texts...))
+	return folder.Warn(run, folder.Notes(verdicts.CodeSystemRemark, texts...))
 }
 
 // Caveats returns a line for each thing that the nodes have done, and that limits what a pass or a finding means.

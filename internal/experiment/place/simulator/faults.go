@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
@@ -17,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -131,7 +131,7 @@ func newPlayer(p *plan.Plan) *simfaults.Player {
 }
 
 // unplayedFaults returns a doubt for each word of --faults of which no fault was injected.
-func unplayedFaults(p *plan.Plan, played []sim.Fault) []checker.Note {
+func unplayedFaults(p *plan.Plan, played []sim.Fault) []verdicts.Note {
 	if !p.SimulateFaults {
 		return nil
 	}
@@ -143,5 +143,5 @@ func unplayedFaults(p *plan.Plan, played []sim.Fault) []checker.Note {
 			texts = xslices.AppendNew(texts, fmt.Sprintf("the fault %s was not tested: it had no turn in %v; use a longer --time", strings.TrimSpace(word), p.Load))
 		}
 	}
-	return folder.Notes(checker.CodeFaultUnplayed, texts...)
+	return folder.Notes(verdicts.CodeFaultUnplayed, texts...)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -40,7 +41,7 @@ func playUntilSettled(ctx context.Context, p *plan.Plan, o trialOptions) (played
 	if staleLater == 0 {
 		markAsUnsettled(twice.outcome.Events)
 		text := fmt.Sprintf("some nodes were still behind after --settle %s, but caught up later; use a longer one, such as the default of %s", p.Settle, usual)
-		twice.warnings = folder.Notes(checker.CodeSettledLate, text)
+		twice.warnings = folder.Notes(verdicts.CodeSettledLate, text)
 	}
 	return twice, nil
 }
@@ -54,9 +55,9 @@ func (t playedTrial) countStaleFinalReads(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	stale := v.AnomalyCounts[checker.KindStuck] // a verdict with several read paths counts them by path
+	stale := v.AnomalyCounts[verdicts.KindStuck] // a verdict with several read paths counts them by path
 	for _, path := range v.Paths {
-		stale += path.AnomalyCounts[checker.KindStuck]
+		stale += path.AnomalyCounts[verdicts.KindStuck]
 	}
 	return stale, ctx.Err()
 }

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
@@ -25,6 +24,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/toys/repeat"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -87,7 +87,7 @@ type playedTrial struct {
 	player  *simfaults.Player
 	outcome *toys.Outcome
 	// warnings has the warning that the nodes settled late, if they did.
-	warnings []checker.Note
+	warnings []verdicts.Note
 }
 
 // trialOptions has the fields of toys.Trial that do not follow from a plan.
@@ -214,7 +214,7 @@ func GuardsOffUnder(name string, c toys.Config) []string {
 // Explain adds causes to the verdict of a simulated run, by running its plan again. No trace of it is
 // kept, since running it again takes less time than reading a trace would. It explains nothing if clients
 // do not see the same again because the code of the system has changed.
-func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdict) error {
+func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *verdicts.Verdict) error {
 	recorded, err := digestOf(run)
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -13,7 +12,7 @@ import (
 
 // UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
 // and levels, whose case matters, and anything else that is not a plain word, such as n1.
-func UnlessName(text string, v *checker.Verdict) string {
+func UnlessName(text string, v *verdicts.Verdict) string {
 	first := text[:len(text)-len(strings.TrimLeft(text, "abcdefghijklmnopqrstuvwxyz-"))]
 	isWord := first == text || strings.ContainsAny(text[len(first):len(first)+1], " ,:;'")
 	if !isWord || isName(first, v) {
@@ -23,10 +22,10 @@ func UnlessName(text string, v *checker.Verdict) string {
 }
 
 // isName reports whether a verdict knows a word as the name of something.
-func isName(word string, v *checker.Verdict) bool {
+func isName(word string, v *verdicts.Verdict) bool {
 	var names []string
 	for _, part := range v.Parts() {
-		if part.Levels[checker.Level(word)] != "" {
+		if part.Levels[verdicts.Level(word)] != "" {
 			return true
 		}
 		names = append(names, namesIn(part)...)
@@ -50,7 +49,7 @@ func isName(word string, v *checker.Verdict) bool {
 
 // namesIn returns the nodes and keys that the result of a path names.
 func namesIn(path *verdicts.PathResult) []string {
-	names := xslices.ConvertAll(path.Nodes, func(node checker.Share) string { return node.Name })
+	names := xslices.ConvertAll(path.Nodes, func(node verdicts.Share) string { return node.Name })
 	for _, a := range path.Anomalies {
 		names = append(names, a.Key, a.Node)
 		for _, w := range a.Witness {

@@ -3,16 +3,15 @@ package capital
 import (
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestNamesKeepTheirCase(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
-		PathResult: verdicts.PathResult{Levels: map[checker.Level]checker.Answer{checker.Serializable: checker.Violated}},
-		Tested:     &checker.Tested{NotRestarted: []checker.NotRestarted{{Node: "one"}}},
-		Paths:      map[string]*verdicts.PathResult{"a": {Staleness: verdicts.Staleness{Nodes: []checker.Share{{Name: "east-a"}}}}},
+		PathResult: verdicts.PathResult{Levels: map[verdicts.Level]verdicts.Answer{verdicts.Serializable: verdicts.Violated}},
+		Tested:     &verdicts.Tested{NotRestarted: []verdicts.NotRestarted{{Node: "one"}}},
+		Paths:      map[string]*verdicts.PathResult{"a": {Staleness: verdicts.Staleness{Nodes: []verdicts.Share{{Name: "east-a"}}}}},
 	})
 	for text, want := range map[string]string{
 		"":                         "",

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Table is the copies of an episode, or a part of them.
@@ -26,7 +26,7 @@ func (t Table) Explanation() string {
 
 // Proving returns the cells that prove the story of an episode, which must have copies. The full table of a story about two
 // keys can have 80 cells, of which six matter. A table of mere lag stays whole, since it shows how far each copy is behind.
-func Proving(e *checker.Episode) Table {
+func Proving(e *verdicts.Episode) Table {
 	whole := Table{Copies: e.Copies}
 	if !e.Divergence.IsTold() && !e.Diverges() {
 		return whole
@@ -48,7 +48,7 @@ func Proving(e *checker.Episode) Table {
 }
 
 // citedOperations returns the positions of the operations that a story names, or else of its proof.
-func citedOperations(e *checker.Episode) map[int]bool {
+func citedOperations(e *verdicts.Episode) map[int]bool {
 	cited := map[int]bool{}
 	if e.Divergence != nil {
 		for _, fact := range e.Divergence.Facts {

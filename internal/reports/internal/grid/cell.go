@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Cell is what the brokers of one system answered under one trouble, over all runs.
@@ -21,28 +21,28 @@ type Cell struct {
 	Refused string `json:"refused,omitempty"`
 	// Runs counts the runs with a verdict. Moments counts how many of these runs triggered the
 	// trouble.
-	Runs       int                   `json:"runs"`
-	Moments    int                   `json:"moments"`
-	Verdicts   map[checker.Class]int `json:"verdicts,omitempty"`
-	LagWorstMS float64               `json:"lag_worst_ms"`
+	Runs       int                    `json:"runs"`
+	Moments    int                    `json:"moments"`
+	Verdicts   map[verdicts.Class]int `json:"verdicts,omitempty"`
+	LagWorstMS float64                `json:"lag_worst_ms"`
 	// Untested counts the verdicts of the runs that neither triggered the trouble nor diverged.
 	// Verdicts includes these runs, but the table does not count them.
-	Untested map[checker.Class]int `json:"untested_verdicts,omitempty"`
+	Untested map[verdicts.Class]int `json:"untested_verdicts,omitempty"`
 	// Example is the run that reports tell. It is nil if there is no run.
 	Example *Run `json:"example,omitempty"`
 }
 
 // Run is one run of a cell.
 type Run struct {
-	Seed    int64         `json:"seed"`
-	Verdict checker.Class `json:"verdict"`
+	Seed    int64          `json:"seed"`
+	Verdict verdicts.Class `json:"verdict"`
 	// Moment is nil if the trouble has none.
-	Moment *checker.TestedTrouble `json:"moment,omitempty"`
+	Moment *verdicts.TestedTrouble `json:"moment,omitempty"`
 	// Command repeats the run, and Dir is its folder if it was kept.
 	Command string `json:"command"`
 	Dir     string `json:"run,omitempty"`
 	// Episode is the worst of the brokers, or nil.
-	Episode *checker.Episode `json:"-"`
+	Episode *verdicts.Episode `json:"-"`
 }
 
 // Column returns the head of the column of a system.
@@ -76,14 +76,14 @@ func (e Entry) testedRuns() int { return e.Runs - e.untestedRuns() }
 
 // ShownClass returns the class under which the table counts a run. Every broker's cache can lag, so a
 // run without a stale read was only lucky. As linearizable, it would look like a better design.
-func ShownClass(class checker.Class) checker.Class {
-	if class == checker.ClassLinearizable {
-		return checker.ClassOrderedLag
+func ShownClass(class verdicts.Class) verdicts.Class {
+	if class == verdicts.ClassLinearizable {
+		return verdicts.ClassOrderedLag
 	}
 	return class
 }
 
-func (e Entry) testedRunsWith(class checker.Class) (runs int) {
+func (e Entry) testedRunsWith(class verdicts.Class) (runs int) {
 	for verdict, n := range e.Verdicts {
 		if ShownClass(verdict) == class {
 			runs += n - e.Untested[verdict]
@@ -94,12 +94,12 @@ func (e Entry) testedRunsWith(class checker.Class) (runs int) {
 
 // sawNoStaleRead reports whether all runs that tested the trouble were linearizable.
 func (e Entry) sawNoStaleRead() bool {
-	return e.testedRuns() > 0 && e.testedRuns() == e.Verdicts[checker.ClassLinearizable]-e.Untested[checker.ClassLinearizable]
+	return e.testedRuns() > 0 && e.testedRuns() == e.Verdicts[verdicts.ClassLinearizable]-e.Untested[verdicts.ClassLinearizable]
 }
 
 // Class returns the worst verdict of the runs that tested the trouble, or "" if no run did.
-func (e Entry) Class() checker.Class {
-	for _, class := range []checker.Class{checker.ClassDivergent, checker.ClassUndecided, checker.ClassOrderedLag} {
+func (e Entry) Class() verdicts.Class {
+	for _, class := range []verdicts.Class{verdicts.ClassDivergent, verdicts.ClassUndecided, verdicts.ClassOrderedLag} {
 		if e.Cell != nil && e.testedRunsWith(class) > 0 {
 			return class
 		}
@@ -108,7 +108,7 @@ func (e Entry) Class() checker.Class {
 }
 
 // ClassWord returns the name of a class in a readable form.
-func ClassWord(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
+func ClassWord(c verdicts.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
 
 // Verdict returns the worst verdict, and how many runs had it.
 func (e Entry) Verdict() string {

@@ -3,9 +3,9 @@ package grid
 import (
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Story tells the example of a cell.
@@ -27,7 +27,7 @@ func StoryOf(c *Cell) Story {
 	if c.System == push && len(c.Off) == 0 {
 		s.Subject = "push with all guards"
 	}
-	if c.Example.Verdict == checker.ClassLinearizable {
+	if c.Example.Verdict == verdicts.ClassLinearizable {
 		s.Text = "No broker happened to give a stale answer in this run, although their caches can lag."
 	}
 	if e := s.Episode; e != nil {

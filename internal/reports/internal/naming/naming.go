@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Key returns what reports on a verdict call a key. The verdict may be nil.
-func Key(v *checker.Verdict, key string) string {
+func Key(v *verdicts.Verdict, key string) string {
 	if v == nil {
 		return key
 	}
@@ -20,7 +20,7 @@ func Key(v *checker.Verdict, key string) string {
 }
 
 // Anomaly returns an anomaly of a verdict as reports show it. It does not change its argument. The verdict may be nil.
-func Anomaly(v *checker.Verdict, a *checker.Anomaly) *checker.Anomaly {
+func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
 	if v == nil || len(v.KeyNames) == 0 {
 		return a
 	}
@@ -64,6 +64,6 @@ func replacerOf(names map[string]string) *strings.Replacer {
 
 // hasUnknownCall reports whether an operation is a change of leader that clients only saw afterwards. It may have been
 // made at any earlier time, so the history has its call at 0 s.
-func hasUnknownCall(v *checker.Verdict, op *checker.Witness) bool {
-	return op.F == "write" && op.Node == "" && op.CallMS != nil && *op.CallMS == 0 && v.Warns(checker.CodeLeadersAsSeen)
+func hasUnknownCall(v *verdicts.Verdict, op *verdicts.Witness) bool {
+	return op.F == "write" && op.Node == "" && op.CallMS != nil && *op.CallMS == 0 && v.Warns(verdicts.CodeLeadersAsSeen)
 }

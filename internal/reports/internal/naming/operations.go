@@ -4,15 +4,15 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // ShortenOperations prepares the operations of a proof for a place where a key and a value together have room for width
 // characters. It returns copies with shortened keys, and the function that formats their values. Both keep the places
 // where they differ from the others in the proof.
-func ShortenOperations(ops []checker.Witness, width int) (shortened []checker.Witness, show func(histories.Value) string) {
+func ShortenOperations(ops []verdicts.Witness, width int) (shortened []verdicts.Witness, show func(histories.Value) string) {
 	var keys, values []string
 	for _, op := range ops {
 		keys = append(keys, op.Key)
@@ -31,7 +31,7 @@ func ShortenOperations(ops []checker.Witness, width int) (shortened []checker.Wi
 }
 
 // shownValues returns the parts of an operation's value that reports show separately.
-func shownValues(op checker.Witness) (values []histories.Value) {
+func shownValues(op verdicts.Witness) (values []histories.Value) {
 	if first, second, isPair := op.Value.AsPair(); isPair && op.F == "cas" {
 		return []histories.Value{first, second}
 	}
@@ -47,7 +47,7 @@ func shownValues(op checker.Witness) (values []histories.Value) {
 
 // ShortenNodes returns labels for the nodes of some operations, which also tell them from the other nodes of a verdict.
 // The verdict may be nil.
-func ShortenNodes(v *checker.Verdict, ops []checker.Witness, width int) *shorten.Labels {
+func ShortenNodes(v *verdicts.Verdict, ops []verdicts.Witness, width int) *shorten.Labels {
 	nodes := NodesWithReads(v)
 	for _, op := range ops {
 		nodes = append(nodes, op.Node)
@@ -56,7 +56,7 @@ func ShortenNodes(v *checker.Verdict, ops []checker.Witness, width int) *shorten
 }
 
 // NodesWithReads returns the nodes that served reads. The verdict may be nil.
-func NodesWithReads(v *checker.Verdict) (nodes []string) {
+func NodesWithReads(v *verdicts.Verdict) (nodes []string) {
 	if v == nil {
 		return nil
 	}

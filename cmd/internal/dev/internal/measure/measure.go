@@ -17,10 +17,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/tool"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Main calls run with a context that a signal cancels, and with a temporary folder that it removes afterwards.
@@ -89,7 +89,7 @@ func Run(ctx context.Context, c *exec.Cmd) error {
 }
 
 // Verdict runs stalemate, whose arguments must include --json, and returns the verdict that it prints.
-func Verdict(ctx context.Context, c *exec.Cmd) (*checker.Verdict, error) {
+func Verdict(ctx context.Context, c *exec.Cmd) (*verdicts.Verdict, error) {
 	var out bytes.Buffer
 	c.Stdout = &out
 	if err := Run(ctx, c); err != nil {
