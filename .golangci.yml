@@ -18,7 +18,7 @@ linters:
         - (*bufio.Writer).WriteString
     exhaustive:
       # Answers and conditions. A default does not count, so a new one shows every switch that must decide about it.
-      only-types: ['\.(Answer|About|Class)$', 'checker\.Status$']
+      only-types: ['\.(Answer|About|Class)$', 'verdicts\.Status$']
     staticcheck:
       # Those that staticcheck runs by itself.
       checks: [all, -QF*, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -ST1023]
@@ -32,5 +32,5 @@ linters:
         path: "^(checker/(internal/objects/compose|internal/isolation/bounds_test)|cmd/internal/(dev/bench/overhead|comparecmd/demo)\
           |cmd/stalemate/(action_steps_test|doctor_test|killed_run_test|run_compose_test|run_sim_test)\
           |internal/histories/acceptance_test|internal/places/(docker/image_test|links/mesh_test|links/stream_test|local/process)\
-          |internal/reports/(anomalies|compare_rows|html/cycle_test|html/page|junit|text)\
+          |internal/reports/(anomalies|compare_rows|html/page|junit|text)\
           |internal/systems/zookeeper/(ensemble_test|fourletter|fourletter_test|txnlog_test)|workloads/load)\\.go"

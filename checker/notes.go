@@ -8,11 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// A verdict can have warnings, which only inform, and doubts, which turn a pass into undecided (see
-// Verdict.Doubt). This file has the codes of both, and the methods that add and query warnings.
+// Warnings only inform, whereas doubts turn a pass into undecided. This file adds the warnings from reading a history, and
+// turns those about missing evidence into doubts.
 
 // codesOfMissingEvidence are the doubts that begin as warnings, since the code that notices them has no verdict yet.
-var codesOfMissingEvidence = []verdicts.Code{histories.CodeTruncated, histories.CodeMiscounted, histories.CodeInconclusiveLog, verdicts.CodeUncheckedWork, verdicts.CodeInternalError}
+var codesOfMissingEvidence = []verdicts.Code{
+	histories.CodeTruncated, histories.CodeMiscounted, histories.CodeInconclusiveLog, verdicts.CodeUncheckedWork, verdicts.CodeInternalError,
+}
 
 func (v *draft) warnOfAll(notes []verdicts.Note) {
 	for _, n := range notes {

@@ -39,7 +39,7 @@ func TestOptionsAndOddHistories(t *testing.T) {
 		t.Errorf("without any answer, got the error %v", err)
 	}
 	h := checktest.Scripted(t, "write 1; read 1")
-	h.Warnings = []string{"odd"}
+	h.Notes = []verdicts.Note{{Code: verdicts.CodeOther, Text: "odd"}}
 	if v, err := checker.Check(t.Context(), h, checker.Options{}); err != nil || !slices.Contains(v.Warnings(), "odd") {
 		t.Errorf("the warning of the history is missing from %+v, %v", v, err)
 	}

@@ -15,11 +15,11 @@
 // did, and a violation that a check finds is real.
 package histories
 
-import "github.com/stalemate-io/stalemate/internal/histories"
+import impl "github.com/stalemate-io/stalemate/internal/histories"
 
 // History is what a [Recorder] has recorded. Pass it to a check. Its fields and methods are for stalemate's own
 // packages, and may change.
-type History = histories.History
+type History = impl.History
 
 // Event describes one half of an operation. Set those of these fields that apply:
 //
@@ -31,22 +31,22 @@ type History = histories.History
 //	Version  the version that the system returned with the value: see [At]
 //
 // The recorder sets the index, the time, the process and the type.
-type Event = histories.Event
+type Event = impl.Event
 
 // Value is a key, an argument or a result. The zero Value is nil, which a read returns for a key that does not exist.
 // Values can be compared with ==. The methods AsInt, AsString and Elements return what a value contains, and
 // [encoding/json.Unmarshal] makes a value of any other JSON.
-type Value = histories.Value
+type Value = impl.Value
 
 // Int returns a whole number as a value.
-func Int(n int64) Value { return histories.Int(n) }
+func Int(n int64) Value { return impl.Int(n) }
 
 // String returns a text as a value.
-func String(s string) Value { return histories.String(s) }
+func String(s string) Value { return impl.String(s) }
 
 // List returns a list as a value. For example, the argument of a compare-and-set is List(expected, next).
-func List(elements ...Value) Value { return histories.List(elements...) }
+func List(elements ...Value) Value { return impl.List(elements...) }
 
 // At returns the Version of an [Event] for a number by which the system orders its writes, such as a zxid or
 // a revision. The number must not be negative.
-func At(n int64) histories.Version { return histories.At(n) }
+func At(n int64) impl.Version { return impl.At(n) }

@@ -184,6 +184,9 @@ func TestDocumentsNameFlagsThatThereAre(t *testing.T) {
 	know(ofAFile())
 	looked := 0
 	for _, d := range documents(t) {
+		if d.path == "CHANGELOG.md" { // which also names the flags that are gone
+			continue
+		}
 		for _, span := range d.spans {
 			name, is := strings.CutPrefix(span, "--")
 			if !is || strings.HasPrefix(span, "---") {

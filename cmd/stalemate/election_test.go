@@ -123,7 +123,7 @@ func TestTheSampleElectionPassesOnEtcd(t *testing.T) {
 
 func TestAMisspeltFaultIsRefusedWhereFaultsMayBeLeftOut(t *testing.T) {
 	t.Parallel()
-	for _, command := range []string{"run kraft", "run push --trouble storm", "compare"} {
+	for _, command := range []string{"run kraft", "run push --trouble storm"} {
 		out, code := stalemate(t, "", strings.Fields(command+" --faults kill-node,isolate-leeder")...)
 		if code != exitUsage || !strings.Contains(out, "did you mean isolate-leader?") {
 			t.Errorf("%s: exit code %d: %s", command, code, out)

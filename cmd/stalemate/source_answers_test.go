@@ -19,5 +19,5 @@ func TestCommandsLeaveThePolicyToTheJudge(t *testing.T) {
 	forbid(t, "get the final answer from internal/judging/judge", func(n ast.Node) bool {
 		s, ok := n.(*ast.SelectorExpr)
 		return ok && (s.Sel.Name == "JudgeWith" || s.Sel.Name == "JudgeLogs")
-	}, "internal/judging/judge/", "policy/")
+	}, "internal/judging/judge/", "internal/policy/")
 }

@@ -8,7 +8,7 @@
 //	x := experiment.New(experiment.Named("kraft"))
 //	x.Place, x.Faults = systems.Processes, "kill-leader"
 //	r, err := experiment.Run(ctx, x, experiment.Watch{})
-//	if err != nil || r.Verdict.Answer() != checker.Holds { … }
+//	if err != nil || r.Verdict.Answer() != verdicts.Holds { … }
 //
 // Simulate is Run for the simulator without a folder, for callers that need many seeds.
 //

@@ -99,7 +99,7 @@ const (
 	// have been a deposed leader.
 	DroppedRecords Kind = "dropped-records"
 	// Deposed: a broker went on leading a partition after its successor began, and had records that the successor lacked.
-	// In Go, runs report the same incident as checker.EpisodeDeposedLeader.
+	// In Go, runs report the same incident as verdicts.EpisodeDeposedLeader.
 	Deposed Kind = "deposed-leader"
 	// Differ: two nodes answered differently, in no known order.
 	Differ Kind = "differ"

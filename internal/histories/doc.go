@@ -31,10 +31,9 @@
 //	cluster     what further events say: members.go, cluster_names.go, guarantees.go, leader_only.go,
 //	            ordered_per_key.go, revisions.go, store_has.go
 //	building    builder.go pairs events, with answers.go, chunks.go, clients.go, draft.go, keyed.go,
-//	            named_processes.go and final_reads.go
+//	            named_processes.go, v1_leader_moves.go and final_reads.go
 //	reading     read*.go, parse_*.go, format.go, source.go, stream.go, scan.go, records.go, fields.go,
 //	            text_columns.go; errors are in input_error.go, misspelt.go and ambiguous_input.go
-//	releases    v1_leader_moves.go
 //	writing     recorder.go, writer.go, write_events.go; log.go has a system's own log of writes
 //
 // Why they are built as they are:

@@ -192,7 +192,7 @@ func (r *Ruling) worstAnswerOnPath(path string) verdicts.Answer {
 			continue
 		}
 		// A finding covers a path if it names no path, names this path, or was checked on a group of
-		// paths that includes this one. The group of all paths, checker.Together, is an exception. It is
+		// paths that includes this one. The group of all paths, verdicts.Together, is an exception. It is
 		// ranked as a path of its own, so its findings do not count for the single paths.
 		involvesTogether := path == verdicts.Together || f.Path == verdicts.Together
 		isInGroup := !involvesTogether && f.Reads != nil && slices.Contains(f.Reads.ReadPaths, path)

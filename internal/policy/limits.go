@@ -43,7 +43,7 @@ func OutageRequirement(limit time.Duration) verdicts.Requirement {
 // when two runs are compared.
 //
 // It returns "" if r is of another kind, such as a level, or is about a read path that v does not have.
-// The path checker.Together stands for all reads.
+// The path verdicts.Together stands for all reads.
 func Measure(r verdicts.Requirement, v *verdicts.Verdict) verdicts.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
 	// A limit on one path's staleness needs that path's verdict, unless v is about that path alone.

@@ -17,7 +17,7 @@ import (
 // because two paths can each be consistent and still contradict each other. So paths are also
 // judged together, as one history. paths_together.go has that part.
 //
-// "together" (checker.Together) is also used like the name of a path. Verdict.Paths["together"] is
+// "together" (verdicts.Together) is also used like the name of a path. Verdict.Paths["together"] is
 // the checker's result for several paths as one history. In a policy file, the entry "together" has
 // the requirements on all reads as one history, and the entry "*" does not stand in for it. In the code
 // below, the variable together is the set of reads for that result, and togetherEntry is that entry.

@@ -27,7 +27,7 @@ import (
 // the result of checking one requirement. It must run after all other requirements have been checked.
 func (j *judge) accountForUnapplied(v *verdicts.Verdict) {
 	// First find the requirements that were applied. Besides real paths, a policy may name Every ("*"),
-	// which stands for each path, and checker.Together, which stands for all paths checked as one
+	// which stands for each path, and verdicts.Together, which stands for all paths checked as one
 	// history.
 	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(&v.HistoryResult), pathsIn(j.judged)))))
 	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == verdicts.Together })

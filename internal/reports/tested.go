@@ -62,7 +62,7 @@ func inBrackets(text string) string {
 	return " (" + text + ")"
 }
 
-// election is the name under which checker.Tested.Activity counts elections.
+// election is the name under which verdicts.Tested.Activity counts elections.
 const election = "election"
 
 // oldLeaders says how often old leaders were asked. It is empty if the history names no leader.

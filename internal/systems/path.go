@@ -12,7 +12,7 @@ type Path struct {
 	// Name is the path's name on the command line and in histories.
 	Name string
 	// Promise is the consistency level that the path has to keep, in the words of
-	// checker.Level. Across is the level if there are several keys; empty for the same.
+	// verdicts.Level. Across is the level if there are several keys; empty for the same.
 	Promise, Across string
 	// Text describes in a few words what the path does, Advice what to do about a broken
 	// promise.

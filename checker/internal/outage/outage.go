@@ -38,7 +38,7 @@ type Result struct {
 	Starved string
 }
 
-// Period is one outage. Its fields are as in checker.Outage.
+// Period is one outage. Its fields are as in verdicts.Outage.
 type Period struct {
 	Service    verdicts.Service
 	From, To   int64
@@ -47,7 +47,7 @@ type Period struct {
 	LostWrites int
 }
 
-// Fault is a fault that was in force during an outage. Its fields are as in checker.OutageFault.
+// Fault is a fault that was in force during an outage. Its fields are as in verdicts.OutageFault.
 type Fault struct {
 	histories.FaultSpan
 	Whole, OnlyTargetsAsked bool

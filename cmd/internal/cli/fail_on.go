@@ -19,7 +19,7 @@ import (
 // This file defines the flags with which the user requires more or less than stalemate does
 // by default. For example, "--fail-on stale-leader" fails a run in which a deposed leader
 // served stale reads, even if the promised level allows stale reads. The values of --fail-on are
-// called conditions, and have the type checker.About.
+// called conditions, and have the type verdicts.About.
 
 // The names of these flags.
 const (

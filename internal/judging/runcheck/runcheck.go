@@ -153,7 +153,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 }
 
 // addRunNotes adds the notes in run.json to v, and those that follow from the run's settings and history.
-// checker.IsRunDoubt says which of them are doubts. The first doubt becomes the reason of the verdict, so causes come
+// verdicts.IsRunDoubt says which of them are doubts. The first doubt becomes the reason of the verdict, so causes come
 // before their consequences. addServerDetails also updates v.Tested, which the later steps read.
 func addRunNotes(v *verdicts.Verdict, info *runs.Info, h *histories.History) {
 	silenced := silencedLeaderDoubts(info, h, v.Tested)
@@ -269,7 +269,7 @@ func adviceForViolations(info *runs.Info, v *verdicts.Verdict) (advice []string)
 		if v.Lost != nil && v.Lost.Writes > 0 {
 			lost = append(lost, w.Lost)
 		}
-		// checker.Together stands for the check of all read paths together.
+		// verdicts.Together stands for the check of all read paths together.
 		for _, path := range append(w.Paths, systems.Path{Name: verdicts.Together, Advice: w.Together}) {
 			p := v.Paths[path.Name]
 			if p == nil || p.Kept != verdicts.Violated || path.Advice == "" {

@@ -11,10 +11,13 @@ import (
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
 	"checker/episode.go":                    {"gatherEpisodes"}, // turns the results of package incident into episodes
-	"checker/incident.go":                   nil,                // chooses the episode that reports begin with
+	"internal/verdicts/incident_ranking.go": nil,                // chooses the episode that reports begin with
 	"checker/divergences.go":                nil,                // adds the stories of divergences
 	"checker/timeline.go":                   nil,                // arranges operations for a picture
 	"checker/internal/findings/episodes.go": {"SetEpisodes"},    // chooses the anomaly that illustrates an episode
+	// These word episodes and overlaps.
+	"internal/verdicts/episode_story.go": nil,
+	"internal/verdicts/election_text.go": nil,
 	// Describes faults.
 	"checker/internal/recorded/faults.go": {"FinalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
@@ -36,7 +39,6 @@ var describingPackages = map[string][]string{
 	"checker/internal/explain":  {"causal.go"},
 	"checker/internal/incident": {"periods.go"},
 	"checker/internal/narrate":  nil,
-	"checker/internal/words":    nil,
 }
 
 // onlyDescribes reports whether a mutant is in code that decides nothing.

@@ -4,7 +4,7 @@ import "testing"
 
 func TestEveryExplainedMutantExists(t *testing.T) {
 	t.Chdir("../../../..")
-	_, all, err := readSources(checksFolder)
+	_, all, err := readSources(foldersOfChecks...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// checksFolder has the checks. All source in and below it is mutated.
-const checksFolder = "checker"
+// foldersOfChecks have the code that decides answers. All source in and below them is mutated.
+var foldersOfChecks = []string{"checker", "internal/verdicts", "internal/forensics", "internal/algorithms/cycle", "internal/algorithms/implication"}
 
-// readSources reads the source files in and below a folder, and lists their mutants in the order of their numbers.
+// readSources reads the source files in and below some folders, and lists their mutants in the order of their numbers.
 // It leaves out tests, and packages that import "testing", since such packages only help tests.
-func readSources(root string) (sources []*source, all []*mutant, err error) {
-	err = filepath.WalkDir(root, func(folder string, entry fs.DirEntry, err error) error {
+func readSources(roots ...string) (sources []*source, all []*mutant, err error) {
+	readFolder := func(folder string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
@@ -40,8 +40,13 @@ func readSources(root string) (sources []*source, all []*mutant, err error) {
 			all = append(all, s.mutants...)
 		}
 		return nil
-	})
-	return sources, all, err
+	}
+	for _, root := range roots {
+		if err := filepath.WalkDir(root, readFolder); err != nil {
+			return nil, nil, err
+		}
+	}
+	return sources, all, nil
 }
 
 // mutantsWithin returns the mutants in some files and folders, or all if there are no names. As for the
@@ -61,7 +66,7 @@ func mutantsWithin(all []*mutant, names []string) ([]*mutant, error) {
 			}
 		}
 		if _, err := os.Stat(folder); err != nil && len(chosen) == before {
-			return nil, fmt.Errorf("expected a file or folder in %s: %w", checksFolder, err)
+			return nil, fmt.Errorf("expected a file or folder in %s: %w", strings.Join(foldersOfChecks, ", "), err)
 		}
 	}
 	slices.SortFunc(chosen, func(a, b *mutant) int { return a.number - b.number })

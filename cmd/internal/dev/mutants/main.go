@@ -5,7 +5,7 @@
 //	go run ./cmd/internal/dev/mutants [flags] [file or folder ...]
 //
 // Run it in the root of the repository, on a system that has sh. Without arguments it mutates all
-// source in checker that can decide an answer. That leaves out helpers of tests,
+// source of the checks that can decide an answer. That leaves out helpers of tests,
 // and the files in describing.go, which only word or draw a result. These files are mutated with -all, or
 // if an argument names the file. A mutant meets the tests of its own package, and of the packages
 // there that use it. For example:
@@ -34,19 +34,21 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/mutants/choice"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // options say which mutants to try, and how.
 type options struct {
-	root, equivalents string
-	names             []string
-	part, again, run  string
-	all, verbose      bool
+	roots            []string
+	equivalents      string
+	names            []string
+	part, again, run string
+	all, verbose     bool
 	trialSettings
 }
 
 func main() {
-	o := options{root: checksFolder, equivalents: equivalentFiles, trialSettings: trialSettings{scales: []int{1, 100}, progress: os.Stderr}}
+	o := options{roots: foldersOfChecks, equivalents: equivalentFiles, trialSettings: trialSettings{scales: []int{1, 100}, progress: os.Stderr}}
 	flag.StringVar(&o.part, "part", "1/1", "the part of the mutants to try, such as 2/8")
 	flag.BoolVar(&o.all, "all", false, "also mutate the files that only describe a result")
 	flag.StringVar(&o.again, "again", "", "try only the mutants that need a test according to the report in this file")
@@ -75,7 +77,7 @@ var (
 
 // tryMutants tries the mutants and writes the report. After an error or an interrupt, it reports how far it came.
 func (o options) tryMutants(ctx context.Context, w io.Writer) error {
-	sources, all, err := readSources(o.root)
+	sources, all, err := readSources(o.roots...)
 	if err != nil {
 		return err
 	}
@@ -96,7 +98,8 @@ func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 	}
 	defer os.RemoveAll(dir)
 	fmt.Fprintf(o.progress, "compiling %d mutants\n", len(mutants))
-	tests, err := compileTests(ctx, dir, sources, mutants, "./"+o.root+"/...", o.run)
+	packages := xslices.ConvertAll(o.roots, func(root string) string { return "./" + root + "/..." })
+	tests, err := compileTests(ctx, dir, sources, mutants, packages, o.run)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func TestEachMutantOfASampleMeetsItsFate(t *testing.T) {
 	}
 	t.Chdir("../../../..")
 	o := options{
-		root: sample, equivalents: sample + "/equivalent.txt", part: "1/1", run: ".", verbose: true,
+		roots: []string{sample}, equivalents: sample + "/equivalent.txt", part: "1/1", run: ".", verbose: true,
 		trialSettings: trialSettings{scales: []int{1, 2}, parallel: 2, maxTestCPUTime: time.Minute, progress: io.Discard},
 	}
 	var report strings.Builder

@@ -40,7 +40,7 @@ const choiceDirectory = "internal/mutantchoice"
 
 // compileTests builds the tests of each package that uses a file of the mutants, and lists the tests that
 // match a pattern, except the corpus tests. The files are replaced through -overlay, so nothing changes outside dir.
-func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages, pattern string) ([]*test, error) {
+func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string) ([]*test, error) {
 	replace := map[string]string{choiceDirectory + "/choice.go": "cmd/internal/dev/mutants/choice/choice.go"}
 	mutated := map[string]bool{}
 	for n, s := range sources {
@@ -59,7 +59,7 @@ func compileTests(ctx context.Context, dir string, sources []*source, mutants []
 	}
 	// A line for each test binary: its folder, its module, and all that it imports.
 	const format = `{{if and (eq .Name "main") (not .Match)}}{{.Dir}}{{"\t"}}{{.Module.Path}}{{range .Deps}}{{"\t"}}{{.}}{{end}}{{end}}`
-	list, err := tool.Output(exec.CommandContext(ctx, "go", "list", "-test", "-f", format, packages))
+	list, err := tool.Output(exec.CommandContext(ctx, "go", slices.Concat([]string{"list", "-test", "-f", format}, packages)...))
 	if err != nil {
 		return nil, err
 	}
