@@ -19,6 +19,8 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
 	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
@@ -308,7 +310,7 @@ func TestDocumentsNameEveryLevelModelAndFile(t *testing.T) {
 	for _, file := range left {
 		need("docs/reference/file-formats.md", "file", file.Name())
 	}
-	for _, file := range []string{runs.InfoFile, runs.HistoryFile, runs.LogFile, runs.VerdictFile, experiment.BeginningFile, experiment.ClientsFile} {
+	for _, file := range []string{runs.InfoFile, runs.HistoryFile, runs.LogFile, runs.VerdictFile, folder.BeginningFile, runfolder.ClientsFile} {
 		need("docs/reference/file-formats.md", "file", file)
 	}
 }

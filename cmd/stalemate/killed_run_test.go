@@ -15,8 +15,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
-	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -63,7 +64,7 @@ func killAndCheck(t *testing.T, system, on string) {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	clients := filepath.Join(store, "latest", experiment.ClientsFile)
+	clients := filepath.Join(store, "latest", runfolder.ClientsFile)
 	acknowledged := func() bool { // some writes and reads
 		text, err := os.ReadFile(clients)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -159,11 +160,11 @@ func TestFoldersOfRunsThatCannotBeCompleted(t *testing.T) {
 		want  string
 	}{
 		{"nothing was recorded", nil, runs.HistoryFile},
-		{"nobody knows when it began", map[string]string{experiment.ClientsFile: "{}\n"}, experiment.BeginningFile},
-		{"the beginning says nothing", map[string]string{experiment.ClientsFile: "{}\n", experiment.BeginningFile: "{}\n"}, "there is no start"},
+		{"nobody knows when it began", map[string]string{runfolder.ClientsFile: "{}\n"}, folder.BeginningFile},
+		{"the beginning says nothing", map[string]string{runfolder.ClientsFile: "{}\n", folder.BeginningFile: "{}\n"}, "there is no start"},
 		{
 			"the nodes' disks are gone",
-			map[string]string{experiment.ClientsFile: "{}\n", experiment.BeginningFile: `{"start":{"mono":1,"wall":"2026-01-01T00:00:00Z"}}`},
+			map[string]string{runfolder.ClientsFile: "{}\n", folder.BeginningFile: `{"start":{"mono":1,"wall":"2026-01-01T00:00:00Z"}}`},
 			"expected the folders of an ensemble's servers",
 		},
 	}
@@ -204,7 +205,7 @@ func TestCausesThatCannotBeToldAnyMoreAreSaidToBeUnknown(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := run.WriteFile(experiment.BeginningFile, []byte(`{"start":{"mono":1,"wall":"2026-01-01T00:00:00Z"}}`)); err != nil {
+			if err := run.WriteFile(folder.BeginningFile, []byte(`{"start":{"mono":1,"wall":"2026-01-01T00:00:00Z"}}`)); err != nil {
 				t.Fatal(err)
 			}
 			f, err := run.CreateHistory()

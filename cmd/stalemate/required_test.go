@@ -89,7 +89,7 @@ func TestTheFinalAnswerOfAnEarlierReleaseStands(t *testing.T) {
 	run := copyOfRun(t, old)
 	expectOutcome(t, "check "+run, exitViolated, "required and broken: no stale-leader reads")
 	expectOutcome(t, "check "+run+" --policy none", exitHolds, "its own answer remains FAIL")
-	expectOutcome(t, "report "+run+" --format json,junit,sarif,html,markdown,svg", exitHolds, "an earlier release")
+	expectOutcome(t, "report "+run+" --format json,junit,sarif,html,markdown,svg", exitHolds, "this is the stored answer")
 	if fileIn(t, run, runs.VerdictFile) != fileIn(t, old, runs.VerdictFile) || !strings.Contains(fileIn(t, run, "junit.xml"), "<failure") {
 		t.Error("expected the verdict as it was, and a failure in junit.xml")
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/kafka"
@@ -290,7 +291,7 @@ func TestRunsOfLeadershipStayInTheFolderOfTheSystem(t *testing.T) {
 
 func scheduleFile(t *testing.T, text string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), ScheduleFile)
+	path := filepath.Join(t.TempDir(), runs.ScheduleFile)
 	must(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }

@@ -60,7 +60,7 @@ func explainLeft(_ context.Context, run *runs.Run, v *verdicts.Verdict) error {
 		return err
 	}
 	if s, ok := x.System.(explaining); ok {
-		return s.Explain(run.Path(NodesDir), began, v)
+		return s.Explain(run.Path(runs.NodesDir), began, v)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 )
@@ -64,7 +65,7 @@ func cleanFolder(ctx context.Context, dir string, patience time.Duration, w io.W
 			}
 		}
 	}
-	nodes := filepath.Join(dir, NodesDir)
+	nodes := filepath.Join(dir, runs.NodesDir)
 	unhealed := own.Heal(nodes, w)
 	if errors.Is(unhealed, journal.ErrInUse) {
 		return unhealed

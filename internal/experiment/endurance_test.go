@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -84,7 +85,7 @@ func endure(t *testing.T, system string, length time.Duration) {
 // most one end, and there are as many ends as clients counted.
 func nothingIsLost(t *testing.T, run *runs.Run, counted workloads.Counts) {
 	t.Helper()
-	f, err := os.Open(run.Path(ClientsFile))
+	f, err := os.Open(run.Path(runfolder.ClientsFile))
 	must(t, err)
 	defer f.Close()
 	open := map[int]bool{}

@@ -229,7 +229,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		{Name: "faults-at-once", To: &x.FaultsAtOnce, Given: &x.given.faultsAtOnce, Places: ours, Beside: "faults", Usage: "how many faults may overlap"},
 		{Name: "spare-clients", To: &x.SpareClients, Given: &x.given.spareClients, Places: ours,
 			Usage: "extra clients for each node and read path, which work only during a leader election"},
-		{Name: "schedule", Usual: true, To: &x.Schedule, Given: &x.given.schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + ScheduleFile + " of a run"},
+		{Name: "schedule", Usual: true, To: &x.Schedule, Given: &x.given.schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + runs.ScheduleFile + " of a run"},
 	}
 	for i := range all {
 		if all[i].Group = systems.GroupFaults; adopts {

@@ -60,7 +60,7 @@ func causeOfDivergence(a *verdicts.Anomaly) string {
 
 // hasFixedWriters reports whether a run has kept an experiment file that names the nodes that get writes.
 func hasFixedWriters(run *runs.Run) bool {
-	files, _ := fs.Glob(os.DirFS(run.Dir), NodesDir+"/*.[yY]*[lL]")
+	files, _ := fs.Glob(os.DirFS(run.Dir), runs.NodesDir+"/*.[yY]*[lL]")
 	return slices.ContainsFunc(files, func(file string) bool {
 		s, err := own.Read(run.Path(file))
 		return err == nil && len(s.Describe().Workloads[0].Writers) > 0

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place/guest"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/pods"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -63,7 +64,7 @@ func withRunningSystem(ctx context.Context, in place.Deployment, needs place.Nee
 		return err
 	}
 	defer stopWatchdog()
-	needs.Dir = filepath.Join(dir, NodesDir)
+	needs.Dir = filepath.Join(dir, runs.NodesDir)
 	c, err := in.Start(ctx, needs)
 	if err != nil {
 		return err

@@ -9,23 +9,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/machine/filelock"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
-
-// Files in a run's folder: when its history began, what the clients saw, as they saw it,
-// and what the nodes left. Together with run.json they are all that is needed to complete
-// the history of a run that was killed.
-const (
-	BeginningFile = folder.BeginningFile
-	ClientsFile   = folder.ClientsFile
-	NodesDir      = folder.NodesDir
-)
-
-// ScheduleFile is the file in a run's folder with the faults that were injected, in the form of
-// Experiment.Schedule.
-const ScheduleFile = folder.ScheduleFile
 
 // errStillRunning reports a run that another process has not ended yet.
 var errStillRunning = errors.New("the run is still in progress; its history is complete when it ends")
@@ -38,7 +26,7 @@ func finish(ctx context.Context, run *runs.Run) (bool, error) {
 	if _, err := os.Stat(run.Path(runs.HistoryFile)); !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
-	saw, err := os.Open(run.Path(ClientsFile))
+	saw, err := os.Open(run.Path(runfolder.ClientsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -58,7 +46,7 @@ func finish(ctx context.Context, run *runs.Run) (bool, error) {
 		_, err = folder.CompleteHistory(run, truth)
 	}
 	if err != nil {
-		return false, fmt.Errorf("%s: the run ended before its history was complete, and the rest could not be recovered (%s contains what clients saw): %w", run.Dir, ClientsFile, err)
+		return false, fmt.Errorf("%s: the run ended before its history was complete, and the rest could not be recovered (%s contains what clients saw): %w", run.Dir, runfolder.ClientsFile, err)
 	}
 	return true, nil
 }
@@ -80,6 +68,6 @@ func leftTruth(ctx context.Context, run *runs.Run) ([]protocol.Change, error) {
 	if left == nil {
 		return nil, fmt.Errorf("it is not known what %s committed", run.Info.System)
 	}
-	changes, err := left(ctx, run.Path(NodesDir), began)
+	changes, err := left(ctx, run.Path(runs.NodesDir), began)
 	return protocol.Since(changes, began.Mono), err
 }

@@ -38,8 +38,8 @@ func TestTheDefaultTimeHasRoomForEachElection(t *testing.T) {
 func TestOnlyAFileWithFixedWritersIsToldToFollowTheLeader(t *testing.T) {
 	for line, want := range map[string]bool{"writes: a": true, "writes: leader": false, "": false} {
 		run := &runs.Run{Dir: t.TempDir()}
-		must(t, os.Mkdir(run.Path(NodesDir), 0o755))
-		must(t, os.WriteFile(filepath.Join(run.Path(NodesDir), "mine.yml"), []byte("processes: {a: x, b: x}\n"+line), 0o644))
+		must(t, os.Mkdir(run.Path(runs.NodesDir), 0o755))
+		must(t, os.WriteFile(filepath.Join(run.Path(runs.NodesDir), "mine.yml"), []byte("processes: {a: x, b: x}\n"+line), 0o644))
 		if got := hasFixedWriters(run); got != want {
 			t.Errorf("%q: got %v", line, got)
 		}

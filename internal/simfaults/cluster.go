@@ -26,8 +26,8 @@ var playable = []string{
 	nemesis.DropUpdates, nemesis.DropAllUpdates, nemesis.ReorderUpdates,
 }
 
-// loseControllers is played only by Begin. In a run, released versions play the trouble storm in its place, and
-// their seeds keep their histories.
+// loseControllers is played only by Begin. A run plays the trouble storm in its place, and
+// changing that would change the history of a seed.
 const loseControllers = "lose-controllers"
 
 // Playable reports whether a simulated run can play a fault, given a cluster that can have it.

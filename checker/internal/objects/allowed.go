@@ -32,9 +32,8 @@ import (
 //
 // An anomaly of registers is an order.Flaw: a few operations that fit no order of the writes.
 
-// allowsFlaw reports whether the user accepts a flaw. Earlier releases reported every conflict
-// among leaders as dual-leader, including epochs that decrease. So that old policies keep their
-// meaning, allowing dual-leader still allows such conflicts.
+// allowsFlaw reports whether the user accepts a flaw. Allowing dual-leader allows every conflict
+// among leaders, including epochs that decrease.
 func allowsFlaw(c *prepare.Input, f *order.Flaw) bool {
 	kind := kindOf(c, f)
 	return c.Allows(kind) || (kind == verdicts.KindConflict && c.Allows(verdicts.KindDualLeader) && namesLeaders(c, f.Ops))

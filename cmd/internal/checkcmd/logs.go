@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -191,5 +190,5 @@ func explainMissingLog(run *runs.Run, dir string) error {
 	case !began.IsZero():
 		return fmt.Errorf("%s: its nodes printed nothing on this machine; in their own logs, 0 s is %s", dir, began.Format("2006-01-02 15:04:05.000 MST"))
 	}
-	return fmt.Errorf("%s has no %s; see the logs in %s", dir, runs.ServersFile, run.Path(experiment.NodesDir))
+	return fmt.Errorf("%s has no %s; see the logs in %s", dir, runs.ServersFile, run.Path(runs.NodesDir))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // announce prints the verdict on a run, compares it with the policy, writes
@@ -19,7 +20,7 @@ import (
 func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of experiment.Result, failed error, asJSON bool) error {
 	run, v := of.Run, of.Verdict
 	if run != nil {
-		mentionNodeData(c.ErrOrStderr(), run.Path(experiment.NodesDir))
+		mentionNodeData(c.ErrOrStderr(), run.Path(runs.NodesDir))
 	}
 	crashed := v == nil && run != nil && len(run.Info.Crashes) > 0
 	if crashed {

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -129,7 +130,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			}
 			if ignored := x.IgnoredByTrouble(c.Flags().Changed); len(ignored) > 0 {
 				return fmt.Errorf("--%s has no effect, because a trouble has its own faults and times; edit the %s of its run, and add --schedule",
-					ignored[0], experiment.ScheduleFile)
+					ignored[0], runs.ScheduleFile)
 			}
 			x.AdjustToGiven(c.Flags().Changed)
 			o, err := cli.JudgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})

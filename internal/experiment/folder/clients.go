@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/filelock"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
@@ -19,7 +20,7 @@ import (
 // CreateClients creates the file of what the clients of a run see. While it is
 // open the run counts as in progress.
 func CreateClients(run *runs.Run) (*os.File, error) {
-	f, err := os.OpenFile(run.Path(ClientsFile), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666)
+	f, err := os.OpenFile(run.Path(runfolder.ClientsFile), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +33,7 @@ func CreateClients(run *runs.Run) (*os.File, error) {
 // CompleteHistory writes a run's history from what its clients saw and what its
 // system committed. It writes either the whole history or none.
 func CompleteHistory(run *runs.Run, truth []protocol.Change) (events []histories.Event, err error) {
-	saw, err := os.Open(run.Path(ClientsFile))
+	saw, err := os.Open(run.Path(runfolder.ClientsFile))
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +47,7 @@ func CompleteHistory(run *runs.Run, truth []protocol.Change) (events []histories
 
 // SeenByClients returns what the clients of a run saw.
 func SeenByClients(run *runs.Run) ([]histories.Event, error) {
-	return readFile(run.Path(ClientsFile), readClients)
+	return readFile(run.Path(runfolder.ClientsFile), readClients)
 }
 
 // Events returns the events of a run's history.

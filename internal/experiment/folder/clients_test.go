@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
@@ -14,7 +15,7 @@ func sawOf(t *testing.T, lines ...string) *runs.Run {
 	t.Helper()
 	run, err := runs.Create(t.TempDir(), runs.Info{Name: "r"})
 	must(t, err)
-	must(t, run.WriteFile(ClientsFile, []byte(strings.Join(lines, ""))))
+	must(t, run.WriteFile(runfolder.ClientsFile, []byte(strings.Join(lines, ""))))
 	return run
 }
 

@@ -2,19 +2,14 @@
 package folder
 
 import (
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// The files. Package experiment documents them.
-const (
-	BeginningFile = "beginning.json"
-	ClientsFile   = runfolder.ClientsFile
-	NodesDir      = runs.NodesDir
-	ScheduleFile  = runs.ScheduleFile
-)
+// BeginningFile says when the history of a run began. With run.json, the record of the clients and the folders of the
+// nodes, it is all that is needed to complete the history of a run that was killed.
+const BeginningFile = "beginning.json"
 
 // Notes gives several warnings the same code.
 func Notes(code verdicts.Code, texts ...string) (all []verdicts.Note) {

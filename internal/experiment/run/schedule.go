@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -38,7 +38,7 @@ type playedSchedule struct {
 func (p *playedSchedule) add(step nemesis.Step) {
 	p.steps = append(p.steps, step)
 	if p.file == nil {
-		p.file, _ = os.Create(p.r.run.Path(folder.ScheduleFile))
+		p.file, _ = os.Create(p.r.run.Path(runs.ScheduleFile))
 	}
 	_, _ = p.file.WriteString(nemesis.Script{step}.String())
 }
@@ -52,5 +52,5 @@ func (p *playedSchedule) close() error {
 	if trouble, ok := p.r.RealTrouble(); ok {
 		head += "# Keep --trouble " + trouble.Name + ", which sets up the cluster and confirms the moment.\n"
 	}
-	return errors.Join(p.file.Close(), p.r.run.WriteFile(folder.ScheduleFile, []byte(head+p.steps.String())))
+	return errors.Join(p.file.Close(), p.r.run.WriteFile(runs.ScheduleFile, []byte(head+p.steps.String())))
 }

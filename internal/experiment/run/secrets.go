@@ -47,7 +47,7 @@ type nodesFolder struct {
 // openNodesFolder keeps the nodes outside the run's folder if their files have secrets, as the configuration of a
 // server with a password must. So the run's folder has none, even if the run is killed.
 func openNodesFolder(site plan.Site, run *runs.Run) (nodesFolder, error) {
-	f := nodesFolder{path: run.Path(folder.NodesDir), finalPath: run.Path(folder.NodesDir), release: func() {}}
+	f := nodesFolder{path: run.Path(runs.NodesDir), finalPath: run.Path(runs.NodesDir), release: func() {}}
 	writesSecrets := site.System.Abilities().WritesSecrets
 	hasSecrets := !maskOfSettings(site.System).IsZero() || (writesSecrets != nil && writesSecrets())
 	hasJournals := place.OutlivesProgram(site) // which stalemate clean must find
@@ -55,7 +55,7 @@ func openNodesFolder(site plan.Site, run *runs.Run) (nodesFolder, error) {
 		return f, nil
 	}
 	private, remove, err := place.PrivateFolder()
-	f.path = filepath.Join(private, folder.NodesDir)
+	f.path = filepath.Join(private, runs.NodesDir)
 	f.release = remove
 	return f, err
 }

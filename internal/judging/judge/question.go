@@ -110,7 +110,7 @@ func (q *question) noticeFor(r *Result, stored *verdicts.Final) string {
 	case q.ignoresLocalPolicy:
 		return fmt.Sprintf("the run is judged by what was required of it; to apply today's %s instead, add --policy %[1]s", policy.File)
 	case q.isOwn && q.mustUseStoredAnswer:
-		return "this is the answer that an earlier release stored; to check the run again, give its requirements as flags"
+		return "this is the stored answer, since the run did not save all of its requirements; to check it again, give them as flags"
 	}
 	return ""
 }

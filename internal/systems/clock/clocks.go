@@ -112,8 +112,8 @@ func (k *clockKeeper) Close() error {
 	return k.err
 }
 
-// Read reads what Keep wrote. Runs of older versions have kept nothing
-// but the moment at which they began.
+// Read reads what Keep wrote. If it wrote nothing, only the moment at which
+// the run began is known.
 func Read(dir string, began Moment) (Clocks, error) {
 	f, err := os.Open(filepath.Join(dir, clocksFile))
 	if errors.Is(err, fs.ErrNotExist) {
