@@ -19,6 +19,7 @@ require (
 	github.com/hashicorp/yamux v0.1.2 // carries connections over a helper's input and output; MPL-2.0, used unchanged
 	github.com/hbollon/go-edlib v1.8.0 // finds the name for "did you mean"
 	github.com/jackc/pgx/v5 v5.14.1 // the client for PostgreSQL; only pgconn, since the rest would add 4 MB
+	github.com/jba/templatecheck v0.7.1 // tests: checks the fields that templates use
 	github.com/klauspost/compress v1.21.0 // zstd, and a faster gzip
 	github.com/magiconair/properties v1.19.0 // reads the settings of Kafka's clients
 	github.com/moby/moby/api v1.57.1 // the types of the Docker engine
@@ -56,6 +57,7 @@ require (
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // indirect
 	github.com/go-logr/logr v1.4.2 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
+	github.com/google/safehtml v0.0.2 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect

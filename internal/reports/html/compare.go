@@ -40,11 +40,14 @@ func WriteComparison(w io.Writer, c *reports.Comparison) error {
 	return writeStaticPage(w, compareText, p)
 }
 
+func parseStaticPage(text string) *template.Template {
+	return template.Must(template.New("page").Funcs(template.FuncMap{"strips": drawComparedCopies}).Parse(text))
+}
+
 // writeStaticPage fills the template of a page that has no script. It writes nothing if the template fails.
 func writeStaticPage[Page comparePage | watchPage](w io.Writer, text string, p Page) error {
-	t := template.Must(template.New("page").Funcs(template.FuncMap{"strips": drawComparedCopies}).Parse(text))
 	var out bytes.Buffer
-	if err := t.Execute(&out, p); err != nil {
+	if err := parseStaticPage(text).Execute(&out, p); err != nil {
 		return err
 	}
 	_, err := io.WriteString(w, inert.Lines(out.String()))
