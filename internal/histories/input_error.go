@@ -23,6 +23,7 @@ const (
 	CodeNotKeyed Code = "not-keyed" // a value is not [key value]
 	CodeJoined   Code = "joined"    // the text seems to consist of several histories
 	CodeTimeUnit Code = "time-unit" // a time is not in nanoseconds
+	CodeDoubtful Code = "doubtful"  // the answer depends on how the history is read
 )
 
 const afterClosing = "expected nothing after the closing line, found more"

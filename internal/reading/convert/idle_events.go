@@ -144,7 +144,7 @@ func (r *reading) refuseIdleParts() error {
 			fmt.Fprintf(&text, "\n    if %s: %s", c.Text, c.FormatFlags())
 		}
 	}
-	return &histories.InputError{File: parts[0].file, Line: parts[0].line, Message: text.String(), Code: mapping.CodeDoubtful}
+	return &histories.InputError{File: parts[0].file, Line: parts[0].line, Message: text.String(), Code: histories.CodeDoubtful}
 }
 
 // nameEvent sets the function of the present event, which is no operation. It returns 0 if the mapping leaves

@@ -131,6 +131,6 @@ func (r *reading) refuseUnexplained() error {
 	if err != nil {
 		return err
 	}
-	return &histories.InputError{File: r.input.sources[0].Name, Code: mapping.CodeDoubtful, Message: fmt.Sprintf(
+	return &histories.InputError{File: r.input.sources[0].Name, Code: histories.CodeDoubtful, Message: fmt.Sprintf(
 		"strict input needs a mapping for %s; correct the guesses in this one, and give it with --mapping (--save-mapping FILE writes it):\n\n%s", vocab.ListFirstNames(open), strings.TrimSpace(string(file)))}
 }

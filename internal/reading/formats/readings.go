@@ -19,7 +19,7 @@ import (
 // IsDoubtful reports whether an error says that an answer depends on the reading.
 func IsDoubtful(err error) bool {
 	bad, ok := errors.AsType[*histories.InputError](err)
-	return ok && bad.Code == mapping.CodeDoubtful
+	return ok && bad.Code == histories.CodeDoubtful
 }
 
 // maxReadings limits how often one history is read and checked for supported choices, and separately
@@ -203,7 +203,7 @@ func ambiguityError(q *mapping.Question, answers []Answer, beside mapping.Mappin
 			fmt.Fprintf(&text, "\n  %s if %s:\n    %s", answers[i], c.Text, beside.With(c.Mapping).FormatFlags())
 		}
 	}
-	return &histories.InputError{File: q.Example.File, Line: q.Example.Line, Message: text.String(), Code: mapping.CodeDoubtful}
+	return &histories.InputError{File: q.Example.File, Line: q.Example.Line, Message: text.String(), Code: histories.CodeDoubtful}
 }
 
 func writeExample(q *mapping.Question, text *strings.Builder) {
@@ -226,5 +226,5 @@ func (r Result) refuseAll(why string) error {
 		}
 	}
 	first := open[0].Example
-	return &histories.InputError{File: first.File, Line: first.Line, Message: text.String(), Code: mapping.CodeDoubtful}
+	return &histories.InputError{File: first.File, Line: first.Line, Message: text.String(), Code: histories.CodeDoubtful}
 }

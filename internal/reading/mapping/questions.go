@@ -125,9 +125,6 @@ func (all *QuestionList) Add(q *Question) {
 	}
 }
 
-// CodeDoubtful is the code of the error about a history whose answer depends on its reading.
-const CodeDoubtful histories.Code = "doubtful"
-
 // WithRole returns the choice in which some fields have a role.
 func WithRole(text, role string, fields ...string) Choice {
 	return Choice{Text: text, MayNotFit: true, Mapping: Mapping{Fields: map[string]string{role: strings.Join(fields, "|")}}}
