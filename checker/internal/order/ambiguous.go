@@ -55,7 +55,7 @@ func (res *Result) flawsOfUnambiguousReads() []Flaw {
 	if !slices.ContainsFunc(res.Registers, wasSearched) {
 		return nil
 	}
-	r := newResolver(res.resolver.v, res.resolver.spec)
+	r := newKeyOrderBuilder(res.resolver.v, res.resolver.spec)
 	r.ctx = res.resolver.ctx
 	r.skipsAmbiguous = true
 	partial := r.findOrder(func(reg *keyOrder) *keyOrder { return reg })

@@ -59,7 +59,7 @@ func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 // proofOfOnlyMaker is for a state whose write may only have found its value there. It returns what shows that the writes
 // of that value without a version have made other states, and so cannot have made this one.
 func (r *keyOrderBuilder) proofOfOnlyMaker(reg *keyOrder, s int32) (proof []int32) {
-	if !reg.retries[reg.states[s].Op] {
+	if !reg.noOpWrites[reg.states[s].Op] {
 		return nil
 	}
 	for other, state := range reg.states[:s] {

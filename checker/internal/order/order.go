@@ -43,7 +43,7 @@ func Find(v *View, s *model.Spec, final int32) *Result {
 
 // FindContext is like Find, but its searches give up when ctx is done.
 func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Result {
-	r := newResolver(v, s)
+	r := newKeyOrderBuilder(v, s)
 	r.ctx = ctx
 	res := r.findOrder(func(reg *keyOrder) *keyOrder { return r.orderWithFreshFinalReads(r.searchOrder(reg), final) })
 	if res.Answer == linear.Undecided {
@@ -266,7 +266,7 @@ func (res *Result) Proof(f *Flaw) []int32 {
 // any. The answer is undecided unless they give the one order that the states can have.
 func (res *Result) ByVersions(key int32) (answer linear.Answer, versioned bool) {
 	switch reg := res.Registers[key]; {
-	case reg == nil || !reg.told:
+	case reg == nil || !reg.hasVersions:
 		return linear.Undecided, false
 	case !reg.isExact(res.resolver.spec.Model):
 		return linear.Undecided, true
@@ -280,7 +280,7 @@ func (res *Result) ByVersions(key int32) (answer linear.Answer, versioned bool) 
 // known is as in keyOrder, and undecided says why there is no order. Place returns the state that
 // each operation wrote or saw, or -1.
 func Place(v *View, s *model.Spec, do func(key int32, states []State, known []int32, undecided string)) (seen []int32) {
-	r := newResolver(v, s)
+	r := newKeyOrderBuilder(v, s)
 	v.eachKey(func(key int32) {
 		reg := r.resolveKey(key)
 		do(key, reg.states, reg.known, reg.Undecided)

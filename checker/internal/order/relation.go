@@ -50,7 +50,7 @@ func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
 	firstKnown := r.relateRealTime(reg, rel)
 	r.relateReads(reg, rel)
 	r.relateClients(reg, rel)
-	if reg.told {
+	if reg.hasVersions {
 		r.relateVersions(reg, rel)
 	}
 	r.relateFinal(reg, rel)
@@ -195,7 +195,7 @@ func (r *keyOrderBuilder) toldTwice(reg *keyOrder) map[versionedValue]int32 {
 	told := make(map[versionedValue]int32)
 	vague := make(map[histories.Datum]bool)
 	for place, i := range reg.values.writes {
-		if i == noOp || !reg.told || !reg.values.isRepeated(reg.values.numbers[place]) {
+		if i == noOp || !reg.hasVersions || !reg.values.isRepeated(reg.values.numbers[place]) {
 			continue
 		}
 		op := &r.v.History.Operations[i]

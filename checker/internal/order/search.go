@@ -324,7 +324,7 @@ func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 	if len(reg.Flaws) > 0 || !reg.leavesSomethingOpen() {
 		return reg
 	}
-	found := &keyOrder{key: reg.key, told: reg.told, chosen: true, before: reg}
+	found := &keyOrder{key: reg.key, hasVersions: reg.hasVersions, chosen: true, before: reg}
 	if order := r.quickLinearization(reg); order != nil && r.keepsClientOrder(order) {
 		r.forgetStates(reg.key)
 		r.adoptFound(found, order)
@@ -357,7 +357,7 @@ func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 func (r *keyOrderBuilder) quickLinearization(reg *keyOrder) []int32 {
 	h := r.v.History
 	ops := r.v.Keys[reg.key]
-	if reg.told {
+	if reg.hasVersions {
 		return model.OrderByVersions(r.ctx, h, r.callsOf(reg), r.spec, reg.key)
 	}
 	// Zones need unique values. A longer key is not searched at all.
@@ -401,7 +401,7 @@ func (r *keyOrderBuilder) callsOf(reg *keyOrder) []model.Call {
 func (r *keyOrderBuilder) orderSearch(reg *keyOrder, calls []model.Call) *Search {
 	initial := uint64(r.spec.Start(reg.key))
 	var m model.Machine = model.RegisterMachine{Initial: initial}
-	if reg.told {
+	if reg.hasVersions {
 		m = model.NewVersionedMachine(initial, false)
 	}
 	s := NewSearch(m, calls, r.observerOf)

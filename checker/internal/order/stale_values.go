@@ -69,7 +69,7 @@ func StaleDespiteAppends(v *View, spec *model.Spec, key int32) []StaleRead {
 	for i := range h.Operations {
 		h.Operations[i].Key = 0
 	}
-	r := newResolver(new(NewView(&h, EveryPath)), &register.Spec)
+	r := newKeyOrderBuilder(new(NewView(&h, EveryPath)), &register.Spec)
 	r.skipsAmbiguous = true
 	stale := r.staleReads(r.resolveKey(0))
 	for n := range stale {

@@ -1,0 +1,89 @@
+package order
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// Some stores give no new version to a write of the value that a key already has. They acknowledge it with the version that
+// is there. Such a write made no state, and taking it for the maker would accuse a correct store. This file finds two
+// kinds of them: redundant compare-and-sets, and retries.
+
+// findRedundantCAS returns the compare-and-sets from a value to the same value that cannot have made the
+// version which they received, because the version before it has another value:
+//
+//	write 1, version 3
+//	write 2, outcome unknown
+//	cas from 2 to 2, version 4
+//
+// Like a read, the compare-and-set only shows that version 4 has the value 2. If the version before had
+// that value too, it may have made its version or not, just as a write of 2.
+func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
+	ops := r.v.History.Operations
+	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return model.IsCASToSameValue(&ops[i]) }) {
+		return nil
+	}
+	versioned := slices.DeleteFunc(slices.Clone(r.v.Keys[key]), func(i int32) bool {
+		return !hasVersion(&ops[i]) || (!Writes(&ops[i]) && !r.isSeen(&ops[i]))
+	})
+	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
+	redundant := make(map[int32]bool)
+	// A version has several values only after a conflict. Each of them may then be the true one.
+	valuesBefore := []histories.Datum{r.spec.Start(key)}
+	var values []histories.Datum
+	for n, i := range versioned {
+		if n > 0 && ops[versioned[n-1]].Version < ops[i].Version {
+			valuesBefore = slices.Compact(values)
+			values = nil
+		}
+		values = append(values, WroteOrSaw(&ops[i]))
+		if model.IsCASToSameValue(&ops[i]) && !slices.Contains(valuesBefore, ops[i].Argument) {
+			redundant[i] = true
+		}
+	}
+	return redundant
+}
+
+// findRetries returns the writes that cannot have made the version that they received,
+// since it was read before they began, if another write can have made it.
+func (r *keyOrderBuilder) findRetries(reg *keyOrder) map[int32]bool {
+	h := r.v.History
+	var retries map[int32]bool
+	for s := int32(1); int(s) < len(reg.states); s++ {
+		st := &reg.states[s]
+		if st.Op == noOp {
+			continue
+		}
+		wasSeenBeforeWrite := reg.knownBefore(h, s, h.Operations[st.Op].Invoked) && r.seen[reg.known[s]] == s
+		if !wasSeenBeforeWrite || !r.otherMaker(reg, s) {
+			continue
+		}
+		if retries == nil {
+			retries = make(map[int32]bool)
+		}
+		for _, i := range r.v.Keys[reg.key] {
+			if op := &h.Operations[i]; isVersionedWrite(op) && op.Version == st.Version && model.Written(op) == st.Value {
+				retries[i] = true
+			}
+		}
+	}
+	return retries
+}
+
+// otherMaker reports whether a state may have been made by something other than the write
+// that was acknowledged with its version: then the write found its value already there
+// and changed nothing.
+func (r *keyOrderBuilder) otherMaker(reg *keyOrder, s int32) bool {
+	h := r.v.History
+	st := &reg.states[s]
+	if st.Op == noOp || !isVersionedWrite(&h.Operations[st.Op]) || isChangingCAS(h, st.Op) {
+		return false
+	}
+	return (s == 1 && st.Value == reg.states[0].Value) || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
+		op := &h.Operations[i]
+		return Writes(op) && !isVersionedWrite(op) && model.Written(op) == st.Value
+	})
+}
