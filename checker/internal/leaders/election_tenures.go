@@ -58,8 +58,8 @@ type instanceTenure struct {
 	// isUnelected is set if nothing shows when the instance got the role. The tenure then consists
 	// only of work, of a resignation, or of both.
 	isUnelected bool
-	// wasKilled is set if a fault ended its process while it had the role, and hasExited if anything
-	// did.
+	// wasKilled is set if a fault ended its process while it had the role, and hasExited if an event of
+	// the instance itself says that it exited or was down.
 	wasKilled, hasExited bool
 	hasResigned          bool
 	// isLast is set if its process lives, and is not elected again, until the history ends.

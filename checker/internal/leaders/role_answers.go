@@ -23,13 +23,16 @@ import (
 //
 // If the history records some of these events itself, they are followed in their order among the answers,
 // and only what they lack is added.
+//
+// This file walks through the answers and writes the events. role_decisions.go decides what an answer as
+// leader means, and role_look_ahead.go finds the evidence for that in the answers that follow.
 
 // assumedFlag is the field of an inferred election which says that it rests on answer-order.
 const assumedFlag = "assumed"
 
 // WithInferredTerms returns a fork of a history that also has the events which the roles on its answers
 // imply. These share their positions with other events, so that none is renumbered. It returns h itself
-// if that has been done already. The other parameters are as for NewTimeline.
+// if that has inferred elections already. The other parameters are as for NewTimeline.
 func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func() *written.Index, valuesAreLeaders bool) *histories.History {
 	if slices.ContainsFunc(h.Faults, isInferredElection) {
 		return h
@@ -51,9 +54,10 @@ func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func(
 	for _, key := range keys {
 		t := termTracer{h: h, roles: roles, evidence: evidence, key: key, nodes: map[string]*tracedNode{}, highestEpoch: -1, reports: reports[key]}
 		events = append(events, t.trace(byKey[key])...)
-		delete(byKey, key)
+		delete(byKey, key) // a key may be listed several times, and is traced once
 	}
-	if len(events) > 0 && len(terms) == 0 && len(h.Groups()) == 0 {
+	namesNoLeaderOrMember := len(terms) == 0 && len(h.Groups()) == 0
+	if len(events) > 0 && namesNoLeaderOrMember {
 		// The list of members says that no answer can belong to a missing term, provided that each has a role.
 		members := histories.Group{Nodes: slices.Sorted(slices.Values(h.Nodes[1:]))}.Event()
 		members.Time = h.Operations[0].Call
@@ -90,31 +94,32 @@ type termTracer struct {
 	events                   []histories.Event
 }
 
+// tracedNode is what the answers so far have shown about one node.
 type tracedNode struct {
 	name string
-	// pending has its own answers from the present one on. The first ledAhead of them are as leader.
-	pending  []sightingRef
-	ledAhead int
-	// These are its last answers as leader and as follower, and the one that showed its last resignation. Each may be nil.
-	lastLeading, lastFollowing, resignedBy *histories.Operation
-	// These are the positions of its last election, or -1, and of the next election of another node.
-	termBegan, replacedAt int32
-	hasRole               bool
-	// recordedResignation is the position of its last event "resigns", or 0.
-	recordedResignation int32
+	// hasRole is set while the node acts as leader, whether or not it is the newest one.
+	hasRole bool
 	// wasNamed is set if only other nodes have told of its last election so far.
 	wasNamed bool
-	// Since it was replaced, it has shown that it is deposed, or has taken a write by a right that nothing shows.
-	isDeposed, mayLeadAgain bool
-	// finding is the result of the last look ahead.
-	finding readFinding
-}
+	// isDeposed is set if the node has gone on apart from its successor since it was replaced.
+	isDeposed bool
+	// mayLeadAgain is set if the node has taken a write since it was replaced, and nothing shows whether it was elected again.
+	mayLeadAgain bool
 
-// readFinding is what the answers of a node up to a position show about the writes that other nodes took.
-type readFinding struct {
-	until int32
-	// has is a write of a rival that the node returned, and lacks shows one that it missed. At most one is set.
-	has, lacks *histories.Operation
+	// termBegan is the position of its last election, or -1 if it has had none.
+	termBegan int32
+	// replacedAt is the position of the next election of another node, or histories.Open.
+	replacedAt int32
+	// recordedResignation is the position of its last event "resigns", or 0.
+	recordedResignation int32
+	// These are its last answers as leader and as follower, and the one that showed its last resignation. Each may be nil.
+	lastLeading, lastFollowing, resignedBy *histories.Operation
+
+	// pending has its own answers from the present one on.
+	pending []sightingRef
+	// ledAhead and finding keep what countLeadingAhead and lookAhead have found in pending.
+	ledAhead int
+	finding  readFinding
 }
 
 func (t *termTracer) node(name string) *tracedNode {
@@ -124,6 +129,7 @@ func (t *termTracer) node(name string) *tracedNode {
 	return t.nodes[name]
 }
 
+// trace goes through the answers and the recorded events of the leadership in order, and returns the events that it infers.
 func (t *termTracer) trace(sightings []sightingRef) []histories.Event {
 	if len(sightings) == 0 {
 		return nil
@@ -148,7 +154,7 @@ func (t *termTracer) trace(sightings []sightingRef) []histories.Event {
 		}
 		n := nodes[s.Node]
 		switch {
-		case ref.leads && t.isExplainedByReport(n, s):
+		case ref.leads && t.isExplainedByReport(n, s): // the history has the event already
 		case ref.leads:
 			t.sawLeader(n, s)
 		case n == t.leader && t.isOnlyRecorded: // a script may record a promotion before it takes effect
@@ -199,103 +205,6 @@ func (t *termTracer) isExplainedByReport(n *tracedNode, s sighting) bool {
 	return next.At.Latest-maxNoticeDelay <= s.Return
 }
 
-func (t *termTracer) heardOfLeader(n *tracedNode, s sighting) {
-	if epoch, hasEpoch := s.Epoch.Get(); hasEpoch && epoch > t.highestEpoch {
-		t.elect(n, s, n.earliestElection(), false)
-		n.wasNamed = true
-	}
-}
-
-func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
-	switch epoch, hasEpoch := s.Epoch.Get(); {
-	case n == t.leader && n.hasRole && t.isOnlyRecorded:
-		t.isOnlyRecorded = false
-		if hasEpoch {
-			t.highestEpoch = max(t.highestEpoch, epoch)
-		}
-	case t.leader == nil, hasEpoch && t.highestEpoch >= 0 && epoch > t.highestEpoch:
-		t.elect(n, s, n.earliestElection(), false)
-	case hasEpoch && epoch < t.highestEpoch:
-		if n.termBegan < 0 && epoch < t.firstEpoch { // it led before the history began
-			first := t.event(histories.Leads(n.name, s.Epoch, histories.UnknownTime), 0, t.h.Operations[0].Call)
-			t.events = slices.Insert(t.events, 0, first)
-			t.firstEpoch = epoch
-			n.termBegan = 0
-		}
-		t.claim(n, s)
-	case n == t.leader && (n.hasRole || n.wasNamed):
-	default:
-		if hasEpoch && epoch == t.highestEpoch {
-			s.Epoch = histories.Version{} // two leaders cannot share it, so it counts something else
-		}
-		t.electOrClaim(n, s)
-	}
-	n.hasRole = true
-	n.wasNamed = false
-	n.lastLeading = s.Operation
-}
-
-// electOrClaim handles an answer as leader that no epoch explains, from a node that is not the acting leader.
-// If it adds no event, the later stages leave the operation open.
-func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
-	successor := t.leader
-	wasSentBeforeResigning := n.resignedBy != nil && s.Invoked < n.resignedBy.Completed
-	wasSentDuringTerm := n.termBegan >= 0 && (s.Invoked < t.electedBy.Completed || wasSentBeforeResigning)
-	tookWrite := t.tookWrite(s)
-	isNew := n.lastLeading == nil && n.lastFollowing == nil
-	switch {
-	case wasSentDuringTerm, isNew && !tookWrite && t.lookAhead(n).lacks != nil: // the latter may have led before the history began
-		t.claim(n, s)
-	case n.termBegan < 0 || n == successor:
-		t.elect(n, s, n.earliestElection(), false)
-	case t.lookAhead(n).lacks != nil && (n.hasRole || successor.leadsNext()):
-		t.claim(n, s)
-		n.isDeposed = true
-	case !n.hasRole || t.hasReturned(n, s):
-		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), n.hasRole)
-	case tookWrite && t.bothGoOnApart(n, successor):
-		t.claim(n, s)
-		n.isDeposed = true
-	case tookWrite:
-		n.mayLeadAgain = true
-	case !n.mayLeadAgain:
-		t.claim(n, s)
-	}
-}
-
-// bothGoOnApart reports whether the successor of an old leader goes on as leader too, without following it.
-func (t *termTracer) bothGoOnApart(old, successor *tracedNode) bool {
-	return successor.leadsNext() && (old.isDeposed || t.lookAhead(successor).lacks != nil)
-}
-
-// hasReturned reports whether an old leader that never answered as follower seems to be elected again. Each
-// row continues "write 1 at a; write 2 at b", and all answers are as leader unless it says otherwise:
-//
-//	b follows; a answers        b has stepped down
-//	read 2 at a                 a has caught up
-//	write 3 at a; read 3 at b   b has followed a
-//	write 3 at a; b follows     b steps down, and a outlasts it
-func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
-	successor := t.leader
-	own := t.lookAhead(n)
-	tookWrite := t.tookWrite(s)
-	switch {
-	case !successor.hasRole:
-		return true
-	case own.has != nil && own.has.Invoked < s.Completed:
-		return tookWrite || !successor.leadsNext() || successor.pending[0].position > own.until
-	case !tookWrite:
-		return false
-	}
-	seen := t.lookAhead(successor).has
-	successorHasFollowed := seen != nil && seen.Completed <= n.leadsUntil()
-	outlastsSuccessor := n.leadsUntil() > successor.leadsUntil() && !n.isDeposed
-	successorStepsDown := successor.ledAhead < len(successor.pending) // leadsUntil has advanced ledAhead
-	return successorHasFollowed || (outlastsSuccessor && successorStepsDown)
-}
-
-func (t *termTracer) tookWrite(s sighting) bool { return t.roles.Writes(s.Operation) && !s.Declined }
-
 // earliestElection returns the time from which a node may have had the term that it shows now.
 func (n *tracedNode) earliestElection() (earliest int64) {
 	for _, op := range [...]*histories.Operation{n.lastFollowing, n.lastLeading} {
@@ -306,65 +215,17 @@ func (n *tracedNode) earliestElection() (earliest int64) {
 	return earliest
 }
 
-func (n *tracedNode) leadsNext() bool { return len(n.pending) > 0 && n.pending[0].leads }
-
-// leadsUntil returns the position up to which a node goes on answering as leader, or -1. It updates ledAhead.
-func (n *tracedNode) leadsUntil() int32 {
-	for n.ledAhead < len(n.pending) && n.pending[n.ledAhead].leads {
-		n.ledAhead++
-	}
-	if n.ledAhead == 0 {
-		return -1
-	}
-	return n.pending[n.ledAhead-1].position
-}
-
-// lookAhead returns the first finding in a node's next answers as leader. It remembers the result, so that
-// no answer is examined twice.
-func (t *termTracer) lookAhead(n *tracedNode) readFinding {
-	if n.leadsNext() && n.pending[0].position <= n.finding.until {
-		return n.finding
-	}
-	n.finding = readFinding{}
-	for _, s := range n.pending {
-		if !s.leads || cmp.Or(n.finding.has, n.finding.lacks) != nil {
-			break
-		}
-		n.finding = t.examine(n, &t.h.Operations[s.operation])
-	}
-	return n.finding
-}
-
-func (t *termTracer) examine(n *tracedNode, op *histories.Operation) readFinding {
-	finding := readFinding{until: op.Completed}
-	if !t.roles.Reads(op) {
-		return finding
-	}
-	if missed := t.evidence().firstMissedElsewhere(op); missed != nil && missed.Precedes(op) && missed.Completed > n.termBegan {
-		finding.lacks = missed
-		return finding
-	}
-	for read := range written.Accesses(t.h, op) {
-		write := t.evidence().history.values.Source(op, read)
-		if write == nil || write.Node == op.Node || write.Outcome != histories.Happened {
-			continue
-		}
-		// During the node's own term, a follower may have forwarded the write to it.
-		mayBeForwarded := write.Completed < n.replacedAt && t.h.RoleAnswerOf(write).Role == histories.FollowerRole
-		if write.Completed > n.termBegan && !mayBeForwarded {
-			finding.has = write
-		}
-	}
-	return finding
-}
-
+// elect adds the election that an answer shows. earliest is the earliest time at which it may have happened, and
+// isAssumed says that it rests on the assumption answer-order.
 func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed bool) {
 	if n != t.leader { // it did not serve this operation in its old term
 		t.resign(n, s)
 	}
+	// The election is certain only by the time of the answer, so the event stands just before that.
 	position := s.Completed - 1
 	at := s.Return
 	if t.leader == nil {
+		// The first leader has no rival, so its term includes the whole operation, and may have begun at any time.
 		position = s.Invoked
 		at = s.Call
 		t.firstEpoch, _ = s.Epoch.Get()
@@ -379,13 +240,21 @@ func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed 
 	t.beginTerm(n, s.Operation, s.Epoch, position)
 }
 
+// electBeforeHistory adds the election of a node whose epoch is lower than that of the first election so far.
+func (t *termTracer) electBeforeHistory(n *tracedNode, s sighting) {
+	first := t.event(histories.Leads(n.name, s.Epoch, histories.UnknownTime), 0, t.h.Operations[0].Call)
+	t.events = slices.Insert(t.events, 0, first)
+	t.firstEpoch, _ = s.Epoch.Get()
+	n.termBegan = 0
+}
+
 // beginTerm makes a node the leader from a position on. shownBy is the answer that showed its election.
 func (t *termTracer) beginTerm(n *tracedNode, shownBy *histories.Operation, epoch histories.Version, position int32) {
 	if t.leader != nil {
 		t.leader.replacedAt = shownBy.Completed
 	}
 	if number, hasEpoch := epoch.Get(); hasEpoch {
-		t.highestEpoch = number
+		t.highestEpoch = number // only a recorded election can lower it
 	}
 	t.leader = n
 	t.electedBy = shownBy
