@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,7 +42,7 @@ func upgradeResult1(result object, outerDoubts []histories.Note) {
 	result.changeObject("with_log", func(withLog object) { withLog.changeObject("judgement", upgradeInner) })
 }
 
-// addDoubts sets the field "doubts" of an undecided result that lacks it. The first doubt must be the result's reason.
+// addDoubts sets the field "doubts" of an undecided result that lacks it. The result's reason must be among them.
 func addDoubts(result object, doubts []histories.Note) {
 	isUndecided := field[verdicts.Answer](result, "holds") == verdicts.Undecided
 	if !isUndecided || len(field[[]histories.Note](result, "doubts")) > 0 {
@@ -54,18 +55,18 @@ func addDoubts(result object, doubts []histories.Note) {
 	setField(result, "doubts", doubts)
 }
 
+// countOfLosses1 matches the count of lost writes with which a reason of format 1 begins.
+var countOfLosses1 = regexp.MustCompile(`^(at least )?\d+ of \d+ acknowledged writes? (is|are) lost(; )?`)
+
 // addReasonBesidesLoss sets that field in a result with lost writes. Its reason then reads like "2 of 9 acknowledged writes
 // are lost; n1 served stale reads", and the field gets the part after the semicolon.
 func addReasonBesidesLoss(result object) {
-	losses := verdicts.PathResult{Lost: field[*verdicts.Lost](result, "lost"), LostAtLeast: field[bool](result, "lost_at_least")}
-	lostText := losses.LostText()
-	if lostText == "" || result.has("reason_besides_loss") {
+	lost := field[verdicts.Lost](result, "lost")
+	if lost.Writes == 0 || result.has("reason_besides_loss") {
 		return
 	}
 	reason := strings.TrimSuffix(field[string](result, "reason"), ".")
-	if rest, beginsWithLoss := strings.CutPrefix(reason, lostText); beginsWithLoss {
-		reason = strings.TrimPrefix(rest, "; ")
-	}
+	reason = countOfLosses1.ReplaceAllString(reason, "")
 	// A result can have a decided answer although its class, lag or divergence, is undecided. Some releases said so in the
 	// reason, which is confusing next to that answer.
 	answer := field[verdicts.Answer](result, "holds")
