@@ -23,8 +23,9 @@ type Experiment interface {
 type Requirements = runs.Required
 
 // Run does an experiment and checks it. If ctx is over before the end, it heals the system and checks what
-// was recorded until then. A node that crashed is a result, which does not hold. Other failures of the run
-// are errors. The run's folder keeps what the options require, unless the experiment has requirements of its own.
+// was recorded until then. A node that crashed or broke an invariant is a result, which does not hold. Other
+// failures of the run are errors. The run's folder keeps what the options require, unless the experiment has requirements
+// of its own.
 func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 	required, err := o.forJudging()
 	if err != nil {
@@ -50,6 +51,7 @@ func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 		return nil, cmp.Or(failure, r.Err)
 	}
 	if failure != nil && r.Answer() != checker.Violated {
+		// The result already names the failure. If no requirement counts it as a violation, the run still did not finish.
 		r.Verdict.Final.ExitCode = judge.ExitFailed
 	}
 	return resultOf(r, dir)

@@ -72,6 +72,7 @@ func (v *draft) warnOfElection(h *histories.History, measured *leaders.MeasuredE
 	}
 }
 
+// hasUncheckedWork reports whether a history has the work of instances besides operations. Only an election checks work.
 func hasUncheckedWork(h *histories.History) bool { return len(h.Operations) > 0 && len(h.Work()) > 0 }
 
 // errNoInstances is returned for a history that reports roles, but has neither operations nor a

@@ -1,6 +1,6 @@
 package verdicts
 
-// Incident is the episode that all reports begin with, together with what a run knows about it. Like
+// Incident is an episode together with what a run knows about it. A verdict stores the one that all reports begin with. Like
 // every episode, it explains a verdict and never changes it.
 type Incident struct {
 	Episode

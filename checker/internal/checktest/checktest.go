@@ -76,6 +76,7 @@ func factsOf(v *checker.Verdict) []string {
 	return facts
 }
 
+// CheckScripts checks the script of each case, and compares the verdict with what the case wants.
 func CheckScripts(t *testing.T, cases []Case) {
 	t.Helper()
 	for _, c := range cases {

@@ -3,9 +3,9 @@ package narrate
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has the story of a copy that has a later write but lacks an earlier one. A copy is one node

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // describeSkew returns the text of a warning about skew: a node had applied an update of one key,

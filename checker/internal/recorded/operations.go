@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/internal/words"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file has small questions about the operations of a history that several checks share. A

@@ -11,6 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
+// A verdict describes what went wrong in two ways. An episode is a period of wrong reads at one node, and an anomaly is a
+// proof that consists of a few operations. This file turns both into one list of findings. classify.go gives each its
+// kind, and rank.go sorts them.
+
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
 func collect(v *verdicts.Verdict, r *policy.Ruling) []Finding {
 	byPath := verdictsByPath(v, r)
@@ -21,7 +25,8 @@ func collect(v *verdicts.Verdict, r *policy.Ruling) []Finding {
 		for i := range of.Anomalies {
 			a := &of.Anomalies[i]
 			f := Finding{Kind: kindOfAnomaly(a.Kind, of), Path: path, Proof: a, Count: of.AnomalyCounts[a.Kind]}
-			// An element that vanished at one node is not yet a loss, because other nodes may have it.
+			// An element that vanished at one node is not yet a loss, because other nodes may have it. Episodes need no
+			// such test, since the checker tells the story of a loss only about writes that it has found lost.
 			if a.Kind == verdicts.KindLost && v.JudgeLoss().Status != verdicts.LossProven {
 				f.Kind = Divergence
 			}
@@ -77,6 +82,7 @@ func lossWithoutStory(all []Finding) Finding {
 func verdictsByPath(v *verdicts.Verdict, r *policy.Ruling) map[string]*verdicts.PathResult {
 	byPath := map[string]*verdicts.PathResult{}
 	maps.Copy(byPath, v.Paths)
+	// The name "" stands for the whole history. If that has several paths, it is listed only for anomalies of its own.
 	if len(v.Paths) == 0 || len(v.Anomalies) > 0 {
 		byPath[""] = &v.PathResult
 	}
@@ -91,59 +97,18 @@ func verdictsByPath(v *verdicts.Verdict, r *policy.Ruling) map[string]*verdicts.
 	return byPath
 }
 
-// incidentOf adds to the n-th of the ranked episodes what a run knows about it.
+// incidentOf adds to the n-th of the ranked episodes what a run knows about it: the lines that the servers logged, and why
+// the system behaves this way. A run stores these for one episode only, in v.Incident.
 func incidentOf(v *verdicts.Verdict, r *policy.Ruling, e verdicts.Episode, n int) *verdicts.Incident {
-	explained := v.Incident
-	if n == 0 {
-		explained = v.IncidentBy(r.IncidentRank)
-	} else if explained == nil || explained.Path != e.Path || explained.Text != e.Text {
-		explained = &verdicts.Incident{}
+	explained := &verdicts.Incident{}
+	switch stored := v.Incident; {
+	case n == 0:
+		explained = v.IncidentBy(r.IncidentRank) // which is the stored one, unless the requirements rank another episode first
+	case stored != nil && stored.Path == e.Path && stored.Text == e.Text:
+		// The stored incident has moved down the ranking. An episode has no ID, so it is recognized by its whole text.
+		explained = stored
 	}
 	return &verdicts.Incident{Episode: e, Quotes: explained.Quotes, Why: explained.Why}
-}
-
-func kindOfEpisode(v *verdicts.Verdict, e *verdicts.Episode) Kind {
-	switch {
-	case e.Divergence != nil && e.Divergence.Kind == divergence.Lost:
-		return Loss
-	case e.Diverges() && e.Proof != nil && kindOfAnomaly(e.Proof.Kind, &v.PathResult) == Conflict:
-		return Conflict
-	case e.Diverges():
-		return Divergence
-	case e.DeposedLeader:
-		return StaleLeader
-	}
-	return Lag
-}
-
-func kindOfAnomaly(kind verdicts.Kind, of *verdicts.PathResult) Kind {
-	switch {
-	case policy.ShowsLoss(kind):
-		return Loss
-	case kind.OfLog():
-		return LogConflict
-	case kind == verdicts.KindConflict, kind == verdicts.KindDualLeader:
-		return Conflict
-	case kind.Divergent(), kind == verdicts.KindNotLinearizable && of.Class == verdicts.ClassDivergent:
-		return Divergence
-	case kind == verdicts.KindNotLinearizable:
-		return Unexplained
-	case isOfTransactionsOrMessages(kind), kind.Breaks(verdicts.OrderedLag), isCheckedOnRequest(kind):
-		return Anomaly
-	}
-	return Lag
-}
-
-// isOfTransactionsOrMessages leaves out the cycles that need real time or the order of a client. They show lag.
-func isOfTransactionsOrMessages(kind verdicts.Kind) bool {
-	ofMessages := []verdicts.Kind{verdicts.KindOvertaken, verdicts.KindUnseen, verdicts.KindUnsent, verdicts.KindInconsistentOffsets}
-	hasOwnLevel := kind.Breaks(verdicts.Serializable) || (kind.Breaks(verdicts.ExactlyOnce) && !kind.Breaks(verdicts.OrderedLag))
-	return hasOwnLevel || slices.Contains(ofMessages, kind)
-}
-
-// isCheckedOnRequest reports whether a kind is the proof for a level that is checked only if it is required.
-func isCheckedOnRequest(kind verdicts.Kind) bool {
-	return slices.Contains([]verdicts.Level{verdicts.Sequential, verdicts.CausalConvergent, verdicts.Causal, verdicts.StrongSessionReadAtomic}, verdicts.Level(kind))
 }
 
 // withIncidentAmong gives the finding of an anomaly the first episode on its path that explains it, if there is one.
@@ -196,46 +161,6 @@ func (f *Finding) isProvenBy(a *verdicts.Anomaly) bool {
 		}
 	}
 	return hasWrongOperation
-}
-
-// worseFirst keeps the order of the episodes, which the checker has ranked, and puts them before the anomalies of the
-// same kind of finding.
-func worseFirst(a, b Finding) int {
-	switch {
-	case a.Kind != b.Kind:
-		return cmp.Compare(b.Kind, a.Kind)
-	case a.isRankedAsEpisode() && b.isRankedAsEpisode():
-		return 0
-	case a.isRankedAsEpisode():
-		return -1
-	case b.isRankedAsEpisode():
-		return 1
-	}
-	return cmp.Or(cmp.Compare(vagueness(a), vagueness(b)), proofKind(a).Graver(proofKind(b)))
-}
-
-// isRankedAsEpisode reports whether a finding is ranked by its incident, and not by its proof.
-func (f *Finding) isRankedAsEpisode() bool {
-	if f.Incident == nil || f.IsAboutProof {
-		return false
-	}
-	// An episode that diverges and has no story says no more than its proof does.
-	return f.Kind < Divergence || f.Story() != nil
-}
-
-// vagueness puts a kind such as "a failed transaction was read" before the fork that follows from it.
-func vagueness(f Finding) int {
-	if isOfTransactionsOrMessages(proofKind(f)) || isCheckedOnRequest(proofKind(f)) {
-		return 0
-	}
-	return 1
-}
-
-func proofKind(f Finding) verdicts.Kind {
-	if f.Proof == nil {
-		return verdicts.KindNotLinearizable
-	}
-	return f.Proof.Kind
 }
 
 // onlyCachesLack reports whether what counts as lost is a change of leader that the brokers never got. The store may

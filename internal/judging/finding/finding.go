@@ -92,11 +92,11 @@ type Result struct {
 
 // Choose returns the worst finding that breaks a requirement. For a pass, that is the worst of all.
 func Choose(v *verdicts.Verdict, r *policy.Ruling) Result {
-	all := collect(v, r)
 	deciding := r.Deciding(v)
 	if v.Election != nil {
 		return Result{Finding: ofElection(v, r, deciding)}
 	}
+	all := collect(v, r)
 	var main Finding
 	switch {
 	case deciding == nil:

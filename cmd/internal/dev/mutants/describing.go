@@ -13,8 +13,12 @@ var describing = map[string][]string{
 	"checker/episode.go":                    {"gatherEpisodes"}, // turns the results of package incident into episodes
 	"internal/verdicts/incident_ranking.go": nil,                // chooses the episode that reports begin with
 	"checker/divergences.go":                nil,                // adds the stories of divergences
-	"checker/timeline.go":                   nil,                // arranges operations for a picture
-	"checker/internal/findings/episodes.go": {"SetEpisodes"},    // chooses the anomaly that illustrates an episode
+	"checker/divergences_of_episodes.go":    nil,
+	"checker/divergences_of_splits.go":      nil,
+	"checker/divergences_other.go":          nil,
+	"checker/records_behind.go":             nil,             // measures lag in the records of a log
+	"checker/timeline.go":                   nil,             // arranges operations for a picture
+	"checker/internal/findings/episodes.go": {"SetEpisodes"}, // chooses the anomaly that illustrates an episode
 	// These word episodes and overlaps.
 	"internal/verdicts/episode_story.go": nil,
 	"internal/verdicts/election_text.go": nil,

@@ -1,0 +1,69 @@
+package finding
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// kindOfEpisode returns the worst kind of finding that an episode shows.
+func kindOfEpisode(v *verdicts.Verdict, e *verdicts.Episode) Kind {
+	switch {
+	case e.Divergence != nil && e.Divergence.Kind == divergence.Lost:
+		return Loss
+	case e.Diverges() && e.Proof != nil && kindOfAnomaly(e.Proof.Kind, &v.PathResult) == Conflict:
+		return Conflict
+	case e.Diverges():
+		return Divergence
+	case e.DeposedLeader:
+		return StaleLeader
+	}
+	return Lag
+}
+
+// kindOfAnomaly returns the kind of finding for an anomaly in a result. It goes from the worst kind down, mostly by the
+// columns of the table in verdicts/kind_table.go. So a new kind of anomaly is a Divergence if its row says divergent, an
+// Anomaly if it breaks a level that allows lag, and Lag otherwise.
+func kindOfAnomaly(kind verdicts.Kind, of *verdicts.PathResult) Kind {
+	switch {
+	case policy.ShowsLoss(kind):
+		return Loss
+	case kind.OfLog():
+		return LogConflict
+	case kind == verdicts.KindConflict, kind == verdicts.KindDualLeader:
+		return Conflict
+	case kind.Divergent():
+		return Divergence
+	case kind == verdicts.KindNotLinearizable:
+		// This kind only says that a search found no order. The class of the result may know more.
+		if of.Class == verdicts.ClassDivergent {
+			return Divergence
+		}
+		return Unexplained
+	case isOfTransactionsOrMessages(kind), kind.Breaks(verdicts.OrderedLag), isCheckedOnRequest(kind):
+		return Anomaly
+	}
+	return Lag
+}
+
+// isOfTransactionsOrMessages reports whether a kind is a defect of transactions or of the delivery of messages. A cycle
+// that needs real time or the order of a client does not count, since it breaks only stronger levels and shows lag.
+func isOfTransactionsOrMessages(kind verdicts.Kind) bool {
+	breaksIsolation := kind.Breaks(verdicts.Serializable)
+	// ExactlyOnce implies OrderedLag, so the second test leaves out the general kinds, such as a fork.
+	breaksDelivery := kind.Breaks(verdicts.ExactlyOnce) && !kind.Breaks(verdicts.OrderedLag)
+	return breaksIsolation || breaksDelivery || slices.Contains(otherKindsOfMessages, kind)
+}
+
+// otherKindsOfMessages cannot be recognized by the level that they break. Two break none, and two break OrderedLag.
+var otherKindsOfMessages = []verdicts.Kind{verdicts.KindOvertaken, verdicts.KindUnseen, verdicts.KindUnsent, verdicts.KindInconsistentOffsets}
+
+// levelsOnRequest are checked only if they are required. The proof that one is broken has the level's name as its kind.
+var levelsOnRequest = []verdicts.Level{verdicts.Sequential, verdicts.CausalConvergent, verdicts.Causal, verdicts.StrongSessionReadAtomic}
+
+// isCheckedOnRequest reports whether a kind is the proof for one of levelsOnRequest.
+func isCheckedOnRequest(kind verdicts.Kind) bool {
+	return slices.Contains(levelsOnRequest, verdicts.Level(kind))
+}
