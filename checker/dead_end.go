@@ -70,7 +70,7 @@ func deadEndOf(h *histories.History, found *deadend.DeadEnd) *verdicts.DeadEnd {
 		Possible: found.Possible, Skipped: firstFew(found.Skipped), Unplaced: firstFew(found.Unplaced),
 	}
 	for _, step := range found.Order[d.Earlier:] {
-		d.Order = append(d.Order, verdicts.OrderStep{int(step.Operation), states.Of(step.State)})
+		d.Order = append(d.Order, verdicts.OrderStep{Operation: int(step.Operation), State: states.Of(step.State)})
 	}
 	if found.Missed >= 0 {
 		d.Missed = new(int(found.Missed))

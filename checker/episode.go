@@ -111,7 +111,7 @@ func addsBlame(e *Episode, others []Episode) bool {
 }
 
 func faultOf(f *histories.FaultSpan) verdicts.Fault {
-	return verdicts.Fault{f.Name, f.Targets, words.KnownMS(f.From), words.KnownMS(f.To)}
+	return verdicts.Fault{Name: f.Name, Targets: f.Targets, FromMS: words.KnownMS(f.From), ToMS: words.KnownMS(f.To)}
 }
 
 // addClearingAssumptions records the assumptions that were needed to conclude that a node was not a

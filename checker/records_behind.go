@@ -24,7 +24,7 @@ func (v *draft) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 		}
 	}
 	for at, records := range maxBehind {
-		v.RecordsBehind = append(v.RecordsBehind, verdicts.RecordsBehind{h.Nodes[at.Node], h.Paths[at.Path], records})
+		v.RecordsBehind = append(v.RecordsBehind, verdicts.RecordsBehind{Node: h.Nodes[at.Node], Path: h.Paths[at.Path], Max: records})
 	}
 	slices.SortFunc(v.RecordsBehind, func(a, b verdicts.RecordsBehind) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Node, b.Node))

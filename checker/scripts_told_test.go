@@ -147,17 +147,18 @@ func TestWhatIsToldOfCoordination(t *testing.T) {
 }
 
 func TestStaleReadsByNodeAndKey(t *testing.T) {
-	one := verdicts.Spread{1, 1, 1}
+	one := verdicts.Spread{P50: 1, P99: 1, Max: 1}
 	for _, c := range []struct {
 		script      string
 		nodes, keys []verdicts.Share
 	}{
 		{"write 1; read nil", nil, nil},
 		// The first read begins as the write ends.
-		{"write 1 lasts=10ms; a read nil; a read 1", []verdicts.Share{{"a", 2, 1, verdicts.Spread{}, one}}, nil},
+		{"write 1 lasts=10ms; a read nil; a read 1", []verdicts.Share{{Name: "a", Reads: 2, StaleReads: 1, StalenessMS: verdicts.Spread{}, VersionsBehind: one}}, nil},
 		{
 			"w write 1 key=1; a read nil key=1; a read nil key=2",
-			[]verdicts.Share{{"a", 2, 1, verdicts.Spread{9, 9, 9}, one}}, []verdicts.Share{{"1", 1, 1, verdicts.Spread{9, 9, 9}, one}},
+			[]verdicts.Share{{Name: "a", Reads: 2, StaleReads: 1, StalenessMS: verdicts.Spread{P50: 9, P99: 9, Max: 9}, VersionsBehind: one}},
+			[]verdicts.Share{{Name: "1", Reads: 1, StaleReads: 1, StalenessMS: verdicts.Spread{P50: 9, P99: 9, Max: 9}, VersionsBehind: one}},
 		},
 	} {
 		if v := checktest.VerdictOf(t, c.script, checker.Options{}); !slices.Equal(v.Nodes, c.nodes) || !slices.Equal(v.Keys, c.keys) || v.Untimed > 0 {

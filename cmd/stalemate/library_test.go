@@ -13,7 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	library "github.com/stalemate-io/stalemate"
-	rootpackage "github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
@@ -151,9 +150,9 @@ func TestTheRootPackageGivesTheAnswersOfTheCommand(t *testing.T) {
 	files := []string{"../../examples/stale-leader.jsonl", "../../examples/operations.csv"}
 	more, _ := filepath.Glob(corpus + "/verdicts-6/*/*.jsonl") // which need not be there
 	for _, file := range append(files, more[:min(len(more), 30)]...) {
-		for _, level := range []rootpackage.Level{"linearizable", "ordered-lag"} {
+		for _, level := range []library.Level{"linearizable", "ordered-lag"} {
 			_, want := stalemate(t, "", "check", file, "--require", string(level))
-			r, err := rootpackage.CheckFile(t.Context(), file, rootpackage.Options{Require: level})
+			r, err := library.CheckFile(t.Context(), file, library.Options{Require: level})
 			if refused := want > exitUndecided; refused != (err != nil) || (err == nil && r.ExitCode != want) {
 				t.Errorf("%s, %s: the command exits with %d, and the library gives %v, %v", file, level, want, r, err)
 			}

@@ -23,7 +23,7 @@ func SpreadOf(values []float64) verdicts.Spread {
 	}
 	slices.Sort(values)
 	rank := func(percent int) float64 { return values[max((len(values)*percent+99)/100, 1)-1] }
-	return verdicts.Spread{rank(50), rank(99), values[len(values)-1]}
+	return verdicts.Spread{P50: rank(50), P99: rank(99), Max: values[len(values)-1]}
 }
 
 // Summary returns the spreads of lag and of versions behind for some stale reads.

@@ -140,7 +140,7 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	// List the tenure as lasting at least 1 ns. An empty span would be dropped, and with it a tenure
 	// whose only event is its election.
 	for _, s := range between(t.began.Latest, max(t.began.Latest+1, t.heldUntil)).without(t.surelyPaused) {
-		m.Tenures = append(m.Tenures, verdicts.Tenure{t.name, words.MS(s.from), words.MS(s.to)})
+		m.Tenures = append(m.Tenures, verdicts.Tenure{Node: t.name, FromMS: words.MS(s.from), ToMS: words.MS(s.to)})
 	}
 }
 

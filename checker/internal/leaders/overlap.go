@@ -90,7 +90,7 @@ func keepLongest(bounds []verdicts.OverlapBound, assumes verdicts.Assumptions, o
 	}
 	i := slices.IndexFunc(bounds, func(b verdicts.OverlapBound) bool { return b.Assumes == assumes })
 	if i < 0 {
-		return append(bounds, verdicts.OverlapBound{assumes, words.MS(overlap)})
+		return append(bounds, verdicts.OverlapBound{Assumes: assumes, OverlapMS: words.MS(overlap)})
 	}
 	bounds[i].OverlapMS = max(bounds[i].OverlapMS, words.MS(overlap))
 	return bounds
