@@ -45,9 +45,9 @@ func (j *judge) requiredLevels() (levels []verdicts.Level) {
 	return levels
 }
 
-// requireOneOrder makes a set of reads keep ordered lag too, if a built-in system promises less for it. The user has
+// addDefaultOrderedLag makes a set of reads keep ordered lag too, if a built-in system promises less for it. The user has
 // not chosen that weaker level, and so has not accepted a divergence.
-func (j *judge) requireOneOrder(set *readSet) {
+func (j *judge) addDefaultOrderedLag(set *readSet) {
 	isBuiltIn := j.KnownPaths[j.System] != nil
 	isNamedByUser := set.required.level != "" || j.RunNamesLevel
 	required := &set.required

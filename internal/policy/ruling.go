@@ -133,9 +133,7 @@ type Request struct {
 	// RecheckStaleness checks the history again, with these values for Paths, MaxStaleness and Allowed in its
 	// checker.Options. It is asked if a verdict does not decide a limit, as with sets or deletes.
 	RecheckStaleness func(paths []string, limit time.Duration, allowed []verdicts.Kind) (*verdicts.Verdict, error)
-	// KeepsStaleness is like RecheckStaleness, but can only report that the limit was kept.
-	KeepsStaleness func(paths []string, limit time.Duration) bool
-	Flags          Flags
+	Flags            Flags
 	// KnownPaths has the read paths of well-known systems. It tells a misspelt name from one that this
 	// history just does not have.
 	KnownPaths map[string][]string
@@ -189,7 +187,7 @@ func (p *Policy) Rule(v *verdicts.Verdict, r Request) *Ruling {
 }
 
 func newJudge(p *Policy, r Request) *judge {
-	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}, asPromised: map[verdicts.Level][]*readSet{}}
+	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}, setsByLevel: map[verdicts.Level][]*readSet{}}
 	j.allowances = allowancesOf(p, r)
 	if p != nil {
 		j.ruling.Policy = p.Name
@@ -262,8 +260,8 @@ type judge struct {
 	hasLostRegisters bool
 	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
 	asSystem map[string]*Ruling
-	// asPromised caches the checks of recheckAsPromised.
-	asPromised map[verdicts.Level][]*readSet
+	// setsByLevel caches the checks of recheckWithLevel.
+	setsByLevel map[verdicts.Level][]*readSet
 }
 
 const logContradicts = "the system's own log contradicts what clients were told"
