@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -168,9 +167,9 @@ func (s Script) checkOverlaps() error {
 // Overlapping converts windows into a script in which faults overlap. A Window is a fault with a
 // start and an end, and windows follow one another. To each window it adds extraPerWindow faults,
 // chosen at random from faults. These begin in the first half of the window, and end in the second.
-func Overlapping(windows []Window, faults []Fault, extraPerWindow int, shape systems.Shape, rng *rand.Rand) (s Script, err error) {
+func Overlapping(windows []Window, faults []Fault, extraPerWindow int, rng *rand.Rand) (s Script, err error) {
 	for _, f := range faults {
-		if f.action.exclusive || shape.OneFault {
+		if f.action.exclusive {
 			return nil, fmt.Errorf("%s cannot overlap with other faults", f.name)
 		}
 	}

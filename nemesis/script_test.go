@@ -185,7 +185,7 @@ func TestLookingForALeaderHardlyProlongsOtherFaults(t *testing.T) {
 func TestOverlappingFaultsShareTheMiddleOfTheirWindow(t *testing.T) {
 	f, rng := fault(t, "kill-node"), rand.New(rand.NewPCG(1, 2))
 	windows := []Window{{f, 2 * time.Second, 4 * time.Second}}
-	script, err := Overlapping(windows, []Fault{f}, 99, systems.Shape{}, rng)
+	script, err := Overlapping(windows, []Fault{f}, 99, rng)
 	if err != nil || len(script) != 100 {
 		t.Fatal(len(script), err)
 	}
@@ -194,7 +194,7 @@ func TestOverlappingFaultsShareTheMiddleOfTheirWindow(t *testing.T) {
 			t.Error(s)
 		}
 	}
-	if _, err := Overlapping(windows, []Fault{f, fault(t, "remove-node")}, 1, systems.Shape{}, rng); err == nil {
+	if _, err := Overlapping(windows, []Fault{f, fault(t, "remove-node")}, 1, rng); err == nil {
 		t.Error("members may change during another fault")
 	}
 }

@@ -142,8 +142,6 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 		}
 	}
 	if s.Shape != nil {
-		// In a cluster that allows only one fault at a time, no fault may overlap with another.
-		step.fault.action.exclusive = step.fault.action.exclusive || s.Shape.OneFault
 		if err := step.checkShape(*s.Shape); err != nil {
 			return step, fmt.Errorf("%s: %w", name, err)
 		}

@@ -167,8 +167,6 @@ func (t target) needs(available func(systems.Shape) error) func(systems.Shape) e
 			return err
 		}
 		switch {
-		case t.several && s.OneFault:
-			return errors.New("only one node of this cluster can be broken at a time")
 		case t.name == AtKeyLeader:
 			return keyLeadersNeeded(s)
 		case t.byRole() && t.role == systems.Controller && s.BrokerLeads, t.byRole() && t.role == systems.Store && s.StoreLeaderless:

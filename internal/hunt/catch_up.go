@@ -30,7 +30,7 @@ func (d *scheduleGenerator) faultDuringCatchUpMove() []Fault {
 	back := min(d.randomDuration(0.4, 1)*pickRandom(d.rng, []time.Duration{1, 1, 1, 2, 2, 4, 16}), maxAbsence)
 	move := []Fault{d.openingLine(), {0, back, d.pickWeighted(d.followerStoppingFaults()).Name() + " " + roles[0]}}
 
-	deposers := filterFaults(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && !d.mustRunAlone(f) })
+	deposers := filterFaults(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && !f.Alone() })
 	events := pickRandom(d.rng, [][]string{{d.randomSyncEvent(maxCatchUpSyncs), systems.CatchUp}, {systems.CatchUp, d.randomSyncEvent(maxCatchUpSyncs)}})
 	victims := pickRandom(d.rng, []catchUpVictim{theFollower, theFollower, theLeader, theLeader, theFollower | theLeader})
 	leaderAway := d.randomDuration(0.3, 1.5)

@@ -226,7 +226,7 @@ func (d *scheduleGenerator) targetsAroundLeader() (all []nemesis.Target) {
 
 // canOverlap reports whether a fault can be in force beside others, and begins at once.
 func (d *scheduleGenerator) canOverlap(f nemesis.Fault) bool {
-	return !d.mustRunAlone(f) && !f.Traits().Any(histories.Tears)
+	return !f.Alone() && !f.Traits().Any(histories.Tears)
 }
 
 // stoppingFaults returns the faults that take a target away, and let it return with its data.

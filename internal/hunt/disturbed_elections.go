@@ -16,7 +16,7 @@ func (d *scheduleGenerator) disturbedElectionsMove() []Fault {
 	move := []Fault{d.openingLine(), {0, min(length, d.randomDuration(0.6, 3)), first.Name()}}
 	// Nodes have no roles during an election.
 	brief := func(f nemesis.Fault) bool {
-		return !d.mustRunAlone(f) && (f.Target() == nemesis.AtNode || f.Target() == "")
+		return !f.Alone() && (f.Target() == nemesis.AtNode || f.Target() == "")
 	}
 	links := filterFaults(d.possible, func(f nemesis.Fault) bool { return brief(f) && f.Family() == nemesis.Network })
 	for _, row := range [][]nemesis.Fault{links, pickRandom(d.rng, [][]nemesis.Fault{links, filterFaults(d.pool, brief)})} {

@@ -15,7 +15,7 @@ import (
 // the follower returns. A node that was disturbed may now have to pass on what the other has missed.
 func (d *scheduleGenerator) catchUpFromDisturbedNodeMove() []Fault {
 	between := filterFaults(d.possible, func(f nemesis.Fault) bool {
-		return (!d.mustRunAlone(f) && f.Family() == nemesis.Network && !f.Deposes() && f.Target() == nemesis.AtLeader) ||
+		return (!f.Alone() && f.Family() == nemesis.Network && !f.Deposes() && f.Target() == nemesis.AtLeader) ||
 			(f.Target() == nemesis.AtFollower && causesCrashRecovery(f))
 	})
 	move, at := []Fault{d.openingLine()}, d.randomDuration(0.2, 1)

@@ -24,7 +24,7 @@ func (d *scheduleGenerator) kindsOfMoves() []func() []Fault {
 	kinds := []func() []Fault{single, single, d.nestedFaultsMove, d.nestedFaultsMove, d.nestedFaultsMove}
 	if d.failsOver() && len(d.deposingFaults()) > 0 {
 		kinds = append(kinds, func() []Fault { return d.singleFaultMove(d.pickWeighted(d.deposingFaults())) })
-		if !slices.ContainsFunc(d.pool, d.mustRunAlone) {
+		if !slices.ContainsFunc(d.pool, nemesis.Fault.Alone) {
 			kinds = append(kinds, d.successiveLeadersMove, d.successiveLeadersMove, d.successiveLeadersMove, d.disturbedElectionsMove, d.disturbedElectionsMove, d.disturbedElectionsMove)
 			if len(d.followerStoppingFaults()) > 0 {
 				kinds = append(kinds, d.catchUpFromDisturbedNodeMove, d.catchUpFromDisturbedNodeMove, d.catchUpFromDisturbedNodeMove, d.catchUpFromDisturbedNodeMove, d.oldLeaderReturnsMove, d.oldLeaderReturnsMove)
@@ -140,7 +140,7 @@ func (d *scheduleGenerator) nestedFaultsMove() []Fault {
 	var at time.Duration
 	for range d.rng.IntN(maxNestedFaults + 1) {
 		f := d.randomFault()
-		if d.mustRunAlone(outer) || d.mustRunAlone(f) || hitsMostNodes(outer) || hitsMostNodes(f) || d.settings.Shape.Nodes == 1 {
+		if outer.Alone() || f.Alone() || hitsMostNodes(outer) || hitsMostNodes(f) || d.settings.Shape.Nodes == 1 {
 			continue
 		}
 		inner := Fault{at + d.randomDuration(0.1, 0.6), d.randomDuration(0.05, 1), f.Name()}
@@ -148,15 +148,10 @@ func (d *scheduleGenerator) nestedFaultsMove() []Fault {
 		burst[0].For = max(inner.At+d.randomDuration(0.05, 1.2), burst[0].For)
 		burst = append(burst, inner)
 	}
-	if !slices.ContainsFunc(d.pool, d.mustRunAlone) && d.rng.IntN(4) == 0 {
+	if !slices.ContainsFunc(d.pool, nemesis.Fault.Alone) && d.rng.IntN(4) == 0 {
 		burst = slices.Insert(burst, 1, d.triggeredFault(outer, d.randomFault())...)
 	}
 	return append([]Fault{d.openingLine()}, burst...)
-}
-
-// mustRunAlone reports whether a fault cannot overlap with others.
-func (d *scheduleGenerator) mustRunAlone(f nemesis.Fault) bool {
-	return f.Alone() || d.settings.Shape.OneFault
 }
 
 // hitsMostNodes reports whether a fault leaves too few nodes for another one to matter.

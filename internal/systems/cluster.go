@@ -90,8 +90,6 @@ type Shape struct {
 	WhyUnbreakable string
 	// Equipment is set by ShapeIn.
 	Equipment Equipment
-	// OneFault is a cluster in which only one fault, at one node, can be in force at a time.
-	OneFault bool
 	// Reconfigurable and Upgradable say that ClusterAbilities.RemoveMember and Upgrade can be used.
 	Reconfigurable, Upgradable bool
 	// Terminable says that ClusterAbilities.Terminate can be used. ShapeIn sets it for all processes and containers.

@@ -76,7 +76,7 @@ func (p *Plan) NemesisSettings() nemesis.Settings {
 	shape := p.Site.Shape
 	return nemesis.Settings{
 		Delay: p.Delay, Hold: p.FaultFor, Own: p.Site.OwnFaults, Shape: &shape,
-		Signs: p.Signs(), LateLogs: !p.Site.Kind.LogsAtOnce() || shape.OneFault,
+		Signs: p.Signs(), LateLogs: !p.Site.Kind.LogsAtOnce(),
 	}
 }
 
@@ -154,7 +154,7 @@ func (p *Plan) addOverlappingFaults(faults []nemesis.Fault) (err error) {
 		err = fmt.Errorf("expected 1 to %d", maxFaultsAtOnce)
 	case p.FaultsAtOnce > 1:
 		p.DeposeWithin = 0
-		p.Script, err = nemesis.Overlapping(p.Windows, faults, p.FaultsAtOnce-1, p.Site.Shape, workloads.Rand(uint64(p.Seed), "overlapping faults"))
+		p.Script, err = nemesis.Overlapping(p.Windows, faults, p.FaultsAtOnce-1, workloads.Rand(uint64(p.Seed), "overlapping faults"))
 	}
 	if err != nil {
 		return fmt.Errorf("--faults-at-once %d: %w", p.FaultsAtOnce, err)

@@ -18,9 +18,7 @@ import (
 // length, big-endian, and as many bytes as they say. So does its answer.
 type Connections struct {
 	Addresses map[ID]string // host:port
-	// Dial connects to an address, where more than TCP is needed.
-	Dial func(ctx context.Context, address string) (net.Conn, error)
-	open map[ID]*connection
+	open      map[ID]*connection
 }
 
 type connection struct {
@@ -77,11 +75,7 @@ func (c *Connections) connect(ctx context.Context, to ID) (*connection, error) {
 			return conn, nil
 		}
 	}
-	dial := c.Dial
-	if dial == nil {
-		dial = dialTCP
-	}
-	dialled, err := dial(ctx, c.Addresses[to])
+	dialled, err := dialTCP(ctx, c.Addresses[to])
 	switch {
 	case ctx.Err() != nil:
 		if err == nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -26,9 +25,6 @@ type Config struct {
 	// Dir is the folder of the node's disk. If it is empty, the disk is in memory and ends
 	// with the node.
 	Dir string
-	// Seed is the seed of the node's random numbers. 0 means another one at every boot.
-	// Brokers need this, since each incarnation has a random ID.
-	Seed uint64
 	// Store opens the node's session with a coordination service; nil if there is none.
 	// Callbacks must go through post. If the store is an io.Closer, the node closes it.
 	Store func(post func(func())) (node.Store, error)
@@ -105,13 +101,9 @@ func (n *Node) open() error {
 
 // boot creates and starts the machine. It runs on the loop.
 func (n *Node) boot() {
-	seed := n.config.Seed
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	name := fnv.New64a()
-	_, _ = io.WriteString(name, string(n.config.Self))
-	n.machine = n.config.New(&env{n: n, skew: skewedClock{file: n.config.Clock, rate: 1}, rand: rand.New(rand.NewPCG(seed, name.Sum64()))})
+	// Every boot gets other random numbers, since each incarnation of a broker needs an ID of its own.
+	random := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	n.machine = n.config.New(&env{n: n, skew: skewedClock{file: n.config.Clock, rate: 1}, rand: random})
 	n.machine.Start()
 }
 
