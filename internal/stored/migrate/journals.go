@@ -31,14 +31,16 @@ func UpgradeLeftover(text []byte) ([]byte, error) { return leftoverFormat.upgrad
 // UpgradeContainers returns a record of to-restore.jsonl in the current version.
 func UpgradeContainers(text []byte) ([]byte, error) { return containersFormat.upgrade(text) }
 
-// upgradeLeftover1 gives each setting the name of its flag. A setting has a list of values here.
+// upgradeLeftover1 gives each setting the name of its flag. Unlike in renameSettings, each setting has a list of values,
+// as in {"brokers": ["3"]}.
 func upgradeLeftover1(leftover object) error {
 	leftover.changeObject("settings", func(settings object) {
 		for stored, r := range renamings[field[string](leftover, "system")] {
-			if !settings.has(stored) {
+			values := field[[]string](settings, stored)
+			if values == nil {
+				// The setting is absent, or is not a list of strings. Leave such a value, so that decoding reports it.
 				continue
 			}
-			values := field[[]string](settings, stored)
 			for i := range values {
 				values[i] = r.convert(values[i])
 			}

@@ -1,6 +1,9 @@
 package migrate
 
-import "testing"
+import (
+	"encoding/json"
+	"testing"
+)
 
 func TestJournalsAreUpgraded(t *testing.T) {
 	for _, c := range []struct {
@@ -22,6 +25,25 @@ func TestJournalsAreUpgraded(t *testing.T) {
 		}
 		if diff := jsonDiff(t, c.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.record, diff)
+		}
+	}
+}
+
+func TestMalformedSettingOfLeftoverIsKeptForDecodingToReport(t *testing.T) {
+	for _, value := range []string{`"3"`, `[3]`, `["3",4]`, `{}`} {
+		fields := `"system":"kafka-zk","settings":{"brokers":` + value + `}`
+		got, err := UpgradeLeftover([]byte(`{` + fields + `}`))
+		if err != nil {
+			t.Fatal(value, err)
+		}
+		if diff := jsonDiff(t, `{"version":2,`+fields+`}`, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", value, diff)
+		}
+		var leftover struct {
+			Settings map[string][]string `json:"settings"`
+		}
+		if err := json.Unmarshal(got, &leftover); err == nil {
+			t.Errorf("%s was decoded as %v, want an error", value, leftover.Settings)
 		}
 	}
 }
