@@ -11,13 +11,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
+// This file puts together the Opening of a report. Package finding chooses what it is about. Other files word its parts:
+// headline_finding.go the first line, headline_advice.go what to do, and headline_reservations.go what else the reader
+// must know. headline_write.go writes it as plain text.
+
 // Opening is what every report for people begins with, in this order. All of it is about one finding: the worst that
 // breaks a requirement, or in a pass the worst of all.
 //
 //	FAIL: b2 skipped the move of t-10 to b1.
 //	Let each node apply updates from one ordered log, so that it notices a gap.
 type Opening struct {
-	// Label is the result: PASS, FAIL or UNDECIDED.
+	// Label is the word that the report begins with: PASS, FAIL or UNDECIDED, or ERROR if Judged.Err is set.
 	Label string
 	// Finding follows the label and a colon. It says what happened, and has no full stop.
 	Finding string
@@ -34,7 +38,8 @@ type Opening struct {
 	Assumed string
 	// Scope gives the class, what was required, and what was tested under which faults.
 	Scope string
-	// Result is PASS, FAIL, CRASHED or UNDECIDED. Reports write UNDECIDED for CRASHED, as the exit code has it.
+	// Result is like Label, but is CRASHED if the answer is undecided and a server crashed. Label is then UNDECIDED,
+	// as the exit code has it.
 	Result string
 
 	// Reservations has sentences about what else the reader must know. Each gets a line of its own.
@@ -67,9 +72,10 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 	for i := range found.Others {
 		others = append(others, j.otherFindingLine(&found.Others[i]))
 	}
+	clause := cmp.Or(j.headlineClause(f), "no reason was recorded")
 	o := Opening{
 		Label:    j.result(),
-		Finding:  j.withoutFaults() + strings.TrimSuffix(cmp.Or(j.headlineClause(f), "no reason was recorded"), ".") + advice.recognition,
+		Finding:  j.withoutFaults() + strings.TrimSuffix(clause, ".") + advice.recognition,
 		NextStep: advice.nextStep,
 		Advice:   advice.fix,
 		Incident: f.Incident,
@@ -88,9 +94,14 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 	return o
 }
 
-// causeBesideStory returns the cause that a simulation has found, unless the story of a divergence has it as a step.
+// causeBesideStory returns a sentence with the cause that a simulation has found for the proof of f. It returns "" if
+// there is none, or if the incident is explained without it.
 func causeBesideStory(v *verdicts.Verdict, f *finding.Finding) string {
-	if f.Proof == nil || f.Incident == nil || f.Incident.Why != "" || (f.Story() != nil && f.Incident.Steps != nil) {
+	if f.Proof == nil || f.Incident == nil {
+		return ""
+	}
+	hasCauseAsStep := f.Story() != nil && f.Incident.Steps != nil // as the story of a divergence does
+	if f.Incident.Why != "" || hasCauseAsStep {
 		return ""
 	}
 	return sentenceEnd(prefixed("Cause: ", naming.Anomaly(v, f.Proof).Cause))
@@ -104,117 +115,7 @@ func (o Opening) story() []verdicts.Step {
 	return o.Incident.Story()
 }
 
-// reservations returns sentences on what the reader must know beside the finding f.
-func (j *Judged) reservations(f *finding.Finding) []string {
-	v := j.Verdict
-	all := assumptionSentences(v)
-	add := func(clauses ...string) {
-		for _, clause := range withoutEmpty(clauses...) {
-			all = append(all, asSentence(clause))
-		}
-	}
-	if j.isUndecidedAfterCrash() {
-		add("no broken promise was found")
-	} else {
-		for _, c := range Crashes(v) {
-			all = append(all, sentenceEnd(c.String())) // it begins with a name
-		}
-	}
-	if !isAbout(f, verdicts.AboutInvariant) {
-		add(brokenInvariant(v))
-	}
-	if limit := j.Ruling.OutageLimit(); !isAbout(f, verdicts.AboutOutages) && (j.answer() != verdicts.Violated || (limit != nil && limit.Kept != verdicts.Holds)) {
-		add(j.outageSentence())
-	}
-	add(j.conditionSentences()...)
-	add(j.unfinishedSentence())
-	add(j.metadataReservations(f)...)
-	switch final := j.Final(); {
-	case final.Answer == verdicts.Holds:
-		add(j.reservationsOfPass(f)...)
-	case final.Answer == verdicts.Violated && final.Class == verdicts.ClassUndecided && hasOwnClause(f):
-		all = append(all, reasonSentence(final.Reason, v)) // it says why lag and divergence cannot be told apart
-	}
-	for _, n := range v.Notes {
-		if IsInOpening(n) && n.Code != verdicts.CodeAssumed {
-			add(n.Text)
-		}
-	}
-	return all
-}
-
 // isAbout reports whether a finding concerns a requirement of some kind.
 func isAbout(f *finding.Finding, about ...verdicts.About) bool {
 	return f.Requirement != nil && slices.Contains(about, f.Requirement.About)
-}
-
-// IsInOpening reports whether the opening of every report has a warning.
-func IsInOpening(n verdicts.Note) bool {
-	return n.Code == verdicts.CodeMaybeLost || n.Code == verdicts.CodeDeposedController || n.Code == verdicts.CodeAssumed
-}
-
-// assumptionSentences returns a sentence for each thing that a pass assumes about its files.
-func assumptionSentences(v *verdicts.Verdict) (sentences []string) {
-	for _, n := range v.Notes {
-		if n.Code == verdicts.CodeAssumed {
-			sentences = append(sentences, asSentence(n.Text))
-		}
-	}
-	return sentences
-}
-
-// writeOpening writes the result and all that explains it.
-func (p *printer) writeOpening(j *Judged, o Opening) {
-	p.firstLine(o.Label, o.Finding)
-	if advice := joinSentences(o.NextStep, o.Advice); advice != "" {
-		p.wrap("", 0, advice)
-	}
-	p.writeReservations(o.Reservations)
-	p.fatalLines(j.Verdict)
-	p.writeStory(o.story())
-	p.printParagraphs(withoutEmpty(joinSentences(o.Why, o.Assumed)))
-	p.metadataDifferences(j.Verdict)
-	before := "\n"
-	for _, other := range o.OtherFindings {
-		p.WriteString(before)
-		p.writeLabelled("also", other)
-		before = ""
-	}
-}
-
-// writeStory writes a line for each step, with the times in a column.
-func (p *printer) writeStory(steps []verdicts.Step) {
-	width := 0
-	for _, step := range steps {
-		width = max(width, len(step.When))
-	}
-	for n, step := range steps {
-		if n == 0 {
-			p.WriteByte('\n')
-		}
-		prefix := ""
-		if width > 0 {
-			prefix = "  " + clean(step.When) + strings.Repeat(" ", width-len(step.When)+2)
-		}
-		p.wrap(prefix, len(prefix), step.Text)
-	}
-}
-
-// firstLine writes the result and the finding about a history, a run or logs. Colours are added after the lines were
-// broken, since they take no space. A line break takes the place of one space, so the parts keep their lengths.
-func (p *printer) firstLine(label, finding string) {
-	text := Wrap(label+": "+sentenceEnd(finding), p.TextOptions)
-	p.paint(labelColor(label), text[:len(label)])
-	p.WriteString(text[len(label):])
-}
-
-func (p *printer) writeReservations(sentences []string) {
-	p.wrap("  - ", 4, sentences...)
-}
-
-func (p *printer) printParagraphs(texts []string) {
-	for _, text := range texts {
-		p.WriteByte('\n')
-		p.wrap("", 0, text)
-	}
 }

@@ -9,10 +9,22 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
-// An ability is something that only some systems can do. This file has a struct of abilities for each
-// kind of value: a system, its cluster, the data that clients work on, the links, the hosts and a machine.
+// An ability is something that only some systems can do. A system with one workload and no other ability
+// can already be killed, paused and partitioned. This file has a struct of abilities for each kind of value:
+//
+//	SystemAbilities   of a System, which need not be running
+//	ClusterAbilities  of its running Cluster
+//	DataAbilities     of the Keys or Logs that clients work on
+//	LinkAbilities     of the Links between the nodes
+//	HostAbilities     of a Site: the containers or pods in which a system is found
+//	MachineAbilities  of the Machine of one node
+//
 // Each such value has a method that returns its struct, in which a function is nil if the ability is missing.
-// A system with one workload and no other ability can already be killed, paused and partitioned.
+// So a caller tests for an ability before it uses it:
+//
+//	if isReady := cluster.Abilities().IsReady; isReady != nil {
+//		ready = isReady(ctx, node)
+//	}
 //
 // A type that embeds another inherits its abilities, which then call the methods of the embedded value.
 // So a type that overrides one of these methods has to return its own struct.
@@ -36,7 +48,7 @@ type SystemAbilities struct {
 	// ImageToPull returns the image that a run in containers would pull first, about which stalemate doctor warns.
 	// It returns "" if there is none, or if that cannot be found out.
 	ImageToPull func(context.Context) string
-	// SharesMachine reports whether two clusters can run on one machine at once. Without it, they can.
+	// SharesMachine reports whether two clusters can run on one machine at once. If it is nil, they can.
 	SharesMachine func() bool
 	// Sweep removes the data that killed runs have left outside their folders, and names each part for people.
 	Sweep func() (removed []string)
@@ -86,7 +98,8 @@ type ClusterAbilities struct {
 	// logs returns all of them instead.
 	Logs func(ctx context.Context, run string, count int) (Logs, error)
 
-	// What brokers can do, whose partitions have leaders. The workloads leadership and data need the first three.
+	// What brokers can do, whose partitions have leaders. The workloads leadership and data need Topic,
+	// Client and Committed.
 
 	// Topic returns the topic to ask about, and the nodes to ask. A cluster that somebody else runs may
 	// create one for the run, with that many partitions. moved says whether clients will move leaders.

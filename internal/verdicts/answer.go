@@ -10,7 +10,7 @@ const (
 	Undecided Answer = "undecided" // The check could show neither.
 )
 
-// Rank orders answers from best to worst.
+// Rank orders answers from best to worst: Holds, Undecided, Violated. The empty answer ranks like Holds.
 func (a Answer) Rank() int { return answerRanks[a] }
 
 var answerRanks = map[Answer]int{Holds: 0, Undecided: 1, Violated: 2}
@@ -39,7 +39,7 @@ func (a Answer) ExitCode() int {
 // Class is the one-word summary of a verdict.
 type Class string
 
-// The classes, from best to worst; ClassUndecided if none could be shown.
+// The classes of a history with operations. ClassUndecided means that no other could be shown, also in an election.
 const (
 	ClassLinearizable Class = "linearizable" // One order of all operations agrees with real time and with every result.
 	ClassOrderedLag   Class = "ordered-lag"  // Some reads were stale, but all observers moved forward through one order of writes.
@@ -53,7 +53,10 @@ const (
 	ClassTwoLeaders Class = "two-leaders" // Two instances of an election acted as leader at once.
 )
 
-// Rank orders classes from best to worst.
+// Rank orders classes from best to worst: ClassLinearizable, ClassOrderedLag, ClassUndecided, ClassDivergent.
+//
+// It is not meant for ClassOneLeader and ClassTwoLeaders, which both get 0. The checker never ranks them: it compares
+// classes only to combine or repeat the checks of operations, and an election has none.
 func (c Class) Rank() int { return classRanks[c] }
 
 var classRanks = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}

@@ -2,8 +2,12 @@ package verdicts
 
 import "slices"
 
-// This file has the only ways to change a result after the check. Each can take back what holds, but none can turn a
-// failure into a pass.
+// This file weakens a result after the check, when it turns out to claim too much. There are three ways, none of which
+// can turn a failure into a pass:
+//
+//	Doubt       what holds becomes undecided, and violations stay; for example, the run did not reach its end
+//	Withdrawn   everything becomes undecided, violations too, since the test itself may have caused them
+//	Unclassify  the class becomes undecided, since another reading of the same file gives another class
 
 // Doubt records a reason why a history shows less than it seems to, such as a run that did not reach its end. It adds a
 // warning, and turns all that holds into undecided: the promise and the levels, for each path, and with the system's own
@@ -16,6 +20,7 @@ func (v *HistoryResult) Doubt(code Code, text string) {
 		v.LossDecision = new(lossInDoubt)
 	}
 	v.markAllUndecided(Note{Code: code, Text: text})
+	// After a failed run or a failed restart, more may have been broken than the faults in the history say.
 	if code == CodeRunFailed || code == CodeNotRestarted {
 		v.DoubtMajorities()
 	}
@@ -66,10 +71,7 @@ func (v *PathResult) markUndecided(why Note) {
 	}
 	if v.Kept == Holds {
 		v.Kept = Undecided
-		v.Reason = why.Text
-		if v.Lost != nil {
-			v.SetLost(*v.Lost)
-		}
+		v.replaceReason(why.Text)
 		// A divergence, or two leaders at once, stays proven despite the doubt.
 		if v.Class != ClassDivergent && v.Class != ClassTwoLeaders {
 			v.Class = ClassUndecided
@@ -78,6 +80,14 @@ func (v *PathResult) markUndecided(why Note) {
 	if v.Kept == Undecided && !slices.Contains(v.Doubts, why) {
 		// Clip first, because a path may share the slice with the result for all reads.
 		v.Doubts = append(slices.Clip(v.Doubts), why)
+	}
+}
+
+// replaceReason sets v.Reason. If writes are lost, the new reason begins with their count, as the old one did.
+func (v *PathResult) replaceReason(reason string) {
+	v.Reason = reason
+	if v.Lost != nil {
+		v.SetLost(*v.Lost)
 	}
 }
 
@@ -92,9 +102,17 @@ func (v *PathResult) SetDoubtIfUndecided(code Code) {
 // violations the test itself may have caused. It keeps the counts of v and what was tested, but none of its findings or
 // warnings.
 func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
-	result := HistoryResult{PathResult: v.withdrawn(code, text), Leaders: v.Leaders, Tested: v.Tested, Facts: Facts{IncompleteEpisodes: text}}
+	result := HistoryResult{
+		PathResult: v.withdrawn(code, text),
+		Leaders:    v.Leaders,
+		Tested:     v.Tested,
+		Facts:      Facts{IncompleteEpisodes: text}, // so that the lack of episodes does not count as "no deposed leader"
+	}
 	if e := v.Election; e != nil {
-		result.Election = &Election{Instances: e.Instances, Changes: e.Changes, Tests: e.Tests, TestsUnknown: e.TestsUnknown, Work: e.Work, Tenures: e.Tenures, Takeovers: []Takeover{}}
+		result.Election = &Election{
+			Instances: e.Instances, Changes: e.Changes, Tests: e.Tests, TestsUnknown: e.TestsUnknown, Work: e.Work, Tenures: e.Tenures,
+			Takeovers: []Takeover{}, // these have the overlaps, which are findings
+		}
 	}
 	for name, path := range v.Paths {
 		if result.Paths == nil {
@@ -105,6 +123,7 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 	return &Verdict{HistoryResult: result, Additions: Additions{Unfinished: v.Unfinished}}
 }
 
+// withdrawn is like Verdict.Withdrawn for the result of one path, or of all reads.
 func (v *PathResult) withdrawn(code Code, text string) PathResult {
 	result := PathResult{
 		Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
@@ -140,6 +159,7 @@ func (v *HistoryResult) Unclassify(divergent *HistoryResult, why string) {
 	}
 }
 
+// unclassify is like HistoryResult.Unclassify for the result of one path, or of all reads.
 func (v *PathResult) unclassify(divergent *PathResult, why string) {
 	for level, answer := range v.Levels {
 		if answer == Holds && divergent.Levels[level] != Holds {
@@ -148,8 +168,5 @@ func (v *PathResult) unclassify(divergent *PathResult, why string) {
 	}
 	v.SummarizeLevels()
 	v.Class = ClassUndecided
-	v.Reason = "reads were stale, but it is not known whether that is lag or divergence. " + why
-	if v.Lost != nil {
-		v.SetLost(*v.Lost)
-	}
+	v.replaceReason("reads were stale, but it is not known whether that is lag or divergence. " + why)
 }

@@ -162,16 +162,19 @@ const (
 // or the tokens did not fence the old leader off.
 func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
 
-// LongerOverlapFirst compares takeovers for sorting by the length of their overlaps.
+// LongerOverlapFirst compares takeovers for sorting by the proven length of their overlaps. Among equals, a sure
+// overlap comes first, then one with double work, and then the one that may have been longest.
 func LongerOverlapFirst(a, b Takeover) int {
 	return cmp.Or(
-		cmp.Compare(b.OverlapMS, a.OverlapMS), xslices.TrueFirst(a.Overlapped, b.Overlapped),
-		xslices.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
+		cmp.Compare(b.OverlapMS, a.OverlapMS),
+		xslices.TrueFirst(a.Overlapped, b.Overlapped),
+		xslices.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()),
+		cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
 	)
 }
 
-// LongestElection is how long an election may take. A fault that was healed this long before a takeover
-// may still have caused it.
+// LongestElection is how many nanoseconds an election may take. A fault that was healed this long
+// before a takeover may still have caused it.
 const LongestElection = int64(time.Second)
 
 // Reaction is about how many nanoseconds nodes take to notice that a fault has begun or ended. The

@@ -85,7 +85,8 @@ func (f ElectionFindings) OneLeader() ConditionResult {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
 		return conditionUndecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
-	return f.holdsOrUndecided(MaxUnseenOverlapMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
+	isFenced := func(t Takeover) bool { return t.Fencing == Fenced }
+	return f.holdsOrUndecided(MaxUnseenOverlapMS, isFenced, ", but all the old leader's work had a lower token")
 }
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
@@ -93,7 +94,8 @@ func (f ElectionFindings) NoOverlap() ConditionResult {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.holdsOrUndecided(MaxUnseenOverlapMS, func(Takeover) bool { return false }, "")
+	excusesNothing := func(Takeover) bool { return false }
+	return f.holdsOrUndecided(MaxUnseenOverlapMS, excusesNothing, "")
 }
 
 // OverlapWithin checks that no overlap was longer than a limit, whatever the tokens.
@@ -102,7 +104,8 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.holdsOrUndecided(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
+	isWithinLimit := func(t Takeover) bool { return !t.mayExceed(limitMS) }
+	return f.holdsOrUndecided(limitMS, isWithinLimit, ", which is within the limit")
 }
 
 // isOpenEnded reports whether the overlap may have outlasted the history.
@@ -129,7 +132,7 @@ func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeo
 	// Find the longest overlap that may break the condition, and say why it cannot be decided.
 	switch t := f.longest(func(t Takeover) bool { return t.mayExceed(limitMS) && !isExcused(t) }); {
 	case t == nil:
-		return f.holds(excuse)
+		return conditionHolds(f.whyHolds(excuse), f.Assumes)
 	case t.CutShort && t.Overlapped:
 		// There was an overlap, and the test ended it. Advise a fault that lasts until the overlap could
 		// exceed the limit, and until the old leader's next job is overdue (NextJobMS).
@@ -159,31 +162,30 @@ func (f ElectionFindings) Tested() ConditionResult {
 	return conditionHolds(fmt.Sprintf("a living leader was replaced in %d of %s", f.Tests, words.Plural(f.Changes, "change")), NoAssumptions)
 }
 
-// holds returns the answer for a condition that holds. It only chooses the text, and the plain function
-// of the same name builds the Answer. The text says how close the instances came to breaking the
+// whyHolds explains a condition that holds. The text says how close the instances came to breaking the
 // condition, so the cases go from the closest to the most harmless. excuse is as in holdsOrUndecided.
-func (f ElectionFindings) holds(excuse string) ConditionResult {
+func (f ElectionFindings) whyHolds(excuse string) string {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
-	// t is the longest overlap, sure or possible, that counts for the condition. roleOverlap is the
+	// overlap is the longest one, sure or possible, that counts for the condition. roleOverlap is the
 	// longest sure overlap of roles. The cases that use roleOverlap are for ByWork, where the roles
 	// may have overlapped although the work did not.
-	t := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
+	overlap := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
 	roleOverlap := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
 	switch {
-	case t != nil && t.Overlapped: // a sure overlap, which the condition accepts
-		return conditionHolds(f.summary(t)+excuse, f.Assumes)
-	case t != nil && t.mayExceed(MaxUnseenOverlapMS): // a possible long overlap, likewise accepted
-		return conditionHolds(t.possibleOverlapText()+excuse, f.Assumes)
+	case overlap != nil && overlap.Overlapped: // a sure overlap, which the condition accepts
+		return f.summary(overlap) + excuse
+	case overlap != nil && overlap.mayExceed(MaxUnseenOverlapMS): // a possible long overlap, likewise accepted
+		return overlap.possibleOverlapText() + excuse
 	case roleOverlap != nil && roleOverlap.IsKeptRole(): // the old leader had the role, but was surely idle
-		return conditionHolds(roleOverlap.Summary(), f.Assumes)
+		return roleOverlap.Summary()
 	case roleOverlap != nil:
-		return conditionHolds(roleOverlap.Summary()+", but no double work was seen", f.Assumes)
-	case t != nil: // a short overlap may hide between two polls
-		return conditionHolds(fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, OverlapLength(t.MostOverlapMS)), f.Assumes)
+		return roleOverlap.Summary() + ", but no double work was seen"
+	case overlap != nil: // a short overlap may hide between two polls
+		return fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, OverlapLength(overlap.MostOverlapMS))
 	case f.ByWork:
-		return conditionHolds("no instance worked beside its successor"+changes, f.Assumes)
+		return "no instance worked beside its successor" + changes
 	}
-	return conditionHolds("no two instances acted as leader at once"+changes, f.Assumes)
+	return "no two instances acted as leader at once" + changes
 }
 
 // undecidedByUnseenOverlap returns the undecided answer for an overlap that was not seen, but may have been too long.

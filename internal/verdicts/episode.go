@@ -85,9 +85,9 @@ type Episode struct {
 	Successor *Term `json:"successor,omitempty"`
 	// Takeover is set for EpisodeTwoLeaders, and repeats the election's entry about the two leaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
-	// Proof is an anomaly that consists of the episode's reads, or of the operations of its divergence if
-	// that is told. Only the worst episode and the worst deposed leader of each path have one, and each entry of
-	// HistoryResult.OtherDivergences.
+	// Proof is an anomaly that consists of the episode's reads. If Divergence explains what went wrong, it consists
+	// of the operations of that story instead. Only the worst episode and the worst deposed leader of each path have
+	// one, and each entry of HistoryResult.OtherDivergences.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
 	// disagree. An episode with contradictory reads has one if its data is of a kind that stories cover. Beyond the worst

@@ -14,6 +14,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
+// This file puts an episode into words, and decides nothing. Tell gives an episode its story. It keeps all steps in
+// Episode.known, and stores the most important ones in Episode.Steps and Episode.Text. AddStep tells the story again with
+// one more step. Summary, When and Age describe an episode in single clauses.
+
 // Step is one line of an episode's story.
 type Step struct {
 	// When is the time as a label: "2.5 s", "2.5 s to 3.9 s", "by 2.5 s", or without times "event 12" or "events 11-12".
@@ -43,12 +47,7 @@ func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
 	if e.known == nil {
 		return
 	}
-	instant := words.Instant{Time: int64(at)}
-	for i, line := range e.known.Lines() {
-		if i == 0 || line.At.Time <= instant.Time {
-			instant.Position = line.At.Position
-		}
-	}
+	instant := words.Instant{Time: int64(at), Position: positionNear(e.known, at)}
 	story := *e.known
 	story.Steps = slices.Clone(story.Steps)
 	if e.Candidates != nil { // the step says more than a guess among several faults
@@ -58,7 +57,18 @@ func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
 	e.Tell(story)
 }
 
-// Tell sets the steps and the text of an episode.
+// positionNear returns a position in the history for a time that has no event of its own. That is the position of the
+// last line of the story up to that time, or of the first line if all are later.
+func positionNear(story *words.Story, at time.Duration) (position int32) {
+	for i, line := range story.Lines() {
+		if i == 0 || line.At.Time <= int64(at) {
+			position = line.At.Position
+		}
+	}
+	return position
+}
+
+// Tell sets the steps and the text of an episode, and the sentences of its Divergence if it has one.
 func (e *Episode) Tell(story words.Story) {
 	var steps []Step
 	var sentences []string
@@ -76,7 +86,8 @@ func (e *Episode) Tell(story words.Story) {
 	}
 }
 
-// fillSentences sets the sentences of a story, for programs that read those and not the steps of its episode.
+// fillSentences repeats the steps of story as sentences in told, for programs that read those and not Episode.Steps.
+// The faults and takeovers go into told.Before, and the other steps into told.Sentences.
 func (e *Episode) fillSentences(told *divergence.Story, story words.Story) {
 	isContext := func(step words.Step) bool { return step.Rank == words.Fault || step.Rank == words.Takeover }
 	context := story

@@ -10,10 +10,11 @@ import (
 // decision about lost writes. Warnings and the lists of a verdict are written for people, and may be
 // shortened. Facts covers everything that the check found.
 type Facts struct {
-	// DeposedLeaders has the deposed leaders that served wrong reads, one for each set of assumptions.
+	// DeposedLeaders has the deposed leaders that served wrong reads. Of those that rest on the same
+	// assumptions, it has only the first.
 	DeposedLeaders []DeposedLeader `json:"deposed_leaders,omitempty"`
-	// OpenReads has the wrong reads of which the history does not show whether a deposed leader served them,
-	// one for each episode.
+	// OpenReads has one read of each episode whose node may or may not have been a deposed leader. Such a read was
+	// stale or contradictory, but the history does not show whether the node still acted as leader.
 	OpenReads []*OpenRead `json:"open_reads,omitempty"`
 	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
 	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
@@ -31,11 +32,13 @@ type Facts struct {
 	IncompleteEpisodes string `json:"incomplete_episodes,omitempty"`
 	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
 	HasInternalError bool `json:"has_internal_error,omitempty"`
-	// HasUncheckedWork is set if the history has events "works" that were ignored.
+	// HasUncheckedWork is set if the history has both operations and events "works", in which an instance of an election
+	// records that it did a leader's job. A history with operations is not checked as an election, so these events were ignored.
 	HasUncheckedWork bool `json:"has_unchecked_work,omitempty"`
 	// IsBriefElection is set if an election is so short that the unit of its times is probably wrong.
 	IsBriefElection bool `json:"is_brief_election,omitempty"`
-	// LeaderWasSilenced is set by a run whose own write kept an old leader from answering.
+	// LeaderWasSilenced is set if a write of the run was pending at an old leader and blocked its reads, as in some
+	// versions of ZooKeeper. That leader then had no chance to serve a stale read.
 	LeaderWasSilenced bool `json:"leader_was_silenced,omitempty"`
 	// ReadsOnlyUnchangedKeys is set if reads reached old leaders, but none for a key that a later leader had changed.
 	ReadsOnlyUnchangedKeys bool `json:"reads_only_unchanged_keys,omitempty"`
@@ -66,14 +69,16 @@ type LastingLag struct {
 // Verification is the answer of the verifier to one claim of a verdict. The verifier shares no code with the checks.
 // It is asked only about claims that could give a pass, and only for the models that it covers.
 type Verification struct {
-	// About is the requirement that the claim would meet. The level is always ordered lag.
+	// About is the kind of requirement that the claim would meet. If that is a level, the claim is that ordered lag
+	// holds, whichever level was promised.
 	About About `json:"about"`
 	// Refusal is empty if the claim is confirmed. Otherwise it says why not, and the requirement cannot hold.
 	Refusal string `json:"refusal,omitempty"`
 }
 
-// LastingLagsUnder returns the elements of Facts.LastingLags that count if only the given level is required. The proven
-// ones come first, and then the longest. JudgeLossUnder explains how the level matters.
+// LastingLagsUnder returns the elements of Facts.LastingLags that count if only the given level is required, in the same
+// order. Under a level that lets either of two concurrent writes win, such as Causal, it leaves out those with
+// MayBeConflict: the node may hold the write that won, and so not be behind at all.
 func (v *HistoryResult) LastingLagsUnder(level Level) []LastingLag {
 	isExplained := func(lag LastingLag) bool { return lag.MayBeConflict && !level.OrdersWritesByRealTime() }
 	return slices.DeleteFunc(slices.Clone(v.Facts.LastingLags), isExplained)
@@ -88,7 +93,7 @@ func (v *HistoryResult) Verification(about About) (_ Verification, wasAsked bool
 	return v.Facts.Verifications[i], true
 }
 
-// AddEpisodes adds what some episodes show about deposed leaders.
+// AddEpisodes adds what some episodes show about deposed leaders to f.DeposedLeaders and f.OpenReads.
 func (f *Facts) AddEpisodes(episodes []Episode) {
 	for _, e := range episodes {
 		assumesTheSame := func(d DeposedLeader) bool { return d.Assumes == e.Assumes }

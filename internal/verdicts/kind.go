@@ -1,5 +1,20 @@
 package verdicts
 
+// This file only names the kinds. To learn what one means and which level it breaks, read its row in kind_table.go.
+//
+// Some names are alike, because different checks find similar problems. These are about a lost write:
+//
+//	KindLost        a write, such as an element of a set or a znode, was there and is gone
+//	KindRolledBack  a new leader acknowledged its own writes, but lacked one that an earlier leader had acknowledged
+//	KindLostCommit  after the system had settled, no node returned what a transaction had written
+//	KindLostWrite   an acknowledged message of a log or a queue was delivered to nobody
+//	KindLogLost     a write that was acknowledged or read is missing from the system's own log of its writes
+//
+// These are about two leaders:
+//
+//	KindDualLeader  one epoch has two leaders
+//	KindTwoLeaders  in a coordination service, a leader was elected while the session of the one before was alive
+
 // Kind is the kind of an anomaly. In Go, the table in kind_table.go has everything about it that does not depend on
 // the history.
 type Kind string

@@ -20,26 +20,21 @@ import (
 // considers the doubts of a run.
 func (v *HistoryResult) JudgeLeaders(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
 	var answer ConditionResult
-	switch found := v.LeaderFindings(); {
-	case v.Election != nil:
+	if v.Election != nil {
 		const byWork = false // count the whole overlap, and not only while the old leader worked
 		answer = v.judgeElection(about, limit, byWork)
-	case about == AboutStaleLeader:
-		answer = found.NoStaleLeader()
-	case about == AboutUntested:
-		answer = found.Tested()
-	case about == AboutOverlap:
-		answer = found.OverlapWithin(limit)
+	} else {
+		answer = v.judgeLeadersOfStore(about, limit)
 	}
 	// Prefer the advice that fits the format of the user's file (see AdviseOnRoles).
 	if answer.Answer == Undecided && v.roleAdvice != "" && !v.NamesLeaders() {
 		answer.Why = "nothing shows which node led; to decide it, " + v.roleAdvice
 	}
-	// Operations that were not checked may hide a violation, so a pass becomes undecided.
+	// Events "works" that were not checked may hide a violation, so a pass becomes undecided.
 	// AboutUntested is exempt: it only asks whether some read reached an old leader, and further
-	// operations cannot change a yes.
+	// events cannot change a yes.
 	if answer.Answer == Holds && about != AboutUntested && v.Facts.HasUncheckedWork {
-		return Undecided, UncheckedWorkText, 0
+		return Undecided, UncheckedWorkText, NoAssumptions
 	}
 	return answer.Answer, answer.Why, answer.Assumes
 }
@@ -52,6 +47,20 @@ func (v *HistoryResult) JudgeWork(about About, limit time.Duration) (_ Answer, w
 	}
 	answer := v.judgeElection(about, limit, true /* byWork */)
 	return answer.Answer, answer.Why, answer.Assumes
+}
+
+// judgeLeadersOfStore answers one requirement about the leaders in a history with operations. The
+// answer is empty for any requirement but the three below.
+func (v *HistoryResult) judgeLeadersOfStore(about About, limit time.Duration) ConditionResult {
+	switch found := v.LeaderFindings(); {
+	case about == AboutStaleLeader:
+		return found.NoStaleLeader()
+	case about == AboutUntested:
+		return found.Tested()
+	case about == AboutOverlap:
+		return found.OverlapWithin(limit)
+	}
+	return ConditionResult{}
 }
 
 // judgeElection answers one requirement about an election. limit is used only for AboutOverlap, and
@@ -85,9 +94,15 @@ func (v *HistoryResult) LeaderFindings() *LeaderFindings {
 	// had.
 	operationsHaveTimes := v.LongestOutage != nil
 	termsHaveTimes := !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil })
-	facts := v.Facts
-	f := &LeaderFindings{
-		LeaderBasis:   v.BasisOfLeaders(),
+	// A pass also rests on what the check with the system's own log had to assume.
+	basis := v.BasisOfLeaders()
+	basis.Cleared |= v.CompletedByLog().BasisOfLeaders().Cleared
+	asViolation := func(d DeposedLeader) ConditionResult { return ConditionViolated(d.Text, d.Assumes) }
+	return &LeaderFindings{
+		LeaderBasis:   basis,
+		Deposed:       xslices.ConvertAll(v.Facts.DeposedLeaders, asViolation),
+		Open:          v.Facts.OpenReads,
+		Worst:         v.WorstFailover(),
 		Failovers:     v.Failovers,
 		LateAnswer:    v.LateAnswer,
 		NamesLeaders:  v.NamesLeaders(),
@@ -95,58 +110,10 @@ func (v *HistoryResult) LeaderFindings() *LeaderFindings {
 		NothingStale:  v.Levels[Linearizable] == Holds,
 		MissingLeader: v.MissingLeader,
 		Untested:      v.WhyUntested(),
-		IsDamaged:     facts.HasInternalError,
+		Incomplete:    v.Facts.IncompleteEpisodes,
+		IsDamaged:     v.Facts.HasInternalError,
 	}
-	f.Worst = v.WorstFailover()
-	f.Cleared |= v.CompletedByLog().BasisOfLeaders().Cleared
-	f.Deposed = xslices.ConvertAll(facts.DeposedLeaders, func(d DeposedLeader) ConditionResult { return ConditionViolated(d.Text, d.Assumes) })
-	f.Open = facts.OpenReads
-	f.Incomplete = facts.IncompleteEpisodes
-	return f
 }
 
 // BasisOfLeaders returns a copy of v.LeaderBasis, or the zero value if that is nil.
 func (v *HistoryResult) BasisOfLeaders() LeaderBasis { return *cmp.Or(v.LeaderBasis, &LeaderBasis{}) }
-
-// Explain lists the assumptions in set, each with advice on how to make it unnecessary. The advice
-// depends on who recorded the history (see SetRecorder).
-func (v *HistoryResult) Explain(set Assumptions) []Assumption {
-	return set.Explain(v.BasisOfLeaders().Recorder)
-}
-
-// SetRecorder notes which kind of run recorded the history. By default, a verdict advises the user
-// to record further events. The user of a run does not record events directly, so SetRecorder
-// replaces that advice by what such a user can do.
-func (v *HistoryResult) SetRecorder(recorder Recorder) {
-	v.LeaderBasis = new(v.BasisOfLeaders())
-	v.LeaderBasis.Recorder = recorder
-	// AllOpen lists the operations that may or may not have been a deposed leader's. It returns
-	// pointers into v, so this loop changes the advice in v itself.
-	for _, open := range v.LeaderFindings().AllOpen() {
-		open.Remedy = Remedy(open.Missing, recorder)
-	}
-}
-
-// AdviseOnRoles adapts the verdict's advice to the format of the user's file. If a history does not
-// show whether a node was still the leader when it served a read, the verdict has an [OpenRead],
-// whose Remedy says what to record. By default that is an event about the node's role.
-//
-// advice replaces that remedy. It is for formats whose author would rather add a field to each
-// response than record events. resignation is for files that record when a node "leads", but never
-// when it "resigns". It is an example line of the missing event, and is appended to the remedy.
-// Each argument may be empty.
-func (v *HistoryResult) AdviseOnRoles(advice, resignation string) {
-	v.roleAdvice = advice
-	aboutRoles := []Missing{MissingRole, MissingTakeover, MissingEpoch, MissingLeader}
-	seen := map[*OpenRead]bool{} // the verdict may refer to one OpenRead in several places
-	for _, open := range v.LeaderFindings().AllOpen() {
-		switch {
-		case seen[open]:
-		case advice != "" && slices.Contains(aboutRoles, open.Missing):
-			open.Remedy = advice
-		case resignation != "" && open.Missing == MissingRole:
-			open.Remedy += ", with lines like " + resignation
-		}
-		seen[open] = true
-	}
-}

@@ -7,9 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
 )
 
+// This file says which levels are stronger than which, and derives from that what a level needs of a history. The order
+// is partial: neither of Serializable and OrderedLag implies the other. It also has a cycle, since Sequential and
+// StrongSessionSerializable imply each other.
+
 // implied maps each level to those that directly follow from it. Ordered lag does not
 // imply monotonic reads or read your writes: a client that moves to another node may find
-// older data there. It does imply the other two, since its order of writes agrees with
+// older data there. It does imply the other two session guarantees, since its order of writes agrees with
 // real time and no observer is ahead of it.
 var implied = map[Level][]Level{
 	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable, Sequential},
@@ -62,6 +66,7 @@ var weakerLevels = sync.OnceValue(func() map[Level]map[Level]bool {
 	return all
 })
 
+// addWithWeaker adds l and all that follows from it to set.
 func (l Level) addWithWeaker(set map[Level]bool) {
 	if set[l] {
 		return
@@ -75,7 +80,7 @@ func (l Level) addWithWeaker(set map[Level]bool) {
 // ApplyImplications completes some answers with all that follows from them.
 func ApplyImplications(answers map[Level]Answer) { implication.Apply(answers, Level.Implies) }
 
-// IsOnRequest reports whether a verdict may lack an answer for a level that is not the promise.
+// IsOnRequest reports whether a verdict may lack an answer for l, unless l is the promise.
 func (l Level) IsOnRequest() bool { return l == Eventual || l.IsAboutSessions() }
 
 // IsAboutSessions reports whether l is Sequential, Causal, CausalConvergent or
@@ -100,6 +105,7 @@ func (l Level) NeedsClients() bool {
 func (l Level) NeedsRealTime() bool { return !Sequential.Implies(l) }
 
 // OrdersWritesByRealTime reports whether, under l, a write replaces every write that was acknowledged before it began.
+// The empty level stands for the default, under which that is so.
 func (l Level) OrdersWritesByRealTime() bool {
 	isDefault := l == ""
 	return isDefault || l.Implies(OrderedLag) || l.Implies(StrongReadUncommitted)

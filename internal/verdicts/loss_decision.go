@@ -7,7 +7,8 @@ import (
 )
 
 // This file decides whether acknowledged writes were lost. The checker searches a history for signs of a loss, and
-// DecideLoss combines these with what the checks of the levels have counted.
+// DecideLoss combines these with what the checks of the levels have counted. The checker stores the decision in
+// HistoryResult.LossDecision, and later code reads it through JudgeLoss or JudgeLossUnder.
 
 // LossEvidence is what a history shows about lost writes, short of a proof.
 type LossEvidence struct {
@@ -73,16 +74,16 @@ func (v *HistoryResult) JudgeLossUnder(level Level) LossDecision {
 
 // DecideLoss turns evidence into a decision. That nothing was lost needs two things: every missed write is accounted for,
 // and no loss can have escaped that list.
+//
+// The stronger kind of evidence decides: first a proof of a loss, then the system's own record of its writes, then signs
+// of a loss in the reads, and last the levels that rule a loss out.
 func (v *HistoryResult) DecideLoss(e LossEvidence) LossDecision {
+	if proof := v.describeProvenLoss(); proof != "" {
+		return LossDecision{Status: LossProven, Reason: proof}
+	}
 	// A complete record of the system's writes was compared with the history, and no read contradicts it.
 	agreesWithRecord := v.Lost != nil && e.Sign == ""
-	switch lost := v.LossesWithLog(); {
-	case v.LostText() != "":
-		return LossDecision{Status: LossProven, Reason: v.LostText()}
-	case lost == 1:
-		return LossDecision{Status: LossProven, Reason: "an acknowledged write is lost"}
-	case lost > 1:
-		return LossDecision{Status: LossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
+	switch {
 	case agreesWithRecord && v.WithLog == nil:
 		return v.decideNoLoss("the system's store has the writes, whatever its caches show")
 	case agreesWithRecord && !e.IsLogInconclusive:
@@ -93,24 +94,52 @@ func (v *HistoryResult) DecideLoss(e LossEvidence) LossDecision {
 		return LossDecision{Status: LossUnknown, Reason: e.Sign, Remedy: e.Remedy}
 	case e.Unread != "":
 		return LossDecision{Status: LossUnknown, Reason: e.Unread, Remedy: "to tell, read every key after the failover"}
+	}
+	return v.decideLossWithoutSigns(e)
+}
+
+// describeProvenLoss says how many writes are proven to be lost. It returns "" if none is.
+func (v *HistoryResult) describeProvenLoss() string {
+	switch lost := v.LossesWithLog(); {
+	case v.LostText() != "": // v.Lost has the count, and also how many writes were acknowledged
+		return v.LostText()
+	case lost == 1:
+		return "an acknowledged write is lost"
+	case lost > 1:
+		return fmt.Sprintf("at least %d acknowledged writes are lost", lost)
+	}
+	return ""
+}
+
+// decideLossWithoutSigns decides for a history in which nothing points to a loss. That alone is not enough: a level or
+// the final reads must also rule out a loss that no read has shown.
+func (v *HistoryResult) decideLossWithoutSigns(e LossEvidence) LossDecision {
+	// If the writes have one order, none has silently replaced another.
+	writesHaveOneOrder := e.Levels[OrderedLag] == Holds || (e.HasLinearizablePath && !e.IsOpen)
+	switch {
 	case e.Levels[AtLeastOnce] == Holds:
 		return v.decideNoLoss("every acknowledged message was delivered")
 	case e.Levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
-	case e.Levels[OrderedLag] == Holds, e.HasLinearizablePath && !e.IsOpen:
-		// The writes have one order, so none has silently replaced another.
+	case writesHaveOneOrder:
 		return v.decideNoLoss("no read shows a loss")
 	case e.EndsWithAllWrites:
 		return v.decideNoLoss("the final reads include every acknowledged write")
 	}
+	return unknownLoss(e)
+}
+
+// unknownLoss returns the decision for a history that neither shows a loss nor rules one out.
+func unknownLoss(e LossEvidence) LossDecision {
 	reason := "the history does not show whether any write is lost"
 	if e.Levels[OrderedLag] == Violated {
 		reason = "the history breaks the order of writes, and does not show whether any is lost"
 	}
+	remedy := e.Remedy
 	if e.IsOpen {
-		return LossDecision{Status: LossUnknown, Reason: reason, Remedy: "to tell, read every key on a linearizable path at the end"}
+		remedy = "to tell, read every key on a linearizable path at the end"
 	}
-	return LossDecision{Status: LossUnknown, Reason: reason, Remedy: e.Remedy}
+	return LossDecision{Status: LossUnknown, Reason: reason, Remedy: remedy}
 }
 
 // SuspectedLoss returns the decision that writes appear to be lost. remedy says how to find out.

@@ -129,34 +129,44 @@ const maxFaultsInText = 3
 
 // Describe returns the value for Outage.Text.
 func (o *Outage) Describe() string {
+	from := timetext.Time(timetext.FromMS(*o.FromMS))
+	to := timetext.Time(timetext.FromMS(*o.ToMS))
+	what := fmt.Sprintf("From %s to %s %s, %s.", from, to, o.Summary(), o.faultsClause())
+	if o.Of == Leading {
+		return what
+	}
+	return what + " " + o.majoritySentence()
+}
+
+// faultsClause names the faults of the outage, as in "under kill n1 and pause n2".
+func (o *Outage) faultsClause() string {
 	var faults []string
 	for i := range o.Faults {
 		if label := o.Faults[i].Label(); !slices.Contains(faults, label) {
 			faults = append(faults, label)
 		}
 	}
+	if len(faults) == 0 {
+		return "with no fault recorded"
+	}
 	if len(faults) > maxFaultsInText {
 		faults = append(faults[:maxFaultsInText-1], "other faults")
 	}
-	under := "with no fault recorded"
-	if len(faults) > 0 {
-		under = "under " + strings.Join(faults, " and ")
-	}
-	what := fmt.Sprintf("From %s to %s %s, %s.", timetext.Time(timetext.FromMS(*o.FromMS)), timetext.Time(timetext.FromMS(*o.ToMS)), o.Summary(), under)
-	if o.Of == Leading {
-		return what
-	}
-	majority := "Whether a majority was connected is unknown."
+	return "under " + strings.Join(faults, " and ")
+}
+
+// majoritySentence says whether a majority was connected during the outage.
+func (o *Outage) majoritySentence() string {
 	switch o.Majority {
 	case MajorityYes:
-		majority = "A majority was connected."
 		if i := slices.IndexFunc(o.Faults, func(f OutageFault) bool { return f.OnlyTargetsAsked }); i >= 0 {
-			majority = fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, words.Nodes(o.Faults[i].Targets))
+			return fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, words.Nodes(o.Faults[i].Targets))
 		}
+		return "A majority was connected."
 	case MajorityNo:
-		majority = "For some or all of that time, no majority was connected."
+		return "For some or all of that time, no majority was connected."
 	}
-	return what + " " + majority
+	return "Whether a majority was connected is unknown."
 }
 
 // DoubtMajorities changes every claim that a majority was connected during an outage to unknown. A

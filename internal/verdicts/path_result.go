@@ -67,25 +67,27 @@ type PathResult struct {
 }
 
 // SummarizeLevels sets StrongestHeld and WeakestBroken from Levels.
-func (v *PathResult) SummarizeLevels() { v.StrongestHeld, v.WeakestBroken = edges(v.Levels) }
+func (v *PathResult) SummarizeLevels() {
+	v.StrongestHeld, v.WeakestBroken = boundaryLevels(v.Levels)
+}
 
-// edges returns the two boundaries of what a history satisfied: the strongest levels that
-// hold (none stronger holds) and the weakest that are broken (none weaker is broken). For
-// transactions they include strict serializability, not linearizability, which means the
-// same there. Likewise, sequential means strong session serializable.
-func edges(answers map[Level]Answer) (strongest, weakest []Level) {
+// boundaryLevels returns the two boundaries of what a history satisfied: the strongest levels that
+// hold (none stronger holds) and the weakest that are broken (none weaker is broken).
+func boundaryLevels(answers map[Level]Answer) (strongest, weakest []Level) {
 	strongest, weakest = []Level{}, []Level{}
 	all := Levels()
-	if answers[StrictSerializable] != "" {
+	if isOfTransactions := answers[StrictSerializable] != ""; isOfTransactions {
+		// For transactions, linearizable means the same as strict serializable, and sequential the same
+		// as strong session serializable. Name each only once, by the latter name.
 		all = slices.DeleteFunc(all, func(l Level) bool { return l == Linearizable || l == Sequential })
 	}
 	for _, l := range all {
-		covers := func(m Level) bool { return m != l && answers[m] == Holds && m.Implies(l) }
-		under := func(m Level) bool { return m != l && answers[m] == Violated && l.Implies(m) }
-		if answers[l] == Holds && !slices.ContainsFunc(all, covers) {
+		isStrongerAndHolds := func(m Level) bool { return m != l && answers[m] == Holds && m.Implies(l) }
+		isWeakerAndBroken := func(m Level) bool { return m != l && answers[m] == Violated && l.Implies(m) }
+		if answers[l] == Holds && !slices.ContainsFunc(all, isStrongerAndHolds) {
 			strongest = append(strongest, l)
 		}
-		if answers[l] == Violated && !slices.ContainsFunc(all, under) {
+		if answers[l] == Violated && !slices.ContainsFunc(all, isWeakerAndBroken) {
 			weakest = append(weakest, l)
 		}
 	}

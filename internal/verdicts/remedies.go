@@ -7,7 +7,8 @@ package verdicts
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
 
-// What a history may lack. The last three never appear in a verdict, and only select a remedy.
+// What a history may lack. MissingCompared appears only in LeaderBasis.Unmeasured. MissingTimes and MissingNames never
+// appear in a verdict, and only select a remedy.
 const (
 	MissingRole      Missing = "role"      // whether the node still took itself for the leader
 	MissingTakeover  Missing = "takeover"  // when the successor took over
@@ -61,6 +62,10 @@ var remediesForRecorders = map[Missing]string{
 }
 
 // Remedy returns a clause that tells the user how to get what is missing into the history.
+//
+// Users with their own recorder can add exactly what is missing. In a run, stalemate records the history. Unknown staleness
+// or a missing write then takes another workload or a longer run, whatever the kind of run. For anything else, the advice
+// is to let the run learn the roles of the nodes.
 func Remedy(missing Missing, recorder Recorder) string {
 	switch {
 	case recorder == RecorderOfUser:

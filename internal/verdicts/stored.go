@@ -12,6 +12,9 @@ import (
 //   - Every result has the texts of its warnings once more, without their codes.
 //   - A history may keep its promise, and still not pass, for example because it breaks a limit of the policy. A script
 //     that reads the field "holds" must not take that for a pass, so the field then has the final answer.
+//
+// Each stored type embeds the type in memory, and declares again the fields that differ, such as Paths. In JSON, such a
+// field hides the embedded one of the same name.
 
 // Format is the version of the format of verdict.json. Raise it whenever the shape of that JSON changes, and add a step
 // to package migrate.

@@ -84,7 +84,7 @@ func newBrokerWorkload(ctx context.Context, e *Env, moving bool) (*brokerWorkloa
 	}
 	t, err := e.Cluster.Can.Topic(ctx, name, partitions, moving)
 	if err != nil {
-		err = errors.Join(err, e.remove(systems.DataAbilities{}, false))
+		err = errors.Join(err, e.removeRunData(systems.DataAbilities{}, false))
 	}
 	if err == nil && t.IsForRun {
 		err = folder.UpdateInfo(e.Run, func(info *runs.Info) { info.Topic = t.Partitions[0].Topic })

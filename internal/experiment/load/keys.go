@@ -182,7 +182,7 @@ func (k *onKeys) Final(ctx context.Context, settled bool) error {
 func (k *onKeys) Close() error {
 	err := k.workloadPhases.Close()
 	can := k.keys.DataAbilities()
-	return errors.Join(err, k.keepDoubtfulAnswers(can.DoubtfulAnswers), k.remove(can, k.Counts().OK > 0), k.keys.Close())
+	return errors.Join(err, k.keepDoubtfulAnswers(can.DoubtfulAnswers), k.removeRunData(can, k.Counts().OK > 0), k.keys.Close())
 }
 
 // keepDoubtfulAnswers notes in run.json if answers may have been misread, so that every check of the

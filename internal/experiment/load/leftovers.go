@@ -16,14 +16,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
+// This file sees to it that a run leaves no data in a cluster that outlives it:
+//
+//  1. Before the run creates its keys or its topic, recordKeysAsLeftover writes their name to a journal, LeftoverFile.
+//  2. At the end, removeRunData removes the data, and then the journal.
+//  3. If that fails, or the run is killed, the journal remains. From it, stalemate clean can find the cluster and the data.
+
 // Leftover is what a run creates in a cluster that somebody else runs. From before it is created
 // until it is removed, it is recorded in a file of the run's folder, which the run has locked.
 type Leftover struct {
-	Version  int                 `json:"version"`
-	System   string              `json:"system"`
-	Settings map[string][]string `json:"settings"`
-	Name     string              `json:"name"`
-	Data     string              `json:"data"` // see systems.ClusterAbilities.DataOf
+	Version  int                 `json:"version"`  // see migrate.LeftoverVersion
+	System   string              `json:"system"`   // the name of the system
+	Settings map[string][]string `json:"settings"` // the values of its settings, with which to connect again
+	Name     string              `json:"name"`     // the name of the run's keys: see KeysName
+	Data     string              `json:"data"`     // the data as named for people: see systems.ClusterAbilities.DataOf
 	Hosts
 }
 
@@ -47,7 +53,7 @@ type Hosts struct {
 	AreTemporary bool `json:"-"`
 }
 
-// LeftoverFile is that file.
+// LeftoverFile is the file in a run's folder that holds its Leftover.
 const LeftoverFile = "to-remove.json"
 
 // readAndRemoveTimeout is how long a run has to read back all that it wrote and to remove it, and
@@ -57,21 +63,15 @@ const (
 	RemoveTimeout        = 10 * time.Second
 )
 
-// recordKeysAsLeftover returns the name of the run's keys, after it has recorded them as a leftover.
+// recordKeysAsLeftover returns the name of the run's keys, after it has recorded them as a leftover. It records
+// nothing if the run has started the cluster itself, or if the system cannot name the data of a run.
 func (e *Env) recordKeysAsLeftover() (name string, err error) {
 	name = KeysName(e.Run)
 	dataOf := e.Cluster.Can.DataOf
 	if dataOf == nil || !e.Connected {
 		return name, nil
 	}
-	l := Leftover{Version: migrate.LeftoverVersion, System: e.System.Describe().Name, Settings: map[string][]string{}, Name: name, Data: dataOf(name)}
-	for _, s := range e.System.Settings() {
-		if repeated, ok := s.To.(*systems.Repeated); ok {
-			l.Settings[s.Name] = repeated.Concealed()
-		} else if s.String() != "" && (s.Places == nil || slices.Contains(s.Places, systems.Connected)) {
-			l.Settings[s.Name] = []string{s.String()}
-		}
-	}
+	l := Leftover{Version: migrate.LeftoverVersion, System: e.System.Describe().Name, Settings: e.settingsToReconnect(), Name: name, Data: dataOf(name)}
 	if e.Hosts != nil {
 		l.Hosts = *e.Hosts
 	}
@@ -79,43 +79,74 @@ func (e *Env) recordKeysAsLeftover() (name string, err error) {
 	return name, err
 }
 
-// remove removes what the run has created in a cluster that outlives it, and adds to the run's
-// warnings what remains, and the remarks of the data, whose abilities are in can. used reports whether an operation succeeded.
-func (e *Env) remove(can systems.DataAbilities, used bool) (err error) {
+// settingsToReconnect returns the value for Leftover.Settings.
+func (e *Env) settingsToReconnect() map[string][]string {
+	settings := map[string][]string{}
+	for _, s := range e.System.Settings() {
+		appliesWhenConnected := s.Places == nil || slices.Contains(s.Places, systems.Connected)
+		if repeated, ok := s.To.(*systems.Repeated); ok {
+			settings[s.Name] = repeated.Concealed()
+		} else if s.String() != "" && appliesWhenConnected {
+			settings[s.Name] = []string{s.String()}
+		}
+	}
+	return settings
+}
+
+// removeRunData removes what the run has created in a cluster that outlives it. can has the abilities of that data,
+// and used says whether any operation on it succeeded.
+//
+// Data that remains is no error of the run. It becomes a warning, as do the system's remarks about the data.
+func (e *Env) removeRunData(can systems.DataAbilities, used bool) error {
 	var warnings []verdicts.Note
 	if can.Remarks != nil {
 		warnings = folder.Notes(verdicts.CodeSystemRemark, can.Remarks()...)
 	}
-	var left error
-	goesWithHosts := e.Hosts != nil && e.Hosts.AreTemporary
-	if !goesWithHosts && ((can.Remove != nil && e.Connected) || e.leftover != nil) {
-		left = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTimeout, used)
+	var removeErr error
+	if e.hasDataToRemove(can) {
+		removeErr = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTimeout, used)
 	}
-	if e.leftover != nil {
-		if left == nil {
-			err = e.leftover.Remove()
-		} else {
-			err = e.leftover.Close()
+	journalErr := e.closeLeftover(removeErr == nil)
+	if removeErr != nil {
+		text := removeErr.Error()
+		if cleanMayHelp := e.leftover != nil && !errors.Is(removeErr, errors.ErrUnsupported); cleanMayHelp {
+			text += "; try again with: stalemate clean --store " + e.Store
 		}
-		if left != nil && !errors.Is(left, errors.ErrUnsupported) {
-			left = fmt.Errorf("%w; try again with: stalemate clean --store %s", left, e.Store)
-		}
+		e.Say("%v", text) // at once, since there may be no verdict to show the warning
+		warnings = append(warnings, verdicts.Note{Code: verdicts.CodeLeftovers, Text: text})
 	}
-	if left != nil {
-		e.Say("%v", left) // there may be no verdict
-		warnings = append(warnings, verdicts.Note{Code: verdicts.CodeLeftovers, Text: left.Error()})
-	}
-	return errors.Join(err, folder.Warn(e.Run, warnings))
+	return errors.Join(journalErr, folder.Warn(e.Run, warnings))
 }
 
-// removeTopic is like remove for the topic of brokers.
+// hasDataToRemove reports whether the run has to remove its data itself. can has the abilities of that data.
+func (e *Env) hasDataToRemove(can systems.DataAbilities) bool {
+	if e.Hosts != nil && e.Hosts.AreTemporary {
+		return false // the data goes with the hosts
+	}
+	return e.leftover != nil || (e.Connected && can.Remove != nil)
+}
+
+// closeLeftover deletes the run's journal, if it has one. Unless the data is gone, it leaves the file for stalemate clean.
+func (e *Env) closeLeftover(isDataGone bool) error {
+	switch {
+	case e.leftover == nil:
+		return nil
+	case isDataGone:
+		return e.leftover.Remove()
+	}
+	return e.leftover.Close()
+}
+
+// removeTopic is like removeRunData for the topic of brokers.
 func (e *Env) removeTopic() error {
 	can := e.Cluster.Can
-	return e.remove(systems.DataAbilities{Remarks: can.TopicRemarks, Remove: can.RemoveTopic}, true)
+	return e.removeRunData(systems.DataAbilities{Remarks: can.TopicRemarks, Remove: can.RemoveTopic}, true)
 }
 
-// RemoveKeys calls remove, with which keys remove themselves. If that fails or is nil, it removes them
-// by their name. The error names what remains.
+// RemoveKeys removes the keys of a run from a cluster. The error names what remains.
+//
+// It first calls remove, with which the keys remove themselves, and gives that the time patience. If remove fails or is
+// nil, it lets the cluster remove the keys by their name. used says whether any operation on the keys succeeded.
 func RemoveKeys(from systems.ClusterWithAbilities, remove func(context.Context) error, name string, patience time.Duration, used bool) (err error) {
 	if remove != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -126,21 +157,33 @@ func RemoveKeys(from systems.ClusterWithAbilities, remove func(context.Context) 
 	}
 	data := "the keys with " + name + " in their names"
 	if from.Can.RemoveData != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), RemoveTimeout)
-		defer cancel()
 		data = from.Can.DataOf(name)
-		_ = systems.Await(ctx, from, "", func() error { // the system's own error says more
-			_, failed := from.Can.RemoveData(ctx, name)
-			if failed == nil || err == nil || ctx.Err() == nil {
-				err = failed
-			}
-			return failed
-		})
+		err = removeByName(from, name, err)
 	}
-	if err == nil || (!used && errors.As(err, new(*systems.DeniedError))) { // nor could they be created
+	// If the server denies access and no operation ever succeeded, the keys could not be created either.
+	wereNeverCreated := !used && errors.As(err, new(*systems.DeniedError))
+	if err == nil || wereNeverCreated {
 		return nil
 	}
 	return fmt.Errorf("%s could not be removed: %w", data, oneLine{err})
+}
+
+// removeByName retries the cluster's RemoveData for up to RemoveTimeout. It returns nil if an attempt succeeds, and
+// otherwise the last error that the timeout did not cause, if there is one. earlierErr is the error of an attempt by
+// other means, or nil.
+func removeByName(from systems.ClusterWithAbilities, name string, earlierErr error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), RemoveTimeout)
+	defer cancel()
+	lastErr := earlierErr
+	_ = systems.Await(ctx, from, "", func() error { // the system's own error says more than that of Await
+		_, err := from.Can.RemoveData(ctx, name)
+		wasCutShort := err != nil && ctx.Err() != nil
+		if !wasCutShort || lastErr == nil {
+			lastErr = err
+		}
+		return err
+	})
+	return lastErr
 }
 
 // oneLine is an error without line breaks.

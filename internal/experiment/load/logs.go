@@ -31,7 +31,7 @@ func beginLogs(ctx context.Context, e *Env) (Work, error) {
 	}
 	logs, err := e.Cluster.Can.Logs(ctx, name, e.Keys)
 	if err != nil {
-		return nil, errors.Join(err, e.remove(systems.DataAbilities{}, false))
+		return nil, errors.Join(err, e.removeRunData(systems.DataAbilities{}, false))
 	}
 	o := messages.Options{
 		Clients: e.Clients, Rate: float64(e.Clients) / e.Think.Seconds(), Seed: uint64(e.Seed), Timeout: e.Timeout, Settle: e.Settle,

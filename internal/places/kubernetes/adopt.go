@@ -13,11 +13,21 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
+
+// To adopt pods is to make the user's running pods usable as the nodes of a run. Adopt does that in five steps, each of
+// which needs the ones before, and sets the fields of Adopted that are named here:
+//
+//	watchPods      follows the state of the pods, and lists their Services (routes)
+//	startHelpers   gives each pod its network helper (all)
+//	findCluster    asks the system which pods are members (cluster), and drops the others from all
+//	followMembers  prepares the members for faults, and follows their restarts and their logs
+//	openLinks      prepares the links between the members, if the run has faults of the network (links)
+//
+// Each step registers how to undo what it has started. So Close also cleans up after a step that failed halfway.
 
 // Run is what Adopt has to know about a run. The functions may be nil.
 type Run struct {
@@ -28,7 +38,7 @@ type Run struct {
 	Hide secrets.Hider
 }
 
-// Adopted is pods that have helpers.
+// Adopted is the user's pods while a run uses them as its nodes. The package comment explains their helpers.
 type Adopted struct {
 	pods     *Pods
 	adoption systems.Adoption
@@ -37,7 +47,7 @@ type Adopted struct {
 	began    time.Time
 
 	routes  []serviceRoute
-	all     map[string]*node // never changed after Adopt
+	all     map[string]*node // by name; never changed after Adopt
 	fleet   *fleet.Fleet
 	cluster fleet.Cluster
 	links   *fleet.Links // nil unless they can have faults
@@ -47,7 +57,7 @@ type Adopted struct {
 
 	mu       sync.Mutex
 	warnings []string
-	observer func(histories.Fault)
+	observer func(histories.Fault) // see Observe
 	// faulty is true while a fault is in force, and healed says when the last has ended.
 	faulty bool
 	healed time.Time
@@ -60,16 +70,17 @@ var (
 
 // Adopt finds the nodes of a system among the pods, and returns once they serve. Their logs, and what
 // has to be undone, are kept in dir. The pods can have one Adopted at a time.
-func (p *Pods) Adopt(ctx context.Context, run Run, of systems.Adoption, dir string) (_ *Adopted, err error) {
-	a := &Adopted{pods: p, adoption: of, run: run, began: time.Now(), all: map[string]*node{}, fleet: fleet.New()}
-	if a.dir, err = filepath.Abs(dir); err != nil {
+func (p *Pods) Adopt(ctx context.Context, run Run, of systems.Adoption, dir string) (*Adopted, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
 		return nil, err
 	}
-	if p.kept != nil {
-		a.run.Needs = *p.kept
+	if p.kept != nil { // several runs share the helpers, so these must cover the needs of all: see KeepHelpers
+		run.Needs = *p.kept
 	}
-	a.run.Needs.Port = of.Port
-	a.run.Needs.ReadsFiles = of.ReadsFiles
+	run.Needs.Port = of.Port
+	run.Needs.ReadsFiles = of.ReadsFiles
+	a := &Adopted{pods: p, adoption: of, run: run, dir: dir, began: time.Now(), all: map[string]*node{}, fleet: fleet.New()}
 	a.fleet.Remote = true
 	a.fleet.Unattended = true
 	a.fleet.Revive = a.dropEndedHelpers
@@ -81,6 +92,7 @@ func (p *Pods) Adopt(ctx context.Context, run Run, of systems.Adoption, dir stri
 	return a, nil
 }
 
+// watchPods opens the journal of what has to be undone, begins to watch the pods, and lists their Services.
 func (a *Adopted) watchPods(ctx context.Context) error {
 	endHelpers, err := a.pods.openJournal(a.dir)
 	if err != nil {
@@ -96,17 +108,18 @@ func (a *Adopted) watchPods(ctx context.Context) error {
 	return err
 }
 
-// startHelpers gives each pod its network helper. One of each kind goes first, so that an image that does
-// not work leaves its record only there.
+// startHelpers gives each pod its network helper.
 func (a *Adopted) startHelpers(ctx context.Context) error {
 	a.atClose(a.fleet.Close)
 	for _, name := range a.pods.names {
-		one := a.pods.latestPod(name)
-		if err := one.checkUsable(); err != nil {
+		latest := a.pods.latestPod(name)
+		if err := latest.checkUsable(); err != nil {
 			return err
 		}
-		a.all[name] = &node{Adopted: a, name: name, server: one.serverContainer(a.adoption.Port)}
+		a.all[name] = &node{Adopted: a, name: name, server: latest.serverContainer(a.adoption.Port)}
 	}
+	// A pod keeps the record of every ephemeral container, also of one that failed. So try one pod for each
+	// image of a server first. A helper that does not work then leaves its record only there.
 	for _, name := range a.pods.oneNodePerImage(a.run.Needs) {
 		server := a.all[name].server
 		if _, err := a.pods.containerFor(ctx, name, server, networkSpec(server, a.run.Needs)); err != nil {
@@ -127,19 +140,27 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	}
 	a.fleet.Keep(a.cluster.Members())
 	maps.DeleteFunc(a.all, func(name string, _ *node) bool { return !slices.Contains(a.cluster.Members(), name) })
-	if a.adoption.Instances.Names == nil { // which need no port
+	if a.adoption.Instances.Names == nil { // the instances of an application need no port
 		a.cluster.Introduce(a.printProgress, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
 	}
 	if len(a.cluster.Strangers) == 0 && a.run.Needs.Breaks {
-		var outside []string
-		if a.cluster.Strangers, outside = a.pods.unnamedPartners(a.cluster, a.routes); outside != nil {
-			a.addWarning("the nodes are connected to " + strings.Join(outside, ", ") + ", outside their namespace, from which no partition cuts them off; a leader that has its lock there keeps it")
-		}
+		a.cluster.Strangers = a.findStrangersByConnections()
 	}
 	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
 		a.addWarning(text)
 	}
 	return nil
+}
+
+// findStrangersByConnections returns a sentence for each stranger: a pod that may be part of the cluster,
+// since a node has connected to it, but that the user has not named. It also warns if the nodes are
+// connected to anything outside their namespace.
+func (a *Adopted) findStrangersByConnections() []string {
+	strangers, outside := a.pods.unnamedPartners(a.cluster, a.routes)
+	if outside != nil {
+		a.addWarning("the nodes are connected to " + strings.Join(outside, ", ") + ", outside their namespace, from which no partition cuts them off; a leader that has its lock there keeps it")
+	}
+	return strangers
 }
 
 // followMembers gives the members their process helpers, and follows their restarts and their logs.
@@ -151,12 +172,12 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 		return err
 	}
 	for _, n := range a.all {
-		o, err := n.newOutput(ctx)
+		output, err := n.newOutput(ctx)
 		if err != nil {
 			return err
 		}
-		a.closers = append(a.closers, o.close)
-		a.untilClose(o.followRestarts)
+		a.closers = append(a.closers, output.close)
+		a.untilClose(output.followRestarts)
 		a.untilClose(n.keepHelpersRunning)
 		a.untilClose(n.followEnds)
 		a.untilClose(n.followRestarts)
@@ -164,6 +185,8 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 	return nil
 }
 
+// openLinks prepares the links for faults of the network, if the run needs them. If the adoption has a name
+// for the API server of Kubernetes, the pods get links to that server too.
 func (a *Adopted) openLinks(ctx context.Context) error {
 	if !a.run.Needs.Breaks {
 		return nil
@@ -182,6 +205,7 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 	return a.links.Prepare()
 }
 
+// atClose lets Close call do, which cannot fail.
 func (a *Adopted) atClose(do func()) {
 	a.closers = append(a.closers, func() error {
 		do()
@@ -204,51 +228,6 @@ func (a *Adopted) Close() (err error) {
 	return err
 }
 
-// Nodes lists the pods that serve clients, and Others the ones that work with them.
-func (a *Adopted) Nodes() []string  { return slices.Clone(a.cluster.Nodes) }
-func (a *Adopted) Others() []string { return slices.Clone(a.cluster.Others) }
-
-// ClientAddr returns where clients reach a node, also after its pod was replaced.
-func (a *Adopted) ClientAddr(node string) string { return a.fleet.ClientAddr(node) }
-
-// Named implements systems.Adopted.
-func (a *Adopted) Named(host string) string { return a.Locate(host) }
-
-// Locate implements systems.Site for the nodes and the others.
-func (a *Adopted) Locate(address string) string {
-	if name := a.fleet.Locate(address); a.all[name] != nil {
-		return name
-	}
-	return ""
-}
-
-// Reach implements systems.Site.
-func (a *Adopted) Reach(address string) (string, error) { return a.fleet.Reach(address) }
-
-// Spread implements systems.HostAbilities.Spread.
-func (a *Adopted) Spread(address string) []string { return a.fleet.Spread(address) }
-
-// Proxy returns the host:port of a SOCKS5 proxy, through which programs reach the nodes by their own names.
-func (a *Adopted) Proxy() (string, error) { return a.fleet.Proxy() }
-
-// Links is nil without Needs.Breaks.
-func (a *Adopted) Links() systems.Links {
-	if a.links == nil {
-		return nil
-	}
-	return a.links
-}
-
-// Log returns the file that has what a server prints during the run.
-func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, runfolder.ServerLog) }
-
-// Warnings returns what the verdict should say about the place.
-func (a *Adopted) Warnings() []string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Clone(a.warnings)
-}
-
 func (a *Adopted) printProgress(format string, args ...any) {
 	if a.run.Say != nil {
 		a.run.Say(fmt.Sprintf(format, args...))
@@ -264,16 +243,3 @@ func (a *Adopted) addWarning(text string) {
 		a.warnings = append(a.warnings, text)
 	}
 }
-
-// HostAbilities implements systems.Site.
-func (a *Adopted) HostAbilities() systems.HostAbilities {
-	return systems.HostAbilities{
-		Spread:   a.Spread,
-		Delete:   a.Delete,
-		Comeback: a.Comeback,
-		Proxy:    a.Proxy,
-	}
-}
-
-// Machine returns nil: the disks and clocks of pods cannot be broken.
-func (*Adopted) Machine(string) systems.Machine { return nil }

@@ -5,7 +5,18 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
+
+// A hunt runs random trials, and keeps its state in hunt.json. These parts of that file matter here:
+//
+//	subject.flags             the flags that the user gave for all trials
+//	covered.settings          counts by setting, with keys such as "servers=3"
+//	findings[].trial.flags    the flags that the hunt chose for the trial that showed the finding
+//	findings[].length         the flags that are added to those when the finding is replayed, such as time
+//	findings[].required       what was required of the trial's run, which may include the text of a policy
+//	findings[].run            the name of that run, in the hunt's folder "runs"
 
 // HuntFormat is the current version of hunt.json.
 const HuntFormat = 2
@@ -20,19 +31,24 @@ func huntFormat(folder fs.FS) format {
 	}
 }
 
-// UpgradeHunt returns the content of a hunt.json of any release in the current version. folder is the hunt's.
+// UpgradeHunt returns the content of a hunt.json of any release in the current version. folder is the folder of
+// the hunt, from which it reads the runs of the findings.
 func UpgradeHunt(text []byte, folder fs.FS) ([]byte, error) {
 	return huntFormat(folder).upgrade(text)
 }
 
-// upgradeHunt1 turns a hunt of format 1 into format 2.
+// upgradeHunt1 turns a hunt of format 1 into format 2. Each change lets today's code replay the findings as they ran:
+//
+//   - Settings get the names of their flags, since their other names are no longer accepted.
+//   - A policy that is indented with tabs gets spaces, since a replay requires that policy again, and YAML forbids tabs.
+//   - A finding in virtual time gets the setting for quick handshakes, if it relied on them without saying so.
 func upgradeHunt1(hunt object, folder fs.FS) error {
 	renameSettingsOfHunt(hunt)
 	givenFlags := field[[]object](field[object](hunt, "subject"), "flags")
 	hunt.changeElements("findings", func(finding object) {
 		finding.changeObject("required", expandTabsOfPolicy)
 		if wasInVirtualTime(folder, field[string](finding, "run")) {
-			addHandshakes(finding, givenFlags)
+			addQuickHandshakes(finding, givenFlags)
 		}
 	})
 	return nil
@@ -56,6 +72,9 @@ func renameSettingsOfHunt(hunt object) {
 }
 
 // wasInVirtualTime reports whether a run that a hunt has kept was made by go test.
+//
+// It returns false if the run is missing or cannot be read, so the finding gets no further setting, and the hunt can still
+// be opened. Package hunt skips such a run too when it decides whether go test replays the findings.
 func wasInVirtualTime(folder fs.FS, runName string) bool {
 	text, err := fs.ReadFile(folder, path.Join("runs", runName, "run.json"))
 	var run object
@@ -65,20 +84,32 @@ func wasInVirtualTime(folder fs.FS, runName string) bool {
 	return field[string](run, "deployment") == "test"
 }
 
-// addHandshakes does for a finding what [UpgradeSchedule] does for its schedule. The hunt writes that schedule again, in the
-// current version, and it has to keep its meaning. givenFlags are those that the user gave for all trials.
-func addHandshakes(finding object, givenFlags []object) {
-	length := field[[]object](finding, "length")
-	var names []string
-	for _, flag := range slices.Concat(field[[]object](field[object](finding, "trial"), "flags"), length) {
-		names = append(names, field[string](flag, "name"))
+// addQuickHandshakes adds quick-handshakes=true to a finding that ran before that setting existed. Handshakes were always
+// quick then, but are not by default now, so a replay would have another timing.
+//
+// [UpgradeSchedule] adds the same setting to a schedule of version 1. That is not enough, because the hunt writes the
+// finding's schedule again from hunt.json, and marks it with the current version.
+//
+// givenFlags are the flags that the user gave for all trials.
+func addQuickHandshakes(finding object, givenFlags []object) {
+	if slices.Contains(namesOfFlags(givenFlags), quickHandshakes) {
+		return // the user chose how the handshakes were
 	}
-	setsHandshakes := func(flag object) bool { return field[string](flag, "name") == quickHandshakes }
-	if !impliesQuickHandshakes(names) || slices.ContainsFunc(givenFlags, setsHandshakes) {
+	// Decide as UpgradeSchedule would, from the flags in the finding's schedule. givenFlags are not written there.
+	trialFlags := field[[]object](field[object](finding, "trial"), "flags")
+	replayFlags := field[[]object](finding, "length")
+	if !impliesQuickHandshakes(namesOfFlags(slices.Concat(trialFlags, replayFlags))) {
 		return
 	}
+	// Despite its name, "length" can hold any flag. From there the setting reaches the schedule and the replays, while the
+	// trial's flags remain those that the hunt chose.
 	flag := object{}
 	setField(flag, "name", quickHandshakes)
 	setField(flag, "value", "true")
-	setField(finding, "length", append(length, flag))
+	setField(finding, "length", append(replayFlags, flag))
+}
+
+// namesOfFlags returns the name of each flag. A flag is an object such as {"name": "keys", "value": "3"}.
+func namesOfFlags(flags []object) []string {
+	return xslices.ConvertAll(flags, func(flag object) string { return field[string](flag, "name") })
 }

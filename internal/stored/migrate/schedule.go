@@ -7,8 +7,14 @@ import (
 	"strconv"
 )
 
-// The schedule of a finding in virtual time has the settings of its trial, in comments such as "# set keys=5". Another
-// comment gives the version of that format. A schedule without it is of version 1.
+// A schedule is a text file that lists faults. If it belongs to a finding of a hunt in virtual time, it begins with
+// comments that give its version and the settings of the finding's trial:
+//
+//	# stalemate schedule, version 2
+//	# set seed=7
+//	# set keys=5
+//
+// A schedule without the first of these lines is of version 1.
 
 // ScheduleVersion is the current version of schedules with settings.
 const ScheduleVersion = 2
@@ -24,7 +30,7 @@ var (
 )
 
 // scheduleSteps has, for each earlier version, the function that upgrades the lines of a schedule to the next. Steps only
-// append lines, so that errors name the right ones.
+// append lines, so that the line numbers in errors are those of the file.
 var scheduleSteps = map[int]func(lines []string) []string{
 	1: upgradeSchedule1,
 }
@@ -52,7 +58,8 @@ func versionOfSchedule(lines []string) int {
 	return 1
 }
 
-// upgradeSchedule1 turns a schedule of version 1 into version 2.
+// upgradeSchedule1 turns a schedule of version 1 into version 2. It adds the setting for quick handshakes if the
+// schedule relies on them.
 func upgradeSchedule1(lines []string) []string {
 	var names []string
 	for _, line := range lines {
@@ -70,8 +77,9 @@ func upgradeSchedule1(lines []string) []string {
 // that, and had no such setting.
 const quickHandshakes = "quick-handshakes"
 
-// impliesQuickHandshakes reports whether a trial with these settings needs quick handshakes to repeat, although it does not
-// say so. With nothing but a seed, the schedule may be written by hand, and gets the defaults.
+// impliesQuickHandshakes reports whether a trial ran with quick handshakes, although its settings do not say so. names are
+// the names of these settings. A schedule that sets nothing but a seed may have been written by hand, so it gets today's
+// defaults instead.
 func impliesQuickHandshakes(names []string) bool {
 	hasMoreThanSeed := slices.ContainsFunc(names, func(name string) bool { return name != "seed" })
 	return hasMoreThanSeed && !slices.Contains(names, quickHandshakes)

@@ -8,6 +8,9 @@ import (
 
 // Releases up to c6db57f7 stored some settings under another name than their flag, and accepted that name as a flag too.
 // For example, --size 3 was stored as "servers": "3" for ZooKeeper, and as "standbys": "2" for PostgreSQL.
+//
+// Stored files have settings in several forms: as the fields of an object, as objects with a name and a value, as
+// "name=value", and in a command line. This file has one function for each.
 
 // renaming says what has become of a stored name.
 type renaming struct {
@@ -16,7 +19,7 @@ type renaming struct {
 	uncounted int
 }
 
-// renamings has the stored names of each system.
+// renamings is indexed by the name of a system, and then by the stored name of a setting.
 var renamings = map[string]map[string]renaming{
 	"etcd":        {"members": {flag: "size"}, "etcd-image": {flag: "image"}},
 	"kafka-kraft": {"brokers": {flag: "size"}},
@@ -29,7 +32,7 @@ var renamings = map[string]map[string]renaming{
 	"zookeeper":   {"servers": {flag: "size"}, "zookeeper-image": {flag: "image"}},
 }
 
-// convert returns the flag's value for a stored value.
+// convert returns the flag's value for a stored value. A value that is not a number stays as it is.
 func (r renaming) convert(value string) string {
 	count, err := strconv.Atoi(value)
 	if r.uncounted == 0 || err != nil {

@@ -7,11 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// A stored simulation is compared with a new one that has the same seed. A case of "lab explore" keeps only a digest of its
-// history, which cannot be upgraded. So this file works in the other direction, and says how earlier releases would have
-// recorded the new simulation.
+// A simulation with the same seed gives the same history, so a stored one can be verified by running it again. But a case
+// of "lab explore" keeps only a digest of its history, and a digest cannot be upgraded. So this file works in the other
+// direction: it converts the new history into the forms in which earlier releases would have recorded it. The caller
+// compares the digest of each form with the stored one.
 
 // RecordingsOf yields the history of a simulation in each form that some release has stored, the current one first.
+// There are four, since earlier releases differ from this one in two independent ways.
 func RecordingsOf(events []histories.Event) iter.Seq[[]histories.Event] {
 	return func(yield func([]histories.Event) bool) {
 		if !yield(events) || !yield(withRequestsAsValues(events)) {
@@ -24,8 +26,11 @@ func RecordingsOf(events []histories.Event) iter.Seq[[]histories.Event] {
 	}
 }
 
-// withRequestsAsValues returns a history in the form of run.json 1. There, the request for another leader is the value of
-// the write until the answer replaces it.
+// withRequestsAsValues returns a history as it was recorded in the runs whose run.json has format 1.
+//
+// A client that asks for another leader of a partition records that as a write. What it writes, the new leader with its
+// epoch, is known only from the response. So today the invocation has no value, and the field "request" says what was
+// asked for. The old form has no such field. Instead, the request is the value of each event that has no other.
 func withRequestsAsValues(events []histories.Event) []histories.Event {
 	events = slices.Clone(events)
 	for i := range events {
@@ -42,8 +47,11 @@ func withRequestsAsValues(events []histories.Event) []histories.Event {
 	return events
 }
 
-// IsCorrectedCause reports whether an anomaly whose cause is now found may have been stored with the cause stored, in the
-// same history. The first releases did not see every push that was applied late, and gave some of them another cause.
+// IsCorrectedCause reports whether two causes of one anomaly differ only because stalemate was corrected. stored is the
+// cause that an earlier release stored, and found is the cause that this release finds in the same history.
+//
+// The first releases did not notice every update from the controller that a broker applied late, and gave some of the
+// resulting anomalies another cause. So "applied out of order" may replace any stored cause.
 func IsCorrectedCause(stored, found string) bool {
 	return stored != "" && found == "applied out of order"
 }

@@ -21,13 +21,23 @@ func addFacts(verdict object) error {
 	if err := json.Unmarshal(text, &v); err != nil {
 		return err
 	}
+	setField(verdict, "facts", deriveFacts(&v))
+	return nil
+}
+
+// deriveFacts returns the facts that the warnings and the episodes of a verdict show.
+//
+// The checker computes the other facts from the history, which an upgrade does not have: UnexplainedMisses,
+// LossWithConflicts, LastingLags, NothingTested, ReadsOnlyUnchangedKeys and Verifications. They stay zero, as if nothing
+// of the kind had been found and the verifier had not been asked.
+func deriveFacts(v *verdicts.Verdict) verdicts.Facts {
 	hasInternalError := func(part *verdicts.PathResult) bool { return part.Warns(verdicts.CodeInternalError) }
 	facts := verdicts.Facts{
 		HasInternalError:   slices.ContainsFunc(v.Parts(), hasInternalError),
 		HasUncheckedWork:   v.Warns(verdicts.CodeUncheckedWork),
 		IsBriefElection:    v.Warns(verdicts.CodeBriefElection),
 		LeaderWasSilenced:  v.Warns(verdicts.CodeLeaderSilenced),
-		IncompleteEpisodes: whyEpisodesAreIncomplete(&v),
+		IncompleteEpisodes: whyEpisodesAreIncomplete(v),
 	}
 	if v.Warns(verdicts.CodePromiseUntested) {
 		facts.UntestedPromises = v.SilentPaths
@@ -36,8 +46,7 @@ func addFacts(verdict object) error {
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
 		facts.AddEpisodes(v.WithLog.Judgement.Episodes)
 	}
-	setField(verdict, "facts", facts)
-	return nil
+	return facts
 }
 
 // maxEpisodesOfFormat1 is how many episodes of each path a verdict of format 1 lists.
@@ -54,21 +63,29 @@ func whyEpisodesAreIncomplete(v *verdicts.Verdict) string {
 	if v.LeaderBasis == nil && !couldBlameLeaders {
 		return "the release that made this verdict could not relate every stale read to the leaders"
 	}
-
-	// A verdict lists only the worst episodes of each path, and contradictions rank before deposed leaders. So a full list
-	// of contradictions may have displaced every deposed leader of its path.
-	contradictionsByPath := map[string]int{}
-	hasOnlyContradictions := true
-	for _, e := range v.Episodes {
-		if e.ContradictoryReads > 0 {
-			contradictionsByPath[e.Path]++
-		} else {
-			hasOnlyContradictions = false
-		}
-	}
-	hasFullPath := slices.Contains(slices.Collect(maps.Values(contradictionsByPath)), maxEpisodesOfFormat1)
-	if v.MoreEpisodes > 0 && (hasOnlyContradictions || hasFullPath) {
+	if mayHaveOmittedDeposedLeader(v) {
 		return "the verdict has no room for all episodes"
 	}
 	return ""
+}
+
+// mayHaveOmittedDeposedLeader reports whether contradictions may have taken the room for every episode of a deposed
+// leader. A verdict lists only the worst episodes of each path, and contradictions rank before deposed leaders.
+func mayHaveOmittedDeposedLeader(v *verdicts.Verdict) bool {
+	if v.MoreEpisodes <= 0 {
+		return false
+	}
+	// If nothing but contradictions is listed, the list was cut before the place where deposed leaders would follow.
+	isMilder := func(e verdicts.Episode) bool { return e.ContradictoryReads <= 0 }
+	hasOnlyContradictions := !slices.ContainsFunc(v.Episodes, isMilder)
+
+	// The same can happen to one path while another lists milder episodes. That path is then full of contradictions.
+	contradictionsByPath := map[string]int{}
+	for _, e := range v.Episodes {
+		if !isMilder(e) {
+			contradictionsByPath[e.Path]++
+		}
+	}
+	hasFullPath := slices.Contains(slices.Collect(maps.Values(contradictionsByPath)), maxEpisodesOfFormat1)
+	return hasOnlyContradictions || hasFullPath
 }
