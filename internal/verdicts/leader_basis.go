@@ -1,6 +1,6 @@
 package verdicts
 
-// Basis is what a verdict keeps for the conditions, besides its failovers and its episodes (groups of
+// LeaderBasis is what a verdict keeps for the conditions, besides its failovers and its episodes (groups of
 // related wrong reads).
 type LeaderBasis struct {
 	Recorder Recorder `json:"recorder,omitempty"`

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,11 +42,21 @@ func (r renaming) convert(value string) string {
 	return strconv.Itoa(count + r.uncounted)
 }
 
+// convertJSON is convert for a value in JSON. One that is not a string stays as it is, so that decoding reports it.
+func (r renaming) convertJSON(stored json.RawMessage) json.RawMessage {
+	var value string
+	if json.Unmarshal(stored, &value) != nil {
+		return stored
+	}
+	converted, _ := json.Marshal(r.convert(value)) // a string cannot fail
+	return converted
+}
+
 // renameSettings renames the fields of an object such as {"servers": "3"}.
 func renameSettings(system string, settings object) {
 	for stored, r := range renamings[system] {
 		if settings.has(stored) {
-			setField(settings, r.flag, r.convert(field[string](settings, stored)))
+			settings[r.flag] = r.convertJSON(settings[stored])
 			delete(settings, stored)
 		}
 	}
@@ -55,7 +66,7 @@ func renameSettings(system string, settings object) {
 func renameFlag(system string, flag object) {
 	if r, isRenamed := renamings[system][field[string](flag, "name")]; isRenamed {
 		setField(flag, "name", r.flag)
-		setField(flag, "value", r.convert(field[string](flag, "value")))
+		flag["value"] = r.convertJSON(flag["value"])
 	}
 }
 
