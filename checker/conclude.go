@@ -24,17 +24,20 @@ import (
 //	Reason    a sentence that explains the answer
 //	Doubts    why the answer is undecided; here there are none
 //
-// The function conclude derives these parts for one read path, which is a way to read, such as a
-// local or a quorum read. Further steps follow if they apply:
+// The file has four parts, in the order in which a check needs them:
 //
-//	concludePaths    combines the verdicts of several read paths
-//	SetLost          adds the acknowledged writes that are lost
-//	limitOrderedLag  adds what only the whole history shows: a node that will never catch up, or may not
-//	concludeLog      adds a second result, which trusts the system's own log of committed writes
-//	Doubt            turns a pass into undecided, for example because the run did not finish
+//  1. conclude derives these fields for one read path, which is a way to read, such as a local or a quorum read.
+//  2. concludePaths combines the verdicts of several read paths.
+//  3. Some histories need a special conclusion: an election, a history without real time, and a history with the
+//     system's own log of committed writes.
+//  4. limitOrderedLag and withholdPromise add what only the whole history shows, such as a node that will never
+//     catch up. They never improve Kept.
 //
-// SetLost and Doubt are in package verdicts, since a run may call them later. None of these steps improves Kept.
-// Package policy finally compares the verdict with what the user requires.
+// Two more steps are in package verdicts, since a run may call them later. SetLost adds the acknowledged writes that
+// are lost. Doubt turns a pass into undecided, for example because the run did not finish. Package policy finally
+// compares the verdict with what the user requires.
+
+// Part 1: one read path.
 
 // conclude returns the verdict that follows from the findings on one read path of a model.
 func conclude(f *findings.Path, d *catalog.Descriptor) *draft {
@@ -60,55 +63,8 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *draft {
 	return v
 }
 
-// unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
-// takes the list of levels from like, the verdict on another path.
-func unexaminedVerdict(like *draft, d *catalog.Descriptor, promise verdicts.Level, why string) *draft {
-	f := findings.New(promise, "")
-	for l := range like.Levels {
-		f.Levels[l] = verdicts.Undecided
-	}
-	f.Levels[promise] = verdicts.Undecided
-	f.Levels[verdicts.None] = verdicts.Holds
-	f.GivenReason = why
-	v := conclude(f, d)
-	// The path is undecided even if it promised nothing, since a limit on staleness was not examined either.
-	v.Kept = Undecided
-	v.SetDoubtIfUndecided(verdicts.CodeSearchLimit)
-	return v
-}
-
-// concludeElection takes the place of conclude for an election. An election whose leader never
-// changed has tested nothing, and so is undecided.
-func (v *draft) concludeElection() {
-	v.SummarizeLevels()
-	v.Kept, v.Reason, _ = v.JudgeLeaders(verdicts.AboutOneLeader, 0 /* limit */)
-	if v.Election.Changes == 0 && v.Kept == Holds {
-		v.Kept = Undecided
-		_, v.Reason, _ = v.JudgeLeaders(verdicts.AboutUntested, 0 /* limit */)
-	}
-	switch {
-	case len(v.Episodes) > 0: // each episode of an election is a period with two leaders
-		v.Class = ClassTwoLeaders
-	case v.Kept == Holds:
-		v.Class = ClassOneLeader
-	default:
-		v.Class = ClassUndecided
-	}
-	v.SetDoubtIfUndecided(verdicts.CodeNotDecided)
-}
-
-// concludeWithoutClients handles a history in which no client has two operations. A promise about the
-// order within each client cannot be tested then, and the reason says so.
-func (v *draft) concludeWithoutClients() {
-	if v.Promise.NeedsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
-		v.Kept = Undecided
-		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClientsText, recordClientsAdvice)
-		v.SetDoubtIfUndecided(verdicts.CodeNoClients)
-	}
-}
-
-// concludeLevels derives the class and the answer from v.Levels. It also sums up the levels with
-// edges, which returns the strongest levels that hold and the weakest that are broken.
+// concludeLevels derives from v.Levels the class, the answer, the strongest levels that hold and the weakest that are
+// broken.
 func (v *draft) concludeLevels() {
 	v.SummarizeLevels()
 	v.Class = classOf(v.Levels)
@@ -130,23 +86,84 @@ func classOf(answers map[Level]Answer) Class {
 	return ClassUndecided
 }
 
+// withholdClientLevels is for a history in which no client has two operations. A level such as read
+// your writes cannot fail there, so its answer is changed from Holds to Undecided. ApplyImplications
+// then restores each level that follows from a stronger one, such as linearizability.
+func withholdClientLevels(answers map[Level]Answer) {
+	for l, answer := range answers {
+		if answer == Holds && l.NeedsClients() {
+			answers[l] = Undecided
+		}
+	}
+	verdicts.ApplyImplications(answers)
+}
+
+// concludeWithoutClients handles a history in which no client has two operations. A promise about the
+// order within each client cannot be tested then, and the reason says so.
+func (v *draft) concludeWithoutClients() {
+	if v.Promise.NeedsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
+		v.Kept = Undecided
+		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClientsText, recordClientsAdvice)
+		v.SetDoubtIfUndecided(verdicts.CodeNoClients)
+	}
+}
+
+const (
+	noClientsText       = "the history names no clients, or each has only one operation"
+	recordClientsAdvice = "record the client of each operation"
+)
+
+// unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
+// takes the list of levels from like, the verdict on another path.
+func unexaminedVerdict(like *draft, d *catalog.Descriptor, promise verdicts.Level, why string) *draft {
+	f := findings.New(promise, "")
+	for l := range like.Levels {
+		f.Levels[l] = verdicts.Undecided
+	}
+	f.Levels[promise] = verdicts.Undecided
+	f.Levels[verdicts.None] = verdicts.Holds
+	f.GivenReason = why
+	v := conclude(f, d)
+	// The path is undecided even if it promised nothing, since a limit on staleness was not examined either.
+	v.Kept = Undecided
+	v.SetDoubtIfUndecided(verdicts.CodeSearchLimit)
+	return v
+}
+
+// Part 2: several read paths.
+
 // concludePaths combines the verdicts in v.paths. v gets the worst class of any path, and the worst
 // answer for each level. Its promise holds only if every path keeps its own promise.
 func (v *draft) concludePaths() {
 	names := slices.Sorted(maps.Keys(v.paths))
-	worstPath := names[0]
-	v.Promise = v.paths[worstPath].Promise
-	v.Kept = v.paths[worstPath].Kept
+	// The class and the answer may come from different paths, since each path has its own promise. Among equally bad
+	// paths, the first name wins.
+	worstByClass := names[0]
+	worstByAnswer := v.paths[names[0]]
 	for _, name := range names {
 		p := v.paths[name]
-		if p.isWorseThan(v.paths[worstPath]) {
-			worstPath = name
+		if p.isWorseThan(v.paths[worstByClass]) {
+			worstByClass = name
 		}
-		if p.Kept.Rank() > v.Kept.Rank() {
-			v.Promise = p.Promise
-			v.Kept = p.Kept
+		if p.Kept.Rank() > worstByAnswer.Kept.Rank() {
+			worstByAnswer = p
 		}
-		for l, a := range p.Levels {
+	}
+	v.Promise = worstByAnswer.Promise
+	v.Kept = worstByAnswer.Kept
+	v.Class = v.paths[worstByClass].Class
+	v.mergeLevelsOfPaths(names)
+	v.Reason = v.reasonOfPaths(names, worstByClass)
+	if v.allPaths != nil {
+		v.worsenByAllPaths()
+	}
+	v.SummarizeLevels()
+}
+
+// mergeLevelsOfPaths gives each level of v the worst answer that any of the named paths has.
+func (v *draft) mergeLevelsOfPaths(names []string) {
+	for _, name := range names {
+		for l, a := range v.paths[name].Levels {
 			v.Levels[l] = verdicts.Worse(a, v.Levels[l])
 		}
 	}
@@ -157,19 +174,19 @@ func (v *draft) concludePaths() {
 		isUnchecked := func(name string) bool { return !v.paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
-	v.Class = v.paths[worstPath].Class
-	v.Reason = v.reasonOfPaths(names, worstPath)
-	// A smaller group of paths that breaks its promise takes the name Together, and must not hide what all paths show.
-	if all := v.allPaths; all != nil {
-		v.Kept = verdicts.Worse(v.Kept, all.Kept)
-		v.Levels[Linearizable] = verdicts.Worse(v.Levels[Linearizable], all.Levels[Linearizable])
-		v.Levels[OrderedLag] = verdicts.Worse(v.Levels[OrderedLag], all.Levels[OrderedLag])
-		if all.Levels[OrderedLag] != Holds && all.Class.Rank() > v.Class.Rank() {
-			v.Class = all.Class
-			v.Reason = "all paths together: " + all.Reason + "; " + v.Reason
-		}
+}
+
+// worsenByAllPaths adds what the reads of all paths show as one history. That verdict is missing from v.paths if a
+// smaller group of paths has taken the name Together, and the group must not hide it.
+func (v *draft) worsenByAllPaths() {
+	all := v.allPaths
+	v.Kept = verdicts.Worse(v.Kept, all.Kept)
+	v.Levels[Linearizable] = verdicts.Worse(v.Levels[Linearizable], all.Levels[Linearizable])
+	v.Levels[OrderedLag] = verdicts.Worse(v.Levels[OrderedLag], all.Levels[OrderedLag])
+	if all.Levels[OrderedLag] != Holds && all.Class.Rank() > v.Class.Rank() {
+		v.Class = all.Class
+		v.Reason = "all paths together: " + all.Reason + "; " + v.Reason
 	}
-	v.SummarizeLevels()
 }
 
 // impliesLevel reports whether l follows from a level that holds, even if l itself was not checked.
@@ -185,25 +202,26 @@ func (v *draft) isWorseThan(other *draft) bool {
 	return v.Class.Rank() > other.Class.Rank()
 }
 
-// concludeBesidesLost combines two verdicts on a history with lost writes. seen is the verdict on the
-// history as the clients saw it. v comes from a second check, which treated the lost writes as
-// failed.
-//
-// The second check may miss violations that the clients saw. So the levels, the class and the answer
-// of v are made at least as bad as in seen.
-func (v *draft) concludeBesidesLost(seen *draft) {
-	// Clone the levels, because the verdict of a single path shares the map.
-	v.Levels = maps.Clone(v.Levels)
-	for l, a := range seen.Levels {
-		if a.Rank() > v.Levels[l].Rank() {
-			v.Levels[l] = a
-		}
-	}
+// Part 3: elections, histories without real time, and the system's own log.
+
+// concludeElection takes the place of conclude for an election. An election whose leader never
+// changed has tested nothing, and so is undecided.
+func (v *draft) concludeElection() {
 	v.SummarizeLevels()
-	if seen.Class.Rank() > v.Class.Rank() {
-		v.Class = seen.Class
+	v.Kept, v.Reason, _ = v.JudgeLeaders(verdicts.AboutOneLeader, 0 /* limit */)
+	if v.Election.Changes == 0 && v.Kept == Holds {
+		v.Kept = Undecided
+		_, v.Reason, _ = v.JudgeLeaders(verdicts.AboutUntested, 0 /* limit */)
 	}
-	v.Kept = verdicts.Worse(v.Kept, seen.Kept)
+	switch {
+	case len(v.Episodes) > 0: // each episode of an election is a period with two leaders
+		v.Class = ClassTwoLeaders
+	case v.Kept == Holds:
+		v.Class = ClassOneLeader
+	default:
+		v.Class = ClassUndecided
+	}
+	v.SetDoubtIfUndecided(verdicts.CodeNotDecided)
 }
 
 // concludeWithoutRealTime concludes a verdict on a history that records only responses, and no
@@ -240,20 +258,85 @@ func (v *draft) concludeWithoutRealTime(timed *draft) {
 	}
 }
 
+// concludeBesidesLost combines two verdicts on a history with lost writes. seen is the verdict on the
+// history as the clients saw it. v comes from a second check, which treated the lost writes as
+// failed.
+//
+// The second check may miss violations that the clients saw. So the levels, the class and the answer
+// of v are made at least as bad as in seen.
+func (v *draft) concludeBesidesLost(seen *draft) {
+	// Clone the levels, because the verdict of a single path shares the map.
+	v.Levels = maps.Clone(v.Levels)
+	for l, a := range seen.Levels {
+		if a.Rank() > v.Levels[l].Rank() {
+			v.Levels[l] = a
+		}
+	}
+	v.SummarizeLevels()
+	if seen.Class.Rank() > v.Class.Rank() {
+		v.Class = seen.Class
+	}
+	v.Kept = verdicts.Worse(v.Kept, seen.Kept)
+}
+
+// concludeLog fills in v.WithLog, the result that trusts the system's own log.
+//
+// A write may time out, so that only the log shows whether it happened. If the log resolved such
+// writes, the history has been checked a second time with their outcomes, and v.logged
+// has that verdict. The result is copied from v.logged if it is set, and otherwise from v. In both
+// cases, the promise is violated if the log contradicts what clients were told (WithLog.AnomalyCounts).
+func (v *draft) concludeLog() {
+	w := v.WithLog
+	trusted := cmp.Or(v.logged, v)
+	w.Class = trusted.Class
+	w.Reason = trusted.Reason
+	w.Kept = trusted.Kept
+	if len(w.AnomalyCounts) > 0 {
+		w.Kept = Violated
+	}
+}
+
+// concludeLastLists follows a check in which the final reads of lists stood in for the system's own log. If they lack
+// committed appends, it warns that they were used. The loss also violates every level, unless the options restrict the
+// check to some paths or allow some anomalies.
+func (v *draft) concludeLastLists(o *Options) {
+	if v.Lost == nil || v.Lost.Writes == 0 {
+		return
+	}
+	v.Warn(verdicts.CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
+	if len(o.Paths) == 0 && len(o.Allowed) == 0 {
+		v.concludeProvenLoss()
+	}
+}
+
+// concludeProvenLoss marks every level as violated. It is called if a transaction committed an append
+// to a list, and the final reads of that list lack the element. Clients themselves saw this loss, so
+// the proof does not depend on the system's own log. No isolation level allows such a loss.
+func (v *draft) concludeProvenLoss() {
+	for l := range v.Levels {
+		if l != None {
+			v.Levels[l] = Violated
+		}
+	}
+	v.concludeLevels()
+	v.Reason = v.LostText()
+	v.ReasonBesidesLoss = ""
+	v.alignDoubts()
+}
+
+// Part 4: later corrections.
+
 // limitOrderedLag lowers ordered lag, and each level that implies it, for the reads of one path. With a
-// proof the levels are violated, and otherwise undecided. why becomes the reason.
+// proof the levels are violated, and if proof is nil they are undecided. why becomes the reason. The result that trusts
+// the system's own log is lowered too.
 func (v *draft) limitOrderedLag(path string, why verdicts.Note, proof *Anomaly) {
-	if own := v.paths[verdicts.PathName(path)]; own != nil {
-		own.limitOrderedLag(path, why, proof)
-		if all := v.paths[verdicts.Together]; all != nil && slices.Contains(all.ReadPaths, verdicts.PathName(path)) {
-			all.limitOrderedLag(path, why, proof)
+	name := verdicts.PathName(path)
+	if ofPath := v.paths[name]; ofPath != nil {
+		ofPath.limitOrderedLag(path, why, proof)
+		if group := v.paths[verdicts.Together]; group != nil && slices.Contains(group.ReadPaths, name) {
+			group.limitOrderedLag(path, why, proof)
 		}
-		v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
-		v.concludePaths()
-		if v.Lost != nil {
-			v.SetLost(*v.Lost)
-		}
-		v.alignDoubts()
+		v.concludePathsAgain()
 	} else {
 		v.limitOwnOrderedLag(why, proof)
 	}
@@ -265,6 +348,18 @@ func (v *draft) limitOrderedLag(path string, why verdicts.Note, proof *Anomaly) 
 	}
 }
 
+// concludePathsAgain updates v after the verdict of one of its paths has become worse.
+func (v *draft) concludePathsAgain() {
+	v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
+	v.concludePaths()
+	if v.Lost != nil {
+		v.SetLost(*v.Lost) // puts the lost writes before the new reason
+	}
+	v.alignDoubts()
+}
+
+// limitOwnOrderedLag does the work of limitOrderedLag in a draft that has no separate verdict for the path. If ordered
+// lag is already as bad, nothing changes, and the earlier reason stays.
 func (v *draft) limitOwnOrderedLag(why verdicts.Note, proof *Anomaly) {
 	limit := Undecided
 	if proof != nil {
@@ -305,49 +400,6 @@ func (v *draft) withholdPromise(why verdicts.Note) {
 	}
 }
 
-// concludeLastLists follows a check in which the final lists stood in for the system's own log.
-func (v *draft) concludeLastLists(o *Options) {
-	if v.Lost == nil || v.Lost.Writes == 0 {
-		return
-	}
-	v.Warn(verdicts.CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
-	if len(o.Paths)+len(o.Allowed) == 0 {
-		v.concludeProvenLoss()
-	}
-}
-
-// concludeProvenLoss marks every level as violated. It is called if a transaction committed an append
-// to a list, and the final reads of that list lack the element. Clients themselves saw this loss, so
-// the proof does not depend on the system's own log. No isolation level allows such a loss.
-func (v *draft) concludeProvenLoss() {
-	for l := range v.Levels {
-		if l != None {
-			v.Levels[l] = Violated
-		}
-	}
-	v.concludeLevels()
-	v.Reason = v.LostText()
-	v.ReasonBesidesLoss = ""
-	v.alignDoubts()
-}
-
-// concludeLog fills in v.WithLog, the result that trusts the system's own log.
-//
-// A write may time out, so that only the log shows whether it happened. If the log resolved such
-// writes, the history has been checked a second time with their outcomes, and the field Judgement
-// has that verdict. The result is copied from Judgement if it is set, and otherwise from v. In both
-// cases, the promise is violated if the log contradicts what clients were told (AnomalyCounts).
-func (v *draft) concludeLog() {
-	w := v.WithLog
-	trusted := cmp.Or(v.logged, v)
-	w.Class = trusted.Class
-	w.Reason = trusted.Reason
-	w.Kept = trusted.Kept
-	if len(w.AnomalyCounts) > 0 {
-		w.Kept = Violated
-	}
-}
-
 // alignDoubts makes Doubts agree with Kept and Reason, in v, in its paths and in its verdict with the
 // log. A decided verdict gets no doubt. An undecided verdict gets exactly one, whose text is Reason.
 // The code of that doubt is the first of these that exists:
@@ -363,9 +415,11 @@ func (v *draft) alignDoubts() {
 	code := verdicts.CodeNotDecided
 	for _, path := range v.paths {
 		path.alignDoubts()
-		hasSpecificDoubt := len(path.Doubts) > 0 && slices.Contains([]verdicts.Code{verdicts.CodeSearchLimit, verdicts.CodeNoClients}, path.Doubts[0].Code)
-		if hasSpecificDoubt && code != verdicts.CodeNoClients {
-			code = path.Doubts[0].Code
+		if len(path.Doubts) == 0 || code == verdicts.CodeNoClients {
+			continue
+		}
+		if ofPath := path.Doubts[0].Code; ofPath == verdicts.CodeNoClients || ofPath == verdicts.CodeSearchLimit {
+			code = ofPath
 		}
 	}
 	if len(v.Doubts) > 0 {
@@ -376,20 +430,3 @@ func (v *draft) alignDoubts() {
 		v.logged.alignDoubts()
 	}
 }
-
-// withholdClientLevels is for a history in which no client has two operations. A level such as read
-// your writes cannot fail there, so its answer is changed from Holds to Undecided. applyImplications
-// then restores each level that follows from a stronger one, such as linearizability.
-func withholdClientLevels(answers map[Level]Answer) {
-	for l, answer := range answers {
-		if answer == Holds && l.NeedsClients() {
-			answers[l] = Undecided
-		}
-	}
-	verdicts.ApplyImplications(answers)
-}
-
-const (
-	noClientsText       = "the history names no clients, or each has only one operation"
-	recordClientsAdvice = "record the client of each operation"
-)

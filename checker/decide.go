@@ -19,11 +19,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// A check finds the facts first, and applies requirements last:
+// This file adds to a verdict what only the whole history shows, such as lost writes or a node that never caught up.
+// It finds the facts first, and applies the user's requirements last:
 //
-//	history, model, initial values ─► analyze ─► analysis ─► decide(requirements) ─► Verdict
+//	history, model, lost writes ─► analyze ─► analysis ─► decide(options) ─► the draft of the verdict
 //
-// analyze receives no promise, so the same history has the same losses and stuck nodes whatever is required of it.
+// Package loss has already found the lost writes. analyze receives no options, so the analysis does not depend on what
+// is required. decide then leaves out the facts on paths that are not selected, and the anomalies that are allowed.
+//
+// Most facts end in limitOrderedLag. To limit ordered lag on a path means that it no longer holds there: it is violated
+// if there is a proof, and otherwise undecided.
 
 // analysis has the facts about a whole history. Nothing in it is shortened.
 type analysis struct {
@@ -34,6 +39,7 @@ type analysis struct {
 	doubts []verdicts.Note
 }
 
+// analyze adds the silent paths and the doubts to what package loss has found.
 func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) analysis {
 	a := analysis{Found: losses, silentReads: readpath.ReadsOfSilentPaths(h, d)}
 	if recorded.LacksRealTime(h) { // the doubts compare the times of operations
@@ -53,12 +59,20 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 }
 
 // decide completes v, which has the levels of each path, from the analysis of the whole history and the
-// requirements in o. A fact changes a level, and never directly the answer to a promise. So a policy,
-// which reads the levels, comes to the same answer as the promise does.
+// requirements in o. A fact changes a level, and not directly the answer to a promise. So a policy,
+// which reads the levels, comes to the same answer as the promise does. The exception is a silent path: it has no
+// levels, so decideSilentPaths changes the answer, and records that in Facts.UntestedPromises.
+//
+// The order of the steps matters, since later ones read what earlier ones have set. It is also the order of the warnings.
 func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 	v.Facts = verdicts.Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+
+	// 1. The facts that can violate ordered lag.
 	v.decideDualLeader(h, a.DualLeader, o)
 	v.decideLostAtNextLeader(h, a.Misses, o)
+
+	// 2. Lost writes. The count is put before the reason that step 1 has left. The decision reads that count, and
+	// whether the promise still holds.
 	v.addProvenLosses(a.Proven)
 	if !recorded.LacksRealTime(h) {
 		v.addLossDecision(a.Evidence)
@@ -66,12 +80,18 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 	if a.WithConflicts != nil {
 		v.Facts.LossWithConflicts = a.WithConflicts
 	}
+
+	// 3. The facts that violate no level, and at worst make an answer undecided. decideBehind reads the decision of
+	// step 2.
 	for _, split := range a.Misses.Splits {
 		v.decideSplit(h, split, o)
 	}
 	v.decideBehind(h, a.Misses.Behind, o)
 	v.addLastingLags(h, a.LastingLags, o)
 	v.decideSilentPaths(h, a.silentReads, o)
+
+	// 4. Doubts come last, because they turn all that still holds into undecided, including the decision that no write
+	// was lost.
 	for _, doubt := range a.doubts {
 		v.Doubt(doubt.Code, doubt.Text)
 	}
@@ -80,7 +100,8 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 // decideDualLeader limits ordered lag on every path if two leaders of one epoch acknowledged writes. Nothing orders the
 // writes of such leaders, even if no read happens to show that.
 func (v *draft) decideDualLeader(h *histories.History, dual *leaders.DualLeader, o *Options) {
-	if dual == nil || slices.Contains(o.Allowed, verdicts.KindDualLeader) || slices.Contains(o.Allowed, verdicts.KindConflict) {
+	isAllowed := slices.Contains(o.Allowed, verdicts.KindDualLeader) || slices.Contains(o.Allowed, verdicts.KindConflict)
+	if dual == nil || isAllowed {
 		return
 	}
 	first, second := dual.Writes[0], dual.Writes[1]
@@ -105,34 +126,22 @@ func (v *draft) decideDualLeader(h *histories.History, dual *leaders.DualLeader,
 	}
 }
 
-// addLastingLags keeps the lags on the paths that are checked. A lag without a read is of the whole node.
-func (v *draft) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
-	for _, lag := range lags {
-		kept := verdicts.LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}
-		if lag.Read != nil {
-			kept.Path = h.Paths[lag.Read.Path]
-		}
-		if lag.Read == nil || o.Selects(kept.Path) {
-			v.Facts.LastingLags = append(v.Facts.LastingLags, kept)
-		}
-	}
-}
-
-// decideLostAtNextLeader breaks ordered lag on the paths whose reads prove that a leader went on without a
-// write. Such a leader never catches up.
+// decideLostAtNextLeader limits ordered lag on the paths whose reads prove that a leader went on without a
+// write. Such a leader never catches up. Each path gets only its first proof.
 func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Account, o *Options) {
 	// Such a loss is one kind of fork, so a policy that allows forks allows it too.
 	if slices.Contains(o.Allowed, verdicts.KindRolledBack) || slices.Contains(o.Allowed, verdicts.KindFork) {
 		return
 	}
 	x := &explain.Explainer{History: h}
-	isBroken := map[int16]bool{}
+	hasProof := map[int16]bool{}
 	for _, e := range misses.Lost {
 		path := h.Paths[e.Read.Path]
-		if e.OwnWrite == nil || isBroken[e.Read.Path] || !o.Selects(path) {
+		isLostAtNextLeader := e.OwnWrite != nil
+		if !isLostAtNextLeader || hasProof[e.Read.Path] || !o.Selects(path) {
 			continue
 		}
-		isBroken[e.Read.Path] = true
+		hasProof[e.Read.Path] = true
 		write := recorded.IndexOf(h, e.Lost[0])
 		own := recorded.IndexOf(h, e.OwnWrite)
 		read := recorded.IndexOf(h, e.Read)
@@ -144,7 +153,11 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 	}
 }
 
-// decideSplit withholds ordered lag if two nodes seem to have gone separate ways.
+// decideSplit limits ordered lag, without a proof, if two nodes seem to have gone separate ways. missed.Split has an
+// example.
+//
+// Unlike the other steps, it does not consult o.Allowed. That lists kinds of anomalies, and a split has no kind: one
+// order explains its reads, so all that is known is that they may be more than lag.
 func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options) {
 	write := split.First.Write()
 	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
@@ -166,19 +179,7 @@ func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options
 func (v *draft) decideBehind(h *histories.History, behind []missed.Behind, o *Options) {
 	const text = "no final read shows whether %s caught up after %s"
 	hasFinalReads := recorded.FinalReads(h) != histories.Open
-	var names []string
-	stuckByPath := make([][]string, len(h.Paths))
-	for _, b := range behind {
-		path := h.Paths[b.Read.Path]
-		if !o.Selects(path) {
-			continue
-		}
-		name := cmp.Or(h.Nodes[b.Read.Node], "a client") + words.Prefixed(" on path ", path)
-		names = append(names, name)
-		if b.LooksStuck && !slices.Contains(o.Allowed, verdicts.KindStuck) {
-			stuckByPath[b.Read.Path] = append(stuckByPath[b.Read.Path], name)
-		}
-	}
+	names, stuckByPath := namesOfNodesBehind(h, behind, o)
 	v.LookStuck = slices.Compact(slices.Sorted(slices.Values(slices.Concat(stuckByPath...))))
 	if hasFinalReads && len(v.LookStuck) > 0 {
 		why := verdicts.Note{Code: verdicts.CodeNoFinalAnswer, Text: fmt.Sprintf(text, listSomeNodes(v.LookStuck), "being stale for seconds with no fault in force")}
@@ -190,12 +191,45 @@ func (v *draft) decideBehind(h *histories.History, behind []missed.Behind, o *Op
 		}
 		return
 	}
-	// Without final reads, a stale last read is common. It is worth a warning only in a pass that has no other.
-	loss := v.JudgeLoss().Status
-	isQuietPass := v.Kept == Holds && loss != verdicts.LossSuspected && loss != verdicts.LossProven
-	if len(names) > 0 && (hasFinalReads || isQuietPass) {
+	// If other nodes got final reads, a node that is behind always gets a warning. Without final reads, a stale last
+	// read is common. It then gets one only if the promise holds, and no loss is suspected or proven.
+	lossStatus := v.JudgeLoss().Status
+	holdsWithoutLoss := v.Kept == Holds && lossStatus != verdicts.LossSuspected && lossStatus != verdicts.LossProven
+	if len(names) > 0 && (hasFinalReads || holdsWithoutLoss) {
 		v.Warn(verdicts.CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(names), "a last read that was stale"))
 	}
+}
+
+// addLastingLags copies the lags on the selected paths to v.Facts, and changes no level. A lag without a read is of the
+// whole node, and is always copied.
+func (v *draft) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
+	for _, lag := range lags {
+		fact := verdicts.LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}
+		if lag.Read != nil {
+			fact.Path = h.Paths[lag.Read.Path]
+		}
+		if lag.Read == nil || o.Selects(fact.Path) {
+			v.Facts.LastingLags = append(v.Facts.LastingLags, fact)
+		}
+	}
+}
+
+// namesOfNodesBehind returns names such as "n2 on path local" for the nodes that are behind on the selected paths.
+// stuckByPath is indexed like History.Paths. It has those names whose nodes look stuck, unless stuck nodes are allowed.
+func namesOfNodesBehind(h *histories.History, behind []missed.Behind, o *Options) (names []string, stuckByPath [][]string) {
+	stuckByPath = make([][]string, len(h.Paths))
+	for _, b := range behind {
+		path := h.Paths[b.Read.Path]
+		if !o.Selects(path) {
+			continue
+		}
+		name := cmp.Or(h.Nodes[b.Read.Node], "a client") + words.Prefixed(" on path ", path)
+		names = append(names, name)
+		if b.LooksStuck && !slices.Contains(o.Allowed, verdicts.KindStuck) {
+			stuckByPath[b.Read.Path] = append(stuckByPath[b.Read.Path], name)
+		}
+	}
+	return names, stuckByPath
 }
 
 // maxNodesInWarning is how many nodes a warning names.

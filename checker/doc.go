@@ -21,10 +21,10 @@
 //
 //	check.go              the steps of a check, in the function checkInSteps
 //	draft.go              the result while the check is under way
-//	paths.go, with_log.go which checks are run: for each read path, and with the system's own log
+//	paths*.go, with_log.go   which checks are run: for each read path, and with the system's own log
 //	conclude.go           the only file that sets the class and the answer of a result
 //	decide.go             applies the requirements to the facts about the whole history
-//	reason.go, warnings.go, divergences*.go   put the result into words
+//	reason.go, warnings*.go, ignored_input.go, divergences*.go   put the result into words
 //
 // # Staleness without versions
 //

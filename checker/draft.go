@@ -13,16 +13,20 @@ import (
 // moves its episodes to the draft of the whole history.
 type draft struct {
 	verdicts.HistoryResult
-	// paths has the drafts whose results are in Paths, and logged the one whose result is WithLog.Judgement, or nil.
-	paths  map[string]*draft
+	// paths has the drafts whose results are in Paths. It is empty if all reads were checked as one path. See setPaths.
+	paths map[string]*draft
+	// logged is the draft of a second check, with the outcomes from the system's own log, or nil. See setLogged.
 	logged *draft
-	// allPaths is the draft for the reads of all paths as one history, if paths has only a smaller group.
+	// allPaths is the draft for the reads of all paths as one history, if paths[verdicts.Together] is about a smaller
+	// group of paths. Otherwise it is nil.
 	allPaths *draft
 	// omittedEpisodes has the episodes beyond MaxEpisodes whose node was or may have been a deposed leader. They count for
 	// the facts, although the result does not list them.
-	omittedEpisodes  []Episode
+	omittedEpisodes []Episode
+	// hasInternalError is set if a part of the check failed because of a bug in the checker.
 	hasInternalError bool
-	checked          checkedReads
+	// checked has what the check of the reads leaves for the verifier and later steps. See takeCheckedReads.
+	checked checkedReads
 }
 
 // newDraft returns a draft that begins with a result.
@@ -39,11 +43,11 @@ func draftOf(f *findings.Path, model string) *draft {
 		e := episodeOf(found.Period, found.Description)
 		e.KeyName = found.KeyName
 		if found.Proof != nil {
-			e.Proof = new(*found.Proof) // later steps add to it
+			e.Proof = new(*found.Proof) // a copy, since later steps add to it
 		}
 		if found.Story != nil {
 			e.Divergence = new(*found.Story)
-			e.Tell(e.KnownStory()) // which now also fills in the sentences of the divergence
+			e.Tell(e.KnownStory()) // tell it again, to fill in the sentences of the divergence too
 		}
 		v.Episodes = append(v.Episodes, e)
 	}

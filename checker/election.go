@@ -30,14 +30,25 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 		return nil, err
 	}
 	measured := leaders.MeasureElection(h)
+	v := draftOfElection(h, measured)
+	v.concludeElection()
+	v.Incident = v.IncidentBy(nil)
+	v.warnOfAll(warningsOfHistory(h))
+	v.warnOfElection(h, measured)
+	return v, nil
+}
+
+// draftOfElection returns a draft with the overlaps and vacancies of an election. It has no class, answer or reason yet.
+func draftOfElection(h *histories.History, measured *leaders.MeasuredElection) *draft {
 	v := newDraft(verdicts.PathResult{Promise: None, Levels: map[Level]Answer{None: Holds}, Anomalies: []Anomaly{}})
 	v.Election = &measured.Election
 	v.Leaders = clusterTerms(h)
 	v.Episodes = []Episode{}
-	v.MoreEpisodes = max(0, len(measured.Overlaps)-verdicts.MaxEpisodes)
+	listed := min(len(measured.Overlaps), verdicts.MaxEpisodes)
+	v.MoreEpisodes = len(measured.Overlaps) - listed
 	v.Outages = []verdicts.Outage{}
 	v.LongestOutage = &verdicts.LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)}
-	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
+	for _, overlap := range measured.Overlaps[:listed] {
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
 	for _, vacancy := range measured.Vacancies {
@@ -45,11 +56,7 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 			v.Outages = append(v.Outages, outageOfVacancy(vacancy))
 		}
 	}
-	v.concludeElection()
-	v.Incident = v.IncidentBy(nil)
-	v.warnOfAll(warningsOfHistory(h))
-	v.warnOfElection(h, measured)
-	return v, nil
+	return v
 }
 
 // warnOfElection adds a doubt if the election ended without a leader, and a warning if its times
@@ -59,7 +66,7 @@ func (v *draft) warnOfElection(h *histories.History, measured *leaders.MeasuredE
 	// vacancy at the end counts only if it is the longest one, and too long for an ordinary
 	// election.
 	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > verdicts.LongestElection
-	// A run waits for a leader after it has healed all faults. settled is false if the run recorded
+	// A run waits for a leader after it has healed all faults. Settled is false if the run recorded
 	// that it waited in vain.
 	if !recorded.Settled(h) {
 		v.Doubt(verdicts.CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")

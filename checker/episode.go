@@ -44,21 +44,19 @@ func setCause(e *Episode, candidates []*recorded.Fault) {
 
 // gatherEpisodes moves the episodes of all paths up to v, sorts them with the worst first, and sets
 // v.Leaders.
-//
-// v.paths[Together] is the check of all paths together, which mostly finds the same reads again. So
-// an episode of that check is kept only in three cases:
-//
-//   - No single path has any episode.
-//   - The episode has contradictory reads, and no single path has any.
-//   - The episode is the best evidence of a deposed leader so far (addsBlame). Either it proves a
-//     deposed leader and no other episode does, or it shows a possible one and no other episode shows
-//     any.
 func gatherEpisodes(h *histories.History, v *draft) {
 	v.Leaders = clusterTerms(h)
 	if v.Episodes == nil {
 		v.Episodes = []Episode{}
 	}
-	var together []Episode
+	together := v.takeEpisodesOfPaths()
+	v.addEpisodesOfTogether(together)
+	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(&a, &b) })
+}
+
+// takeEpisodesOfPaths removes the episodes from all of v.paths. It adds those of single paths to v, and returns those
+// of the check of several paths together.
+func (v *draft) takeEpisodesOfPaths() (together []Episode) {
 	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
 		p := v.paths[name]
 		if name == verdicts.Together {
@@ -76,21 +74,30 @@ func gatherEpisodes(h *histories.History, v *draft) {
 		p.omittedEpisodes = nil
 		p.MoreEpisodes = 0
 	}
+	return together
+}
+
+// addEpisodesOfTogether adds episodes of the check of several paths together to those of the single paths. That check
+// mostly finds the same reads again, so an episode is added only in three cases:
+//
+//   - No single path has any episode.
+//   - The episode has contradictory reads, and no single path has any.
+//   - The episode is the best evidence of a deposed leader so far (addsBlame).
+func (v *draft) addEpisodesOfTogether(together []Episode) {
 	contradicts := func(e Episode) bool { return e.ContradictoryReads > 0 }
 	pathsHaveEpisodes := len(v.Episodes) > 0
 	pathsHaveContradiction := slices.ContainsFunc(v.Episodes, contradicts)
 	for _, e := range together {
-		moveToTogether(&e)
+		markAsTogether(&e)
 		addsContradiction := !pathsHaveContradiction && contradicts(e)
 		if !pathsHaveEpisodes || addsContradiction || addsBlame(&e, v.Episodes) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}
-	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(&a, &b) })
 }
 
-// moveToTogether marks an episode of the check of all paths together. Its reads may not be stale on their own path.
-func moveToTogether(e *Episode) {
+// markAsTogether marks an episode of the check of all paths together. Its reads may not be stale on their own path.
+func markAsTogether(e *Episode) {
 	e.Path = verdicts.Together
 	story := e.KnownStory()
 	story.Steps = slices.Clone(story.Steps)
@@ -110,6 +117,7 @@ func addsBlame(e *Episode, others []Episode) bool {
 	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)
 }
 
+// faultOf converts a fault of the history to the form that a verdict shows.
 func faultOf(f *histories.FaultSpan) verdicts.Fault {
 	return verdicts.Fault{Name: f.Name, Targets: f.Targets, FromMS: words.KnownMS(f.From), ToMS: words.KnownMS(f.To)}
 }
@@ -119,7 +127,8 @@ func faultOf(f *histories.FaultSpan) verdicts.Fault {
 // that a killed leader comes back as a follower. A pass must name such assumptions, so they are
 // collected in the bit set LeaderBasis.Cleared.
 func (v *draft) addClearingAssumptions(assumes verdicts.Assumptions) {
-	if basis := v.BasisOfLeaders(); assumes&^basis.Cleared != 0 {
+	basis := v.BasisOfLeaders()
+	if hasNew := assumes&^basis.Cleared != 0; hasNew {
 		basis.Cleared |= assumes
 		v.LeaderBasis = &basis
 	}

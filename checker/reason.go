@@ -19,13 +19,16 @@ import (
 // of each model, and for several paths.
 
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
+// It may also add a warning to v: see lagOrDivergenceSentence.
 func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 	switch {
 	case d.Subject == verdicts.OfObjects:
 		return v.objectSentence(f, d.Object.Register)
 	case d.Subject == verdicts.OfTransactions:
 		return isolationSentence(v, f.WhyUndecided)
-	case d.Subject == verdicts.OfMessages && len(v.WeakestBroken) > 0, v.Class == ClassDivergent:
+	case d.Subject == verdicts.OfMessages && len(v.WeakestBroken) > 0:
+		return brokenLevelSentence(v)
+	case v.Class == ClassDivergent: // of messages or coordination
 		return brokenLevelSentence(v)
 	}
 	return cmp.Or(f.WhyUndecided, f.Summary)
@@ -77,28 +80,34 @@ func (v *draft) objectSentence(f *findings.Path, isRegister bool) string {
 			reason += ": " + why
 		}
 		return reason
-	case ClassUndecided, ClassOneLeader, ClassTwoLeaders:
+	case ClassUndecided, ClassOneLeader, ClassTwoLeaders: // see below; only an election has the last two
 	}
-	reason := cmp.Or(f.WhyUndecided, "what was observed does not decide it")
-	// Registers that are not linearizable may either lag or diverge.
+	whyUndecided := cmp.Or(f.WhyUndecided, "what was observed does not decide it")
 	if isRegister && v.Levels[Linearizable] == Violated && v.Levels[OrderedLag] == Undecided {
-		told := cmp.Or(describeWorstStaleEpisode(v), objects.NoOrderInRealTime)
-		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
-			if len(v.Episodes) > 1 && v.Episodes[0].Kind == verdicts.EpisodeLag {
-				told = words.Were(v.StaleReads, "read") + " stale"
-			}
-			return told + undecidedClassSuffix + ": " + reason
-		}
-		v.Warn(verdicts.CodeOpenClass, reason)
-		if v.Kept == Holds {
-			return told + undecidedClassSuffix
-		}
-		return told
+		return v.lagOrDivergenceSentence(whyUndecided)
 	}
 	if v.Levels[OrderedLag] == Holds {
-		return "one order explains all reads, and whether it is linearizable too is not decided: " + reason
+		return "one order explains all reads, and whether it is linearizable too is not decided: " + whyUndecided
 	}
-	return reason
+	return whyUndecided
+}
+
+// lagOrDivergenceSentence is for registers that are not linearizable, and may either lag or diverge. If that leaves the
+// promise undecided, the sentence ends with whyUndecided. Otherwise whyUndecided is added to v as a warning.
+func (v *draft) lagOrDivergenceSentence(whyUndecided string) string {
+	violation := cmp.Or(describeWorstStaleEpisode(v), objects.NoOrderInRealTime)
+	if v.Kept == Undecided {
+		// The promise depends on the open question, and not on the node that lagged most. So only count the reads.
+		if len(v.Episodes) > 1 && v.Episodes[0].Kind == verdicts.EpisodeLag {
+			violation = words.Were(v.StaleReads, "read") + " stale"
+		}
+		return violation + undecidedClassSuffix + ": " + whyUndecided
+	}
+	v.Warn(verdicts.CodeOpenClass, whyUndecided)
+	if v.Kept == Holds {
+		return violation + undecidedClassSuffix
+	}
+	return violation
 }
 
 // lagSentence describes how stale the reads were.
@@ -121,8 +130,7 @@ func lagSentence(v *draft) string {
 func (v *draft) divergence(f *findings.Path) string {
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() {
-			title := a.Kind.Title()
-			return fmt.Sprintf("%s%s (%s)", strings.ToLower(title[:1]), title[1:], a.Kind)
+			return fmt.Sprintf("%s (%s)", titleInSentence(a.Kind), a.Kind)
 		}
 	}
 	return cmp.Or(f.Violation, "a weaker level is broken")
@@ -150,53 +158,75 @@ func describeWorstStaleEpisode(v *draft) string {
 	return text
 }
 
-// isolationSentence explains the verdict in one sentence. The broken level comes first.
-func isolationSentence(v *draft, undecided string) string {
+// isolationSentence explains the verdict on transactions in one sentence. It names the most informative of the weakest
+// broken levels, and then an anomaly that breaks it.
+func isolationSentence(v *draft, whyUndecided string) string {
 	if v.Class == ClassLinearizable {
 		return "one order of all transactions agrees with real time and with what each read"
 	}
 	if len(v.Anomalies) == 0 || len(v.WeakestBroken) == 0 {
-		return undecided
+		return whyUndecided
 	}
-	broken := slices.Clone(v.WeakestBroken)
-	slices.SortStableFunc(broken, func(a, b Level) int { return cmp.Compare(strength(a), strength(b)) })
-	if v.Class == ClassOrderedLag && strength(broken[0]) > 1 {
+	level := slices.MinFunc(v.WeakestBroken, func(a, b Level) int { return cmp.Compare(rankInReason(a), rankInReason(b)) })
+	if v.Class == ClassOrderedLag && rankInReason(level) >= rankStrongForm {
 		return lagSentence(v) // isolation levels are broken only by real time
 	}
-	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(broken[0]) })
-	kind := v.Anomalies[max(n, 0)].Kind
-	level, title := broken[0], kind.Title()
+	kind, _ := v.kindThatBreaks(level)
 	if level == RepeatableRead {
 		level = Serializable // both are broken, and what databases call repeatable read is weaker
 	}
-	return fmt.Sprintf("%s is broken: %s%s (%s)", level, strings.ToLower(title[:1]), title[1:], kind)
+	return fmt.Sprintf("%s is broken: %s (%s)", level, titleInSentence(kind), kind)
 }
 
-// strength ranks first the isolation levels that are most informative: any cycle breaks
-// repeatable read, and the strong forms also keep the order of clients or real time.
-func strength(l Level) int {
+// The ranks of broken levels. A reason names the level with the lowest rank, which says most about the anomaly.
+const (
+	rankPlainIsolation = iota
+	rankRepeatableRead // any cycle breaks it
+	rankStrongForm     // an isolation level that also keeps the order of clients or real time
+	rankNoIsolation    // any level that is not an isolation level
+)
+
+// rankInReason returns one of the ranks above. Strict serializability does not count as a strong form.
+func rankInReason(l Level) int {
 	switch {
 	case !slices.Contains(verdicts.IsolationLevels(), l):
-		return 3
+		return rankNoIsolation
 	case l != StrictSerializable && l.Implies(verdicts.StrongSessionReadUncommitted):
-		return 2
+		return rankStrongForm
 	case l == RepeatableRead:
-		return 1
+		return rankRepeatableRead
 	}
-	return 0
+	return rankPlainIsolation
 }
 
-// brokenLevelSentence names the anomaly that breaks the promise, or else the most serious one.
+// brokenLevelSentence names the anomaly that breaks the promise. If none does, it names a broken level and the most
+// serious anomaly.
 func brokenLevelSentence(v *draft) string {
-	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
-	kind := v.Anomalies[max(n, 0)].Kind
-	title, times := kind.Title(), ""
-	if n := v.AnomalyCounts[kind]; n > 1 {
-		times = fmt.Sprintf(", %d times", n)
+	kind, breaksPromise := v.kindThatBreaks(v.Promise)
+	times := ""
+	if count := v.AnomalyCounts[kind]; count > 1 {
+		times = fmt.Sprintf(", %d times", count)
 	}
-	text := fmt.Sprintf("%s%s (%s%s)", strings.ToLower(title[:1]), title[1:], kind, times)
-	if n < 0 { // it breaks none
+	text := fmt.Sprintf("%s (%s%s)", titleInSentence(kind), kind, times)
+	if !breaksPromise {
 		text = fmt.Sprintf("%s is broken: %s", v.WeakestBroken[0], text)
 	}
 	return text
+}
+
+// kindThatBreaks returns the kind of the first anomaly that breaks a level. If none does, it returns the kind of the
+// first anomaly, and false. v must have an anomaly.
+func (v *draft) kindThatBreaks(l Level) (kind Kind, found bool) {
+	for _, a := range v.Anomalies {
+		if a.Kind.Breaks(l) {
+			return a.Kind, true
+		}
+	}
+	return v.Anomalies[0].Kind, false
+}
+
+// titleInSentence returns the title of a kind of anomaly, with its first letter in lower case.
+func titleInSentence(kind Kind) string {
+	title := kind.Title()
+	return strings.ToLower(title[:1]) + title[1:]
 }

@@ -1,179 +1,21 @@
 package checker
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/hints"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file adds the warnings that need a whole verdict: hints on what to try, and what the check could not see.
-
-// addHints adds what a reader of the verdict should know or try.
-func (v *draft) addHints(ctx context.Context, h *histories.History, o Options, state prepare.State) {
-	if v.Class == ClassLinearizable && !hints.Overlaps(h) {
-		v.Warn(verdicts.CodeNoOverlap, "no two operations overlapped in time, so clients never raced; record several clients at once")
-	}
-	if ctx.Err() != nil {
-		return // the other hints check the history again
-	}
-	recheck := func(ctx context.Context, guessed Options) (hints.Result, error) {
-		again, err := checkOnce(ctx, h, &guessed, state.ForHint())
-		if err != nil {
-			return hints.Result{}, err
-		}
-		return again.forHints(), nil
-	}
-	guesser := &hints.Guesser{History: h, Model: modelOf(h, v, o), Options: o, State: state, Result: v.forHints(), Recheck: recheck}
-	if hint := guesser.OtherInitialValues(ctx); hint != "" {
-		v.Warn(verdicts.CodeTryInitial, hint)
-	}
-	if hint := guesser.OtherQueue(ctx); hint != "" {
-		v.Warn(verdicts.CodeTryModel, hint)
-	}
-}
-
-func (v *draft) forHints() hints.Result {
-	return hints.Result{
-		Class: v.Class, Kept: v.Kept, Linearizable: v.Levels[Linearizable],
-		Engine: v.Engine, HasPhantomValue: slices.ContainsFunc(v.Parts(), hasPhantomValue),
-	}
-}
-
-// hasPhantomValue reports whether a result has a read of a value that no client wrote.
-func hasPhantomValue(v *verdicts.PathResult) bool {
-	return v.AnomalyCounts[verdicts.KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0
-}
-
-// warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
-func (v *draft) warnOfChangedType(h *histories.History, o *Options) {
-	if v.Warns(verdicts.CodeChangedType) {
-		return
-	}
-	positions := map[int32]bool{}
-	collectProofPositions(v, positions)
-	if hint := hints.ChangedType(h, o, positions); hint != "" {
-		v.Warn(verdicts.CodeChangedType, hint)
-	}
-}
-
-// collectProofPositions adds the positions of the operations in all anomalies of v and its paths.
-// It leaves out stale reads, since they return values that were written.
-func collectProofPositions(v *draft, positions map[int32]bool) {
-	anomalies := v.Anomalies
-	if v.WithLog != nil {
-		anomalies = slices.Concat(anomalies, v.WithLog.Anomalies)
-	}
-	for _, a := range anomalies {
-		if a.Kind == verdicts.KindStale {
-			continue
-		}
-		for _, w := range a.Witness {
-			positions[int32(w.Index)] = true
-		}
-	}
-	for _, path := range v.paths {
-		collectProofPositions(path, positions)
-	}
-}
-
-// reportIgnoredInput tells the user about versions and initial values that the model did not use.
-// Usually it adds a warning to v. It returns an error if v could be a false pass.
-func reportIgnoredInput(c *prepare.Input, v *draft) error {
-	s := &c.Spec
-	if err := reportIgnoredVersions(c, v); err != nil {
-		return err
-	}
-	// Own is set for a user-defined model, which uses initial values only through its Start.
-	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
-	// Fallback is the initial value of every key that has no entry in Initial.
-	hasInitial := s.Fallback != model.NilDatum || len(s.Initial) > 0
-	if ignoresInitial && hasInitial {
-		v.Warn(verdicts.CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
-	}
-	warnOfNilReads(c, v)
-	// If the user named no model, the history may pass with the detected model and fail with another
-	// plausible one. The user then has to choose.
-	wasModelDetected := c.Options.Model == Model{}
-	if c.Model.ErrIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
-		return c.Model.ErrIfAmbiguous(c.History)
-	}
-	return nil
-}
-
-// warnOfNilReads counts the reads of nil that contradict the initial value, and were not taken for a violation.
-func warnOfNilReads(c *prepare.Input, v *draft) {
-	empty := 0
-	for key, value := range c.Spec.Initial {
-		if _, isGiven := c.Options.Initial[c.History.Keys[key]]; !isGiven && value == model.NilDatum {
-			empty++
-		}
-	}
-	if empty > 0 {
-		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
-	}
-	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != verdicts.OfObjects {
-		return
-	}
-	actions := c.Spec.Actions(c.History)
-	ignored := xslices.Count(c.History.Operations, func(op histories.Operation) bool {
-		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
-	})
-	if ignored > 0 {
-		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
-	}
-}
-
-// reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring
-// them could hide a bug. For example, the model of a counter accepts this history:
-//
-//	add 1, version 2
-//	add 1, version 1
-//
-// The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
-// an error instead of a warning, unless v fails anyway.
-func reportIgnoredVersions(c *prepare.Input, v *draft) error {
-	s := &c.Spec
-	// First find out whether any version was ignored. That depends on the model:
-	//
-	//   - A register checks versions, except on keys whose versions do not identify their writes.
-	//     Those versions were moved to a copy of the history, c.WithIgnoredVersions.
-	//   - Some models of transactions apply a transaction's version to all its writes
-	//     (OrdersByVersion), provided that the steps have no versions of their own.
-	//   - Any other model ignores all versions. c.versions says whether the history has any.
-	//
-	// historyWithUnused is a history that has the ignored versions, or nil if there are none.
-	ordersTransactions := c.Model.OrdersByVersion && !c.History.Data.HasStepVersions()
-	historyWithUnused := c.WithIgnoredVersions
-	if c.HasVersions && !s.Model.Register && !ordersTransactions {
-		historyWithUnused = c.History
-	}
-	if historyWithUnused != nil {
-		// The versions of a user-defined model may mean anything, so they are never suspicious.
-		if i := c.FindSuspiciousVersion(historyWithUnused); i != model.NoOp && !c.Model.IsUserDefined {
-			if v.Kept != Violated {
-				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
-			}
-			// The verdict fails anyway, but the versions may show a further violation. MayHide tells
-			// a policy so: allowing the known anomalies is then not enough for a pass.
-			v.MayHide = true
-			for _, path := range v.paths {
-				path.MayHide = true
-			}
-		}
-		v.Warn(verdicts.CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
-	}
-	return nil
-}
+// This file warns of what the check could not see, because the history does not name clients or nodes, or because no
+// read reached a node. These warnings change no answer. warnings_hints.go suggests other options, and ignored_input.go
+// reports input that the model did not use.
 
 // warnOfMissingClientsAndNodes warns of anomalies that the check could not have noticed. For example,
 // "read 2; read 1" is an anomaly if one client or one node saw both values in this order. Without

@@ -16,6 +16,6 @@
 // registers.go and transactions.go find the write behind each read. clocks.go finds the writes that a
 // read has passed over, and graph.go the cycles that follow from these and from versions. If there is none,
 // and versions leave the order of writes open, search.go looks for a sequential order. If values repeat,
-// choices.go tries the writes that each read may have seen. confirm_order.go and confirm_flaw.go check the
+// choices.go tries the writes that each read may have seen. confirm_order.go and confirm_flaw*.go check the
 // answers again, and share no code with the other files.
 package causal

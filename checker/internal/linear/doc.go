@@ -10,7 +10,7 @@
 //
 //   - The rules of package model are fastest, since they decide without a general search. For registers whose
 //     values repeat, repeated.go tries one that can only prove a violation, and one that can only find an order.
-//   - windowed.go is a just-in-time search that keeps only the pending operations (Lowe 2017).
+//   - windowed*.go is a just-in-time search that keeps only the pending operations (Lowe 2017).
 //     It follows a few of the possible states at a time (beam.go). If all of them fail, it goes
 //     back and follows more, unless refute.go proves that none can succeed. open_calls.go
 //     handles unknown outcomes, and trail.go turns the way that it found into an order.

@@ -1,10 +1,8 @@
 package linear
 
 import (
-	"cmp"
 	"context"
 	"math/bits"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 )
@@ -21,7 +19,13 @@ import (
 // completed, so it is pending or has taken effect.) If no configuration is left and none
 // was left out, there is no legal order.
 //
-// Five reductions, none of which changes the answer:
+// For example, when the read in "write 1 begins; write 2 begins; read 1" completes, the write of 1 must have taken
+// effect. The write of 2 may have done so before it, or may still be to come.
+//
+// A call is an operation as the search sees it. It is pending between its invocation and its completion, and then has
+// one of 64 slots, so that a set of pending calls is a uint64. A call of unknown outcome is open, and has no slot.
+//
+// These reductions make the search smaller, and none of them changes the answer:
 //
 // Matching reads are taken at once. A pending read that fits the state can take effect
 // now; it changes nothing, and a legal order that has it later stays legal if it is moved
@@ -55,8 +59,14 @@ import (
 // pending, their order cannot be observed: only x takes effect, and the others at their
 // own completions.
 //
-// This file is one step of the search. beam.go walks through the history and decides how
-// many configurations are kept; open_calls.go handles unknown outcomes.
+// This file moves the search past one completion, in passNextCompletion:
+//
+//  1. admitCall gives a slot to each call that was invoked before the completion.
+//  2. searchUntilEffect, in windowed_effect.go, finds the ways in which x can take effect.
+//  3. dropDominated, in windowed_dominance.go, removes the configurations that are not needed.
+//
+// beam.go walks through the history and decides how many configurations are kept; open_calls.go handles unknown
+// outcomes.
 
 // windowSlots is how many calls can be pending at once, not counting calls that never
 // complete.
@@ -74,22 +84,26 @@ type configuration struct {
 // reductions selects among the reductions above, so that each can be compared with the
 // plain search separately.
 type reductions struct {
-	matchingReads, hiddenWrites, equalOpen, dominated bool
-
-	unseenOpen   bool // see observable
-	awaitedOpen  bool // see listPromisingClasses
-	equalPending bool
+	matchingReads bool // matching reads are taken at once
+	hiddenWrites  bool // writes that could be hidden are free
+	equalOpen     bool // equal open calls are one
+	dominated     bool // dominated configurations are dropped
+	unseenOpen    bool // open updates that nobody saw are left out; see observable
+	awaitedOpen   bool // open updates wait for a call that needs them; see listPromisingClasses
+	equalPending  bool // equal pending updates go in order of completion
 }
 
 // allReductions enables all reductions, as in every normal search.
-var allReductions = reductions{true, true, true, true, true, true, true}
+var allReductions = reductions{
+	matchingReads: true, hiddenWrites: true, equalOpen: true, dominated: true, unseenOpen: true, awaitedOpen: true, equalPending: true,
+}
 
 // searchPosition has everything that the search needs to continue from a position.
 type searchPosition struct {
 	completions, invocations int // already passed
 
-	now   []configuration
-	slots [windowSlots]int32 // numbers of the pending calls
+	now   []configuration    // all that are possible at this position, unless cut is set
+	slots [windowSlots]int32 // the pending calls, as indexes into Program.Calls
 	// sooner are the pending calls equal to the one in a slot that complete before it.
 	sooner [windowSlots]uint64
 	// Sets of slots: all occupied slots, the slots with reads, and the slots with blind writes.
@@ -104,17 +118,19 @@ type searchWindow struct {
 	searchPosition
 	p   *model.Program
 	use reductions
-	// telling is set if reads can change a state, see readFits.
-	telling bool
-	returns []int32 // the calls that complete, in order of completion
-	open    openCalls
-	beam    beamLimits
-	budget  *searchBudget
+	// readsChangeState is set if a read can change a state: see readFits.
+	readsChangeState bool
+	returns          []int32 // the calls that complete, in order of completion
+	open             openCalls
+	beam             beamLimits
+	budget           *searchBudget
 
 	// overwrittenReaders is the result of model.Program.OverwrittenReaders, and may be nil. readers is its buffer.
 	overwrittenReaders func(state uint64, c *model.Call, calls []int32) []int32
 	readers            []int32
 
+	// During a completion, queue has the configurations in which the call has yet to take effect, and next those in
+	// which it has. next then replaces now.
 	next, queue []configuration
 	met         map[configuration]struct{} // see isNew
 	peakMetSize int                        // a table that is cleared keeps its size
@@ -128,7 +144,7 @@ func newWindow(p *model.Program, b *searchBudget, use reductions, width int) *se
 		met:     map[configuration]struct{}{},
 	}
 	w.now = []configuration{{state: p.Machine.Start()}}
-	_, w.telling = p.Machine.(*model.VersionedMachine)
+	_, w.readsChangeState = p.Machine.(*model.VersionedMachine)
 	w.open.init(p, use)
 	w.supply = make([]uint32, len(w.open.classes))
 	return w
@@ -138,16 +154,12 @@ func newWindow(p *model.Program, b *searchBudget, use reductions, width int) *se
 // search.
 func (w *searchWindow) passNextCompletion(ctx context.Context) keyResult {
 	w.budget.taken++
-	last := w.returns[w.completions]
-	done := &w.p.Calls[last]
-	for ; w.invocations < len(w.p.Calls) && w.p.Calls[w.invocations].Invoked < done.Completed; w.invocations++ {
+	completing := w.returns[w.completions]
+	completedAt := w.p.Calls[completing].Completed
+	for ; w.invocations < len(w.p.Calls) && w.p.Calls[w.invocations].Invoked < completedAt; w.invocations++ {
 		c := &w.p.Calls[w.invocations]
 		if !c.Known {
-			if class := w.open.classOf[w.invocations]; class != forgotten {
-				if w.supply[class]++; w.supply[class] == 1 {
-					w.open.left = append(w.open.left, class)
-				}
-			}
+			w.admitOpenCall(w.invocations)
 			continue
 		}
 		slot := bits.TrailingZeros64(^w.pending)
@@ -159,7 +171,7 @@ func (w *searchWindow) passNextCompletion(ctx context.Context) keyResult {
 		}
 		w.admitCall(slot, int32(w.invocations))
 	}
-	if why := w.completeCall(ctx, w.slotOf(last)); why != "" {
+	if why := w.completeCall(ctx, w.slotOf(completing)); why != "" {
 		return w.giveUp(why)
 	}
 	w.completions++
@@ -176,6 +188,18 @@ func (w *searchWindow) slotOf(call int32) int {
 		left &= left - 1
 	}
 	return bits.TrailingZeros64(left)
+}
+
+// admitOpenCall adds a call of unknown outcome to the supply of its class.
+func (w *searchWindow) admitOpenCall(number int) {
+	class := w.open.classOf[number]
+	if class == forgotten {
+		return
+	}
+	w.supply[class]++
+	if w.supply[class] == 1 {
+		w.open.left = append(w.open.left, class)
+	}
 }
 
 // admitCall puts a call into a slot, and lets it take effect if it is a matching read.
@@ -228,7 +252,7 @@ func (w *searchWindow) readFits(state uint64, read *model.Call) bool {
 }
 
 // completeCall removes the call in a slot from the window: by now it must have taken effect
-// in every configuration.
+// in every configuration. why is the reason to give up, or "".
 func (w *searchWindow) completeCall(ctx context.Context, slot int) (why string) {
 	x := uint64(1) << slot
 	w.next = w.next[:0]
@@ -239,7 +263,7 @@ func (w *searchWindow) completeCall(ctx context.Context, slot int) (why string) 
 			w.next = append(w.next, c)
 			continue
 		}
-		if c.free&x != 0 {
+		if c.free&x != 0 { // it may have been hidden, or may take effect visibly now
 			hidden := c
 			hidden.free &^= x
 			w.next = append(w.next, hidden)
@@ -257,41 +281,7 @@ func (w *searchWindow) completeCall(ctx context.Context, slot int) (why string) 
 	return ""
 }
 
-// searchUntilEffect follows the configurations in the queue until x has taken effect.
-func (w *searchWindow) searchUntilEffect(ctx context.Context, x uint64) (why string) {
-	if len(w.met) > 0 {
-		clear(w.met)
-	}
-	w.listPromisingClasses()
-	maxExpansions := w.beam.maxExpansions()
-	for i := 0; i < len(w.queue); i++ {
-		if i == maxExpansions {
-			w.cut = true
-			break
-		}
-		if i%256 == 255 {
-			if why := w.reasonToStop(ctx); why != "" {
-				return why
-			}
-		}
-		w.tryNextCalls(w.queue[i], x)
-	}
-	return ""
-}
-
-// reasonToStop returns the reason to stop, or "" while the search may continue.
-func (w *searchWindow) reasonToStop(ctx context.Context) string {
-	const listed, inTable = 40 + 16, 88 // bytes of a configuration with its step, and in a table that has just grown
-	kept := cap(w.next) + cap(w.now) + cap(w.queue)
-	for i := range w.beam.points {
-		kept += len(w.beam.points[i].now)
-	}
-	w.peakMetSize = max(w.peakMetSize, len(w.met))
-	held := int64(kept)*listed + int64(w.peakMetSize)*inTable + w.p.Machine.Bytes() + w.open.memoryUsed()
-	return w.budget.reasonToStop(ctx, held)
-}
-
-// emptySlot empties a slot.
+// emptySlot removes a slot from all sets of slots, so that another call can use it.
 func (w *searchWindow) emptySlot(slot int) {
 	x := uint64(1) << slot
 	w.pending &^= x
@@ -300,198 +290,4 @@ func (w *searchWindow) emptySlot(slot int) {
 	for left := w.pending; left != 0; left &= left - 1 {
 		w.sooner[bits.TrailingZeros64(left)] &^= x
 	}
-}
-
-// tryNextCalls tries every call that may take effect next in c on the way to x.
-func (w *searchWindow) tryNextCalls(c configuration, x uint64) {
-	alone := w.p.Pure && w.reads&^c.done == 0
-	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
-		bit := left & -left
-		if alone && bit != x {
-			continue
-		}
-		if bit&w.reads != 0 && w.use.matchingReads && !w.telling {
-			continue // matching reads are taken at once; this one does not match
-		}
-		slot := bits.TrailingZeros64(bit)
-		if w.sooner[slot]&^c.done != 0 {
-			continue
-		}
-		call := w.pendingCall(slot)
-		if w.overwrittenReaders != nil && w.tooSoon(&c, w.slots[slot]) {
-			continue
-		}
-		state, ok := w.p.Machine.Step(c.state, call)
-		if !ok {
-			continue
-		}
-		after := c
-		after.state = state
-		after.done |= bit
-		after.free &^= bit
-		if bit&w.blind != 0 {
-			after.free |= w.blind &^ after.done
-		}
-		w.recordConfiguration(after, w.slots[slot], x, bit&w.blind != 0 && bit != x)
-	}
-	if alone {
-		return
-	}
-	for _, n := range w.open.awaited {
-		class := &w.open.classes[n]
-		if !w.canUse(&c, n) || (w.overwrittenReaders != nil && w.tooSoon(&c, class.first)) {
-			continue
-		}
-		state, ok := w.p.Machine.Step(c.state, &w.p.Calls[class.first])
-		if !ok {
-			continue
-		}
-		hidesWrite := class.blind && w.blind&^(c.done|c.free) != 0
-		if state == c.state && !hidesWrite {
-			continue // nothing would change
-		}
-		after := c
-		after.state = state
-		w.useOpen(&after, n)
-		if class.blind {
-			after.free |= w.blind &^ after.done
-		}
-		w.recordConfiguration(after, class.first, x, class.blind)
-	}
-}
-
-// tooSoon reports whether a call would overwrite for good what another has yet to read.
-func (w *searchWindow) tooSoon(c *configuration, call int32) bool {
-	w.readers = w.overwrittenReaders(c.state, &w.p.Calls[call], w.readers[:0])
-	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
-		if other := w.slots[bits.TrailingZeros64(left)]; other != call && slices.Contains(w.readers, other) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(w.readers, func(other int32) bool { return int(other) >= w.invocations })
-}
-
-// recordConfiguration records a configuration that a call led to on the way to x. If that call was a
-// blind write other than x, it does so only if something could see the write.
-func (w *searchWindow) recordConfiguration(c configuration, by int32, x uint64, mustBeSeen bool) {
-	w.budget.taken++
-	seen := false
-	for left := w.reads & w.pending &^ c.done; left != 0; left &= left - 1 {
-		bit := left & -left
-		switch next, ok := w.p.Machine.Step(c.state, w.pendingCall(bits.TrailingZeros64(bit))); {
-		case !ok:
-		case next == c.state && w.use.matchingReads:
-			c.done |= bit
-			fallthrough
-		default:
-			seen = true
-		}
-	}
-	if mustBeSeen && !seen && !w.canFollow(c) {
-		return
-	}
-	finished := c.done&x != 0
-	if !finished && !w.isNew(c) {
-		return
-	}
-	c.trail = &trailStep{c.trail, by, int32(w.completions)}
-	if finished {
-		c.done &^= x
-		w.next = append(w.next, c) // undominated removes duplicates
-	} else {
-		w.queue = append(w.queue, c)
-	}
-}
-
-// isNew reports whether a configuration is not in the queue yet. A few are compared one
-// by one; for more a table is used.
-func (w *searchWindow) isNew(c configuration) bool {
-	const few = 16
-	if len(w.queue) <= few {
-		return !slices.ContainsFunc(w.queue, func(other configuration) bool { return sameConfiguration(other, c) })
-	}
-	if len(w.met) == 0 {
-		for _, other := range w.queue {
-			other.trail = nil
-			w.met[other] = struct{}{}
-		}
-	}
-	before := len(w.met)
-	c.trail = nil
-	w.met[c] = struct{}{}
-	return len(w.met) > before
-}
-
-// sameConfiguration reports whether two configurations are equal, regardless of how the search reached
-// them.
-func sameConfiguration(a, b configuration) bool {
-	a.trail = b.trail
-	return a == b
-}
-
-// canFollow reports whether an update that is not blind can take effect in c.
-func (w *searchWindow) canFollow(c configuration) bool {
-	for left := w.pending &^ (c.done | w.blind | w.reads); left != 0; left &= left - 1 {
-		if _, ok := w.p.Machine.Step(c.state, w.pendingCall(bits.TrailingZeros64(left))); ok {
-			return true
-		}
-	}
-	for _, n := range w.open.awaited {
-		class := &w.open.classes[n]
-		if class.blind || !w.canUse(&c, n) {
-			continue
-		}
-		if state, ok := w.p.Machine.Step(c.state, &w.p.Calls[class.first]); ok && state != c.state {
-			return true
-		}
-	}
-	return false
-}
-
-// dropDominated sorts configurations and drops each configuration that another one dominates.
-func (w *searchWindow) dropDominated(all []configuration) []configuration {
-	if len(all) < 2 {
-		return all
-	}
-	fixed := w.pending &^ (w.reads | w.blind)
-	slices.SortFunc(all, func(a, b configuration) int {
-		switch {
-		case a.state != b.state:
-			return cmp.Compare(a.state, b.state)
-		case a.done&fixed != b.done&fixed:
-			return cmp.Compare(a.done&fixed, b.done&fixed)
-		case a.open != b.open:
-			return cmp.Compare(a.open, b.open)
-		case a.free != b.free: // freer first: more likely to dominate
-			return cmp.Compare(b.free, a.free)
-		}
-		return cmp.Compare(b.done, a.done)
-	})
-	if !w.use.dominated {
-		return slices.CompactFunc(all, sameConfiguration)
-	}
-	kept := all[:0]
-	group := 0 // start of the group of the last one kept
-	for _, c := range all {
-		if len(kept) > 0 && (kept[group].state != c.state || kept[group].done&fixed != c.done&fixed) {
-			group = len(kept)
-		}
-		if !slices.ContainsFunc(kept[group:], func(a configuration) bool { return w.dominates(&a, &c) }) {
-			kept = append(kept, c)
-		}
-	}
-	return kept
-}
-
-// dominates reports whether a can do everything that b can, given that the state and the
-// updates in effect, other than blind writes, are the same.
-func (w *searchWindow) dominates(a, b *configuration) bool {
-	if b.done&w.reads&^a.done != 0 {
-		return false
-	}
-	// Blind writes: free in a, or marked the same in both.
-	if w.blind&^a.free&((a.done^b.done)|(a.free^b.free)) != 0 {
-		return false
-	}
-	return w.open.lists.atMost(a.open, b.open)
 }

@@ -7,7 +7,8 @@
 //	missed/rules.go        a read lacks a write: was the write kept or lost? Start here.
 //	rolled_back*.go        proofs from faults, versions and sums
 //	record.go              the system's own log and the event "store-has", which registers.go counts
-//	evidence.go, open.go   signs of a loss that are no proof, and unread.go a failover after which nobody looked
+//	proven.go              the count of all proven losses
+//	evidence*.go, open.go  signs of a loss that are no proof, and unread.go a failover after which nobody looked
 //	deposed_writes.go      the writes of a deposed leader that no other node is seen to have
 //	concurrent.go          the milder status under levels that let either of two concurrent writes win
 //

@@ -2,11 +2,17 @@ package model
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
+
+// A model can be written as a Definition: a plain function from a state and an operation to the next state. The models
+// of users are written so, which is what "own" means here, and so are some built-in ones. A Definition is run in two
+// ways:
+//
+//   - ownMachine, in own_machine.go, numbers its states for the searches.
+//   - ownObject replays the order that a search has found, to confirm it.
 
 // Definition defines an object: what its operations do when they come one at a time. S is
 // its state; two states are the same if they are ==.
@@ -31,7 +37,7 @@ type Definition[S comparable] struct {
 	Results func(state S, op Op) []histories.Value
 }
 
-// completeDefinition completes a model that is written as a Definition.
+// completeDefinition returns a copy of m that has the name and the behaviour of d.
 func completeDefinition[S comparable](d *Definition[S], m Model) *Model {
 	m.Name = d.Name
 	m.Own = d
@@ -48,11 +54,12 @@ type Op struct {
 	Known bool
 }
 
-// Own is a Definition with any type of state.
+// Own is a Definition with any type of state. It lets a Model, which has no type parameter, hold one.
 type Own interface {
 	newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error)
 	newObject(h *histories.History, initial histories.Datum) (object, error)
 	Actions(h *histories.History) *actionTable
+	// Starts reports whether the definition has a Start, and so uses initial values.
 	Starts() bool
 	// Functions returns the names of the functions that change nothing, and the names of all other functions.
 	Functions() (reads, updates []string)
@@ -63,6 +70,7 @@ func (d *Definition[S]) Starts() bool { return d.Start != nil }
 
 func (d *Definition[S]) Functions() (reads, updates []string) { return d.Reads, d.Updates }
 
+// validateOp returns the error of Refuse for an operation, with the position of that operation.
 func (d *Definition[S]) validateOp(h *histories.History, op *histories.Operation) error {
 	if d.Refuse == nil {
 		return nil
@@ -73,7 +81,8 @@ func (d *Definition[S]) validateOp(h *histories.History, op *histories.Operation
 	return nil
 }
 
-// Actions numbers the functions of a history that the definition has.
+// Actions returns the action for each function of a history that the definition has. All reads share ActRead, and each
+// update gets an action of its own.
 func (d *Definition[S]) Actions(h *histories.History) *actionTable {
 	acts := new(actionTable)
 	for f, name := range h.Functions {
@@ -87,6 +96,7 @@ func (d *Definition[S]) Actions(h *histories.History) *actionTable {
 	return acts
 }
 
+// initialState returns the state before the first operation.
 func (d *Definition[S]) initialState(h *histories.History, initial histories.Datum) (state S, err error) {
 	if d.Start == nil {
 		return state, nil
@@ -101,8 +111,11 @@ func (d *Definition[S]) initialState(h *histories.History, initial histories.Dat
 // an operation of unknown outcome fits everywhere, as it may not have happened.
 func (d *Definition[S]) guardedStep(state S, op Op, a Action) (S, bool) {
 	next, ok := d.Step(state, op)
-	if !ok || a == ActRead {
-		return state, ok || !op.Known
+	if !ok {
+		return state, !op.Known
+	}
+	if a == ActRead {
+		return state, true
 	}
 	return next, true
 }
@@ -111,108 +124,12 @@ func (d *Definition[S]) guardedStep(state S, op Op, a Action) (S, bool) {
 func newOp(h *histories.History, op *histories.Operation, known bool) Op {
 	o := Op{F: FunctionName(h, op.F), Input: h.Data.Unpack(op.Argument), Known: known}
 	switch {
-	case op.F == histories.CAS:
+	case op.F == histories.CAS: // the history keeps the expected value in Argument, and the new one in Result
 		o.Input = histories.List(o.Input, h.Data.Unpack(op.Result))
 	case known:
 		o.Output = h.Data.Unpack(op.Result)
 	}
 	return o
-}
-
-// ownMachine numbers the states of a definition. It caches each step, since a search
-// repeats the same ones many times.
-type ownMachine[S comparable] struct {
-	d      *Definition[S]
-	ops    []Op // by the arg of a call
-	states []S
-	number map[S]uint64
-	steps  map[ownStep]uint64 // the state after a step, or refused
-	held   int64              // bytes of the states
-}
-
-type ownStep struct {
-	state, op uint64
-	known     bool
-}
-
-const refused = ^uint64(0)
-
-func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
-	first, err := d.initialState(h, initial)
-	if err != nil {
-		return nil, err
-	}
-	m := &ownMachine[S]{d: d, states: []S{first}, number: map[S]uint64{first: 0}, steps: map[ownStep]uint64{}}
-	numbers := valueNumbering[Op]{}
-	for i := range calls {
-		c := &calls[i]
-		op := newOp(h, &h.Operations[c.Op], c.Known)
-		n := uint64(numbers.numberOf(op))
-		if n == uint64(len(m.ops)) {
-			m.ops = append(m.ops, op)
-		}
-		c.Arg, c.Res = n, 0
-	}
-	return m, nil
-}
-
-// The first state has number 0.
-func (m *ownMachine[S]) Start() uint64 { return 0 }
-func (m *ownMachine[S]) Bytes() int64  { return m.held + int64(len(m.steps)*64) }
-
-func (m *ownMachine[S]) Describe(state uint64) string { return fmt.Sprint(m.states[state]) }
-
-func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
-	at := ownStep{state, c.Arg, c.Known}
-	after, ok := m.steps[at]
-	if !ok {
-		after = m.computeStep(at, c.Action)
-		m.steps[at] = after
-	}
-	if after == refused {
-		return state, false
-	}
-	return after, true
-}
-
-func (m *ownMachine[S]) computeStep(at ownStep, a Action) uint64 {
-	op := m.ops[at.op]
-	if !at.known {
-		op.Known = false
-		op.Output = histories.Nil
-	}
-	next, ok := m.d.guardedStep(m.states[at.state], op, a)
-	if !ok {
-		return refused
-	}
-	n, ok := m.number[next]
-	if !ok {
-		n = uint64(len(m.states))
-		m.number[next] = n
-		m.states = append(m.states, next)
-		state := reflect.ValueOf(&m.states[n]).Elem()
-		m.held += 64 + 3*int64(state.Type().Size()) + textBytes(state)
-	}
-	return n
-}
-
-// textBytes returns the memory that the strings in a state take, including the strings in its values.
-func textBytes(v reflect.Value) (n int64) {
-	switch v.Kind() {
-	case reflect.String:
-		return int64(v.Len()) * 9 / 8 // allocations are rounded up
-	case reflect.Interface:
-		return textBytes(v.Elem())
-	case reflect.Struct:
-		for i := range v.NumField() {
-			n += textBytes(v.Field(i))
-		}
-	case reflect.Array:
-		for i := range v.Len() {
-			n += textBytes(v.Index(i))
-		}
-	}
-	return n
 }
 
 // ownObject replays operations for a certificate.

@@ -2,7 +2,6 @@ package model
 
 import (
 	"encoding/binary"
-	"maps"
 	"math"
 	"slices"
 
@@ -18,9 +17,11 @@ import (
 //
 // stateTexts numbers these strings, and such a number is the state that a search sees.
 type registersMachine struct {
-	txns [][]cellStep // by Call.Arg
+	txns [][]cellStep // the steps of each transaction, by Call.Arg
+	// A state is built in the buffer next of stateTexts, and numberOfNext then returns its number.
 	stateTexts
 
+	// The value nil has the number 0, so a cell of zeros is an empty register.
 	keys, values valueNumbering[histories.Value]
 }
 
@@ -41,13 +42,14 @@ func (s cellStep) asRead() cellStep { return cellStep{at: s.at, value: s.value} 
 
 // Two numbers stand for more than one value.
 const (
-	unreadValue = math.MaxUint32     // stands for all values that nobody reads
-	anyValue    = math.MaxUint32 - 1 // fits every read
+	unreadValue = math.MaxUint32     // stands for all values that nobody reads; see mergeUnread
+	anyValue    = math.MaxUint32 - 1 // fits every read; see FromAnywhere
 )
 
 // valueNumbering gives values the numbers from 0.
 type valueNumbering[T comparable] map[T]uint32
 
+// numberOf returns the number of v. A new value gets the next number.
 func (n valueNumbering[T]) numberOf(v T) uint32 {
 	i, ok := n[v]
 	if !ok {
@@ -79,8 +81,13 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 		}
 	}
 	m.mergeUnread()
+	m.addFirstState(first)
+	return m, nil
+}
 
-	// The first state gets the number 0. Keys that the calls do not use have no cell.
+// addFirstState gives the number 0 to a state, which is a map from keys to values. All transactions must have been
+// numbered, since only the keys that they use get a cell.
+func (m *registersMachine) addFirstState(first histories.Value) {
 	m.next = make([]byte, cellBytes*len(m.keys))
 	pairs, _ := first.Pairs()
 	for _, p := range pairs {
@@ -89,7 +96,6 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 		}
 	}
 	m.numberOfNext()
-	return m, nil
 }
 
 // numberSteps translates the steps of a transaction. If that has no result, only its writes are known.
@@ -126,6 +132,7 @@ func (m *registersMachine) mergeUnread() {
 func (m *registersMachine) Start() uint64 { return 0 }
 func (m *registersMachine) Bytes() int64  { return int64(len(m.states))*96 + m.size }
 
+// Step runs the steps of a transaction in order. It refuses one of known outcome if a read does not fit its cell.
 func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	copy(m.next, m.states[state])
 	for _, s := range m.txns[c.Arg] {
@@ -160,76 +167,4 @@ func (m *registersMachine) Describe(state uint64) string {
 // valueAt returns the read that fits the cell at an offset in a state.
 func (m *registersMachine) valueAt(state uint64, at int) cellStep {
 	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+cellBytes]))}
-}
-
-// seenBy returns a function that reports whether a call writes a value that one of the calls read.
-func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
-	read := map[cellStep]bool{}
-	for i := range calls {
-		for _, s := range m.txns[calls[i].Arg] {
-			if !s.write && calls[i].Known {
-				read[s] = true
-			}
-		}
-	}
-	return func(c *Call) bool {
-		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return s.write && read[s.asRead()] })
-	}
-}
-
-// FromAnywhere returns the program with a machine that starts in a state which fits every read, or
-// nil for all models but Registers.
-func (p *Program) FromAnywhere() *Program {
-	m, ok := p.Machine.(*registersMachine)
-	if !ok {
-		return nil
-	}
-	open := *m
-	open.stateTexts = stateTexts{next: make([]byte, len(m.next))}
-	for at := 0; at < len(open.next); at += cellBytes {
-		binary.BigEndian.PutUint32(open.next[at:], anyValue)
-	}
-	open.numberOfNext()
-	return &Program{Calls: p.Calls, Machine: &open, Resets: func(*Call) bool { return true }}
-}
-
-// OverwrittenReaders lets a search give up early on a call that comes too soon. It returns a function that appends
-// to calls the indexes of those which must come before c, because they read a value that c would overwrite in a state
-// and that nothing can write again:
-//
-//	write x=1; write x=2; read x=1    while x is 1, the write of 2 must wait for the read
-//
-// The function is nil for all models but Registers.
-func (p *Program) OverwrittenReaders() func(state uint64, c *Call, calls []int32) []int32 {
-	m, ok := p.Machine.(*registersMachine)
-	if !ok {
-		return nil
-	}
-	readers := map[cellStep][]int32{}
-	sources := map[cellStep]int{} // how many writes can put a value into a cell, where the first state counts as one
-	for at := 0; at < len(m.next); at += cellBytes {
-		sources[m.valueAt(0, at)]++
-	}
-	for i, c := range p.Calls {
-		txn := m.txns[c.Arg]
-		for n, s := range txn {
-			if s.write {
-				sources[s.asRead()]++
-				continue
-			}
-			readsOwnWrite := slices.ContainsFunc(txn[:n], func(own cellStep) bool { return own.write && own.at == s.at })
-			if c.Known && !readsOwnWrite {
-				readers[s] = append(readers[s], int32(i))
-			}
-		}
-	}
-	maps.DeleteFunc(readers, func(s cellStep, _ []int32) bool { return sources[s] > 1 })
-	return func(state uint64, c *Call, calls []int32) []int32 {
-		for _, s := range m.txns[c.Arg] {
-			if s.write {
-				calls = append(calls, readers[m.valueAt(state, s.at)]...)
-			}
-		}
-		return calls
-	}
 }

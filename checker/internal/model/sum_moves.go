@@ -1,9 +1,20 @@
 package model
 
-import (
-	"slices"
-)
+import "slices"
 
+// This file lists the moves for the search in sum_search.go. A move is a set of updates that leads from the balances of
+// one read to those of another:
+//
+//	read {a: 5, b: 0}
+//	transfer 2 from a to b    still pending
+//	transfer 3 from a to b    still pending
+//	read {a: 2, b: 3}         the move to this read has only the transfer of 3
+//
+// addCostlierMoves chooses the read. listMoves and chooseUpdate then call each other to build the sets, and recordMove
+// keeps each set that fits. The waiting calls of a node are sorted by completion. The parameter due is how many of them
+// are in the move because real time demands it. The cost of a move measures the updates beyond those that the read
+// itself demands, and cheap moves are listed first.
+//
 // A move to a read has all updates that completed before the read began. The others are chosen
 // one at a time: if an account is short, one of the updates that pay into it must be among them.
 // Choosing an update also takes the updates that completed before it began.
@@ -21,39 +32,56 @@ const unknownCost = 3
 // updateClass holds equal updates of unknown outcome. The first invoked are used first.
 type updateClass struct {
 	calls  []int32
-	used   int
-	barred bool
+	used   int  // how many of calls are on the path of the search, or in the move
+	barred bool // like the mark barred below
 }
 
 // The marks of waiting calls while a move is built.
 const (
-	undecided uint8 = iota
-	taken
-	barred
+	undecided uint8 = iota // it may still be chosen
+	taken                  // it was chosen for the move
+	barred                 // all moves with it were tried, so it is not chosen again
 )
+
+// Each account has two sides: the updates that pay into it, and those that pay out of it. Sides are numbered, so that
+// they can index a slice.
+func sideInto(account int) int  { return 2 * account }
+func sideOutOf(account int) int { return 2*account + 1 }
+
+// noSide stands in for a side where there is none.
+const noSide = -1
 
 // moveLister is the working memory for listing moves.
 type moveLister struct {
+	// The updates of unknown outcome, as groupUpdatesIntoClasses has grouped them.
 	classes []updateClass
-	classOf map[int32]int
-	paying  [][]int // classes, by 2*account for updates that pay into it, and +1 out of it
-	gone    []bool  // by call: it is on the path
+	classOf map[int32]int // by call: the index into classes
+	paying  [][]int       // by side: the indexes of the classes on that side
 
-	from             *searchNode
-	read             int32
-	missing          []int64 // by account
-	marks            []uint8 // by place in waiting
-	chosen           []int32 // updates of unknown outcome
-	unknown          int64   // their amounts, plus the amounts of the earlier moves
-	minCost, maxCost int     // the costs of the moves to list
-	until            int     // the last step
-	more             bool    // there may be moves that cost more
-	// anyMove is set to ask only whether some set of the waiting updates fits, in any order.
+	gone []bool // by call: it is on the path of the search
+
+	// The move that is being built. beginMoveTo starts one.
+	from    *searchNode
+	read    int32   // the call to which the move leads
+	missing []int64 // by account: the balance that the read returned, minus the balance after the move so far
+	marks   []uint8 // by place in from.waiting
+	chosen  []int32 // the updates of unknown outcome in the move
+	unknown int64   // their amounts, plus those of such updates in the earlier moves
+
+	// The limits of the listing.
+	minCost, maxCost int  // the costs of the moves to list
+	until            int  // the last value of sumSearch.steps at which it goes on
+	more             bool // a limit was reached, so there may be further moves
+
+	// anyMove is set to ask only whether some set of the waiting updates fits, in any order. fits is the answer.
 	anyMove, fits bool
-	ways          []int   // like paying: how many waiting updates do so
-	amounts       []int64 // and how much
+
+	// The buffers of mostConstrainedSide, by side.
+	ways    []int   // how many waiting updates can be chosen
+	amounts []int64 // the sum of their amounts
 }
 
+// groupUpdatesIntoClasses allocates the moveLister, and puts equal updates of unknown outcome into one class.
 func (s *sumSearch) groupUpdatesIntoClasses() {
 	s.gone = make([]bool, len(s.calls))
 	s.classOf = map[int32]int{}
@@ -70,7 +98,8 @@ func (s *sumSearch) groupUpdatesIntoClasses() {
 			n = len(s.classes)
 			numbers[c] = n
 			s.classes = append(s.classes, updateClass{})
-			s.paying[2*c.to], s.paying[2*c.from+1] = append(s.paying[2*c.to], n), append(s.paying[2*c.from+1], n)
+			s.paying[sideInto(c.to)] = append(s.paying[sideInto(c.to)], n)
+			s.paying[sideOutOf(c.from)] = append(s.paying[sideOutOf(c.from)], n)
 		}
 		s.classes[n].calls = append(s.classes[n].calls, int32(i))
 		s.classOf[int32(i)] = n
@@ -83,7 +112,8 @@ func (s *sumSearch) addCostlierMoves(t *searchNode) {
 	s.from = t
 	s.minCost = t.cost
 	s.maxCost = t.cost + t.cost/3
-	s.more, s.until = false, s.steps+s.maxSteps()
+	s.more = false
+	s.until = s.steps + s.maxSteps()
 	// A counter that only rises must pass its reads in the order of their values.
 	lowest := noCall
 	for _, i := range t.waiting {
@@ -98,15 +128,16 @@ func (s *sumSearch) addCostlierMoves(t *searchNode) {
 		if s.seen[i] == nil || (s.rising && i != lowest) {
 			continue
 		}
-		if t.at == nil {
+		if t.at == nil { // the start is unknown, so this read can come first, whatever it returned
 			t.moves = append(t.moves, moveToRead{[]int32{i}, t.waiting[:s.completedBefore(0, i)]})
 			continue
 		}
 		s.beginMoveTo(t, i)
 		due := s.completedBefore(0, i)
-		s.applyWaiting(0, due, 1)
+		s.applyWaiting(0, due, 1) // the updates that the read demands cost nothing
 		s.listMoves(due, 0)
-		if len(t.moves) > 0 && len(t.moves[0].calls) == 1 && t.early < s.calls[t.waiting[0]].Invoked {
+		fitsWithoutUpdates := len(t.moves) > 0 && len(t.moves[0].calls) == 1
+		if fitsWithoutUpdates && t.early < s.calls[t.waiting[0]].Invoked {
 			s.more = false // a read that fits as it is loses nothing
 			break
 		}
@@ -128,7 +159,8 @@ func (s *sumSearch) beginMoveTo(t *searchNode, read int32) {
 	s.marks = append(s.marks[:0], make([]uint8, len(t.waiting))...)
 }
 
-// completedBefore returns how many waiting calls completed before a call began, and at least due.
+// completedBefore returns how many waiting calls completed before a call began, and at least due. With
+// anyMove set, real time is ignored, and the result is due.
 func (s *sumSearch) completedBefore(due int, i int32) int {
 	for w := s.from.waiting; !s.anyMove && due < len(w) && s.calls[w[due]].Completed < s.calls[i].Invoked; {
 		due++
@@ -140,7 +172,7 @@ func (s *sumSearch) completedBefore(due int, i int32) int {
 func (s *sumSearch) mayBeEarly(i int32) bool { return s.calls[i].Invoked < s.from.early }
 
 // applyWaiting takes a range of the waiting updates, or gives them back if sign is -1. It leaves alone
-// the updates that were chosen, and returns how many others there are.
+// the updates that were chosen or may be early, and returns how many others there are.
 func (s *sumSearch) applyWaiting(from, to int, sign int64) (count int) {
 	for n := from; n < to; n++ {
 		if i := s.from.waiting[n]; s.marks[n] != taken && !s.mayBeEarly(i) {
@@ -160,11 +192,12 @@ func (s *sumSearch) canBeChosen(n, due int) bool {
 
 // listMoves lists the moves that have the first due waiting updates and the chosen ones.
 func (s *sumSearch) listMoves(due, cost int) {
-	if s.steps++; s.steps > s.until || cost > s.maxCost || s.fits {
+	s.steps++
+	if s.steps > s.until || cost > s.maxCost || s.fits {
 		s.more = true
 		return
 	}
-	var short, over int
+	var short, over int // how many accounts have too little, and too much
 	for _, amount := range s.missing {
 		if amount > 0 {
 			short++
@@ -172,9 +205,9 @@ func (s *sumSearch) listMoves(due, cost int) {
 			over++
 		}
 	}
-	side := -1 // any
+	side := noSide
 	switch {
-	case short == 0:
+	case short == 0: // the move fits
 		if cost >= s.minCost {
 			s.recordMove(due)
 		}
@@ -182,19 +215,24 @@ func (s *sumSearch) listMoves(due, cost int) {
 		if !s.floor || s.level == 0 || s.anyMove {
 			return
 		}
-	case cost+max(short, over) > s.maxCost:
+	case cost+max(short, over) > s.maxCost: // one update helps at most one account of each kind
 		s.more = true
 		return
 	default:
-		if side = s.mostConstrainedSide(due, cost); side < 0 {
+		if side = s.mostConstrainedSide(due, cost); side == noSide {
 			return
 		}
 	}
+	s.tryUpdatesOn(side, due, cost)
+}
 
-	var tried []int
+// tryUpdatesOn extends the move by each update on a side in turn: first the waiting ones, then those of unknown outcome.
+// With noSide, it tries all waiting updates and no others. Each update stays barred until all have been tried.
+func (s *sumSearch) tryUpdatesOn(side, due, cost int) {
+	var tried []int // places in waiting, followed by indexes into classes
 	for n, i := range s.from.waiting {
 		c := s.changes[i]
-		isOnSide := side < 0 || side == 2*c.to || side == 2*c.from+1 // see moveLister.paying
+		isOnSide := side == noSide || side == sideInto(c.to) || side == sideOutOf(c.from)
 		if s.canBeChosen(n, due) && isOnSide {
 			s.marks[n] = taken
 			s.chooseUpdate(i, due, cost+1)
@@ -202,29 +240,34 @@ func (s *sumSearch) listMoves(due, cost int) {
 			tried = append(tried, n)
 		}
 	}
-	known := len(tried)
-	if side >= 0 {
+	waitingTried := len(tried)
+	if side != noSide {
 		for _, n := range s.paying[side] {
 			if c := &s.classes[n]; s.canUseClass(c) {
-				i := c.calls[c.used]
-				c.used++
-				s.chosen = append(s.chosen, i)
-				s.unknown += s.changes[i].amount
-				s.chooseUpdate(i, due, cost+unknownCost)
-				c.used--
-				s.chosen = s.chosen[:len(s.chosen)-1]
-				s.unknown -= s.changes[i].amount
+				s.chooseFromClass(c, due, cost)
 				c.barred = true
 				tried = append(tried, n)
 			}
 		}
 	}
-	for _, n := range tried[:known] {
+	for _, n := range tried[:waitingTried] {
 		s.marks[n] = undecided
 	}
-	for _, n := range tried[known:] {
+	for _, n := range tried[waitingTried:] {
 		s.classes[n].barred = false
 	}
+}
+
+// chooseFromClass lists the moves that also have the next update of a class, and then takes that update back.
+func (s *sumSearch) chooseFromClass(c *updateClass, due, cost int) {
+	i := c.calls[c.used]
+	c.used++
+	s.chosen = append(s.chosen, i)
+	s.unknown += s.changes[i].amount
+	s.chooseUpdate(i, due, cost+unknownCost)
+	c.used--
+	s.chosen = s.chosen[:len(s.chosen)-1]
+	s.unknown -= s.changes[i].amount
 }
 
 // canUseClass reports whether the next update of a class can be in the move.
@@ -240,8 +283,8 @@ func (s *sumSearch) canUseClass(c *updateClass) bool {
 	return !s.rising || s.anyMove || s.unknown+s.changes[i].amount <= s.spare[s.read]
 }
 
-// mostConstrainedSide returns the side of an account, as in paying, that needs an update and has the fewest
-// to choose from. It returns -1 if some account cannot be balanced.
+// mostConstrainedSide returns the side of an account that needs an update and has the fewest
+// to choose from. It returns noSide if some account cannot be balanced.
 func (s *sumSearch) mostConstrainedSide(due, cost int) int {
 	clear(s.ways)
 	clear(s.amounts)
@@ -249,31 +292,32 @@ func (s *sumSearch) mostConstrainedSide(due, cost int) int {
 	for n, i := range s.from.waiting {
 		if s.canBeChosen(n, due) {
 			c := s.changes[i]
-			for _, side := range [2]int{2 * c.to, 2*c.from + 1} {
+			for _, side := range [2]int{sideInto(c.to), sideOutOf(c.from)} {
 				s.ways[side]++
 				s.amounts[side] += c.amount
 			}
 		}
 	}
-	best := -1
+	best := noSide
 	for account, amount := range s.missing {
-		side := 2 * account
 		if amount == 0 {
 			continue
-		} else if amount < 0 {
-			side++
+		}
+		side := sideInto(account)
+		if amount < 0 {
+			side = sideOutOf(account)
 			amount = -amount
 		}
-		if s.amounts[side] < amount {
+		if s.amounts[side] < amount { // the waiting updates are too little, so it takes one of unknown outcome
 			if !slices.ContainsFunc(s.paying[side], func(n int) bool { return s.canUseClass(&s.classes[n]) }) {
-				return -1
+				return noSide
 			}
 			if cost+unknownCost > s.maxCost {
 				s.more = true
-				return -1
+				return noSide
 			}
 		}
-		if best < 0 || s.ways[side] < s.ways[best] {
+		if best == noSide || s.ways[side] < s.ways[best] {
 			best = side
 		}
 	}
@@ -302,11 +346,12 @@ func (s *sumSearch) chooseUpdate(i int32, due, cost int) {
 	s.changes[i].apply(s.missing, 1)
 }
 
-// recordMove adds the move that has been built, if its updates have an order. A move is left out if
-// it passes the read of an earlier one, which is as good unless accounts run empty.
+// recordMove adds the move that has been built, if its updates have an order. With anyMove set, it only notes that a
+// move fits.
 func (s *sumSearch) recordMove(due int) {
 	t := s.from
-	if s.fits = s.anyMove; s.fits {
+	s.fits = s.anyMove
+	if s.fits {
 		return
 	}
 	m := moveToRead{calls: append(make([]int32, 0, due+len(s.chosen)+4), s.chosen...)}
@@ -319,21 +364,31 @@ func (s *sumSearch) recordMove(due int) {
 			m.before = append(m.before, i)
 		}
 	}
+	// An update cannot come before the first read if it began after an update that follows that read had completed.
 	if slices.ContainsFunc(m.before, func(i int32) bool { return s.calls[i].Invoked > early }) {
 		return
 	}
 	slices.Sort(m.calls)
-	ignoresOverdrafts := !s.floor || s.level < 2
-	for _, other := range t.moves {
-		s.steps++
-		last := len(other.calls) - 1
-		lacks := func(i int32) bool { _, has := slices.BinarySearch(m.calls, i); return !has }
-		endsAtOtherRead := other.calls[last] != s.read && len(other.before) == 0
-		if ignoresOverdrafts && endsAtOtherRead && !slices.ContainsFunc(other.calls[:last], lacks) {
-			return
-		}
+	if s.passesOtherRead(m.calls) {
+		return
 	}
 	if order, found := s.orderWithoutOverdraft(t.at, m.calls, true); found {
 		t.moves = append(t.moves, moveToRead{append(order, s.read), m.before})
 	}
+}
+
+// passesOtherRead reports whether some sorted updates include all updates of a listed move to another read. That
+// shorter move is as good unless accounts run empty, so a search that tries harder keeps both.
+func (s *sumSearch) passesOtherRead(updates []int32) bool {
+	ignoresOverdrafts := !s.floor || s.level < 2
+	for _, other := range s.from.moves {
+		s.steps++
+		last := len(other.calls) - 1
+		lacks := func(i int32) bool { _, has := slices.BinarySearch(updates, i); return !has }
+		endsAtOtherRead := other.calls[last] != s.read && len(other.before) == 0
+		if ignoresOverdrafts && endsAtOtherRead && !slices.ContainsFunc(other.calls[:last], lacks) {
+			return true
+		}
+	}
+	return false
 }

@@ -13,7 +13,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// Judge judges the reads of one read path.
+// This file has the steps of the check of one read path:
+//
+//  1. searchLinearization asks whether the values are linearizable.
+//  2. judgeRegister or judgeObject decides all levels, with further evidence such as versions.
+//  3. addClientOrderViolations adds what follows from the order of each client, if the search had to ignore some of it.
+//  4. findCertainlyStale and abridgeProofs prepare the stale reads and the proofs for the report.
+//
+// Each step stores its results in one judgement, whose method findings then puts them together.
+
+// Judge checks the reads of one read path against a promised level. path is an index into History.Paths, or
+// order.EveryPath.
 func Judge(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*findings.Path, error) {
 	if len(c.Options.Allowed) > 0 {
 		return checkPathWithoutAllowedAnomalies(ctx, c, path, promise)
@@ -23,6 +33,41 @@ func Judge(ctx context.Context, c *prepare.Input, path int16, promise verdicts.L
 		return nil, err
 	}
 	return j.findings(ctx, promise), nil
+}
+
+// judgement collects the results of all checks on one path. runChecks shows the order in which they are filled in.
+type judgement struct {
+	// What is checked.
+	*prepare.Input
+	growth    growth // nil unless the model only adds
+	view      *order.View
+	readPath  int16
+	pathIndex *written.Index
+
+	// The results of searchLinearization.
+	linear linear.Result
+	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
+	lacksClientOrder bool
+	// valuesFitTurns is set if a linearization was found that keeps the order of each client.
+	valuesFitTurns bool
+	// exact is the result of searchAllKeysInClientOrder, if that search ran.
+	exact order.CommonOrder
+
+	// The evidence that judgeRegister or judgeObject finds.
+	order    *order.Result
+	stale    order.Staleness
+	sessions order.Sessions
+	set      *setResult
+	flaws    []objectFlaw
+	stuck    []order.Stuck
+	// certainlyStale has the reads that a limit on staleness is compared with. See staleness_limit.go.
+	certainlyStale []order.StaleRead
+	// commonOrder is what searchCommonOrder found last.
+	commonOrder []int32
+
+	// The conclusion.
+	answers map[verdicts.Level]verdicts.Answer
+	reason  string // why something is undecided
 }
 
 // runChecks runs all checks on one read path.
@@ -63,6 +108,7 @@ func (j *judgement) searchLinearization(ctx context.Context) error {
 		// The order of versions is needed whatever the search finds, so both run at once.
 		ordering.Go(func() { j.findOrder(ctx) })
 	}
+	// If turns overlap, first look for a linearization that keeps their order. Without one, search by the times alone.
 	hasOverlappingTurns := len(j.Clients.Overlaps) > 0
 	if hasOverlappingTurns {
 		j.linear, j.valuesFitTurns = j.searchInClientOrder(ctx)
@@ -80,41 +126,6 @@ func (j *judgement) searchLinearization(ctx context.Context) error {
 		j.searchAllKeysInClientOrder(ctx)
 	}
 	return nil
-}
-
-// judgement collects the results of all checks on one path. runChecks shows the order in which they are filled in.
-type judgement struct {
-	// What is checked.
-	*prepare.Input
-	growth    growth // nil unless the model only adds
-	view      *order.View
-	readPath  int16
-	pathIndex *written.Index
-
-	// The results of searchLinearization.
-	linear linear.Result
-	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
-	lacksClientOrder bool
-	// valuesFitTurns is set if a linearization was found that keeps the order of each client.
-	valuesFitTurns bool
-	// exact is the result of searchAllKeysInClientOrder, if that search ran.
-	exact order.CommonOrder
-
-	// The evidence that judgeRegister or judgeObject finds.
-	order    *order.Result
-	stale    order.Staleness
-	sessions order.Sessions
-	set      *setResult
-	flaws    []objectFlaw
-	stuck    []order.Stuck
-	// certainlyStale has the reads that a limit on staleness is compared with. See staleness_limit.go.
-	certainlyStale []order.StaleRead
-	// commonOrder is what searchCommonOrder found last.
-	commonOrder []int32
-
-	// The conclusion.
-	answers map[verdicts.Level]verdicts.Answer
-	reason  string // why something is undecided
 }
 
 // abridgeProofs gives a shortened proof, called a brief, to each violation of linearizability that

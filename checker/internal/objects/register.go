@@ -21,13 +21,16 @@ import (
 func (j *judgement) judgeRegister(ctx context.Context) {
 	// A linearizable history keeps every weaker level, and has no stale read. But the search is the last word only if
 	// there are no versions, which must agree too, and if it kept the order of each client.
-	if j.linear.Answer == linear.Holds && !j.HasVersions && !j.lacksClientOrder {
+	isSearchConclusive := !j.HasVersions && !j.lacksClientOrder
+	if j.linear.Answer == linear.Holds && isSearchConclusive {
 		for _, l := range verdicts.ObjectLevels {
 			j.answers[l] = verdicts.Holds
 		}
 		j.stale = order.Staleness{Measured: true, Exact: true}
 		return
 	}
+
+	// The weaker levels follow from the order of the writes.
 	if j.order == nil { // with versions, it was found during the search
 		j.findOrder(ctx)
 	}
@@ -37,16 +40,24 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 		j.answers[verdicts.Level(l)] = verdicts.Answer(a)
 	}
 	j.findStuck(ctx)
+
+	// Linearizability comes after them, since that order may show violations that the search has missed.
 	j.answers[verdicts.Linearizable] = j.decideLinearizability(ctx)
 	j.checkRevisions()
 
+	j.explainUndecided()
+	j.applyImplications()
+}
+
+// explainUndecided sets j.reason if the search for a linearization or that for an order of the writes is undecided. If
+// both are, it joins their reasons.
+func (j *judgement) explainUndecided() {
 	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason
 	}
 	if j.order.Answer == linear.Undecided {
 		j.reason = strings.TrimPrefix(j.reason+"; "+j.order.Reason, "; ")
 	}
-	j.applyImplications()
 }
 
 // findOrder looks for one order of all writes, and derives what follows from it.
@@ -86,7 +97,8 @@ func (j *judgement) decideLinearizability(ctx context.Context) verdicts.Answer {
 // recheckWithVersions updates j.linear with what versions say about each key whose values show no violation.
 //
 // If versions give the order of all states of a key, the key is linearizable exactly if that order breaks no rule and
-// leaves no read stale. Such a violation is only returned, because its proof is in j.order. If some versions are
+// leaves no read stale. Such a violation sets isViolated, and is not added to j.linear, because its proof is in
+// j.order. If some versions are
 // missing, a search looks for an order that agrees with values and versions.
 func (j *judgement) recheckWithVersions(ctx context.Context) (isViolated bool) {
 	outcomes := j.linear.Outcomes
@@ -108,19 +120,24 @@ func (j *judgement) recheckWithVersions(ctx context.Context) (isViolated bool) {
 		}
 	}
 	if needsSearch {
-		options := j.SearchOptions()
-		if options.Engine == verdicts.EngineFast {
-			options.Engine = verdicts.EngineAuto // the fast engine does not use versions
-		}
-		found := linear.Check(ctx, j.History, toSearch, j.SpecWithVersions(), options).Outcomes
+		found := j.searchWithVersions(ctx, toSearch)
 		for key := range outcomes {
 			if toSearch[key] != nil {
-				outcomes[key] = found[key]
+				outcomes[key] = found.Outcomes[key]
 			}
 		}
 	}
 	j.linear = linear.Summarize(outcomes)
 	return isViolated
+}
+
+// searchWithVersions looks for a linearization of each key that agrees with both values and versions.
+func (j *judgement) searchWithVersions(ctx context.Context, opsByKey [][]int32) linear.Result {
+	options := j.SearchOptions()
+	if options.Engine == verdicts.EngineFast {
+		options.Engine = verdicts.EngineAuto // the fast engine does not use versions
+	}
+	return linear.Check(ctx, j.History, opsByKey, j.SpecWithVersions(), options)
 }
 
 // checkRevisions is for versions that count the writes of all keys together. It records a flaw if they order two
@@ -142,10 +159,11 @@ func (j *judgement) checkRevisions() {
 	slices.SortStableFunc(writes, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
 	lastInvoked := model.NoOp // among the writes with lower revisions
 	for _, i := range writes {
-		if lastInvoked != model.NoOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
+		isAgainstRealTime := lastInvoked != model.NoOp && ops[i].Precedes(&ops[lastInvoked])
+		if isAgainstRealTime && ops[i].Key != ops[lastInvoked].Key {
 			j.addFlaw(verdicts.KindConflict, "the revisions order two writes against real time", i, lastInvoked)
 			return
 		}
-		lastInvoked = max(lastInvoked, i)
+		lastInvoked = max(lastInvoked, i) // operations are numbered in the order of their invocations
 	}
 }

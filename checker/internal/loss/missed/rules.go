@@ -10,6 +10,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// This file has the rules that decide what became of a write that some reads lack. Each rule is a method of situation,
+// which is an Entry with further facts. The rules use these terms:
+//
+//	the write    s.Write(), the first acknowledged write that the reads lack
+//	the holder   s.holder, the node on which the write depends until it is replicated, usually the leader
+//	the reader   the node that answered s.Read. s.Reader says whether it follows, takes over later or takes the writes
+//	at risk      s.isAtRisk(): the holder may have failed or lost the lead before the read
+//	went back    s.Had != nil: the reader had returned a newer state before
+//
+// situation.explain tries every rule with the fate Lost. If none applies, the first rule that finds the write kept
+// sets the fate. If no rule applies, the entry stays unexplained. A rule may cite a read or a fault in s.excuse, for the
+// verifier. hasEvidence does so for the read that it finds.
+//
+// Many rules end with isOnlyBehind, since lag explains nothing if all reads of the key stay stale.
+
 // rule gives an entry a fate if it finds evidence for that fate. It must not rely on an earlier rule.
 type rule struct {
 	name string
@@ -38,6 +53,7 @@ var rules = []rule{
 	{"only a cache lacks the write", Kept, verify.NoReason, (*situation).isOnlyMissingFromCache},
 }
 
+// isOnRecord finds that the system's own record has every lacked write that was acknowledged before the read.
 func (s *situation) isOnRecord() bool {
 	return !slices.ContainsFunc(s.Lacked, func(write written.Entry) bool {
 		return isAcknowledgedBefore(write, s.Read) && !s.IsOnRecord(s.Key, write)
@@ -76,7 +92,8 @@ func (s *situation) thirdNodeTakesKeyFirst() bool {
 	return false
 }
 
-// holderOutlivedRead is for a holder that is not at risk. With recorded leaders, that already shows it.
+// holderOutlivedRead reports whether the history shows that the holder had not failed by the time of the read. The
+// holder must not be at risk. With recorded leaders, that is evidence enough.
 func (s *situation) holderOutlivedRead() bool {
 	if s.nodes.NamesLeaders() {
 		return true
@@ -150,6 +167,8 @@ func (s *situation) catchesUpAfterResigning() bool {
 	return s.nextReadShowsLaterWriteOfHolder() || s.versionsContinue()
 }
 
+// nextReadShowsLaterWriteOfHolder reports whether the reader's next read returned a write that began after s.Read, and
+// that builds on the lacked write.
 func (s *situation) nextReadShowsLaterWriteOfHolder() bool {
 	if s.Next == nil {
 		return false
@@ -171,9 +190,11 @@ func (s *situation) hasHandedOverKey() bool {
 		return false
 	}
 	previous := s.source.sourceOf(s.Read)
-	if previous == nil || previous.Node != s.Read.Node {
+	returnsOwnWrite := previous != nil && previous.Node == s.Read.Node
+	if !returnsOwnWrite {
 		return false
 	}
+	// All acknowledged writes must be at the node of the lacked write, up to the first that began after the read.
 	for _, write := range written.InvokedBetween(s.Index.Writes(s.Key), s.Write().Invoked, histories.Open) {
 		if write.Outcome != histories.Happened {
 			continue
@@ -189,22 +210,33 @@ func (s *situation) hasHandedOverKey() bool {
 }
 
 // isShownBySurvivor finds a follower that lacks a write which has left the holder: "n1 is killed; read 1
-// at n2; read 2 at n3". The holder's own copy counts only while nobody has taken over.
+// at n2; read 2 at n3".
 func (s *situation) isShownBySurvivor() bool {
-	return s.Reader == leaders.Follows && s.hasEvidence(func(read *histories.Operation) bool {
-		switch {
-		case read.Node == 0:
-			return read.Invoked > s.riskFrom
-		case s.isCutOffWithHolder(read):
-			return false
-		case s.nodeOf(read) == s.holder.Node:
-			strikesLater := func(f *recorded.Fault) bool { return f.Start > read.Invoked }
-			lastsUntilRead := s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read) && !s.hasFault(s.holder.Node, read.Invoked, s.Read.Completed, strikesLater)
-			survivedAsLeader := read.Invoked > s.riskFrom && s.nodes.IsInCharge(s.Write(), read)
-			return survivedAsLeader && (s.Read.Precedes(read) || lastsUntilRead)
-		}
-		return true
-	})
+	return s.Reader == leaders.Follows && s.hasEvidence(s.isAtSurvivor)
+}
+
+// isAtSurvivor reports whether a read that shows the write also shows that the write has outlasted the risk to its
+// holder.
+func (s *situation) isAtSurvivor(read *histories.Operation) bool {
+	switch {
+	case read.Node == 0: // the node is not named, so only the time of the read can tell
+		return read.Invoked > s.riskFrom
+	case s.isCutOffWithHolder(read):
+		return false
+	case s.nodeOf(read) == s.holder.Node:
+		return s.holderSurvivedAsLeader(read)
+	}
+	return true
+}
+
+// holderSurvivedAsLeader reports whether a read at the holder counts as evidence. The holder's own copy counts only
+// while nobody has taken over. Unless that read follows s.Read, the holder must also keep the lead until s.Read, without
+// a new fault.
+func (s *situation) holderSurvivedAsLeader(read *histories.Operation) bool {
+	strikesLater := func(f *recorded.Fault) bool { return f.Start > read.Invoked }
+	lastsUntilRead := s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read) && !s.hasFault(s.holder.Node, read.Invoked, s.Read.Completed, strikesLater)
+	leadsAfterRisk := read.Invoked > s.riskFrom && s.nodes.IsInCharge(s.Write(), read)
+	return leadsAfterRisk && (s.Read.Precedes(read) || lastsUntilRead)
 }
 
 // isShownBySuccessor finds a write that the node after the reader has: "n2 leads; read 1 at n2; n3 leads;
@@ -225,6 +257,7 @@ func (s *situation) appliesLate() bool {
 	if s.isAtRisk() || s.nodes.FailedLast(s.Write(), s.Read) {
 		return false
 	}
+	// It must have committed all the lacked writes itself.
 	for write := range s.Acknowledged {
 		if s.nodes.HolderOf(write).Node != s.holder.Node {
 			return false
@@ -246,5 +279,6 @@ func (s *situation) isOnlyMissingFromCache() bool {
 	}
 	isLinearizable := func(read *histories.Operation) bool { return s.IsPathLinearizable[read.Path] }
 	s.IsOnlyCached = s.hasEvidence(isLinearizable)
-	return s.IsOnlyCached && s.Orders == nil
+	isCheckedByVerifier := s.Orders != nil
+	return s.IsOnlyCached && !isCheckedByVerifier
 }

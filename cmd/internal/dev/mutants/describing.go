@@ -10,9 +10,9 @@ import (
 // them changes no answer, class or exit code. Each has the names of its functions that do decide
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
-	"checker/episode.go":                    {"gatherEpisodes"}, // turns the results of package incident into episodes
-	"internal/verdicts/incident_ranking.go": nil,                // chooses the episode that reports begin with
-	"checker/divergences.go":                nil,                // adds the stories of divergences
+	"checker/episode.go":                    {"gatherEpisodes", "takeEpisodesOfPaths", "addEpisodesOfTogether"}, // turns the results of package incident into episodes
+	"internal/verdicts/incident_ranking.go": nil,                                                                // chooses the episode that reports begin with
+	"checker/divergences.go":                nil,                                                                // adds the stories of divergences
 	"checker/divergences_of_episodes.go":    nil,
 	"checker/divergences_of_splits.go":      nil,
 	"checker/divergences_other.go":          nil,

@@ -1,0 +1,107 @@
+package checker
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// This file reports the parts of the input that a check did not use: versions, initial values and reads of nil.
+
+// reportIgnoredInput tells the user about versions and initial values that the model did not use.
+// Usually it adds a warning to v. It returns an error if v could be a false pass.
+func reportIgnoredInput(c *prepare.Input, v *draft) error {
+	s := &c.Spec
+	if err := reportIgnoredVersions(c, v); err != nil {
+		return err
+	}
+	// Own is set for a user-defined model, which uses initial values only through its Start.
+	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
+	// Fallback is the initial value of every key that has no entry in Initial.
+	hasInitial := s.Fallback != model.NilDatum || len(s.Initial) > 0
+	if ignoresInitial && hasInitial {
+		v.Warn(verdicts.CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
+	}
+	warnOfNilReads(c, v)
+	// If the user named no model, the history may pass with the detected model and fail with another
+	// plausible one. The user then has to choose.
+	wasModelDetected := c.Options.Model == Model{}
+	if c.Model.ErrIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
+		return c.Model.ErrIfAmbiguous(c.History)
+	}
+	return nil
+}
+
+// warnOfNilReads counts the reads of nil that contradict the initial value, and were not taken for a violation. That
+// happens in two ways, each with its own warning: the key was taken to be empty at first, or the read was ignored.
+func warnOfNilReads(c *prepare.Input, v *draft) {
+	empty := 0
+	for key, value := range c.Spec.Initial {
+		if _, isGiven := c.Options.Initial[c.History.Keys[key]]; !isGiven && value == model.NilDatum {
+			empty++
+		}
+	}
+	if empty > 0 {
+		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
+	}
+	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != verdicts.OfObjects {
+		return
+	}
+	actions := c.Spec.Actions(c.History)
+	ignored := xslices.Count(c.History.Operations, func(op histories.Operation) bool {
+		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
+	})
+	if ignored > 0 {
+		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
+	}
+}
+
+// reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring
+// them could hide a bug. For example, the model of a counter accepts this history:
+//
+//	add 1, version 2
+//	add 1, version 1
+//
+// The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
+// an error instead of a warning, unless v fails anyway.
+func reportIgnoredVersions(c *prepare.Input, v *draft) error {
+	s := &c.Spec
+	h := historyWithIgnoredVersions(c)
+	if h == nil {
+		return nil
+	}
+	// The versions of a user-defined model may mean anything, so they are never suspicious.
+	if i := c.FindSuspiciousVersion(h); i != model.NoOp && !c.Model.IsUserDefined {
+		if v.Kept != Violated {
+			return model.Malformed(h, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, h.Operations[i].Version)
+		}
+		// The verdict fails anyway, but the versions may show a further violation. MayHide tells
+		// a policy so: allowing the known anomalies is then not enough for a pass.
+		v.MayHide = true
+		for _, path := range v.paths {
+			path.MayHide = true
+		}
+	}
+	v.Warn(verdicts.CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
+	return nil
+}
+
+// historyWithIgnoredVersions returns a history that has the versions which the check ignored, or nil if there are none.
+// That depends on the model:
+//
+//   - A register checks versions, except on keys whose versions do not identify their writes.
+//     Those versions were moved to a copy of the history, c.WithIgnoredVersions.
+//   - Some models of transactions apply a transaction's version to all its writes
+//     (OrdersByVersion), provided that the steps have no versions of their own.
+//   - Any other model ignores all versions.
+func historyWithIgnoredVersions(c *prepare.Input) *histories.History {
+	ordersTransactions := c.Model.OrdersByVersion && !c.History.Data.HasStepVersions()
+	if c.HasVersions && !c.Spec.Model.Register && !ordersTransactions {
+		return c.History
+	}
+	return c.WithIgnoredVersions
+}

@@ -1,0 +1,86 @@
+package loss
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// This file counts the writes whose loss is proven. evidence.go has the signs of a loss that are no proof.
+
+// Proven is what a history proves about lost writes without the system's own log.
+type Proven struct {
+	// Count is nil if nothing was counted. IsLowerBound is set if more writes may be lost.
+	Count        *verdicts.Lost
+	IsLowerBound bool
+	// Writes has the lost writes as sorted indexes into History.Operations, if it is known which they are.
+	// IsByStore is set if the event "store-has" lists them all.
+	Writes    []int32
+	IsByStore bool
+	// Remarks become warnings of the verdict.
+	Remarks []string
+	// unproven is a change of leader that the final reads lack, and that the store may still have.
+	unproven *histories.Operation
+	// proofs has the reads that prove the losses. A loss that the system's own record shows has none.
+	proofs []lackingRead
+}
+
+func (p Proven) hasLoss() bool { return p.Count != nil && p.Count.Writes > 0 }
+
+// proveLosses combines the proofs of package missed with the ones that need versions, sums or the event "store-has".
+// A log that has a write overrules no proof, since either may be wrong.
+func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
+	found := s.countLosses(order, misses)
+	for _, e := range misses.Lost {
+		for _, write := range e.Lost {
+			found.proofs = append(found.proofs, lackingRead{key: e.Key, read: e.Read, write: recorded.IndexOf(s.h, write)})
+		}
+	}
+	return found
+}
+
+// countLosses counts the lost writes in the way that fits the model. Registers and counters have further proofs of
+// their own. For any other model, only the proofs of package missed count.
+func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
+	byReads := s.readsThatProveLosses(misses)
+	switch {
+	case order.LostInAnomalies > 0: // the log or the check of transactions has counted the losses
+		return Proven{}
+	case s.model.HasRegistersAsKeys():
+		return s.countLostWrites(order, byReads)
+	case s.model.OnlyAdds && s.model.ValueKind() == written.Counters && order.Linearizable == verdicts.Violated:
+		return s.countLostAmounts()
+	case len(byReads) == 0:
+		return Proven{}
+	}
+	found := Proven{Count: &verdicts.Lost{Writes: len(byReads), Acknowledged: s.countAcknowledged()}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(byReads))}
+	if s.model.ValueKind() == written.Sets {
+		return s.describeLostElements(found, misses)
+	}
+	return found
+}
+
+// readsThatProveLosses maps each lost write to a read that proves its loss. Of several such reads, it takes the one that
+// lacks the fewest writes. Both are indexes into History.Operations.
+func (s Finder) readsThatProveLosses(misses *missed.Account) map[int32]int32 {
+	byReads := map[int32]int32{}
+	entries := slices.SortedStableFunc(slices.Values(misses.Lost), func(a, b *missed.Entry) int { return len(a.Lacked) - len(b.Lacked) })
+	for _, e := range slices.Backward(entries) { // so that the entry which lacks the fewest is stored last
+		for _, write := range e.Lost {
+			byReads[recorded.IndexOf(s.h, write)] = recorded.IndexOf(s.h, e.Read)
+		}
+	}
+	return byReads
+}
+
+// countAcknowledged returns the number of acknowledged writes in the history.
+func (s Finder) countAcknowledged() int {
+	roles := s.model.RolesIn(s.h)
+	return xslices.Count(s.h.Operations, func(op histories.Operation) bool { return op.Outcome == histories.Happened && roles.Writes(&op) })
+}

@@ -1,0 +1,112 @@
+package model
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// This file turns a Definition into a Machine, whose states and operations are numbers.
+
+// ownMachine numbers the states of a definition. It caches each step, since a search
+// repeats the same ones many times.
+type ownMachine[S comparable] struct {
+	d      *Definition[S]
+	ops    []Op               // by the arg of a call
+	states []S                // by their number
+	number map[S]uint64       // the inverse of states
+	steps  map[ownStep]uint64 // the state after a step, or refused
+	held   int64              // bytes of the states
+}
+
+// ownStep is a key of the cache of steps: the numbers of a state and an operation, and whether the outcome is known.
+type ownStep struct {
+	state, op uint64
+	known     bool
+}
+
+// refused stands in for the number of a state if the definition does not allow a step.
+const refused = ^uint64(0)
+
+// newMachine returns the machine for some calls. It changes them: the argument of each becomes the number of its
+// operation in ownMachine.ops, where equal operations share a number.
+func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
+	first, err := d.initialState(h, initial)
+	if err != nil {
+		return nil, err
+	}
+	m := &ownMachine[S]{d: d, states: []S{first}, number: map[S]uint64{first: 0}, steps: map[ownStep]uint64{}}
+	numbers := valueNumbering[Op]{}
+	for i := range calls {
+		c := &calls[i]
+		op := newOp(h, &h.Operations[c.Op], c.Known)
+		n := uint64(numbers.numberOf(op))
+		if n == uint64(len(m.ops)) {
+			m.ops = append(m.ops, op)
+		}
+		c.Arg, c.Res = n, 0
+	}
+	return m, nil
+}
+
+// Start returns 0, the number of the first state.
+func (m *ownMachine[S]) Start() uint64 { return 0 }
+func (m *ownMachine[S]) Bytes() int64  { return m.held + int64(len(m.steps)*64) }
+
+func (m *ownMachine[S]) Describe(state uint64) string { return fmt.Sprint(m.states[state]) }
+
+func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
+	at := ownStep{state, c.Arg, c.Known}
+	after, ok := m.steps[at]
+	if !ok {
+		after = m.computeStep(at, c.Action)
+		m.steps[at] = after
+	}
+	if after == refused {
+		return state, false
+	}
+	return after, true
+}
+
+// computeStep runs the definition, and returns the number of the next state, or refused.
+func (m *ownMachine[S]) computeStep(at ownStep, a Action) uint64 {
+	op := m.ops[at.op]
+	if !at.known {
+		op.Known = false
+		op.Output = histories.Nil
+	}
+	next, ok := m.d.guardedStep(m.states[at.state], op, a)
+	if !ok {
+		return refused
+	}
+	n, ok := m.number[next]
+	if !ok {
+		n = uint64(len(m.states))
+		m.number[next] = n
+		m.states = append(m.states, next)
+		state := reflect.ValueOf(&m.states[n]).Elem()
+		// An estimate, which the search compares with its limit on memory.
+		m.held += 64 + 3*int64(state.Type().Size()) + textBytes(state)
+	}
+	return n
+}
+
+// textBytes returns the memory that the strings in a state take, including the strings in its values.
+func textBytes(v reflect.Value) (n int64) {
+	switch v.Kind() {
+	case reflect.String:
+		return int64(v.Len()) * 9 / 8 // allocations are rounded up
+	case reflect.Interface:
+		return textBytes(v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			n += textBytes(v.Field(i))
+		}
+	case reflect.Array:
+		for i := range v.Len() {
+			n += textBytes(v.Index(i))
+		}
+	}
+	return n
+}

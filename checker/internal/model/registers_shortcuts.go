@@ -1,0 +1,89 @@
+package model
+
+import (
+	"encoding/binary"
+	"maps"
+	"slices"
+)
+
+// This file tells the searches what they can skip or assume for the model Registers. It reads the numbered
+// transactions of a registersMachine.
+
+// seenBy returns a function that reports whether a call writes a value that one of the calls read.
+func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
+	read := map[cellStep]bool{}
+	for i := range calls {
+		for _, s := range m.txns[calls[i].Arg] {
+			if !s.write && calls[i].Known {
+				read[s] = true
+			}
+		}
+	}
+	return func(c *Call) bool {
+		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return s.write && read[s.asRead()] })
+	}
+}
+
+// FromAnywhere returns the program with a machine that starts in a state which fits every read, or
+// nil for all models but Registers.
+func (p *Program) FromAnywhere() *Program {
+	m, ok := p.Machine.(*registersMachine)
+	if !ok {
+		return nil
+	}
+	open := *m
+	open.stateTexts = stateTexts{next: make([]byte, len(m.next))}
+	for at := 0; at < len(open.next); at += cellBytes {
+		binary.BigEndian.PutUint32(open.next[at:], anyValue)
+	}
+	open.numberOfNext()
+	return &Program{Calls: p.Calls, Machine: &open, Resets: func(*Call) bool { return true }}
+}
+
+// OverwrittenReaders lets a search give up early on a call that comes too soon. It returns a function that appends
+// to calls the indexes of those which must come before c, because they read a value that c would overwrite in a state
+// and that nothing can write again:
+//
+//	write x=1; write x=2; read x=1    while x is 1, the write of 2 must wait for the read
+//
+// The function is nil for all models but Registers.
+func (p *Program) OverwrittenReaders() func(state uint64, c *Call, calls []int32) []int32 {
+	m, ok := p.Machine.(*registersMachine)
+	if !ok {
+		return nil
+	}
+	readers := m.readersOfUniqueValues(p.Calls)
+	return func(state uint64, c *Call, calls []int32) []int32 {
+		for _, s := range m.txns[c.Arg] {
+			if s.write {
+				calls = append(calls, readers[m.valueAt(state, s.at)]...)
+			}
+		}
+		return calls
+	}
+}
+
+// readersOfUniqueValues returns, for each value that can get into a cell in at most one way, the indexes of the calls
+// that read it there. A transaction that reads its own write does not count, nor does one of unknown outcome.
+func (m *registersMachine) readersOfUniqueValues(calls []Call) map[cellStep][]int32 {
+	readers := map[cellStep][]int32{}
+	sources := map[cellStep]int{} // how many writes can put a value into a cell, where the first state counts as one
+	for at := 0; at < len(m.next); at += cellBytes {
+		sources[m.valueAt(0, at)]++
+	}
+	for i, c := range calls {
+		txn := m.txns[c.Arg]
+		for n, s := range txn {
+			if s.write {
+				sources[s.asRead()]++
+				continue
+			}
+			readsOwnWrite := slices.ContainsFunc(txn[:n], func(own cellStep) bool { return own.write && own.at == s.at })
+			if c.Known && !readsOwnWrite {
+				readers[s] = append(readers[s], int32(i))
+			}
+		}
+	}
+	maps.DeleteFunc(readers, func(s cellStep, _ []int32) bool { return sources[s] > 1 })
+	return readers
+}
