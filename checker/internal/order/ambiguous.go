@@ -22,7 +22,7 @@ func (res *Result) decideDespiteAmbiguity(final int32) {
 	}
 	r := res.resolver
 	search := func(final int32) CommonOrder {
-		return FindCommonOrder(r.v, r.spec, final, func(int64) bool { return r.ctx.Err() != nil })
+		return FindCommonOrder(r.view, r.spec, final, func(int64) bool { return r.ctx.Err() != nil })
 	}
 	if res.hasStaleFinalRead(final) {
 		final = histories.Open // the caller knows that already, and Answer does not include it
@@ -42,7 +42,7 @@ func (res *Result) decideDespiteAmbiguity(final int32) {
 		res.sequence = found.Sequence
 	case linear.Violated:
 		res.Answer = linear.Violated
-		res.Flaws = []Flaw{flawOfSearch(r.v.History, found)}
+		res.Flaws = []Flaw{flawOfSearch(r.view.History, found)}
 	case linear.Undecided:
 		res.Reason = cmp.Or(found.Bug, res.Reason)
 	}
@@ -51,14 +51,14 @@ func (res *Result) decideDespiteAmbiguity(final int32) {
 // flawsOfUnambiguousReads applies the rules and the graph again, without the reads that may have returned several writes.
 // Such a read then hides no cycle among the others, however long the history is.
 func (res *Result) flawsOfUnambiguousReads() []Flaw {
-	wasSearched := func(reg *keyOrder) bool { return reg != nil && (reg.before != nil || reg.Undecided != "") }
+	wasSearched := func(reg *registerOrder) bool { return reg != nil && (reg.before != nil || reg.Undecided != "") }
 	if !slices.ContainsFunc(res.Registers, wasSearched) {
 		return nil
 	}
-	r := newKeyOrderBuilder(res.resolver.v, res.resolver.spec)
+	r := newResolver(res.resolver.view, res.resolver.spec)
 	r.ctx = res.resolver.ctx
 	r.skipsAmbiguous = true
-	partial := r.findOrder(func(reg *keyOrder) *keyOrder { return reg })
+	partial := r.findOrder(func(reg *registerOrder) *registerOrder { return reg })
 	for i := range partial.Flaws {
 		partial.Flaws[i].foundIn = partial
 	}
@@ -66,8 +66,8 @@ func (res *Result) flawsOfUnambiguousReads() []Flaw {
 }
 
 func (res *Result) hasStaleFinalRead(final int32) bool {
-	isFinal := func(s StaleRead) bool { return res.resolver.v.History.Operations[s.Op].Invoked > final }
-	return len(res.Stuck) > 0 || slices.ContainsFunc(res.Registers, func(reg *keyOrder) bool {
+	isFinal := func(s StaleRead) bool { return res.resolver.view.History.Operations[s.Op].Invoked > final }
+	return len(res.Stuck) > 0 || slices.ContainsFunc(res.Registers, func(reg *registerOrder) bool {
 		return reg != nil && slices.ContainsFunc(reg.byRules().stale, isFinal)
 	})
 }

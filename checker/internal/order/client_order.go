@@ -75,12 +75,12 @@ func indexTurns(turns []recorded.Turn) (earlier, later clientOrder) {
 }
 
 // turnsAmong returns the turns among some operations. It skips operations without a state.
-func (r *keyOrderBuilder) turnsAmong(ops iter.Seq[int32]) []recorded.Turn {
-	h := r.v.History
+func (r *resolver) turnsAmong(ops iter.Seq[int32]) []recorded.Turn {
+	h := r.view.History
 	return findTurns(h, func(yield func(clientStep) bool) {
 		for i := range ops {
 			op := &h.Operations[i]
-			if r.seen[i] != noState && !yield(clientStep{i, op, op.F == histories.Read, op.Outcome == histories.Happened, ObserverOf(h, op)}) {
+			if r.stateOf[i] != noState && !yield(clientStep{i, op, op.F == histories.Read, op.Outcome == histories.Happened, ObserverOf(h, op)}) {
 				return
 			}
 		}
@@ -98,35 +98,35 @@ func followsInClient(h *histories.History, a, b *histories.Operation) bool {
 }
 
 // relateClients adds the order of each client to a relation.
-func (r *keyOrderBuilder) relateClients(reg *keyOrder, rel *statePartialOrder) {
-	for _, t := range r.turnsAmong(slices.Values(r.v.Keys[reg.key])) {
-		if !r.isRead(t.Later) || r.seen[t.Earlier] != r.seen[t.Later] {
-			rel.edges = append(rel.edges, edge{r.seen[t.Earlier], r.seen[t.Later], [2]int32{t.Earlier, t.Later}})
+func (r *resolver) relateClients(reg *registerOrder, rel *statePartialOrder) {
+	for _, t := range r.turnsAmong(slices.Values(r.view.Keys[reg.key])) {
+		if !r.isRead(t.Later) || r.stateOf[t.Earlier] != r.stateOf[t.Later] {
+			rel.edges = append(rel.edges, edge{r.stateOf[t.Earlier], r.stateOf[t.Later], [2]int32{t.Earlier, t.Later}})
 		}
 	}
 }
 
 // checkClients checks that the versions of a key agree with the order of each client.
-func (r *keyOrderBuilder) checkClients(reg *keyOrder) {
-	h := r.v.History
-	for _, t := range r.turnsAmong(slices.Values(r.v.Keys[reg.key])) {
+func (r *resolver) checkClients(reg *registerOrder) {
+	h := r.view.History
+	for _, t := range r.turnsAmong(slices.Values(r.view.Keys[reg.key])) {
 		op := &h.Operations[t.Later]
-		s := r.seen[t.Later]
-		goesBack := r.seen[t.Earlier] > s
+		s := r.stateOf[t.Later]
+		goesBack := r.stateOf[t.Earlier] > s
 		switch {
 		case goesBack && op.F == histories.Read:
 			reg.Flaws = append(reg.Flaws, Flaw{Kind: verdicts.KindRegress, Ops: []int32{t.Earlier, t.Later}, Key: reg.key, Observer: ObserverOf(h, op)})
 		case goesBack && isVersionedWrite(op):
 			reg.addFlaw(verdicts.KindConflict, "a write got a lower version than an earlier operation of its client", t.Earlier, t.Later)
-		case goesBack, r.seen[t.Earlier] == s && reg.states[s].Op == t.Later:
+		case goesBack, r.stateOf[t.Earlier] == s && reg.states[s].Op == t.Later:
 			reg.doubt = "which write made a version is not decided" + OnKey(h, reg.key) // another may have the same value
 		}
 	}
 }
 
 // keepsClientOrder reports whether some operations are in an order that keeps each client's own order.
-func (r *keyOrderBuilder) keepsClientOrder(sequence []int32) bool {
-	h := r.v.History
+func (r *resolver) keepsClientOrder(sequence []int32) bool {
+	h := r.view.History
 	if !h.ClientsOverlap {
 		return true
 	}
@@ -150,10 +150,10 @@ func (r *keyOrderBuilder) keepsClientOrder(sequence []int32) bool {
 
 // hasRepeatedValue reports whether a write is not the only source of its value. The state that it has may then be that
 // of another write, since only real time was used to assign them.
-func (r *keyOrderBuilder) hasRepeatedValue(write int32) bool {
-	ops := r.v.History.Operations
+func (r *resolver) hasRepeatedValue(write int32) bool {
+	ops := r.view.History.Operations
 	key := ops[write].Key
 	value := model.Written(&ops[write])
 	isOtherSource := func(i int32) bool { return i != write && Writes(&ops[i]) && model.Written(&ops[i]) == value }
-	return value == r.spec.Start(key) || slices.ContainsFunc(r.v.Keys[key], isOtherSource)
+	return value == r.spec.Start(key) || slices.ContainsFunc(r.view.Keys[key], isOtherSource)
 }

@@ -58,13 +58,13 @@ const (
 
 // newCycleSearch prepares a search among the operations up to an index.
 func newCycleSearch(g *oneOrderGraph, last int32) *cycleSearch {
-	h := g.r.v.History
+	h := g.r.view.History
 	s := &cycleSearch{
 		g: g, byKey: map[int32][]int32{}, byWatcher: map[Observer][]int32{},
 		low: map[followerListID]int{},
 	}
 	for k := range g.registers {
-		for _, i := range g.r.v.Keys[k] {
+		for _, i := range g.r.view.Keys[k] {
 			if i > last {
 				break
 			}
@@ -92,8 +92,8 @@ func newCycleSearch(g *oneOrderGraph, last int32) *cycleSearch {
 // rankInKey returns an operation's place among the operations on its key: the write of a state, then
 // its reads.
 func (s *cycleSearch) rankInKey(i int32) int32 {
-	r := 2 * s.g.r.seen[i]
-	if s.g.r.v.History.Operations[i].F == histories.Read {
+	r := 2 * s.g.r.stateOf[i]
+	if s.g.r.view.History.Operations[i].F == histories.Read {
 		r++
 	}
 	return r
@@ -101,8 +101,8 @@ func (s *cycleSearch) rankInKey(i int32) int32 {
 
 // eachFollowerList calls do for each list suffix that has to come after operation i.
 func (s *cycleSearch) eachFollowerList(i int32, do func(followerListID, []int32, int)) {
-	op := &s.g.r.v.History.Operations[i]
-	ops := s.g.r.v.History.Operations
+	op := &s.g.r.view.History.Operations[i]
+	ops := s.g.r.view.History.Operations
 	// A write is followed by the reads of its state and all newer states, a read by the
 	// newer states.
 	list := s.byKey[op.Key]
@@ -114,7 +114,7 @@ func (s *cycleSearch) eachFollowerList(i int32, do func(followerListID, []int32,
 		return at
 	}
 	if s.g.followsObserver(op) {
-		id := ObserverOf(s.g.r.v.History, op)
+		id := ObserverOf(s.g.r.view.History, op)
 		list := s.byWatcher[id]
 		do(followerListID{watcherList, int64(id)}, list, after(list))
 	}
@@ -126,7 +126,7 @@ func (s *cycleSearch) eachFollowerList(i int32, do func(followerListID, []int32,
 // in a cycle.
 func (g *oneOrderGraph) onOneCycle() (some []int32, last int32) {
 	var unsorted []int32
-	for i := range g.r.v.Operations {
+	for i := range g.r.view.Operations {
 		if g.takesPart(i) && !g.sorted[i] {
 			unsorted = append(unsorted, i)
 		}
@@ -161,7 +161,7 @@ func (g *oneOrderGraph) nodeOf(i int32) node {
 	if g.r.isRead(i) {
 		return node{noState, noState, i}
 	}
-	return g.stateNode(g.r.v.History.Operations[i].Key, g.r.seen[i])
+	return g.stateNode(g.r.view.History.Operations[i].Key, g.r.stateOf[i])
 }
 
 // waitsFor returns something unsorted that an unsorted node has to come after.
@@ -170,11 +170,11 @@ func (g *oneOrderGraph) waitsFor(n node) node {
 		return g.nodeOf(earlier)
 	}
 	if n.state == noState {
-		op := &g.r.v.History.Operations[n.op]
-		if s := g.r.seen[n.op]; !g.stateDone[g.base[op.Key]+s] {
+		op := &g.r.view.History.Operations[n.op]
+		if s := g.r.stateOf[n.op]; !g.stateDone[g.base[op.Key]+s] {
 			return g.stateNode(op.Key, s)
 		}
-		return g.nodeOf(g.observers[ObserverOf(g.r.v.History, op)].awaitedOperation())
+		return g.nodeOf(g.observers[ObserverOf(g.r.view.History, op)].awaitedOperation())
 	}
 	// A state other than the initial one, which waits for nothing.
 	before := g.base[n.key] + n.state - 1

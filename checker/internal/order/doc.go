@@ -8,9 +8,9 @@
 // reads-from, read-before-next-write, and real time among writes. The shortest cycle explains a
 // divergence.
 //
-//   - states.go has the states of a key. by_version.go orders them by their versions, with the help of
-//     read_versions.go and no_op_writes.go. If some versions are missing, relation.go collects the order that is
-//     certain, and versions.go places the other writes.
+//   - states.go has the states of a key, and resolver.go chooses how to order them. by_version.go orders them by their
+//     versions, with the help of read_versions.go, redundant_writes.go, place_by_version.go and cas_by_version.go. If some
+//     versions are missing, relation.go collects the order that is certain, and versions.go places the other writes.
 //   - If values repeat, values.go finds the values that nobody had written, and search.go searches for an
 //     order. That search also serves other objects. proof.go and leap.go explain why it found none.
 //   - key.go has the rules for one key, and graph.go and cycle.go have the rules across keys. skew.go

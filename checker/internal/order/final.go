@@ -25,8 +25,8 @@ import (
 
 // orderWithFreshFinalReads returns an order of a key in which no final read is stale. If it finds none, it returns
 // the given order, with the proof or with the reason why there is no proof.
-func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *keyOrder {
-	isFinal := func(s StaleRead) bool { return r.v.History.Operations[s.Op].Invoked > final }
+func (r *resolver) orderWithFreshFinalReads(reg *registerOrder, final int32) *registerOrder {
+	isFinal := func(s StaleRead) bool { return r.view.History.Operations[s.Op].Invoked > final }
 	// Another order can only help if this one is valid, and was one of several.
 	hasChoice := reg.chosen && reg.Undecided == "" && len(reg.Flaws) == 0
 	if final == histories.Open || !hasChoice {
@@ -40,8 +40,8 @@ func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *
 	if first < 0 {
 		return reg
 	}
-	ops := r.v.Keys[reg.key]
-	seen := xslices.LookUpAll(ops, r.seen)
+	ops := r.view.Keys[reg.key]
+	seen := xslices.LookUpAll(ops, r.stateOf)
 	retry := *r
 	retry.final = final
 	retry.forgetStates(reg.key)
@@ -58,7 +58,7 @@ func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *
 		return fresh
 	}
 	for n, i := range ops {
-		r.seen[i] = seen[n]
+		r.stateOf[i] = seen[n]
 	}
 	return reg
 }
@@ -72,8 +72,8 @@ type Stuck struct {
 
 // stuckIn returns the last final read of a proof, with the last other value that was known before it.
 // If there is none, it returns the given read.
-func (r *keyOrderBuilder) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stuck {
-	h := r.v.History
+func (r *resolver) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stuck {
+	h := r.view.History
 	slices.Sort(proof)
 	for _, read := range slices.Backward(proof) {
 		finalRead := &h.Operations[read]
@@ -96,19 +96,19 @@ const maxFinalEdges = 1 << 22
 // relateFinal adds the edges that follow from final reads. A final read is not stale, so the state
 // that it returned comes after every other state that was known when it began. Of the final reads
 // of one state only the last to begin is used, since its edges include the edges of the other reads.
-func (r *keyOrderBuilder) relateFinal(reg *keyOrder, rel *statePartialOrder) {
+func (r *resolver) relateFinal(reg *registerOrder, rel *statePartialOrder) {
 	if r.final == histories.Open {
 		return
 	}
-	ops := r.v.History.Operations
+	ops := r.view.History.Operations
 	last := map[int32]int32{}
-	for _, i := range r.v.Keys[reg.key] {
-		if r.isRead(i) && r.seen[i] != noState && ops[i].Invoked > r.final {
-			last[r.seen[i]] = i
+	for _, i := range r.view.Keys[reg.key] {
+		if r.isRead(i) && r.stateOf[i] != noState && ops[i].Invoked > r.final {
+			last[r.stateOf[i]] = i
 		}
 	}
 	if len(last)*len(reg.states) > maxFinalEdges {
-		reg.doubt = "too many values were written after the final reads began" + OnKey(r.v.History, reg.key)
+		reg.doubt = "too many values were written after the final reads began" + OnKey(r.view.History, reg.key)
 		return
 	}
 	first := r.firstKnown(reg)

@@ -24,8 +24,8 @@ import (
 // events give time; one pointer for all observers and one for each move forward over
 // these. So time and memory are linear in the history.
 type oneOrderGraph struct {
-	r         *keyOrderBuilder
-	registers []*keyOrder
+	r         *resolver
+	registers []*registerOrder
 	base      []int32 // number of a key's first state
 	waiting   []int32 // for each state, what it still waits for
 	first     []int32 // for each state, the first of its reads, chained by next
@@ -56,8 +56,8 @@ type eventCursor struct {
 
 // newGraph prepares the sort; registers is nil for keys that the one-order check does not
 // apply to.
-func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOrderGraph {
-	h := r.v.History
+func newGraph(r *resolver, registers []*registerOrder, isPerKey []bool) *oneOrderGraph {
+	h := r.view.History
 	g := &oneOrderGraph{
 		r: r, registers: registers, isPerKey: isPerKey,
 		base:      make([]int32, len(registers)+1),
@@ -84,7 +84,7 @@ func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOr
 
 // countDependencies counts what each state waits for and lists the events.
 func (g *oneOrderGraph) countDependencies() {
-	h := g.r.v.History
+	h := g.r.view.History
 	at := slices.Repeat([]int32{noEvent}, int(h.Events))
 	for k, reg := range g.registers {
 		if reg == nil {
@@ -101,14 +101,14 @@ func (g *oneOrderGraph) countDependencies() {
 		}
 		g.unsorted += len(reg.states)
 	}
-	for i, op := range g.r.v.Operations {
+	for i, op := range g.r.view.Operations {
 		if !g.takesPart(i) {
 			g.omitsWrite = g.omitsWrite || (op.F != histories.Read && op.Outcome == histories.Happened)
 			continue
 		}
 		g.unsorted++
 		if op.F == histories.Read {
-			s := g.r.seen[i]
+			s := g.r.stateOf[i]
 			states := g.registers[op.Key].states
 			id := g.base[op.Key] + s
 			g.next[i] = g.first[id]
@@ -155,9 +155,9 @@ func (g *oneOrderGraph) countDependencies() {
 
 // addClientOrder lets each write wait for the earlier operations of its client. Reads wait in sortReadIfReady.
 func (g *oneOrderGraph) addClientOrder() {
-	h := g.r.v.History
+	h := g.r.view.History
 	turns := g.r.turnsAmong(func(yield func(int32) bool) {
-		for i := range g.r.v.Operations {
+		for i := range g.r.view.Operations {
 			if g.takesPart(i) && !yield(i) {
 				return
 			}
@@ -166,7 +166,7 @@ func (g *oneOrderGraph) addClientOrder() {
 	turns = slices.DeleteFunc(turns, func(t recorded.Turn) bool { return g.r.isRead(t.Later) && !g.followsObserver(&h.Operations[t.Later]) })
 	for _, t := range turns {
 		if op := &h.Operations[t.Later]; op.F != histories.Read {
-			g.waiting[g.base[op.Key]+g.r.seen[t.Later]]++
+			g.waiting[g.base[op.Key]+g.r.stateOf[t.Later]]++
 		}
 	}
 	g.earlier, g.later = indexTurns(turns)
@@ -184,7 +184,7 @@ func (g *oneOrderGraph) unsortedOfClient(i int32) int32 {
 
 // sortReadIfReady sorts a read if it waits for neither its observer, its state nor its client.
 func (g *oneOrderGraph) sortReadIfReady(i int32) {
-	if g.ready[i] && g.stateDone[g.base[g.r.v.History.Operations[i].Key]+g.r.seen[i]] && g.unsortedOfClient(i) == noOp {
+	if g.ready[i] && g.stateDone[g.base[g.r.view.History.Operations[i].Key]+g.r.stateOf[i]] && g.unsortedOfClient(i) == noOp {
 		g.markSorted(i)
 	}
 }
@@ -205,19 +205,19 @@ func (g *oneOrderGraph) sortTopologically() bool {
 	for len(g.todo) > 0 {
 		i := g.todo[len(g.todo)-1]
 		g.todo = g.todo[:len(g.todo)-1]
-		op := &g.r.v.History.Operations[i]
+		op := &g.r.view.History.Operations[i]
 		if op.F == histories.Read {
-			g.releaseState(op.Key, g.r.seen[i]+1, 1)
+			g.releaseState(op.Key, g.r.stateOf[i]+1, 1)
 		}
 		for _, later := range g.later.of(i) {
 			if g.r.isRead(later) {
 				g.sortReadIfReady(later)
 			} else {
-				g.releaseState(g.r.v.History.Operations[later].Key, g.r.seen[later], 1)
+				g.releaseState(g.r.view.History.Operations[later].Key, g.r.stateOf[later], 1)
 			}
 		}
 		if g.followsObserver(op) {
-			g.advanceWalker(g.observers[ObserverOf(g.r.v.History, op)], false)
+			g.advanceWalker(g.observers[ObserverOf(g.r.view.History, op)], false)
 		}
 		g.advanceWalker(&g.everyone, true)
 	}
@@ -232,9 +232,9 @@ func (g *oneOrderGraph) followsObserver(op *histories.Operation) bool {
 // takesPart reports whether an operation is a node of the graph. A write that was
 // acknowledged with another write's version is not.
 func (g *oneOrderGraph) takesPart(i int32) bool {
-	op := &g.r.v.History.Operations[i]
+	op := &g.r.view.History.Operations[i]
 	reg := g.registers[op.Key]
-	s := g.r.seen[i]
+	s := g.r.stateOf[i]
 	if reg == nil || s == noState {
 		return false
 	}
@@ -285,7 +285,7 @@ func (g *oneOrderGraph) advanceWalker(w *eventCursor, everyone bool) {
 			continue
 		}
 		if everyone {
-			g.releaseState(g.r.v.History.Operations[e].Key, g.r.seen[e], 1)
+			g.releaseState(g.r.view.History.Operations[e].Key, g.r.stateOf[e], 1)
 			continue
 		}
 		g.ready[e] = true

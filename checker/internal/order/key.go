@@ -12,7 +12,7 @@ import (
 // keys.
 
 // checkKey applies every rule to one key whose order is known.
-func (r *keyOrderBuilder) checkKey(reg *keyOrder) {
+func (r *resolver) checkKey(reg *registerOrder) {
 	if reg.Undecided != "" {
 		return
 	}
@@ -25,11 +25,11 @@ func (r *keyOrderBuilder) checkKey(reg *keyOrder) {
 // What was acknowledged or read by then cannot be a later state, nor the one that the
 // write made. This covers writes ordered against real time, and reads of values not yet
 // written.
-func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
-	h := r.v.History
-	for _, i := range r.v.Keys[reg.key] {
+func (r *resolver) checkRealTime(reg *registerOrder) {
+	h := r.view.History
+	for _, i := range r.view.Keys[reg.key] {
 		op := &h.Operations[i]
-		s := r.seen[i]
+		s := r.stateOf[i]
 		if s == noState || op.F == histories.Read {
 			continue
 		}
@@ -42,7 +42,7 @@ func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 		}
 		early := reg.known[s]
 		read := h.Operations[early].F == histories.Read
-		readSawThisState := read && made && r.seen[early] == s
+		readSawThisState := read && made && r.stateOf[early] == s
 		switch {
 		case readSawThisState && h.Operations[early].Result != model.Written(op):
 			reg.addFlaw(verdicts.KindConflict, "the read had seen this version before the write was invoked", early, i)
@@ -58,12 +58,12 @@ func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 
 // proofOfOnlyMaker is for a state whose write may only have found its value there. It returns what shows that the writes
 // of that value without a version have made other states, and so cannot have made this one.
-func (r *keyOrderBuilder) proofOfOnlyMaker(reg *keyOrder, s int32) (proof []int32) {
-	if !reg.noOpWrites[reg.states[s].Op] {
+func (r *resolver) proofOfOnlyMaker(reg *registerOrder, s int32) (proof []int32) {
+	if !reg.redundantWrites[reg.states[s].Op] {
 		return nil
 	}
 	for other, state := range reg.states[:s] {
-		if state.Value == reg.states[s].Value && state.Op != noOp && !isVersionedWrite(&r.v.History.Operations[state.Op]) {
+		if state.Value == reg.states[s].Value && state.Op != noOp && !isVersionedWrite(&r.view.History.Operations[state.Op]) {
 			proof = append(proof, r.proofOfVersion(reg, int32(other))...)
 		}
 	}
@@ -72,11 +72,11 @@ func (r *keyOrderBuilder) proofOfOnlyMaker(reg *keyOrder, s int32) (proof []int3
 
 // checkForward: no observer sees an older state after a newer one. Overlapping reads of
 // one observer do not constrain each other.
-func (r *keyOrderBuilder) checkForward(reg *keyOrder) {
-	h := r.v.History
+func (r *resolver) checkForward(reg *registerOrder) {
+	h := r.view.History
 	observers := make(map[Observer]*observerOfKey)
-	for i, op := range r.v.onKey(reg.key) {
-		if op.F != histories.Read || r.seen[i] == noState {
+	for i, op := range r.view.onKey(reg.key) {
+		if op.F != histories.Read || r.stateOf[i] == noState {
 			continue
 		}
 		id := ObserverOf(h, op)
@@ -86,7 +86,7 @@ func (r *keyOrderBuilder) checkForward(reg *keyOrder) {
 			observers[id] = w
 		}
 		w.dropCompletedReads(r, op.Invoked)
-		if w.newest != noOp && r.seen[w.newest] > r.seen[i] {
+		if w.newest != noOp && r.stateOf[w.newest] > r.stateOf[i] {
 			reg.Flaws = append(reg.Flaws, Flaw{Kind: verdicts.KindRegress, Ops: []int32{w.newest, i}, Key: reg.key, Observer: id})
 		}
 		w.pending = append(w.pending, i)
@@ -100,12 +100,12 @@ type observerOfKey struct {
 }
 
 // dropCompletedReads removes from pending the reads that completed before a position.
-func (w *observerOfKey) dropCompletedReads(r *keyOrderBuilder, position int32) {
+func (w *observerOfKey) dropCompletedReads(r *resolver, position int32) {
 	kept := w.pending[:0]
 	for _, i := range w.pending {
-		if r.v.History.Operations[i].Completed >= position {
+		if r.view.History.Operations[i].Completed >= position {
 			kept = append(kept, i)
-		} else if w.newest == noOp || r.seen[i] > r.seen[w.newest] {
+		} else if w.newest == noOp || r.stateOf[i] > r.stateOf[w.newest] {
 			w.newest = i
 		}
 	}

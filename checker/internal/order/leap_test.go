@@ -82,8 +82,8 @@ func TestProofsOfNoOrderAreShortWhereValuesRepeat(t *testing.T) {
 func TestTheInitialValueIsInReachUntilAWriteWasSeen(t *testing.T) {
 	for history, want := range map[string]bool{"write 1; 7: read 1; 7: read nil": true, "write 1; write nil; 7: read nil; 7: read 1": false} {
 		v := NewView(script.History(t, script.Untimed, history), EveryPath)
-		r := newKeyOrderBuilder(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent})
-		if l := findLeap(r.callsOf(&keyOrder{}), 0, r.observerOf); (l != nil) != want {
+		r := newResolver(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent})
+		if l := findLeap(r.callsOf(&registerOrder{}), 0, r.observerOf); (l != nil) != want {
 			t.Errorf("%s: %+v", history, l)
 		}
 	}
@@ -91,7 +91,7 @@ func TestTheInitialValueIsInReachUntilAWriteWasSeen(t *testing.T) {
 
 func TestAProofEndsWhereTheSearchWasStuck(t *testing.T) {
 	v := NewView(script.History(t, script.Untimed, "0s..1s write 1; 2s..6s read 1; 3s..7s write 3; 4s..5s read 2; 8s..9s write 2"), EveryPath)
-	r, reg := newKeyOrderBuilder(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}), &keyOrder{}
+	r, reg := newResolver(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}), &registerOrder{}
 	s := r.orderSearch(reg, r.callsOf(reg))
 	s.Run(Steps)
 	if got := r.failingPrefix(reg, s); len(got) != 3 || got[1].Op != 2 || got[1].Known || got[2].Op != 3 {

@@ -16,7 +16,7 @@ import (
 //	read 1                 |--|  stale
 func (res *Result) ProofOfOrder(older, newer int32) []int32 {
 	r := res.resolver
-	ops := r.v.History.Operations
+	ops := r.view.History.Operations
 	reg := res.Registers[ops[older].Key].byRules()
 	if hasVersion(&ops[older]) && hasVersion(&ops[newer]) && ops[older].Version < ops[newer].Version {
 		return nil
@@ -45,8 +45,8 @@ func (res *Result) ProofOfOrder(older, newer int32) []int32 {
 }
 
 // proofOfState returns what shows the version of the state that an operation wrote or saw.
-func (r *keyOrderBuilder) proofOfState(reg *keyOrder, i int32) []int32 {
-	op := &r.v.History.Operations[i]
+func (r *resolver) proofOfState(reg *registerOrder, i int32) []int32 {
+	op := &r.view.History.Operations[i]
 	state := slices.IndexFunc(reg.states, func(s State) bool {
 		if hasVersion(op) {
 			return s.Version == op.Version
@@ -61,7 +61,7 @@ func (r *keyOrderBuilder) proofOfState(reg *keyOrder, i int32) []int32 {
 
 // proofOfMaker returns what shows that a write made a state although its value repeats: the other
 // writes of that value made earlier states, and the initial state was over.
-func (r *keyOrderBuilder) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
+func (r *resolver) proofOfMaker(reg *registerOrder, s int32) (proof []int32) {
 	made := reg.states[s]
 	isOrderedByVersions := reg.relation == nil && reg.before == nil
 	if !isOrderedByVersions || made.Op == noOp || made.Version == histories.UnknownVersion {
@@ -70,7 +70,7 @@ func (r *keyOrderBuilder) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
 	if made.Value == reg.states[0].Value {
 		proof = r.proofOfVersion(reg, s-1)
 	}
-	if hasVersion(&r.v.History.Operations[made.Op]) {
+	if hasVersion(&r.view.History.Operations[made.Op]) {
 		return proof
 	}
 	for earlier := s - 1; earlier >= 0 && len(proof) < 2*maxPossibleWrites; earlier-- {
@@ -83,10 +83,10 @@ func (r *keyOrderBuilder) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
 
 // writesOfExpected returns the last few writes of the value that a compare-and-set expected, with what
 // shows their places.
-func (r *keyOrderBuilder) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
+func (r *resolver) writesOfExpected(reg *registerOrder, i int32) (proof []int32) {
 	var writes []int32
-	cas := &r.v.History.Operations[i]
-	for write, op := range r.v.onKey(cas.Key) {
+	cas := &r.view.History.Operations[i]
+	for write, op := range r.view.onKey(cas.Key) {
 		if cas.F != histories.CAS || cas.Precedes(op) {
 			break
 		}
@@ -96,7 +96,7 @@ func (r *keyOrderBuilder) writesOfExpected(reg *keyOrder, i int32) (proof []int3
 	}
 	for _, write := range writes[max(0, len(writes)-maxPossibleWrites):] {
 		proof = append(proof, write)
-		if s := r.seen[write]; s != noState {
+		if s := r.stateOf[write]; s != noState {
 			proof = append(proof, r.proofOfVersion(reg, s)...)
 		}
 	}
@@ -105,21 +105,21 @@ func (r *keyOrderBuilder) writesOfExpected(reg *keyOrder, i int32) (proof []int3
 
 // withProofOfEffect adds to a proof what shows that a write of unknown outcome took effect: a read of its value, or
 // else a compare-and-set that expected it and took effect.
-func (r *keyOrderBuilder) withProofOfEffect(proof []int32, i int32) []int32 {
-	ops := r.v.History.Operations
+func (r *resolver) withProofOfEffect(proof []int32, i int32) []int32 {
+	ops := r.view.History.Operations
 	isReader := func(j int32) bool {
-		return r.isSeen(&ops[j]) && ops[j].Key == ops[i].Key && ops[j].Result == model.Written(&ops[i])
+		return r.isInformativeRead(&ops[j]) && ops[j].Key == ops[i].Key && ops[j].Result == model.Written(&ops[i])
 	}
 	if ops[i].Outcome != histories.Unknown || slices.ContainsFunc(proof, isReader) {
 		return proof
 	}
-	all := r.v.Keys[ops[i].Key]
+	all := r.view.Keys[ops[i].Key]
 	if n := slices.IndexFunc(all, isReader); n >= 0 {
 		return append(proof, all[n])
 	}
 	for _, j := range all {
 		expectsValue := ops[j].F == histories.CAS && ops[j].Argument == model.Written(&ops[i])
-		if expectsValue && r.seen[j] != noState && !slices.Contains(proof, j) {
+		if expectsValue && r.stateOf[j] != noState && !slices.Contains(proof, j) {
 			return r.withProofOfEffect(append(proof, j), j)
 		}
 	}
@@ -130,11 +130,11 @@ func (r *keyOrderBuilder) withProofOfEffect(proof []int32, i int32) []int32 {
 const maxPossibleWrites = 3
 
 // possibleWrites returns the last few writes that a read may have seen. For a write, it returns that one.
-func (r *keyOrderBuilder) possibleWrites(reg *keyOrder, i int32) (writes []int32) {
+func (r *resolver) possibleWrites(reg *registerOrder, i int32) (writes []int32) {
 	if !r.isRead(i) {
 		return []int32{i}
 	}
-	ops := r.v.History.Operations
+	ops := r.view.History.Operations
 	number := reg.values.number(ops[i].Result)
 	if number == noValue {
 		return nil
@@ -156,13 +156,13 @@ func (r *keyOrderBuilder) possibleWrites(reg *keyOrder, i int32) (writes []int32
 }
 
 // readBetween returns a read that can only have seen one write, and was over before another began, or noOp.
-func (r *keyOrderBuilder) readBetween(reg *keyOrder, write, later int32) int32 {
-	ops := r.v.History.Operations
-	for i, op := range r.v.onKey(reg.key) {
+func (r *resolver) readBetween(reg *registerOrder, write, later int32) int32 {
+	ops := r.view.History.Operations
+	for i, op := range r.view.onKey(reg.key) {
 		if i >= later {
 			break
 		}
-		hasValue := op.F == histories.Read && op.Result == model.Written(&ops[write]) && r.isSeen(op)
+		hasValue := op.F == histories.Read && op.Result == model.Written(&ops[write]) && r.isInformativeRead(op)
 		if hasValue && op.Precedes(&ops[later]) && slices.Equal(r.possibleWrites(reg, i), []int32{write}) {
 			return i
 		}
@@ -171,7 +171,7 @@ func (r *keyOrderBuilder) readBetween(reg *keyOrder, write, later int32) int32 {
 }
 
 // stateMadeBy returns the state that a write left, or noState.
-func (reg *keyOrder) stateMadeBy(write int32) int32 {
+func (reg *registerOrder) stateMadeBy(write int32) int32 {
 	return int32(slices.IndexFunc(reg.states, func(s State) bool { return s.Op == write }))
 }
 

@@ -27,8 +27,8 @@ type Result struct {
 	Skew *Skew
 	// Registers are the keys with their states, by index into History.Keys; nil for keys
 	// without operations.
-	Registers []*keyOrder
-	resolver  *keyOrderBuilder
+	Registers []*registerOrder
+	resolver  *resolver
 	// sequence is the result of Sequence, if it was found on the way.
 	sequence []int32
 }
@@ -43,9 +43,9 @@ func Find(v *View, s *model.Spec, final int32) *Result {
 
 // FindContext is like Find, but its searches give up when ctx is done.
 func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Result {
-	r := newKeyOrderBuilder(v, s)
+	r := newResolver(v, s)
 	r.ctx = ctx
-	res := r.findOrder(func(reg *keyOrder) *keyOrder { return r.orderWithFreshFinalReads(r.searchOrder(reg), final) })
+	res := r.findOrder(func(reg *registerOrder) *registerOrder { return r.orderWithFreshFinalReads(r.searchOrder(reg), final) })
 	if res.Answer == linear.Undecided {
 		res.decideDespiteAmbiguity(final)
 	}
@@ -53,9 +53,9 @@ func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Resu
 }
 
 // findOrder applies the rules to each key, lets complete add to what they found, and then sorts the graph of all keys.
-func (r *keyOrderBuilder) findOrder(complete func(*keyOrder) *keyOrder) *Result {
-	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*keyOrder, len(r.v.Keys))}
-	r.v.eachKey(func(key int32) {
+func (r *resolver) findOrder(complete func(*registerOrder) *registerOrder) *Result {
+	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*registerOrder, len(r.view.Keys))}
+	r.view.eachKey(func(key int32) {
 		reg := r.resolveKey(key)
 		if reg.relation == nil { // a relation has these rules among its edges
 			r.checkKey(reg)
@@ -123,9 +123,9 @@ func (res *Result) acrossKeys() {
 
 // unsortableGraph returns the graph of some keys if it has a cycle that counts, and otherwise nil. If all cycles pass
 // through a path that is ordered only per key, it sets Skew.
-func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
+func (res *Result) unsortableGraph(registers []*registerOrder) *oneOrderGraph {
 	r := res.resolver
-	if allFresh(registers) && !r.v.History.ClientsOverlap {
+	if allFresh(registers) && !r.view.History.ClientsOverlap {
 		return nil
 	}
 	strict := newGraph(r, registers, nil)
@@ -133,8 +133,8 @@ func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
 		res.keepSequence(strict)
 		return nil
 	}
-	isPerKey := r.v.History.OrderedPerKey()
-	if !slices.Contains(isPerKey, true) || !r.v.hasReadsOn(isPerKey) {
+	isPerKey := r.view.History.OrderedPerKey()
+	if !slices.Contains(isPerKey, true) || !r.view.hasReadsOn(isPerKey) {
 		return strict
 	}
 	relaxed := newGraph(r, registers, isPerKey)
@@ -152,8 +152,8 @@ func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
 // read. Then each key is linearizable in that order, and so are all of them together,
 // since linearizability is local (Herlihy & Wing 1990): the graph requires no more than
 // that and has no cycle, unless it adds the order of clients.
-func allFresh(registers []*keyOrder) bool {
-	return !slices.ContainsFunc(registers, func(reg *keyOrder) bool {
+func allFresh(registers []*registerOrder) bool {
+	return !slices.ContainsFunc(registers, func(reg *registerOrder) bool {
 		return reg != nil && (reg.chosen || len(reg.stale) > 0)
 	})
 }
@@ -162,7 +162,7 @@ func allFresh(registers []*keyOrder) bool {
 // chosen, or a write that may have changed nothing; it is empty if the whole cycle is
 // certain.
 func (res *Result) describeUncertainStep(cycle []int32) string {
-	h := res.resolver.v.History
+	h := res.resolver.view.History
 	for n, i := range cycle {
 		j := cycle[(n+1)%len(cycle)]
 		a, b := &h.Operations[i], &h.Operations[j]
@@ -173,8 +173,8 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 			continue
 		}
 		reg := res.Registers[a.Key]
-		from, to := res.resolver.seen[i], res.resolver.seen[j]
-		if a.F != histories.Read && res.resolver.otherMaker(reg, from) {
+		from, to := res.resolver.stateOf[i], res.resolver.stateOf[j]
+		if a.F != histories.Read && res.resolver.mayHaveOtherMaker(reg, from) {
 			return fmt.Sprintf("the order of writes is not decided: whether the write of event %d changed anything nothing shows, since %s may have been there%s",
 				a.Invoked, h.Data.Unpack(reg.states[from].Value), OnKey(h, a.Key))
 		}
@@ -191,21 +191,21 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 }
 
 // isChosenStep reports whether one state comes before another only by choice, so that the opposite order may fit too.
-func (reg *keyOrder) isChosenStep(from, to int32) bool {
+func (reg *registerOrder) isChosenStep(from, to int32) bool {
 	return reg.chosen && from < to && !reg.relation.certainlyBefore(from, to)
 }
 
 // whoShowedUnacknowledged names, in a clause, the only node that returned a state whose write has an unknown outcome. That node may
 // have had a write which was then rolled back. It returns "" if there is no such node.
-func (res *Result) whoShowedUnacknowledged(reg *keyOrder, state int32) string {
+func (res *Result) whoShowedUnacknowledged(reg *registerOrder, state int32) string {
 	r := res.resolver
-	h := r.v.History
+	h := r.view.History
 	if write := reg.states[state].Op; write == noOp || h.Operations[write].Outcome == histories.Happened {
 		return ""
 	}
 	var nodes []int16
-	for _, i := range r.v.Keys[reg.key] {
-		if node := h.Operations[i].Node; r.isRead(i) && r.seen[i] == state && !slices.Contains(nodes, node) {
+	for _, i := range r.view.Keys[reg.key] {
+		if node := h.Operations[i].Node; r.isRead(i) && r.stateOf[i] == state && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
 	}
@@ -216,21 +216,21 @@ func (res *Result) whoShowedUnacknowledged(reg *keyOrder, state int32) string {
 }
 
 // isRead reports whether an operation, by index, is a read.
-func (r *keyOrderBuilder) isRead(i int32) bool { return r.v.History.Operations[i].F == histories.Read }
+func (r *resolver) isRead(i int32) bool { return r.view.History.Operations[i].F == histories.Read }
 
 // Writer returns the write of the state that an operation wrote or saw, or noOp.
 func (res *Result) Writer(i int32) int32 {
-	if s := res.resolver.seen[i]; s != noState {
-		return res.Registers[res.resolver.v.History.Operations[i].Key].states[s].Op
+	if s := res.resolver.stateOf[i]; s != noState {
+		return res.Registers[res.resolver.view.History.Operations[i].Key].states[s].Op
 	}
 	return noOp
 }
 
 // Identifies reports whether the rules, without a search, show which state a read returned.
 func (res *Result) Identifies(read int32) bool {
-	reg := res.Registers[res.resolver.v.History.Operations[read].Key]
+	reg := res.Registers[res.resolver.view.History.Operations[read].Key]
 	isFoundByRules := reg.before == nil && (reg.Undecided == "" || reg.relation != nil)
-	return isFoundByRules && res.resolver.seen[read] != noState
+	return isFoundByRules && res.resolver.stateOf[read] != noState
 }
 
 // Proof returns the operations of a flaw, and the operations that show the places of the states that they
@@ -240,8 +240,8 @@ func (res *Result) Proof(f *Flaw) []int32 {
 	ops := slices.Clone(f.Ops)
 	r := res.resolver
 	for _, i := range f.Ops {
-		reg := res.Registers[r.v.History.Operations[i].Key]
-		if s := r.seen[i]; s != noState {
+		reg := res.Registers[r.view.History.Operations[i].Key]
+		if s := r.stateOf[i]; s != noState {
 			ops = append(ops, r.proofOfVersion(reg, s)...)
 			ops = append(ops, r.proofOfMaker(reg, s)...)
 		}
@@ -250,7 +250,7 @@ func (res *Result) Proof(f *Flaw) []int32 {
 		}
 	}
 	for _, i := range f.Ops {
-		if !f.Searched && r.v.History.Operations[i].F == histories.CAS {
+		if !f.Searched && r.view.History.Operations[i].F == histories.CAS {
 			ops = r.withProofOfEffect(ops, i)
 		}
 	}
@@ -277,15 +277,15 @@ func (res *Result) ByVersions(key int32) (answer linear.Answer, versioned bool) 
 }
 
 // Place orders the states of each key without checking them, and calls do for several keys at once.
-// known is as in keyOrder, and undecided says why there is no order. Place returns the state that
+// known is as in registerOrder, and undecided says why there is no order. Place returns the state that
 // each operation wrote or saw, or -1.
 func Place(v *View, s *model.Spec, do func(key int32, states []State, known []int32, undecided string)) (seen []int32) {
-	r := newKeyOrderBuilder(v, s)
+	r := newResolver(v, s)
 	v.eachKey(func(key int32) {
 		reg := r.resolveKey(key)
 		do(key, reg.states, reg.known, reg.Undecided)
 	})
-	return r.seen
+	return r.stateOf
 }
 
 // NoKey is the key of a flaw across keys.

@@ -20,7 +20,7 @@ import (
 const noOrderOfThese = "no order of these operations agrees with what each observer saw"
 
 // noOrder returns the flaw of a key for which a search has found no order.
-func (r *keyOrderBuilder) noOrder(reg *keyOrder, failed *Search) Flaw {
+func (r *resolver) noOrder(reg *registerOrder, failed *Search) Flaw {
 	f := Flaw{Kind: verdicts.KindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
 	calls := failed.calls
 	if len(calls) > model.MaxProofOpsShown {
@@ -43,8 +43,8 @@ func (r *keyOrderBuilder) noOrder(reg *keyOrder, failed *Search) Flaw {
 }
 
 // observerOf returns the observer of a call.
-func (r *keyOrderBuilder) observerOf(c *model.Call) Observer {
-	return ObserverOf(r.v.History, &r.v.History.Operations[c.Op])
+func (r *resolver) observerOf(c *model.Call) Observer {
+	return ObserverOf(r.view.History, &r.view.History.Operations[c.Op])
 }
 
 // failingPrefix cuts the history off at the completion of the call that the failed search could not
@@ -59,7 +59,7 @@ func (r *keyOrderBuilder) observerOf(c *model.Call) Observer {
 //
 // The prefix is returned only if a second search shows that it has no order either. Otherwise
 // failingPrefix returns all calls.
-func (r *keyOrderBuilder) failingPrefix(reg *keyOrder, failed *Search) []model.Call {
+func (r *resolver) failingPrefix(reg *registerOrder, failed *Search) []model.Call {
 	stuck, _ := failed.StuckAt()
 	var calls []model.Call
 	for _, c := range failed.calls {
@@ -85,7 +85,7 @@ func (r *keyOrderBuilder) failingPrefix(reg *keyOrder, failed *Search) []model.C
 //
 // Ordered lag lets only reads be old. The updates must still agree with real time, so no read can
 // give such a history an order.
-func (r *keyOrderBuilder) proofFromUpdates(reg *keyOrder, calls []model.Call) []int32 {
+func (r *resolver) proofFromUpdates(reg *registerOrder, calls []model.Call) []int32 {
 	if !slices.ContainsFunc(calls, func(c model.Call) bool { return c.Action == model.ActCAS }) {
 		return nil // writes alone fit any order
 	}
@@ -93,7 +93,7 @@ func (r *keyOrderBuilder) proofFromUpdates(reg *keyOrder, calls []model.Call) []
 		Calls:   slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() }),
 		Machine: model.RegisterMachine{Initial: uint64(r.spec.Start(reg.key))},
 	}
-	if proof := linear.Witness(r.ctx, r.v.History, &updates); len(proof) <= model.MaxProofOpsShown {
+	if proof := linear.Witness(r.ctx, r.view.History, &updates); len(proof) <= model.MaxProofOpsShown {
 		return proof
 	}
 	return nil
@@ -102,7 +102,7 @@ func (r *keyOrderBuilder) proofFromUpdates(reg *keyOrder, calls []model.Call) []
 // shrinkProof returns a small part of calls that still has no order. It tries to forget each half of
 // the calls, then each quarter, and so on, and keeps a part if the violation goes away without it.
 // It stops when it has had to keep more parts than a report can show.
-func (r *keyOrderBuilder) shrinkProof(reg *keyOrder, calls []model.Call) []model.Call {
+func (r *resolver) shrinkProof(reg *registerOrder, calls []model.Call) []model.Call {
 	steps := ProofSteps
 	needed := 0
 	for size := len(calls) / 2; size >= 1 && needed <= model.MaxProofOpsShown; size /= 2 {

@@ -10,80 +10,105 @@ import (
 )
 
 // A read may return a version with which no write was acknowledged, usually because the write timed out. This file makes
-// states for such versions, and finds the writes that made them.
+// states for such versions, and finds the writes that made them. Each example has the initial value 0:
+//
+//	read 0, version 1                              the initial state gets version 1
+//	write 5, outcome unknown; read 5, version 2    a new state, made by the write
+//	read 5, version 2                              a new state without a maker, and a phantom
+//	write 5, version 2; read 5, version 3          a new state without a maker, and a conflict
 
-// statesWithoutAcknowledgedWrite returns states for the versions that were read but not made by any acknowledged
-// write: the initial value with its version, writes of unknown outcome that took effect,
-// and values that no client wrote.
-func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State {
-	ops := r.v.History.Operations
-	readers := make(map[int64]int32) // the first read of each such version, or a compare-and-set that only read it
+// addStatesOfReadVersions gives a state to each version that was read and has none yet. It is also where the initial state
+// gets its version.
+func (r *resolver) addStatesOfReadVersions(reg *registerOrder) {
+	readers := r.readersOfVersionsWithoutState(reg)
+	if len(readers) == 0 {
+		return
+	}
+	versions := sortedKeys(readers)
+	oldest := versions[0]
+	precedesAllWrites := len(reg.states) == 1 || oldest < reg.states[1].Version
+	hasInitialValue := r.view.History.Operations[readers[oldest]].Result == reg.states[0].Value
+	if precedesAllWrites && hasInitialValue {
+		reg.states[0].Version = oldest
+		versions = versions[1:]
+	}
+	if missing := r.statesOfReadVersions(reg, versions, readers); len(missing) > 0 {
+		reg.states = sortAndDeduplicate(r.view.History, append(reg.states, missing...))
+	}
+}
+
+// readersOfVersionsWithoutState returns the versions that were read but have no state, each with its reader. That is the
+// first read of the version, or a redundant compare-and-set, which like a read only shows the version's value.
+func (r *resolver) readersOfVersionsWithoutState(reg *registerOrder) map[int64]int32 {
+	ops := r.view.History.Operations
+	readers := make(map[int64]int32)
 	hint := 0
-	for _, i := range r.v.Keys[reg.key] {
+	for _, i := range r.view.Keys[reg.key] {
 		op := &ops[i]
-		isRedundantCAS := model.IsCASToSameValue(op) && reg.noOpWrites[i]
-		if (!r.isSeen(op) && !isRedundantCAS) || op.Version == histories.UnknownVersion {
+		isRedundantCAS := model.IsCASToSameValue(op) && reg.redundantWrites[i]
+		isReader := r.isInformativeRead(op) || isRedundantCAS
+		if !isReader || op.Version == histories.UnknownVersion {
 			continue
 		}
-		first, again := readers[op.Version]
-		if at, ok := reg.stateWithVersion(op.Version, hint); ok {
-			hint = at
-		} else if !again {
-			readers[op.Version] = i
-		} else if isRedundantCAS && ops[first].F == histories.Read && ops[first].Result == op.Result {
-			// Unlike a read, the compare-and-set can stand in as the maker if no write is left for the version.
+		if state, hasState := reg.stateWithVersion(op.Version, hint); hasState {
+			hint = state
+			continue
+		}
+		first, hasReader := readers[op.Version]
+		// Unlike a read, the compare-and-set can stand in as the maker if no write is left for the version.
+		isBetterReader := hasReader && isRedundantCAS && ops[first].F == histories.Read && ops[first].Result == op.Result
+		if !hasReader || isBetterReader {
 			readers[op.Version] = i
 		}
 	}
-	if len(readers) == 0 {
-		return nil
-	}
+	return readers
+}
+
+// statesOfReadVersions returns a state for each of some ascending versions, with the value that its reader saw. The maker
+// is a write of that value which returned no version.
+//
+// If there are several such writes, the one invoked first gets the oldest version. It is the least restricted by real time,
+// so if any assignment is right, this one is. But a compare-and-set is also restricted by what it expected. If one is among
+// them, the states of that value get no maker, so that a wrong guess cannot lead to a flaw.
+func (r *resolver) statesOfReadVersions(reg *registerOrder, versions []int64, readers map[int64]int32) []State {
+	ops := r.view.History.Operations
 	var found []State
-	unknown := r.unknownWrites(reg.key)
-	mixed := make(map[histories.Datum]bool) // values of several unknown writes, some of them conditional
-	for n, version := range slices.Sorted(maps.Keys(readers)) {
-		i := readers[version]
-		value := ops[i].Result
-		writers := unknown[value]
-		isOldestVersion := n == 0 && (len(reg.states) == 1 || version < reg.states[1].Version)
-		switch {
-		case isOldestVersion && value == reg.states[0].Value:
-			reg.states[0].Version = version
-		case len(writers) > 0:
-			// Any of several writes of the value may have made it. The one invoked first
-			// is the least restricted by real time, so if any assignment is right, giving
-			// it the oldest version is. A compare-and-set among them is also restricted
-			// by what it expected: then the state gets no writer, so that none can
-			// contradict it.
-			w := writers[0]
-			if len(writers) > 1 && r.someCAS(writers) {
-				mixed[value] = true
-			}
-			if mixed[value] {
-				w = noOp
-				reg.doubt = "which of several operations of unknown outcome wrote a value is not decided, and a compare-and-set is among them" + OnKey(r.v.History, reg.key)
-			}
-			found = append(found, State{value, version, w})
-			unknown[value] = writers[1:]
-		case ops[i].F == histories.CAS:
-			// Nothing else can have made the version, so checkExpected finds what the compare-and-set met.
-			found = append(found, State{value, version, i})
-		default:
-			r.recordUnwrittenVersion(reg, found, readers, i)
-			found = append(found, State{value, version, noOp})
+	unassigned := r.unversionedWrites(reg.key)
+	isMakerUndecided := make(map[histories.Datum]bool)
+	for _, version := range versions {
+		reader := readers[version]
+		value := ops[reader].Result
+		candidates := unassigned[value]
+		if len(candidates) > 1 && r.includesCAS(candidates) {
+			isMakerUndecided[value] = true
 		}
+		maker := noOp
+		switch {
+		case len(candidates) > 0 && isMakerUndecided[value]:
+			reg.doubt = "which of several operations of unknown outcome wrote a value is not decided, and a compare-and-set is among them" + OnKey(r.view.History, reg.key)
+			unassigned[value] = candidates[1:] // one of them is used up, whichever it is
+		case len(candidates) > 0:
+			maker = candidates[0]
+			unassigned[value] = candidates[1:]
+		case ops[reader].F == histories.CAS:
+			// Nothing else can have made the version. checkCompareAndSets then tests what the compare-and-set expected.
+			maker = reader
+		default:
+			r.recordUnwrittenVersion(reg, found, readers, reader)
+		}
+		found = append(found, State{Value: value, Version: version, Op: maker})
 	}
 	return found
 }
 
-// recordUnwrittenVersion records a read of a version that no remaining write can have made: the writes
-// of its value, if any, made the versions that they were acknowledged with and that
-// others read.
-func (r *keyOrderBuilder) recordUnwrittenVersion(reg *keyOrder, found []State, readers map[int64]int32, read int32) {
-	ops := r.v.History.Operations
+// recordUnwrittenVersion records a read of a version for which no write is left. It is a phantom if the register never had
+// the value. Otherwise it is a conflict, and the proof shows that each source of the value belongs to another version.
+// found has the states that statesOfReadVersions has made so far.
+func (r *resolver) recordUnwrittenVersion(reg *registerOrder, found []State, readers map[int64]int32, read int32) {
+	ops := r.view.History.Operations
 	value := ops[read].Result
 	var proof []int32
-	for _, i := range r.v.Keys[reg.key] {
+	for _, i := range r.view.Keys[reg.key] {
 		if Writes(&ops[i]) && model.Written(&ops[i]) == value {
 			proof = append(proof, i)
 		}
@@ -105,7 +130,7 @@ func (r *keyOrderBuilder) recordUnwrittenVersion(reg *keyOrder, found []State, r
 
 // withOldestVersion returns the operation that returned the oldest version: it comes before
 // everything that does not have the initial value.
-func withOldestVersion(reg *keyOrder, readers map[int64]int32) int32 {
+func withOldestVersion(reg *registerOrder, readers map[int64]int32) int32 {
 	oldest := slices.Min(slices.Collect(maps.Keys(readers)))
 	if len(reg.states) > 1 && reg.states[1].Version < oldest {
 		return reg.states[1].Op
@@ -113,28 +138,19 @@ func withOldestVersion(reg *keyOrder, readers map[int64]int32) int32 {
 	return readers[oldest]
 }
 
-func (r *keyOrderBuilder) someCAS(ops []int32) bool {
-	return slices.ContainsFunc(ops, func(i int32) bool { return r.v.History.Operations[i].F == histories.CAS })
+func (r *resolver) includesCAS(ops []int32) bool {
+	return slices.ContainsFunc(ops, func(i int32) bool { return r.view.History.Operations[i].F == histories.CAS })
 }
 
-// unknownWrites returns the writes of each value that returned no version, in order of
-// invocation: mostly writes of unknown outcome.
-func (r *keyOrderBuilder) unknownWrites(key int32) map[histories.Datum][]int32 {
-	m := make(map[histories.Datum][]int32)
-	for _, i := range r.v.Keys[key] {
-		op := &r.v.History.Operations[i]
+// unversionedWrites returns the writes of each value that returned no version, in order of invocation. These are the
+// writes of unknown outcome, and those that were acknowledged without a version.
+func (r *resolver) unversionedWrites(key int32) map[histories.Datum][]int32 {
+	writes := make(map[histories.Datum][]int32)
+	for _, i := range r.view.Keys[key] {
+		op := &r.view.History.Operations[i]
 		if Writes(op) && !isVersionedWrite(op) {
-			m[model.Written(op)] = append(m[model.Written(op)], i)
+			writes[model.Written(op)] = append(writes[model.Written(op)], i)
 		}
 	}
-	return m
-}
-
-// assignUnknownWrites assigns to unknown writes that were seen the state that they made.
-func (r *keyOrderBuilder) assignUnknownWrites(reg *keyOrder) {
-	for s := range reg.states {
-		if op := reg.states[s].Op; op != noOp {
-			r.seen[op] = int32(s)
-		}
-	}
+	return writes
 }

@@ -35,7 +35,7 @@ type edge struct {
 
 // byRelation identifies states by value and chooses an order that agrees with everything
 // known.
-func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
+func (r *resolver) byRelation(reg *registerOrder) {
 	expected, ok := r.statesByValue(reg)
 	if !ok {
 		reg.Flaws = nil // these were only the phantoms up to the value that repeats
@@ -43,7 +43,7 @@ func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
 		return
 	}
 	rel := &statePartialOrder{states: len(reg.states), nodes: len(reg.states)}
-	rel.edges = make([]edge, 0, 3*len(reg.states)+2*len(r.v.Keys[reg.key]))
+	rel.edges = make([]edge, 0, 3*len(reg.states)+2*len(r.view.Keys[reg.key]))
 	reg.relation = rel
 	r.relateInitial(reg, rel)
 	next := r.relateCAS(reg, rel, expected)
@@ -64,7 +64,7 @@ func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
 		order = r.fitVersions(reg, rel, nodes)
 	}
 	if len(reg.Flaws) > 0 {
-		reg.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.v.History, reg.key)
+		reg.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.view.History, reg.key)
 		return
 	}
 	r.adoptOrder(reg, order)
@@ -74,8 +74,8 @@ func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
 // acknowledged writes, and the states that were read. For each state made by a compare-and-set, it
 // returns the state before it. It fails if several writes can explain a read, since it is then unknown
 // which write was seen.
-func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
-	ops := r.v.History.Operations
+func (r *resolver) statesByValue(reg *registerOrder) (expected map[int32]int32, ok bool) {
+	ops := r.view.History.Operations
 	reg.values = r.valuesOf(reg.key)
 	reg.states = make([]State, 1, len(reg.values.writes))
 	reg.states[0] = State{r.spec.Start(reg.key), histories.UnknownVersion, noOp}
@@ -83,7 +83,7 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 	// Writes of a value that was written twice have a separate state each, and a read of
 	// it must return its version.
 	told := r.toldTwice(reg)
-	for i, op := range r.v.onKey(reg.key) {
+	for i, op := range r.view.onKey(reg.key) {
 		switch {
 		case Writes(op) && op.Outcome == histories.Happened:
 			if n := values.number(model.Written(op)); values.isRepeated(n) {
@@ -91,13 +91,13 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 			} else {
 				values.stateOf(n, model.Written(op))
 			}
-		case r.isSeen(op):
+		case r.isInformativeRead(op):
 			if w, ok := told[versionedValue{op.Result, op.Version}]; ok && ops[w].Invoked < op.Completed {
-				r.seen[i] = values.leftBy(w, op.Result)
+				r.stateOf[i] = values.leftBy(w, op.Result)
 				continue
 			}
 			n := values.number(op.Result)
-			if values.isAmbiguous(r.v.History, op, n) {
+			if values.isAmbiguous(r.view.History, op, n) {
 				if r.skipsAmbiguous {
 					continue
 				}
@@ -108,7 +108,7 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 			if s == noState {
 				reg.addFlaw(verdicts.KindPhantom, "", i)
 			}
-			r.seen[i] = s
+			r.stateOf[i] = s
 		}
 	}
 	// An unknown compare-and-set whose value was seen did happen, so its expected value
@@ -120,7 +120,7 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 			continue
 		}
 		n := values.number(ops[i].Argument)
-		if values.isAmbiguous(r.v.History, &ops[i], n) {
+		if values.isAmbiguous(r.view.History, &ops[i], n) {
 			if r.skipsAmbiguous {
 				continue
 			}
@@ -134,19 +134,19 @@ func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32
 		}
 		expected[int32(s)] = before
 	}
-	r.assignUnknownWrites(reg)
+	r.placeMakers(reg)
 	return expected, true
 }
 
 // valueStates adds the states in which a key had its values.
 type valueStates struct {
 	*keyValues
-	reg    *keyOrder
+	reg    *registerOrder
 	states []int32         // by number, of values written once
 	own    map[int32]int32 // states by write, of values written twice
 }
 
-func newValueStates(reg *keyOrder) *valueStates {
+func newValueStates(reg *registerOrder) *valueStates {
 	w := &valueStates{keyValues: reg.values, reg: reg, own: map[int32]int32{}}
 	w.states = slices.Repeat([]int32{noState}, len(w.writes))
 	w.states[0] = 0
@@ -191,14 +191,14 @@ type versionedValue struct {
 // toldTwice returns the writes of values that were written twice, by the version returned. It leaves
 // out a value if one of its writes returned no version, or the same version as another write: then a
 // read's version does not show which write it saw.
-func (r *keyOrderBuilder) toldTwice(reg *keyOrder) map[versionedValue]int32 {
+func (r *resolver) toldTwice(reg *registerOrder) map[versionedValue]int32 {
 	told := make(map[versionedValue]int32)
 	vague := make(map[histories.Datum]bool)
 	for place, i := range reg.values.writes {
 		if i == noOp || !reg.hasVersions || !reg.values.isRepeated(reg.values.numbers[place]) {
 			continue
 		}
-		op := &r.v.History.Operations[i]
+		op := &r.view.History.Operations[i]
 		c := versionedValue{model.Written(op), op.Version}
 		if _, again := told[c]; again || !isVersionedWrite(op) {
 			vague[c.value] = true
@@ -210,11 +210,11 @@ func (r *keyOrderBuilder) toldTwice(reg *keyOrder) map[versionedValue]int32 {
 }
 
 // whyRelated explains why versions do not give the order of a key.
-func (r *keyOrderBuilder) whyRelated(key int32) string {
+func (r *resolver) whyRelated(key int32) string {
 	some := false
 	without := noOp
-	for _, i := range r.v.Keys[key] {
-		op := &r.v.History.Operations[i]
+	for _, i := range r.view.Keys[key] {
+		op := &r.view.History.Operations[i]
 		switch {
 		case op.Outcome != histories.Happened:
 		case op.Version != histories.UnknownVersion:
@@ -229,11 +229,11 @@ func (r *keyOrderBuilder) whyRelated(key int32) string {
 	case without == noOp:
 		return "not every read has a version"
 	}
-	return fmt.Sprintf("not every write has a version (the one of %s has none)", words.Place(r.v.History, &r.v.History.Operations[without]))
+	return fmt.Sprintf("not every write has a version (the one of %s has none)", words.Place(r.view.History, &r.view.History.Operations[without]))
 }
 
-func (r *keyOrderBuilder) writtenTwice(reg *keyOrder, v histories.Datum) string {
-	h := r.v.History
+func (r *resolver) writtenTwice(reg *registerOrder, v histories.Datum) string {
+	h := r.view.History
 	n := reg.values.number(v)
 	first, last := reg.values.writes[n], reg.values.last[n]
 	if first == noOp && v == model.NilDatum {
@@ -249,7 +249,7 @@ func (r *keyOrderBuilder) writtenTwice(reg *keyOrder, v histories.Datum) string 
 }
 
 // relateInitial: the initial value is older than everything.
-func (r *keyOrderBuilder) relateInitial(reg *keyOrder, rel *statePartialOrder) {
+func (r *resolver) relateInitial(reg *registerOrder, rel *statePartialOrder) {
 	for s := 1; s < len(reg.states); s++ {
 		rel.edges = append(rel.edges, edge{0, int32(s), [2]int32{noOp, reg.states[s].Op}})
 	}
@@ -258,12 +258,12 @@ func (r *keyOrderBuilder) relateInitial(reg *keyOrder, rel *statePartialOrder) {
 // relateCAS: a compare-and-set directly follows the value it expected, so two cannot
 // succeed on one value. It returns, for each expected state, the state that was made from
 // it.
-func (r *keyOrderBuilder) relateCAS(reg *keyOrder, rel *statePartialOrder, expected map[int32]int32) (next map[int32]int32) {
+func (r *resolver) relateCAS(reg *registerOrder, rel *statePartialOrder, expected map[int32]int32) (next map[int32]int32) {
 	next = make(map[int32]int32, len(expected))
 	for _, s := range sortedKeys(expected) {
 		i := reg.states[s].Op
 		before := expected[s]
-		if write := reg.states[before].Op; write != noOp && r.v.History.Operations[i].Precedes(&r.v.History.Operations[write]) {
+		if write := reg.states[before].Op; write != noOp && r.view.History.Operations[i].Precedes(&r.view.History.Operations[write]) {
 			reg.addFlaw(verdicts.KindConflict, "a compare-and-set succeeded on a value that was written only later", i, write)
 			continue
 		}
@@ -279,7 +279,7 @@ func (r *keyOrderBuilder) relateCAS(reg *keyOrder, rel *statePartialOrder, expec
 
 // relateRealTime: what was acknowledged or seen before a write was invoked is
 // older than what it wrote. It returns when each state was first known; moments are placed at once.
-func (r *keyOrderBuilder) relateRealTime(reg *keyOrder, rel *statePartialOrder) (firstKnown []int32) {
+func (r *resolver) relateRealTime(reg *registerOrder, rel *statePartialOrder) (firstKnown []int32) {
 	later, invoked := r.byInvocation(reg)
 	moment := func(j int) int32 { return int32(rel.states + j) }
 	rel.nodes += len(later)
@@ -294,25 +294,25 @@ func (r *keyOrderBuilder) relateRealTime(reg *keyOrder, rel *statePartialOrder) 
 		firstKnown[s] = histories.Open
 	}
 	j := 0 // the next one is nearby
-	for i, op := range r.v.onKey(reg.key) {
-		if r.seen[i] == noState || op.Outcome != histories.Happened {
+	for i, op := range r.view.onKey(reg.key) {
+		if r.stateOf[i] == noState || op.Outcome != histories.Happened {
 			continue
 		}
-		firstKnown[r.seen[i]] = min(firstKnown[r.seen[i]], op.Completed)
+		firstKnown[r.stateOf[i]] = min(firstKnown[r.stateOf[i]], op.Completed)
 		j = 1 + model.LastWith(len(invoked), j-1, func(n int) bool { return invoked[n] < op.Completed })
 		if j < len(later) {
-			rel.edges = append(rel.edges, edge{r.seen[i], moment(j), [2]int32{i, noOp}})
+			rel.edges = append(rel.edges, edge{r.stateOf[i], moment(j), [2]int32{i, noOp}})
 		}
 	}
 	return firstKnown
 }
 
 // byInvocation returns the states that writes made, in order of the invocations, and the positions of these.
-func (r *keyOrderBuilder) byInvocation(reg *keyOrder) (states, invoked []int32) {
+func (r *resolver) byInvocation(reg *registerOrder) (states, invoked []int32) {
 	states = make([]int32, 0, len(reg.states))
 	invoked = make([]int32, 0, len(reg.states))
 	for n, i := range reg.values.writes[1:] {
-		if s := r.seen[i]; s != noState {
+		if s := r.stateOf[i]; s != noState {
 			states = append(states, s)
 			invoked = append(invoked, reg.values.invoked[n])
 		}
@@ -323,11 +323,11 @@ func (r *keyOrderBuilder) byInvocation(reg *keyOrder) (states, invoked []int32) 
 // relateReads: a read returns nothing older than what its observer saw before. Of the reads that
 // completed before a read began, a read matters only if it did not complete before another of them
 // began; there are no more of these than concurrent reads.
-func (r *keyOrderBuilder) relateReads(reg *keyOrder, rel *statePartialOrder) {
-	h := r.v.History
+func (r *resolver) relateReads(reg *registerOrder, rel *statePartialOrder) {
+	h := r.view.History
 	recent := make(map[Observer][]int32)
-	for i, op := range r.v.onKey(reg.key) {
-		if op.F != histories.Read || r.seen[i] == noState {
+	for i, op := range r.view.onKey(reg.key) {
+		if op.F != histories.Read || r.stateOf[i] == noState {
 			continue
 		}
 		id := ObserverOf(h, op)
@@ -343,8 +343,8 @@ func (r *keyOrderBuilder) relateReads(reg *keyOrder, rel *statePartialOrder) {
 				continue
 			}
 			kept = append(kept, j)
-			if h.Operations[j].Completed < op.Invoked && r.seen[j] != r.seen[i] {
-				rel.edges = append(rel.edges, edge{r.seen[j], r.seen[i], [2]int32{j, i}})
+			if h.Operations[j].Completed < op.Invoked && r.stateOf[j] != r.stateOf[i] {
+				rel.edges = append(rel.edges, edge{r.stateOf[j], r.stateOf[i], [2]int32{j, i}})
 			}
 		}
 		recent[id] = append(kept, i)
@@ -444,23 +444,23 @@ func (q *readyStates) popFirst() int32 {
 
 // adoptOrder renumbers the states in the chosen order. The relation expresses everything
 // except that compare-and-sets directly follow what they expected.
-func (r *keyOrderBuilder) adoptOrder(reg *keyOrder, order []int32) {
+func (r *resolver) adoptOrder(reg *registerOrder, order []int32) {
 	if !slices.IsSorted(order) {
 		r.renumberStates(reg, order)
 	}
 	states := reg.states
 	reg.chosen = !reg.relation.isTotal()
 	for s := 1; reg.values.hasCAS && !r.skipsAmbiguous && s < len(states); s++ {
-		op := &r.v.History.Operations[states[s].Op]
+		op := &r.view.History.Operations[states[s].Op]
 		if op.F == histories.CAS && states[s-1].Value != op.Argument {
 			reg.Undecided = fmt.Sprintf("the order of writes is not decided: %s, and no order was found in which the compare-and-set of event %d meets the value it expected%s",
-				r.whyRelated(reg.key), op.Invoked, OnKey(r.v.History, reg.key))
+				r.whyRelated(reg.key), op.Invoked, OnKey(r.view.History, reg.key))
 			return
 		}
 	}
 }
 
-func (r *keyOrderBuilder) renumberStates(reg *keyOrder, order []int32) {
+func (r *resolver) renumberStates(reg *registerOrder, order []int32) {
 	rank := make([]int32, len(order))
 	states := make([]State, len(order))
 	for at, s := range order {
@@ -468,9 +468,9 @@ func (r *keyOrderBuilder) renumberStates(reg *keyOrder, order []int32) {
 		states[at] = reg.states[s]
 	}
 	reg.states = states
-	for _, i := range r.v.Keys[reg.key] {
-		if s := r.seen[i]; s != noState {
-			r.seen[i] = rank[s]
+	for _, i := range r.view.Keys[reg.key] {
+		if s := r.stateOf[i]; s != noState {
+			r.stateOf[i] = rank[s]
 		}
 	}
 	reg.relation.renumberStates(rank)
@@ -554,9 +554,9 @@ func (rel *statePartialOrder) shortCycle(waiting []int32) []edge {
 }
 
 // describeCycle converts a cycle into a flaw.
-func (r *keyOrderBuilder) describeCycle(reg *keyOrder, cycle []edge) Flaw {
+func (r *resolver) describeCycle(reg *registerOrder, cycle []edge) Flaw {
 	f := Flaw{Kind: verdicts.KindConflict, Key: reg.key, Observer: noObserver, Why: "the writes cannot be put in one order"}
-	h := r.v.History
+	h := r.view.History
 	note := func(i int32) {
 		if i != noOp && !slices.Contains(f.Ops, i) {
 			f.Ops = append(f.Ops, i)

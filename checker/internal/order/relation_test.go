@@ -11,7 +11,7 @@ import (
 )
 
 // related finds the order of the only key by values.
-func related(t *testing.T, operations string) *keyOrder {
+func related(t *testing.T, operations string) *registerOrder {
 	t.Helper()
 	v := NewView(script.History(t, script.Untimed, operations), EveryPath)
 	reg := Find(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, histories.Open).Registers[0].byRules()
@@ -116,7 +116,7 @@ func TestTheOrderByValues(t *testing.T) {
 
 // said is what came of an order by values: its flaws, else why there is none,
 // else the order.
-func said(t *testing.T, history string, reg *keyOrder) string {
+func said(t *testing.T, history string, reg *registerOrder) string {
 	t.Helper()
 	h := script.History(t, script.Untimed, history)
 	var words []string

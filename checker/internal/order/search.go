@@ -320,11 +320,11 @@ const (
 
 // searchOrder looks for an order of a key if the rules left something open. It returns what is
 // known afterwards.
-func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
+func (r *resolver) searchOrder(reg *registerOrder) *registerOrder {
 	if len(reg.Flaws) > 0 || !reg.leavesSomethingOpen() {
 		return reg
 	}
-	found := &keyOrder{key: reg.key, hasVersions: reg.hasVersions, chosen: true, before: reg}
+	found := &registerOrder{key: reg.key, hasVersions: reg.hasVersions, chosen: true, before: reg}
 	if order := r.quickLinearization(reg); order != nil && r.keepsClientOrder(order) {
 		r.forgetStates(reg.key)
 		r.adoptFound(found, order)
@@ -342,7 +342,7 @@ func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 		r.forgetStates(reg.key)
 		r.adoptFound(found, s.foundOrder())
 	case linear.Violated:
-		found.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.v.History, reg.key)
+		found.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.view.History, reg.key)
 		found.Flaws = []Flaw{r.noOrder(reg, s)}
 		r.forgetStates(reg.key)
 	case linear.Undecided:
@@ -354,9 +354,9 @@ func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 // quickLinearization returns an order in which a key is linearizable, if a rule finds one much sooner than
 // the search would. Otherwise it returns nil. Such an order keeps real time among all operations, and so
 // all that ordered lag asks for: among writes, and among the reads of each observer.
-func (r *keyOrderBuilder) quickLinearization(reg *keyOrder) []int32 {
-	h := r.v.History
-	ops := r.v.Keys[reg.key]
+func (r *resolver) quickLinearization(reg *registerOrder) []int32 {
+	h := r.view.History
+	ops := r.view.Keys[reg.key]
 	if reg.hasVersions {
 		return model.OrderByVersions(r.ctx, h, r.callsOf(reg), r.spec, reg.key)
 	}
@@ -379,7 +379,7 @@ func (r *keyOrderBuilder) quickLinearization(reg *keyOrder) []int32 {
 }
 
 // byRules returns what the rules alone say about a key.
-func (reg *keyOrder) byRules() *keyOrder {
+func (reg *registerOrder) byRules() *registerOrder {
 	if reg != nil && reg.before != nil {
 		return reg.before
 	}
@@ -387,18 +387,18 @@ func (reg *keyOrder) byRules() *keyOrder {
 }
 
 // callsOf prepares the operations of a key for a model.
-func (r *keyOrderBuilder) callsOf(reg *keyOrder) []model.Call {
+func (r *resolver) callsOf(reg *registerOrder) []model.Call {
 	var calls []model.Call
-	for _, i := range r.v.Keys[reg.key] {
-		op := &r.v.History.Operations[i]
-		if Writes(op) || r.isSeen(op) {
-			calls = append(calls, model.NewCall(op, i, model.RisingRegister.Actions(r.v.History)[op.F]))
+	for _, i := range r.view.Keys[reg.key] {
+		op := &r.view.History.Operations[i]
+		if Writes(op) || r.isInformativeRead(op) {
+			calls = append(calls, model.NewCall(op, i, model.RisingRegister.Actions(r.view.History)[op.F]))
 		}
 	}
 	return calls
 }
 
-func (r *keyOrderBuilder) orderSearch(reg *keyOrder, calls []model.Call) *Search {
+func (r *resolver) orderSearch(reg *registerOrder, calls []model.Call) *Search {
 	initial := uint64(r.spec.Start(reg.key))
 	var m model.Machine = model.RegisterMachine{Initial: initial}
 	if reg.hasVersions {
@@ -412,28 +412,28 @@ func (r *keyOrderBuilder) orderSearch(reg *keyOrder, calls []model.Call) *Search
 
 // adoptFound uses the order that a search found as the order of the key's states. It is
 // one of several possible ones.
-func (r *keyOrderBuilder) adoptFound(reg *keyOrder, order []int32) {
+func (r *resolver) adoptFound(reg *registerOrder, order []int32) {
 	reg.states = []State{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
 	for _, i := range order {
-		if op := &r.v.History.Operations[i]; op.F != histories.Read {
+		if op := &r.view.History.Operations[i]; op.F != histories.Read {
 			state := State{model.Written(op), histories.UnknownVersion, i}
 			if isVersionedWrite(op) {
 				state.Version = op.Version
 			}
 			reg.states = append(reg.states, state)
 		}
-		r.seen[i] = int32(len(reg.states) - 1)
+		r.stateOf[i] = int32(len(reg.states) - 1)
 	}
 	reg.relation = &statePartialOrder{states: len(reg.states), nodes: len(reg.states)}
 	r.relateInitial(reg, reg.relation)
 	reg.relation.sortEdges()
-	r.findKnown(reg)
+	r.findWhenStatesWereKnown(reg)
 }
 
 // forgetStates forgets which state each operation of a key wrote or saw.
-func (r *keyOrderBuilder) forgetStates(key int32) {
-	for _, i := range r.v.Keys[key] {
-		r.seen[i] = noState
+func (r *resolver) forgetStates(key int32) {
+	for _, i := range r.view.Keys[key] {
+		r.stateOf[i] = noState
 	}
 }
 

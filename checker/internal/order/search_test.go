@@ -107,7 +107,7 @@ func TestTheProofThatThereIsNoOrderIsMinimal(t *testing.T) {
 func TestTheOrderThatWasFoundIsAdopted(t *testing.T) {
 	v := NewView(script.History(t, script.Untimed, "write 1; write 1; read 1; write 2; read 2; write 3; read 3"), EveryPath)
 	res := Find(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}, histories.Open)
-	if reg := res.Registers[0]; reg.before == nil || len(reg.states) != 5 || !slices.Equal(res.resolver.seen[3:], []int32{3, 3, 4, 4}) {
-		t.Errorf("%+v, seen %v; want 5 states that were found by the search", reg, res.resolver.seen)
+	if reg := res.Registers[0]; reg.before == nil || len(reg.states) != 5 || !slices.Equal(res.resolver.stateOf[3:], []int32{3, 3, 4, 4}) {
+		t.Errorf("%+v, seen %v; want 5 states that were found by the search", reg, res.resolver.stateOf)
 	}
 }

@@ -18,13 +18,13 @@ func (res *Result) Sequence(final int32) []int32 {
 		return res.sequence
 	}
 	r := res.resolver
-	if g := newGraph(r, res.Registers, r.v.History.OrderedPerKey()); g.sortTopologically() && !g.omitsWrite {
+	if g := newGraph(r, res.Registers, r.view.History.OrderedPerKey()); g.sortTopologically() && !g.omitsWrite {
 		return g.sequence
 	}
 	if res.hasStaleFinalRead(final) {
 		final = histories.Open
 	}
-	return FindCommonOrder(r.v, r.spec, final, func(int64) bool { return r.ctx.Err() != nil }).Sequence
+	return FindCommonOrder(r.view, r.spec, final, func(int64) bool { return r.ctx.Err() != nil }).Sequence
 }
 
 // keepSequence keeps the order of a sorted graph, if that order has every acknowledged write.
@@ -37,20 +37,20 @@ func (res *Result) keepSequence(g *oneOrderGraph) {
 // OrdersOfKeys returns a function that lists the order of each key in which Staleness.StaleInFoundOrder was measured.
 // It returns nil if the order of some key has a state whose write is not known.
 func (res *Result) OrdersOfKeys() func() [][]int32 {
-	if slices.ContainsFunc(res.Registers, func(reg *keyOrder) bool { return reg != nil && reg.doubt != "" }) {
+	if slices.ContainsFunc(res.Registers, func(reg *registerOrder) bool { return reg != nil && reg.doubt != "" }) {
 		return nil
 	}
 	return func() [][]int32 {
 		r := res.resolver
 		orders := make([][]int32, len(res.Registers))
-		for key, ops := range r.v.Keys {
+		for key, ops := range r.view.Keys {
 			rank := func(i int32) int {
-				if res.Registers[key].states[r.seen[i]].Op == i {
-					return 2 * int(r.seen[i])
+				if res.Registers[key].states[r.stateOf[i]].Op == i {
+					return 2 * int(r.stateOf[i])
 				}
-				return 2*int(r.seen[i]) + 1
+				return 2*int(r.stateOf[i]) + 1
 			}
-			orders[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool { return r.seen[i] == noState })
+			orders[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool { return r.stateOf[i] == noState })
 			slices.SortStableFunc(orders[key], func(a, b int32) int { return rank(a) - rank(b) })
 		}
 		return orders

@@ -68,14 +68,14 @@ type clientProgress struct{ read, write int32 }
 // sessionsOnKey checks the guarantees on a key whose order of writes is known. If that
 // order was chosen among several, an apparent violation may be due to the choice, so an
 // inversion counts only if the order of the two states is certain.
-func (r *keyOrderBuilder) sessionsOnKey(reg *keyOrder) keySessions {
+func (r *resolver) sessionsOnKey(reg *registerOrder) keySessions {
 	if reg.Undecided != "" {
 		return keySessions{open: sessionLevels}
 	}
 	var out keySessions
 	clients := make(map[int32]*clientProgress)
-	for i, op := range r.v.onKey(reg.key) {
-		if r.seen[i] == noState || op.Outcome != histories.Happened {
+	for i, op := range r.view.onKey(reg.key) {
+		if r.stateOf[i] == noState || op.Outcome != histories.Happened {
 			continue
 		}
 		c := clients[op.Process]
@@ -100,11 +100,11 @@ func (r *keyOrderBuilder) sessionsOnKey(reg *keyOrder) keySessions {
 }
 
 // checkSessionOrder checks that a client's operation is not older than an earlier one.
-func (r *keyOrderBuilder) checkSessionOrder(reg *keyOrder, out *keySessions, l Guarantee, first, second int32) {
-	if first == noOp || r.seen[first] <= r.seen[second] {
+func (r *resolver) checkSessionOrder(reg *registerOrder, out *keySessions, l Guarantee, first, second int32) {
+	if first == noOp || r.stateOf[first] <= r.stateOf[second] {
 		return
 	}
-	if reg.chosen && !reg.relation.certainlyBefore(r.seen[second], r.seen[first]) {
+	if reg.chosen && !reg.relation.certainlyBefore(r.stateOf[second], r.stateOf[first]) {
 		out.open = append(out.open, l)
 		return
 	}
@@ -112,8 +112,8 @@ func (r *keyOrderBuilder) checkSessionOrder(reg *keyOrder, out *keySessions, l G
 }
 
 // newerOperation returns the operation of the two that reached the newer state.
-func (r *keyOrderBuilder) newerOperation(a, b int32) int32 {
-	if a == noOp || r.seen[b] >= r.seen[a] {
+func (r *resolver) newerOperation(a, b int32) int32 {
+	if a == noOp || r.stateOf[b] >= r.stateOf[a] {
 		return b
 	}
 	return a

@@ -16,8 +16,8 @@ type Skew struct {
 }
 
 // skewIn returns the step of a cycle that leads from one key to another on a path that is ordered only per key, or nil.
-func (r *keyOrderBuilder) skewIn(cycle []int32, isPerKey []bool) *Skew {
-	ops := r.v.History.Operations
+func (r *resolver) skewIn(cycle []int32, isPerKey []bool) *Skew {
+	ops := r.view.History.Operations
 	for _, step := range r.stepsAcrossKeys(cycle) {
 		first := &ops[step.First]
 		if step.Reason == ByObserver && isPerKey[first.Path] && first.Key != ops[step.Second].Key {

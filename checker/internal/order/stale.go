@@ -47,7 +47,7 @@ type Staleness struct {
 // MeasureStaleness combines the results of every key for which it is known which write
 // each read saw.
 func MeasureStaleness(res *Result) Staleness {
-	s := Staleness{Measured: true, Exact: true, HasOrder: !slices.ContainsFunc(res.Registers, (*keyOrder).lacksOrder)}
+	s := Staleness{Measured: true, Exact: true, HasOrder: !slices.ContainsFunc(res.Registers, (*registerOrder).lacksOrder)}
 	for _, reg := range res.Registers {
 		if reg = reg.byRules(); reg == nil {
 			continue
@@ -67,7 +67,7 @@ func MeasureStaleness(res *Result) Staleness {
 	}
 	slices.SortFunc(s.Stale, func(a, b StaleRead) int { return int(a.Op) - int(b.Op) })
 	s.StaleInFoundOrder = s.Stale
-	if !slices.ContainsFunc(res.Registers, func(reg *keyOrder) bool { return reg != nil && reg.chosen }) {
+	if !slices.ContainsFunc(res.Registers, func(reg *registerOrder) bool { return reg != nil && reg.chosen }) {
 		return s
 	}
 	s.StaleInFoundOrder = nil
@@ -85,7 +85,7 @@ func MeasureStaleness(res *Result) Staleness {
 
 // lacksOrder reports whether the writes of a key have no order, or a read has no place in it. An observer that goes back
 // takes away neither.
-func (reg *keyOrder) lacksOrder() bool {
+func (reg *registerOrder) lacksOrder() bool {
 	if reg == nil {
 		return false
 	}
@@ -94,7 +94,7 @@ func (reg *keyOrder) lacksOrder() bool {
 }
 
 // staleReads checks every read of a key, if it is known which write each saw.
-func (r *keyOrderBuilder) staleReads(reg *keyOrder) []StaleRead {
+func (r *resolver) staleReads(reg *registerOrder) []StaleRead {
 	switch {
 	case reg.Undecided != "" && reg.relation == nil:
 		return nil
@@ -106,11 +106,11 @@ func (r *keyOrderBuilder) staleReads(reg *keyOrder) []StaleRead {
 
 // staleOnKey compares each read with what was known when it began. A known state stays
 // known, so binary search finds the newest one.
-func (r *keyOrderBuilder) staleOnKey(reg *keyOrder) []StaleRead {
-	h := r.v.History
+func (r *resolver) staleOnKey(reg *registerOrder) []StaleRead {
+	h := r.view.History
 	var stale []StaleRead
-	for i, op := range r.v.onKey(reg.key) {
-		s := r.seen[i]
+	for i, op := range r.view.onKey(reg.key) {
+		s := r.stateOf[i]
 		if op.F != histories.Read || s == noState || !reg.knownBefore(h, s+1, op.Invoked) {
 			continue
 		}
@@ -137,8 +137,8 @@ func Lag(h *histories.History, from, to int32) int64 {
 // write counts as newer only if it was invoked after the value read was already known, or if the
 // relation says so. This needs no known order, and if it finds a stale read, no linearizable register
 // explains the operations on these two values.
-func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
-	h := r.v.History
+func (r *resolver) staleAtLeast(reg *registerOrder) []StaleRead {
+	h := r.view.History
 	first := r.firstKnown(reg)
 	// Writes in order of invocation; for each, which of it and all later ones was known
 	// first.
@@ -183,9 +183,9 @@ func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
 		}
 	}
 	var stale []StaleRead
-	for _, i := range r.v.Keys[reg.key] {
+	for _, i := range r.view.Keys[reg.key] {
 		op := &h.Operations[i]
-		s := r.seen[i]
+		s := r.stateOf[i]
 		if op.F != histories.Read || s == noState {
 			continue
 		}
@@ -223,11 +223,11 @@ const maxBehind = 1000
 // firstKnown returns, for each state separately, which of its write and its reads
 // completed first, ignoring reads that completed before the write began; noOp if none
 // did.
-func (r *keyOrderBuilder) firstKnown(reg *keyOrder) []int32 {
+func (r *resolver) firstKnown(reg *registerOrder) []int32 {
 	first := slices.Repeat([]int32{noOp}, len(reg.states))
-	ops := r.v.History.Operations
-	for _, i := range r.v.Keys[reg.key] {
-		s := r.seen[i]
+	ops := r.view.History.Operations
+	for _, i := range r.view.Keys[reg.key] {
+		s := r.stateOf[i]
 		if s == noState || ops[i].Outcome != histories.Happened {
 			continue
 		}

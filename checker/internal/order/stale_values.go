@@ -18,7 +18,7 @@ func (res *Result) MeasureByValue(index *written.Index, key int32) bool {
 	if reg.unplaced == "" && (len(reg.stale) > 0 || !hasOpenOrder) {
 		return false
 	}
-	h := res.resolver.v.History
+	h := res.resolver.view.History
 	isFound := make(map[int32]bool, len(reg.stale))
 	for _, s := range reg.stale {
 		isFound[s.Op] = true
@@ -69,7 +69,7 @@ func StaleDespiteAppends(v *View, spec *model.Spec, key int32) []StaleRead {
 	for i := range h.Operations {
 		h.Operations[i].Key = 0
 	}
-	r := newKeyOrderBuilder(new(NewView(&h, EveryPath)), &register.Spec)
+	r := newResolver(new(NewView(&h, EveryPath)), &register.Spec)
 	r.skipsAmbiguous = true
 	stale := r.staleReads(r.resolveKey(0))
 	for n := range stale {

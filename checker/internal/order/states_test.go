@@ -125,17 +125,17 @@ func TestVersionsAreExactWhereNothingIsOpen(t *testing.T) {
 		return all
 	}
 	for _, c := range []struct {
-		order           keyOrder
+		order           registerOrder
 		rising, counted bool
 	}{
-		{keyOrder{states: states(histories.UnknownVersion, 5, 6)}, true, true},
-		{keyOrder{states: states(4, 5, 6)}, true, true},
-		{keyOrder{states: states(3, 5, 6)}, true, false},
-		{keyOrder{states: states(4, 5, 7)}, true, false},
-		{keyOrder{relation: &statePartialOrder{}}, false, false},
-		{keyOrder{Undecided: "which"}, false, false},
-		{keyOrder{unplaced: "which"}, false, false},
-		{keyOrder{doubt: "which"}, false, false},
+		{registerOrder{states: states(histories.UnknownVersion, 5, 6)}, true, true},
+		{registerOrder{states: states(4, 5, 6)}, true, true},
+		{registerOrder{states: states(3, 5, 6)}, true, false},
+		{registerOrder{states: states(4, 5, 7)}, true, false},
+		{registerOrder{relation: &statePartialOrder{}}, false, false},
+		{registerOrder{Undecided: "which"}, false, false},
+		{registerOrder{unplaced: "which"}, false, false},
+		{registerOrder{doubt: "which"}, false, false},
 	} {
 		if rising, counted := c.order.isExact(model.CASRegister), c.order.isExact(model.VersionedRegister); rising != c.rising || counted != c.counted {
 			t.Errorf("%+v is exact: %v, where versions count changes %v; want %v and %v", c.order, rising, counted, c.rising, c.counted)

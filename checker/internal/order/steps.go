@@ -38,8 +38,8 @@ func isObservedInOrder(h *histories.History, a, b *histories.Operation) bool {
 }
 
 // stepsAcrossKeys returns the steps of a cycle of the graph, from its earliest operation on.
-func (r *keyOrderBuilder) stepsAcrossKeys(cycle []int32) []Step {
-	h := r.v.History
+func (r *resolver) stepsAcrossKeys(cycle []int32) []Step {
+	h := r.view.History
 	var steps []Step
 	for n, i := range cycle {
 		step := Step{i, cycle[(n+1)%len(cycle)], ByOrderOfKey}
@@ -51,7 +51,7 @@ func (r *keyOrderBuilder) stepsAcrossKeys(cycle []int32) []Step {
 			step.Reason = ByClient
 		case isObservedInOrder(h, a, b):
 			step.Reason = ByObserver
-		case r.seen[i] == r.seen[step.Second]:
+		case r.stateOf[i] == r.stateOf[step.Second]:
 			step.Reason = ByReading
 		}
 		steps = append(steps, step)
@@ -60,7 +60,7 @@ func (r *keyOrderBuilder) stepsAcrossKeys(cycle []int32) []Step {
 }
 
 // stepsOnKey returns the steps of a cycle of a relation, which begins at a state.
-func (r *keyOrderBuilder) stepsOnKey(rel *statePartialOrder, cycle []edge) []Step {
+func (r *resolver) stepsOnKey(rel *statePartialOrder, cycle []edge) []Step {
 	var steps []Step
 	for _, e := range cycle {
 		if int(e.from) >= rel.states { // a moment passes on the step that led to it
@@ -78,14 +78,14 @@ func (r *keyOrderBuilder) stepsOnKey(rel *statePartialOrder, cycle []edge) []Ste
 }
 
 // reasonOf returns the reason for an edge that leaves a state.
-func (r *keyOrderBuilder) reasonOf(rel *statePartialOrder, e edge) Reason {
+func (r *resolver) reasonOf(rel *statePartialOrder, e edge) Reason {
 	if int(e.to) >= rel.states {
 		return ByTime
 	}
 	if e.ops[0] == noOp {
 		return ByInitial
 	}
-	h := r.v.History
+	h := r.view.History
 	a, b := &h.Operations[e.ops[0]], &h.Operations[e.ops[1]]
 	switch {
 	case hasVersion(a) && hasVersion(b) && a.Version < b.Version:

@@ -22,11 +22,11 @@ type keyValues struct {
 
 const noValue int32 = -1
 
-func (r *keyOrderBuilder) valuesOf(key int32) *keyValues {
-	list := r.v.Keys[key]
+func (r *resolver) valuesOf(key int32) *keyValues {
+	list := r.view.Keys[key]
 	v := &keyValues{writes: append(make([]int32, 0, len(list)/2+1), noOp), invoked: make([]int32, 0, len(list)/2)}
 	written := append(make([]histories.Datum, 0, len(list)/2+1), r.spec.Start(key))
-	for i, op := range r.v.onKey(key) {
+	for i, op := range r.view.onKey(key) {
 		if Writes(op) {
 			v.invoked = append(v.invoked, op.Invoked)
 			v.hasCAS = v.hasCAS || op.F == histories.CAS
@@ -75,14 +75,14 @@ func (v *keyValues) isAmbiguous(h *histories.History, op *histories.Operation, n
 // A read may be old, but it follows a write of its value. And in ordered lag too, a write follows all
 // that was over before it began. So no order has a place for this read. The same is true of a
 // compare-and-set that succeeded, and the value that it expected.
-func (r *keyOrderBuilder) findPhantoms(reg *keyOrder) {
-	ops := r.v.History.Operations
-	for _, i := range r.v.Keys[reg.key] {
+func (r *resolver) findPhantoms(reg *registerOrder) {
+	ops := r.view.History.Operations
+	for _, i := range r.view.Keys[reg.key] {
 		op := &ops[i]
 		var value histories.Datum
 		var never, later string
 		switch {
-		case r.isSeen(op):
+		case r.isInformativeRead(op):
 			value = op.Result
 			later = readTooEarly
 		case op.F == histories.CAS && op.Outcome == histories.Happened:

@@ -16,11 +16,11 @@ import (
 
 // relateVersions: of two states with versions, the one with the larger version is
 // newer.
-func (r *keyOrderBuilder) relateVersions(reg *keyOrder, rel *statePartialOrder) {
-	h := r.v.History
+func (r *resolver) relateVersions(reg *registerOrder, rel *statePartialOrder) {
+	h := r.view.History
 	teller := make(map[int32]int32) // by state
-	for _, i := range r.v.Keys[reg.key] {
-		s := r.seen[i]
+	for _, i := range r.view.Keys[reg.key] {
+		s := r.stateOf[i]
 		version := h.Operations[i].Version
 		if s == noState || version == histories.UnknownVersion || h.Operations[i].Outcome != histories.Happened {
 			continue
@@ -51,14 +51,14 @@ func (r *keyOrderBuilder) relateVersions(reg *keyOrder, rel *statePartialOrder) 
 // of them its own version. It keeps the given order if that one does. Otherwise it finds
 // one, if there is any: states are unit jobs, each with a release date and a deadline,
 // and of the available ones, the most urgent goes first.
-func (r *keyOrderBuilder) fitVersions(reg *keyOrder, rel *statePartialOrder, nodes []int32) []int32 {
+func (r *resolver) fitVersions(reg *registerOrder, rel *statePartialOrder, nodes []int32) []int32 {
 	order := rel.statesOf(nodes)
 	if reg.roomFor(order) {
 		return order
 	}
 	if s := reg.stateWithRepeatedValue(); s != noState {
 		reg.Undecided = fmt.Sprintf("the order of writes is not decided: %s, and whether a second write of %s changed anything nothing shows%s",
-			r.whyRelated(reg.key), r.v.History.Data.Unpack(reg.states[s].Value), OnKey(r.v.History, reg.key))
+			r.whyRelated(reg.key), r.view.History.Data.Unpack(reg.states[s].Value), OnKey(r.view.History, reg.key))
 		return order
 	}
 	room := rel.possibleVersions(reg.states, nodes)
@@ -94,7 +94,7 @@ func (r *keyOrderBuilder) fitVersions(reg *keyOrder, rel *statePartialOrder, nod
 
 // stateWithRepeatedValue returns a state whose value an older one also has, if there is one: writing
 // the current value again may make no version.
-func (reg *keyOrder) stateWithRepeatedValue() int32 {
+func (reg *registerOrder) stateWithRepeatedValue() int32 {
 	met := make(map[histories.Datum]bool)
 	for s := range reg.states {
 		if met[reg.states[s].Value] {
@@ -111,7 +111,7 @@ func (rel *statePartialOrder) statesOf(nodes []int32) []int32 {
 }
 
 // roomFor reports whether an order leaves every state its own version.
-func (reg *keyOrder) roomFor(order []int32) bool {
+func (reg *registerOrder) roomFor(order []int32) bool {
 	minVersion := model.BeforeVersions
 	for _, s := range order {
 		if version := reg.states[s].Version; version != histories.UnknownVersion {
@@ -171,7 +171,7 @@ func (rel *statePartialOrder) possibleVersions(states []State, nodes []int32) ve
 // noRoom records that the last of some states came too late, since the states before it took
 // every version that it could have. The proof consists of these states, and of what limits the
 // versions of each.
-func (r *keyOrderBuilder) noRoom(reg *keyOrder, rel *statePartialOrder, room versionRanges, competing []int32) {
+func (r *resolver) noRoom(reg *registerOrder, rel *statePartialOrder, room versionRanges, competing []int32) {
 	last := len(competing) - 1
 	from := last
 	for from > 0 && room.high[competing[from-1]] <= room.high[competing[last]] {

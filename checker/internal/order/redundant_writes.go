@@ -9,8 +9,8 @@ import (
 )
 
 // Some stores give no new version to a write of the value that a key already has. They acknowledge it with the version that
-// is there. Such a write made no state, and taking it for the maker would accuse a correct store. This file finds two
-// kinds of them: redundant compare-and-sets, and retries.
+// is there. Such a write made no state, and taking it for the maker would accuse a correct store. We call it redundant.
+// This file finds two kinds of redundant writes: compare-and-sets to the same value, and retries.
 
 // findRedundantCAS returns the compare-and-sets from a value to the same value that cannot have made the
 // version which they received, because the version before it has another value:
@@ -21,13 +21,13 @@ import (
 //
 // Like a read, the compare-and-set only shows that version 4 has the value 2. If the version before had
 // that value too, it may have made its version or not, just as a write of 2.
-func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
-	ops := r.v.History.Operations
-	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return model.IsCASToSameValue(&ops[i]) }) {
+func (r *resolver) findRedundantCAS(key int32) map[int32]bool {
+	ops := r.view.History.Operations
+	if !slices.ContainsFunc(r.view.Keys[key], func(i int32) bool { return model.IsCASToSameValue(&ops[i]) }) {
 		return nil
 	}
-	versioned := slices.DeleteFunc(slices.Clone(r.v.Keys[key]), func(i int32) bool {
-		return !hasVersion(&ops[i]) || (!Writes(&ops[i]) && !r.isSeen(&ops[i]))
+	versioned := slices.DeleteFunc(slices.Clone(r.view.Keys[key]), func(i int32) bool {
+		return !hasVersion(&ops[i]) || (!Writes(&ops[i]) && !r.isInformativeRead(&ops[i]))
 	})
 	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
 	redundant := make(map[int32]bool)
@@ -47,24 +47,30 @@ func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
 	return redundant
 }
 
-// findRetries returns the writes that cannot have made the version that they received,
-// since it was read before they began, if another write can have made it.
-func (r *keyOrderBuilder) findRetries(reg *keyOrder) map[int32]bool {
-	h := r.v.History
+// findRetries returns the writes that cannot have made the version that they received, since it was read before they
+// began, provided that another write can have made it:
+//
+//	write 2, outcome unknown
+//	read 2, version 4
+//	write 2, version 4          the retry
+//
+// reg is an order in which the retries still count as makers.
+func (r *resolver) findRetries(reg *registerOrder) map[int32]bool {
+	h := r.view.History
 	var retries map[int32]bool
 	for s := int32(1); int(s) < len(reg.states); s++ {
 		st := &reg.states[s]
 		if st.Op == noOp {
 			continue
 		}
-		wasSeenBeforeWrite := reg.knownBefore(h, s, h.Operations[st.Op].Invoked) && r.seen[reg.known[s]] == s
-		if !wasSeenBeforeWrite || !r.otherMaker(reg, s) {
+		wasSeenBeforeWrite := reg.knownBefore(h, s, h.Operations[st.Op].Invoked) && r.stateOf[reg.known[s]] == s
+		if !wasSeenBeforeWrite || !r.mayHaveOtherMaker(reg, s) {
 			continue
 		}
 		if retries == nil {
 			retries = make(map[int32]bool)
 		}
-		for _, i := range r.v.Keys[reg.key] {
+		for _, i := range r.view.Keys[reg.key] {
 			if op := &h.Operations[i]; isVersionedWrite(op) && op.Version == st.Version && model.Written(op) == st.Value {
 				retries[i] = true
 			}
@@ -73,16 +79,18 @@ func (r *keyOrderBuilder) findRetries(reg *keyOrder) map[int32]bool {
 	return retries
 }
 
-// otherMaker reports whether a state may have been made by something other than the write
+// mayHaveOtherMaker reports whether a state may have been made by something other than the write
 // that was acknowledged with its version: then the write found its value already there
 // and changed nothing.
-func (r *keyOrderBuilder) otherMaker(reg *keyOrder, s int32) bool {
-	h := r.v.History
+func (r *resolver) mayHaveOtherMaker(reg *registerOrder, s int32) bool {
+	h := r.view.History
 	st := &reg.states[s]
 	if st.Op == noOp || !isVersionedWrite(&h.Operations[st.Op]) || isChangingCAS(h, st.Op) {
 		return false
 	}
-	return (s == 1 && st.Value == reg.states[0].Value) || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
+	// The version may be that of the initial state, or a write without a version may have made it.
+	mayBeInitialState := s == 1 && st.Value == reg.states[0].Value
+	return mayBeInitialState || slices.ContainsFunc(r.view.Keys[reg.key], func(i int32) bool {
 		op := &h.Operations[i]
 		return Writes(op) && !isVersionedWrite(op) && model.Written(op) == st.Value
 	})
