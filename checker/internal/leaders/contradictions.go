@@ -103,26 +103,9 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 // One recorder wrote all events. So if one undated resignation is late, all of them count as late.
 func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	tenures := slices.DeleteFunc(slices.Clone(replaced), func(t *tenure) bool { return f.ends.of(t).undatedResignation == nil })
-	// upToDateAt returns when the node first returned a later leader's write. It returns endOfTime if
-	// the node never did, or if up-to-date-follows is already contradicted.
-	upToDateAt := func(t *tenure) instant {
-		if !f.prover.accepts(verdicts.AssumeUpToDateFollows) {
-			return endOfTime
-		}
-		return f.ends.of(t).gaveUp.doneUnder(verdicts.AssumeUpToDateFollows)
-	}
-	// isAnyLateBy reports whether any node acted like a follower more than delay before its resignation
-	// was recorded.
-	isAnyLateBy := func(delay int64) bool {
-		return slices.ContainsFunc(tenures, func(t *tenure) bool {
-			hadRoleUntil := f.beforeResignation(t, delay)
-			refusal := f.answers.byTenure[t.index].refusal
-			return upToDateAt(t).before(hadRoleUntil) || (refusal != nil && f.returned(refusal).before(hadRoleUntil))
-		})
-	}
 	// Step 1: judge the recorder, as in the table above.
-	isRecorderLate := isAnyLateBy(0)
-	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), verdicts.AssumeTimelyResignation)
+	isRecorderLate := f.isAnyResignationLate(tenures, 0)
+	f.prover.contradictIf(f.isAnyResignationLate(tenures, maxNoticeDelay), verdicts.AssumeTimelyResignation)
 	for _, t := range tenures {
 		// Step 2: the resignation suggests that the node led until then, which can contradict two
 		// assumptions. returns-following is contradicted if the node had been killed, and served requests
@@ -131,7 +114,7 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 		end := f.ends.of(t)
 		servedAfterRestart := end.gaveUp.doneUnder(verdicts.AssumeReturnsFollowing).before(f.answers.byTenure[t.index].lastServed)
 		f.prover.contradictIf(servedAfterRestart && end.kill != nil, verdicts.AssumeReturnsFollowing)
-		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), verdicts.AssumeUpToDateFollows)
+		f.prover.contradictIf(f.upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), verdicts.AssumeUpToDateFollows)
 		// Step 3: record until when the node had the role, assuming timely-resignation. Normally that is
 		// until the event. Subtract maxNoticeDelay if the recorder is late, or if the node served
 		// requests after it seems to have restarted.
@@ -143,61 +126,30 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	}
 }
 
+// isAnyResignationLate reports whether the node of any tenure acted like a follower more than delay before its undated
+// resignation was recorded.
+func (f *contradictionFinder) isAnyResignationLate(tenures []*tenure, delay int64) bool {
+	return slices.ContainsFunc(tenures, func(t *tenure) bool {
+		hadRoleUntil := f.beforeResignation(t, delay)
+		refusal := f.answers.byTenure[t.index].refusal
+		return f.upToDateAt(t).before(hadRoleUntil) || (refusal != nil && f.returned(refusal).before(hadRoleUntil))
+	})
+}
+
+// upToDateAt returns when the node of a tenure first returned a later leader's write. It returns endOfTime if
+// the node never did, or if up-to-date-follows is already contradicted.
+func (f *contradictionFinder) upToDateAt(t *tenure) instant {
+	if !f.prover.accepts(verdicts.AssumeUpToDateFollows) {
+		return endOfTime
+	}
+	return f.ends.of(t).gaveUp.doneUnder(verdicts.AssumeUpToDateFollows)
+}
+
 // beforeResignation returns the instant that lies some nanoseconds before the undated resignation of a
 // tenure.
 func (f *contradictionFinder) beforeResignation(t *tenure, by int64) instant {
 	resignation := f.ends.of(t).undatedResignation
 	return f.instant(resignation.Latest-by, resignation.Position)
-}
-
-// findOldClaims says for each term whether its event "leads" may be no takeover at all, but a deposed
-// leader's claim to its old term:
-//
-//	n1 leads
-//	n2 leads
-//	n1 leads    either n1 has replaced n2, or n1 has never heard of n2
-func (f *contradictionFinder) findOldClaims() []bool {
-	mayBeOldClaim := make([]bool, len(f.terms.all))
-	for _, old := range f.terms.replaced() {
-		mayBeOldClaim[old.ReplacedBy.index] = f.mayBeOldClaim(old.ReplacedBy, mayBeOldClaim[old.index])
-	}
-	return mayBeOldClaim
-}
-
-// mayBeOldClaim decides findOldClaims for one term t that replaces another. In the example above, t
-// begins with the third event. Each of these shows that n1 has really replaced n2:
-//
-//   - The second and the third event both have epochs.
-//   - n1 had given up the role of its first term.
-//   - The third event has the field "earliest", and that time is after the second event.
-//   - n2 had resigned, or had been hit by a fault.
-//
-// The last two assume that n2 really led. So they do not count if the second event may itself be an old
-// claim (previousMayBeOldClaim).
-func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool) bool {
-	earlierTenure := f.ends.tenures.at(t.node, t.Began.Position-1)
-	old := t.previous
-	hasEpochs := t.Epoch != histories.Version{} && old.Epoch != histories.Version{}
-	if !earlierTenure.isReplaced() || hasEpochs {
-		return false
-	}
-	end := f.ends.of(earlierTenure)
-	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
-	// gaveUp has the assumptions under which the node had given up its earlier role when t began. It
-	// can be returns-following although no kill is recorded: watchLeaderAnswers guesses that a node
-	// which refused all requests was restarting. That guess is too weak to show that a new term is
-	// real.
-	onlyRefused := gaveUp == verdicts.AssumeReturnsFollowing && end.kill == nil
-	switch {
-	case f.prover.accepts(gaveUp) && !onlyRefused:
-		return false
-	case previousMayBeOldClaim:
-		return true
-	}
-	isDatedLater := t.isDated && t.Began.Earliest > old.Began.Latest
-	oldHadResigned := old.Resigned != nil && old.Resigned.Position < t.Began.Position
-	oldHadFault := old.LostToFault() && old.Fault.Start > old.Began.Position
-	return !isDatedLater && !oldHadResigned && !oldHadFault
 }
 
 // acceptedWriteWhileDeposed reports whether the node of a replaced tenure acknowledged a write as a

@@ -54,6 +54,7 @@
 //
 // A history may also have a role on each answer, or polls of whom each node takes for the leader.
 // Readers only pass these on. [WithInferredTerms] turns them into the three events, before any check.
+// It starts in role_answers.go.
 //
 // # Facts
 //
@@ -140,6 +141,7 @@
 //	Blamer         did a deposed leader serve this operation?   blame*.go
 //	OpenReads      why is that open, and what would decide it?  open_reads.go, unmeasured.go
 //	FailoverMeter  for how long did each old leader go on?      overlap*.go, failover*.go, tested.go
+//	Writers        on which node did a write depend?           writers*.go
 //
 // deposed.go finds the deposed leaders that take writes or never step down, and dual_leader.go finds two
 // leaders in one epoch.

@@ -1,0 +1,80 @@
+package leaders
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// This file finds the holder of an acknowledged write. See writers.go for why that matters.
+
+// Holder is the node on which an acknowledged write depends until it is replicated: the leader that
+// committed it, or the node that acknowledged it if no leader is recorded.
+type Holder struct {
+	// Node is empty if the history does not say.
+	Node string
+	// Blame says whether the node acknowledged the write as a deposed leader.
+	Blame Blame
+	// term is the index of the node's term, or beforeFirstTerm.
+	term int
+}
+
+// HolderOf returns the holder of an acknowledged write. The examples begin with "n1 leads", and the first that fits decides.
+func (w *Writers) HolderOf(write *histories.Operation) Holder {
+	name := w.h.Nodes[write.Node]
+	term := w.termIndexAt(write)
+	if term == beforeFirstTerm || w.isTermOf(term, write.Node) {
+		// "write at n1", or a write before any recorded term.
+		return Holder{Node: name, term: term}
+	}
+	own := w.timeline.Terms.LastTerm(name, w.terms[term].Key, write.Invoked)
+	hasOldRole := own != nil && own.Resigned != nil && own.Resigned.Position > write.Completed
+	if w.isTermOf(term+1, write.Node) && !hasOldRole && w.mayHaveTakenOver(term+1, write) {
+		// "write at n2; n2 leads": the takeover was recorded late.
+		return Holder{Node: name, term: term + 1}
+	}
+	if own != nil {
+		if blame := w.timeline.Blamer.blameOperation(own.node, write); !blame.IsCleared() {
+			// "n2 leads; write at n1": n1 was a deposed leader, or may have been.
+			return Holder{Node: name, Blame: blame, term: w.indexOf(own)}
+		}
+	}
+	if name != "" && w.timeline.history.isDeclared[writeService] {
+		// "write at n2", if the history declares that only leaders acknowledge writes: a term of n2 is missing.
+		return Holder{Node: name, term: term}
+	}
+	// "write at n2" otherwise: n2 is a follower, and has forwarded the write to n1.
+	return Holder{Node: w.terms[term].Node, term: term}
+}
+
+// mayHaveTakenOver reports whether the node of a write may already have begun a term that was recorded later. It had
+// not if it answered as a follower, or if the recorded leader failed only afterwards or went on acknowledging writes.
+func (w *Writers) mayHaveTakenOver(term int, write *histories.Operation) bool {
+	previous := w.terms[term-1]
+	failedLater := previous.Fault != nil && previous.Fault.Start > write.Completed
+	isFollower := w.h.RoleAnswerOf(write).Role == histories.FollowerRole
+	return !failedLater && !isFollower && !w.servesBetween(previous.Node, write.Completed, w.terms[term].Began.Position)
+}
+
+// WasForwarded reports whether the node that acknowledged a write is known to have been a follower.
+func (w *Writers) WasForwarded(write *histories.Operation) bool {
+	return w.h.RoleAnswerOf(write).Role == histories.FollowerRole || w.HolderOf(write).Node != w.h.Nodes[write.Node]
+}
+
+// HasSameHolder reports whether a later write was committed by the holder of an earlier one, with no other
+// leader in between.
+func (w *Writers) HasSameHolder(holder Holder, write, later *histories.Operation) bool {
+	other := w.HolderOf(later)
+	precedeAllTerms := holder.term == beforeFirstTerm && other.term == beforeFirstTerm
+	if precedeAllTerms && w.areForwardedAt(write) && w.areForwardedAt(later) {
+		// Both went to a leader that is not recorded. Only a fault is taken to change it.
+		return !slices.ContainsFunc(w.h.FaultSpans(), func(f histories.FaultSpan) bool { return f.Start < later.Invoked && f.Stop > write.Invoked })
+	}
+	isFirstTermRecordedLate := holder.term == beforeFirstTerm && other.term == 0 && !w.WasForwarded(write)
+	isSameTerm := other.term == holder.term || isFirstTermRecordedLate
+	if other.Node != holder.Node || !isSameTerm {
+		return false
+	}
+	// Without a recorded term, the history must show otherwise that nobody took over in between.
+	return other.term != beforeFirstTerm || w.IsInCharge(write, later)
+}
