@@ -7,6 +7,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// A read that lacks an acknowledged write may show that the write was lost:
+//
+//	write 1 at n1; write 2 at n1; read 1 at n2
+//
+// To pass, the check must give an Excuse for such a read, for example that n2 was cut off. This file checks what
+// all excuses have in common, and then passes each to the rule for its reason:
+//
+//	excuse_reasons.go     the rules
+//	excuse_versions.go    the rule that counts versions
+//	holder.go             on which node did the write depend? That node, n1 above, is its holder
+//	miss_terms.go         who led, by the recorded terms?
+//	miss_faults.go        which faults hit a node, and what else suggests a failover?
+
 // Excuse says why a read that lacks an acknowledged write does not show a loss.
 type Excuse struct {
 	// Write is the first write that Read lacks. The read says nothing about later ones, since nodes apply writes in order.
@@ -35,19 +48,22 @@ const (
 
 // excuseJudge has what all excuses of a history are compared with.
 type excuseJudge struct {
-	replay              *Replay
-	h                   *histories.History
-	faults              []histories.FaultSpan
-	termsOf             [][]histories.Term // by key
-	hasTerms            bool
-	final               int32
-	finalReadsOf        map[int32][]int32 // by key
+	replay       *Replay
+	h            *histories.History
+	faults       []histories.FaultSpan
+	termsOf      [][]histories.Term // by key
+	hasTerms     bool
+	final        int32             // the position after which reads are final, or histories.Open
+	finalReadsOf map[int32][]int32 // by key
+	// isLogged returns a function that reports whether the system's own log has a write. It is built on first use.
 	isLogged            func() func(*histories.Operation) bool
 	store               histories.StoreHas
 	areWritesLeaderOnly bool
-	// The next three are set only in a history without terms. See acknowledgedWrites.
+
+	// The next three are the results of acknowledgedWrites. They are set only in a history without terms.
 	acks, lastAck   []int32
 	writesAlternate bool
+
 	// reconnected caches the results of reconnectedAt, by the start of the partition.
 	reconnected map[int32]int32
 }
@@ -110,40 +126,63 @@ func isAcknowledgedWrite(op *histories.Operation) bool {
 	return op.F != histories.Read && op.Outcome == histories.Happened
 }
 
-// miss is a read that lacks a write, with the names of the reader and of the holder. In the examples, n1 is the holder
-// and n2 the reader, and the history begins with "write 1 at n1; write 2 at n1".
+// miss is a read that lacks a write, together with its excuse. In the examples of its methods, n1 is the holder and n2
+// the reader, and the history begins with "write 1 at n1; write 2 at n1".
 type miss struct {
 	*excuseJudge
 	Excuse
-	read, write    *histories.Operation
+	// read and write are the operations with the indexes Excuse.Read and Excuse.Write.
+	read, write *histories.Operation
+	// reader is the node of the read, and holder the node on which the write depended, if the excuse is right. A name is
+	// empty if the history does not say.
 	reader, holder string
-	terms          []histories.Term
+	// terms has the terms of the key's leaders.
+	terms []histories.Term
+}
+
+func (j *excuseJudge) newMiss(e Excuse) miss {
+	read := &j.h.Operations[e.Read]
+	write := &j.h.Operations[e.Write]
+	m := miss{
+		excuseJudge: j,
+		Excuse:      e,
+		read:        read,
+		write:       write,
+		reader:      j.h.Nodes[read.Node],
+		holder:      j.h.Nodes[write.Node],
+		terms:       j.termsOf[read.Key],
+	}
+	if e.WasForwarded {
+		m.holder = m.leaderAt(write.Invoked)
+	}
+	return m
 }
 
 // accepts reports whether an excuse clears its read. lacked is the first acknowledgement of a write that the read lacks.
 func (j *excuseJudge) accepts(e Excuse, lacked completion) bool {
+	if !j.citesFirstLackedWrite(e, lacked) {
+		return false
+	}
+	m := j.newMiss(e)
+	return m.hasPossibleHolder() && !m.isLackedByAllFinalReads() && m.reasonHolds()
+}
+
+// citesFirstLackedWrite reports whether the write of an excuse is one that its read lacks, and was not sent after lacked.
+// An excuse for a later write would say nothing about the first one that the read lacks.
+func (j *excuseJudge) citesFirstLackedWrite(e Excuse, lacked completion) bool {
 	if !j.isPlaced(e.Write) {
 		return false
 	}
-	m := miss{excuseJudge: j, Excuse: e, read: &j.h.Operations[e.Read], write: &j.h.Operations[e.Write]}
-	isLacked := m.write.F != histories.Read && m.write.Key == m.read.Key && j.replay.stateOf[e.Write] > j.replay.stateOf[e.Read]
-	if !isLacked || !m.write.Precedes(m.read) {
-		return false
-	}
-	// An excuse for a later write would say nothing about the first one that the read lacks.
-	if lacked.position < m.write.Invoked {
-		return false
-	}
-	m.terms = j.termsOf[m.read.Key]
-	m.reader = j.h.Nodes[m.read.Node]
-	m.holder = j.h.Nodes[m.write.Node]
-	if e.WasForwarded {
-		m.holder = m.leaderAt(m.write.Invoked)
-	}
-	if !m.hasPossibleHolder() || m.isLackedByAllFinalReads() {
-		return false
-	}
-	switch e.Reason {
+	read := &j.h.Operations[e.Read]
+	write := &j.h.Operations[e.Write]
+	isWriteOfSameKey := write.F != histories.Read && write.Key == read.Key
+	isLacked := j.replay.stateOf[e.Write] > j.replay.stateOf[e.Read] && write.Precedes(read)
+	return isWriteOfSameKey && isLacked && write.Invoked <= lacked.position
+}
+
+// reasonHolds applies the rule for the excuse's reason.
+func (m *miss) reasonHolds() bool {
+	switch m.Reason {
 	case IsOnRecord:
 		return m.isOnRecord()
 	case HolderWasHealthy:
@@ -190,220 +229,3 @@ func (m *miss) isLackedByAllFinalReads() bool {
 	}
 	return true
 }
-
-// isOnRecord accepts a read if the system's own log or the event "store-has" lists each write that it lacks.
-func (m *miss) isOnRecord() bool {
-	key := m.h.Keys[m.read.Key]
-	isInStore := slices.Contains(m.store.Keys, key)
-	for write := range m.lackedWrites {
-		isExcepted := slices.Contains(m.store.Except, histories.Pair{Key: key, Value: m.h.Data.Unpack(valueLeftBy(write))})
-		if isExcepted || (!isInStore && !m.isLogged()(write)) {
-			return false
-		}
-	}
-	return true
-}
-
-// holderWasHealthy accepts "read 1 at n2", if nothing had happened to n1 by then. The leader itself may lack the write
-// only briefly.
-func (m *miss) holderWasHealthy() bool {
-	if m.wasReplaced(m.write.Invoked, m.read.Invoked) || m.firstThreat() != histories.Open {
-		return false
-	}
-	// If the history records no leaders, these are the only signs of a failover.
-	if m.writesHaveMoved() || m.holderFellSilent() {
-		return false
-	}
-	return !m.readerLeads() || m.leaderAppliesLate()
-}
-
-// leaderAppliesLate reports whether the reader lacks only writes that it has committed itself in its present term, and
-// not for long.
-func (m *miss) leaderAppliesLate() bool {
-	termOfWrite := len(m.termsBefore(m.write.Invoked))
-	// If the holder was not yet the recorded leader, it took the write in the next term, which was recorded late.
-	if m.leaderAt(m.write.Invoked) != m.holder {
-		termOfWrite++
-	}
-	if m.reader != m.holder || m.termsBegunBy(m.read) > termOfWrite || timeBetween(m.write, m.read) >= longLag {
-		return false
-	}
-	// Another node can have acknowledged one of these writes only by forwarding it to the reader.
-	for write := range m.lackedWrites {
-		other := *m
-		other.write = write
-		other.WasForwarded = m.leaderAt(write.Invoked) != ""
-		if write.Node != m.read.Node && !other.hasPossibleHolder() {
-			return false
-		}
-	}
-	return true
-}
-
-// lackedWrites yields all writes that were acknowledged before the read, and that it lacks.
-func (m *miss) lackedWrites(yield func(*histories.Operation) bool) {
-	for _, s := range m.replay.states[m.replay.stateOf[m.Read]+1:] {
-		if s.write == none || m.h.Operations[s.write].Invoked > m.read.Invoked {
-			return
-		}
-		if write := &m.h.Operations[s.write]; write.Precedes(m.read) && !yield(write) {
-			return
-		}
-	}
-}
-
-// readerWasDeposed accepts an old leader that lacks a write which another node acknowledged. The takeover was then
-// recorded late: "n2 leads; write 2 at n3; n1 leads; read 1 at n2".
-func (m *miss) readerWasDeposed() bool {
-	isReplacedLater := slices.ContainsFunc(m.terms[len(m.termsBefore(m.write.Invoked)):], func(t histories.Term) bool { return t.Node != m.reader })
-	wasKilled := m.firstFault(m.reader, m.write.Invoked, m.read.Completed, kills) != histories.Open
-	isReaderRecordedLeader := m.WasForwarded && m.reader == m.holder
-	wasAcknowledgedElsewhere := m.write.Node != m.read.Node
-	// A reader that was killed may have committed the write, and then lost it.
-	wasOnlyDeposed := isReplacedLater && !wasKilled
-	return isReaderRecordedLeader && wasAcknowledgedElsewhere && wasOnlyDeposed
-}
-
-// readerHadFault accepts a follower that could not receive the write: "n2 is cut off; read 1 at n2".
-func (m *miss) readerHadFault() bool {
-	citesFault := m.Cites >= 0 && int(m.Cites) < len(m.faults)
-	if !citesFault || m.holder == "" || m.readerLeads() {
-		return false
-	}
-	f := &m.faults[m.Cites]
-	// A fault that hit the holder too may have cost the write.
-	hitReaderButNotHolder := slices.Contains(f.Targets, m.reader) && !slices.Contains(f.Targets, m.holder)
-	wasBetweenWriteAndRead := f.Start < m.read.Completed && f.Stop > m.write.Invoked
-	return hitReaderButNotHolder && wasBetweenWriteAndRead
-}
-
-// isShownByRead accepts "read 1 at n2; read 2 at n2", and a read of the 2 at any node that the loss of n1 cannot affect.
-func (m *miss) isShownByRead() bool {
-	if !m.isPlaced(m.Cites) || m.h.Operations[m.Cites].F != histories.Read || !m.isInStateOf(m.Cites) {
-		return false
-	}
-	witness := &m.h.Operations[m.Cites]
-	node := m.h.Nodes[witness.Node]
-	isLater := witness.Completed > m.read.Invoked
-	switch {
-	case m.mayShowDeposedCopy(witness, m.write, m.read):
-		return false
-	case witness.Node == m.read.Node && isLater: // the reader caught up, unless it is a leader that got the value anew
-		return !m.readerLeads() || !m.replay.mayBeOfLaterWrite(m.Cites)
-	case m.readerLeads(): // a follower will adopt the reader's state, so only a later leader counts
-		return m.isAtLeader(witness) && m.termsBegunBy(witness) > m.termsBegunBy(m.read)
-	case node != m.holder: // the write was replicated
-		return true
-	case isLater: // the holder still has the write, which counts unless the holder is deposed
-		return m.isAtLeader(witness) || !m.wasReplaced(m.write.Invoked, witness.Invoked)
-	}
-	// The holder had the write before the read. That counts only if nothing has happened to the holder since.
-	strikesLater := func(f *histories.FaultSpan) bool { return f.Start > witness.Invoked && (kills(f) || cuts(f)) }
-	isUndisturbed := m.firstFault(m.holder, witness.Invoked, m.read.Completed, strikesLater) == histories.Open
-	from := m.write.Invoked
-	if m.isAtLeader(witness) { // perhaps again
-		from = witness.Invoked
-	}
-	return isUndisturbed && !m.wasReplaced(from, m.read.Invoked) && !m.writesHaveMoved()
-}
-
-// isInStateOf reports whether a read shows that its node had the write. A later write of the same holder counts too,
-// since nodes apply writes in order.
-func (m *miss) isInStateOf(read int32) bool {
-	r := m.replay
-	if r.contains(read, m.Write) {
-		return true
-	}
-	if r.objects.AreSets || m.h.Operations[read].Key != m.read.Key || r.stateOf[read] < r.stateOf[m.Write] {
-		return false
-	}
-	later := &m.h.Operations[r.states[r.stateOf[read]].write]
-	if later.Invoked > m.read.Completed {
-		return false
-	}
-	// A write that was not acknowledged may never have left its node.
-	if later.Outcome != histories.Happened {
-		return later.Node == m.write.Node
-	}
-	// A holder that was killed in between may have lost the write before the later one.
-	killsAfterWrite := func(f *histories.FaultSpan) bool { return kills(f) && f.Start > m.write.Invoked }
-	if m.firstFault(m.holder, m.write.Completed, later.Invoked, killsAfterWrite) != histories.Open {
-		return false
-	}
-	if m.h.Nodes[later.Node] == m.holder {
-		return true
-	}
-	// Another node acknowledged the later write, and must have forwarded it to the holder. Without recorded leaders,
-	// that is assumed only if nodes take turns with writes. Otherwise the change of node looks like a failover.
-	wouldNoticeFailover := m.hasTerms || m.writesAlternate
-	return wouldNoticeFailover && !m.wasReplaced(m.write.Invoked, later.Invoked)
-}
-
-// nextVersionFollows accepts "write 2 with version 7; read 1 at n2; write 3 at n2 with version 8". Without the 2, the 3
-// would have got version 7, unless a write of unknown outcome had taken that.
-func (m *miss) nextVersionFollows() bool {
-	if !m.isPlaced(m.Cites) || m.readerWentOnAsLeader() {
-		return false
-	}
-	next := &m.h.Operations[m.Cites]
-	isWriteOfSameKey := isAcknowledgedWrite(next) && next.Key == m.write.Key
-	hasHigherVersion := m.write.Version != histories.UnknownVersion && next.Version > m.write.Version
-	if !isWriteOfSameKey || !hasHigherVersion {
-		return false
-	}
-	return !m.mayBeLostTogether(next) && m.versionsCountTheWrite(next)
-}
-
-// mayBeLostTogether reports whether a later write may have been lost along with the write, and so proves nothing.
-func (m *miss) mayBeLostTogether(next *histories.Operation) bool {
-	// A deposed holder goes on counting versions in a copy that will be discarded.
-	isAtHolder := m.holder != "" && m.h.Nodes[next.Node] == m.holder
-	isDeposed := m.holder != m.leaderAt(next.Invoked) && m.wasReplaced(m.write.Invoked, next.Invoked)
-	if isAtHolder && isDeposed {
-		return true
-	}
-	if next.Invoked >= m.read.Invoked {
-		return false
-	}
-	// The later write began before the read. If the reader leads, it has lost both.
-	if m.readerLeads() {
-		return true
-	}
-	// Two writes at one node in one term run the same risk.
-	isInSameTerm := m.hasTerms && len(m.termsBefore(next.Completed)) == len(m.termsBefore(m.write.Completed))
-	return isInSameTerm && next.Node == m.write.Node
-}
-
-// versionsCountTheWrite reports whether the versions up to that of a later write add up only if the write was kept.
-func (m *miss) versionsCountTheWrite(next *histories.Operation) bool {
-	// Count the versions in between that no acknowledged write has, and the writes that may have them.
-	unused := next.Version - m.write.Version - 1
-	var unknown, unknownElsewhere int64
-	ops := m.h.Operations
-	for i := max(0, int(m.Write)-maxConcurrency); i < len(ops) && ops[i].Invoked < next.Completed; i++ {
-		op := &ops[i]
-		if op.F == histories.Read {
-			continue
-		}
-		isSameKey := op.Key == next.Key
-		hasVersionBetween := m.write.Version < op.Version && op.Version < next.Version
-		wasSentElsewhereLater := op.Invoked > m.write.Invoked && m.h.Nodes[op.Node] != m.holder
-		switch {
-		case isSameKey && op.Version == m.write.Version && op.Node != m.write.Node: // the version was given again
-			return false
-		case isSameKey && op.Outcome == histories.Happened && hasVersionBetween:
-			unused--
-		case isSameKey && op.Outcome == histories.Unknown && wasSentElsewhereLater:
-			unknownElsewhere++
-		case op.Outcome != histories.Failed: // the keys may share one counter
-			unknown++
-		}
-	}
-	// If there are more timeouts at other nodes than unused versions, one of them may have got the write's version.
-	mayHaveTakenVersion := unknownElsewhere > max(unused, 0)
-	explainsAllVersions := unused <= unknown+unknownElsewhere
-	return explainsAllVersions && !mayHaveTakenVersion
-}
-
-// maxConcurrency is how many operations before a write may have taken effect after it.
-const maxConcurrency = 100

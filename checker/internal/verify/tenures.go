@@ -8,6 +8,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// This file reads the events about roles, and keeps the leaders that were replaced:
+//
+//	n1 leads      a term of n1 begins, and its first tenure
+//	n2 leads      the successor: the term of n1 is over, but its tenure goes on
+//	n1 resigns    the tenure ends
+//	n1 claims     a second tenure of the same term begins, which is called resumed
+//	n1 leads      the reelection, which begins a new term of n1
+//
+// An event is dated if it has the field "earliest", a lower bound on when the change happened.
+
 const (
 	// reactionTime is how long a node may take to feel that a fault has begun or ended.
 	reactionTime = int64(100 * time.Millisecond)
@@ -22,9 +32,9 @@ const (
 // Leaders has what the events of a history say about the leaders that were replaced.
 type Leaders struct {
 	*serviceTable
-	tenures    []*tenure
+	tenures    []*tenure                // only those of replaced leaders, so each has a successor
 	tenuresOf  map[nodeAndKey][]*tenure // in order of time
-	ledKeys    []histories.Value
+	ledKeys    []histories.Value        // the keys that have their own leaders
 	leaderOnly histories.LeaderOnly
 }
 
@@ -38,7 +48,7 @@ type term struct {
 	election histories.RoleReport
 	// node is an index into History.Nodes, or -1 if no operation went to the leader.
 	node int16
-	// successor is the next election, if another node won it. reelection is the node's own next election.
+	// successor is the next election, if another node won it. reelection is the node's own next election. Either may be nil.
 	successor, reelection *histories.RoleReport
 	// faults may have hit the node since its election.
 	faults []histories.FaultSpan
@@ -49,8 +59,8 @@ type term struct {
 type tenure struct {
 	*term
 	from        int32
-	claims      []int64
-	resignation *histories.RoleReport
+	claims      []int64               // the earliest time of each claim
+	resignation *histories.RoleReport // or nil
 }
 
 // LeadersOf returns the leaders of a history whose operations all have times. It covers the same functions as
@@ -75,33 +85,33 @@ func LeadersOf(h *histories.History) (_ *Leaders, isCovered bool) {
 	addFaults(l.tenures, h.FaultSpans())
 	l.tenuresOf = map[nodeAndKey][]*tenure{}
 	for _, t := range l.tenures {
-		holder := nodeAndKey{t.node, t.election.Key}
-		l.tenuresOf[holder] = append(l.tenuresOf[holder], t)
+		leader := nodeAndKey{t.node, t.election.Key}
+		l.tenuresOf[leader] = append(l.tenuresOf[leader], t)
 	}
 	return l, true
 }
 
 // replacedTenures returns the tenures of all terms that another node's election ended, in the order in which they began.
 func replacedTenures(h *histories.History, reports []histories.RoleReport) (all []*tenure) {
-	type holder struct {
+	type leader struct {
 		node string
 		key  histories.Value
 	}
-	ofHolder := map[holder]*tenure{}
-	ofKey := map[histories.Value]*term{}
+	lastTenureOf := map[leader]*tenure{}
+	lastTermOf := map[histories.Value]*term{}
 	for i := range reports {
 		r := &reports[i]
-		t := ofHolder[holder{r.Node, r.Key}]
+		t := lastTenureOf[leader{r.Node, r.Key}]
 		switch {
 		case r.Kind == histories.ElectionReport:
 			if t != nil {
 				t.reelection = r
 			}
-			if old := ofKey[r.Key]; old != nil && old.election.Node != r.Node {
+			if old := lastTermOf[r.Key]; old != nil && old.election.Node != r.Node {
 				old.successor = r
 			}
-			ofKey[r.Key] = &term{election: *r, node: int16(slices.Index(h.Nodes, r.Node))}
-			t = &tenure{term: ofKey[r.Key], from: r.At.Position}
+			lastTermOf[r.Key] = &term{election: *r, node: int16(slices.Index(h.Nodes, r.Node))}
+			t = &tenure{term: lastTermOf[r.Key], from: r.At.Position}
 			all = append(all, t)
 		case t == nil: // the node was never elected
 		case r.Kind == histories.ResignationReport && t.resignation == nil:
@@ -112,7 +122,7 @@ func replacedTenures(h *histories.History, reports []histories.RoleReport) (all 
 		case r.Kind == histories.ClaimReport && (!r.Repeated || t.hasEpoch(r.Epoch)):
 			t.claims = append(t.claims, r.At.Earliest)
 		}
-		ofHolder[holder{r.Node, r.Key}] = t
+		lastTenureOf[leader{r.Node, r.Key}] = t
 	}
 	return slices.DeleteFunc(all, func(t *tenure) bool { return t.successor == nil })
 }
@@ -185,6 +195,7 @@ func (t *term) mayBeOverAt(op *histories.Operation, h *histories.History) bool {
 	case t.successor.Dated:
 		return op.Return >= t.successor.At.Earliest-electionTime
 	}
+	// The takeover has no date. The only signs are that the successor answered, or that a fault had begun.
 	return h.Nodes[op.Node] == t.successor.Node || slices.ContainsFunc(t.faults, hadBegun)
 }
 

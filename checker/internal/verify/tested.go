@@ -7,6 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// That no deposed leader served a stale read means little if no client gave it the chance. This file confirms that one did:
+//
+//	n1 leads
+//	n2 leads         Test.Takeover
+//	write 2 at n2    Test.Write, and also Test.Shown since it is acknowledged
+//	read at n1       Test.Read, sent while n1 may not know of n2
+
 // Test cites a read that could have caught a deposed leader.
 type Test struct {
 	// Takeover is the position of the successor's event "leads".
@@ -89,14 +96,14 @@ func (l *Leaders) mayHaveReturned(read, write *histories.Operation) bool {
 	case read.F == histories.Read && write.F == histories.Write:
 		return read.Result == write.Argument
 	case read.F == histories.Read && write.F == histories.CAS:
-		return read.Result == write.Result
+		return read.Result == write.Result // the Result of a compare-and-set is its new value
 	case read.F == histories.Read && l.h.Functions[write.F] == "delete":
 		return read.Result == nilDatum
 	case read.F == histories.Read && write.F == histories.Add:
 		elements, isSet := l.h.Data.Unpack(read.Result).Elements()
 		return !isSet || slices.Contains(elements, l.h.Data.Unpack(write.Argument))
 	}
-	return true
+	return true // the values of other operations are not compared
 }
 
 // shareKey reports whether a read is for a key of a write. A read without a key is for all keys.
