@@ -8,9 +8,43 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/divergence"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
+
+// maxStories is how many of the worst episodes get a story, besides the worst episode of each path.
+// No report lists more.
+//
+// The limit is lifted once a split brain has been found. A split brain causes episodes at healthy
+// nodes, which lack the writes of the node that was cut off. Only the story of such an episode
+// moves the blame to the right node.
+const maxStories = 50
+
+// addStoriesOfEpisodes goes through the episodes, which are sorted with the worst first. The checks have left two marks on
+// them: only the worst episode of each path has a Proof, and only one with contradictory reads has a Divergence.
+func (s storyWriter) addStoriesOfEpisodes() {
+	splits := splitEpisodes{} // the split brains found so far
+	// merged has the indexes of the episodes that became part of an earlier one.
+	var merged []int
+	for i := range s.v.Episodes {
+		e := &s.v.Episodes[i]
+		isWorstOfPath := e.Proof != nil
+		hasContradiction := e.Divergence != nil
+		deservesStory := isWorstOfPath || i < maxStories || len(splits) > 0
+		switch {
+		case hasContradiction && deservesStory:
+			if s.addEpisodeStory(e, splits) {
+				merged = append(merged, i)
+			}
+		case isWorstOfPath && s.Data == narrate.Leaderships && !e.DeposedLeader:
+			s.addTableForLaggingBroker(e)
+		}
+	}
+	for _, i := range slices.Backward(merged) {
+		s.v.Episodes = slices.Delete(s.v.Episodes, i, i+1)
+	}
+}
 
 // addEpisodeStory adds the story of an episode that has contradictory reads. It reports whether the
 // episode was merged into an earlier episode of the same split brain, in which case the caller must
@@ -103,4 +137,25 @@ func (s storyWriter) addTableForLaggingBroker(e *Episode) {
 	if builder := s.BuildForStaleRead(proof); builder != nil {
 		e.Copies = builder.BuildTable(proof, s.causesOf(e))
 	}
+}
+
+// setStory sets the story of an episode. context has the steps that are known besides, such as the fault.
+func setStory(e *Episode, builder *narrate.StoryBuilder, context []words.Step) {
+	e.Divergence = new(builder.Story)
+	e.Tell(words.Story{Steps: slices.Concat(builder.Steps, context), Format: builder.TimeFormat})
+}
+
+// causesOf returns the faults that may have caused an episode, unless they are too many to show.
+func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
+	const maxFaultsInTable = 2
+	if len(e.Faults()) == 0 || len(e.Faults()) > maxFaultsInTable {
+		return nil
+	}
+	// Find the history's own record of each fault, by its label and its start.
+	return slices.DeleteFunc(s.History.FaultSpans(), func(span histories.FaultSpan) bool {
+		candidate := faultOf(&span)
+		return !slices.ContainsFunc(e.Faults(), func(f verdicts.Fault) bool {
+			return f.Label() == candidate.Label() && f.FromMS != nil && candidate.FromMS != nil && *f.FromMS == *candidate.FromMS
+		})
+	})
 }

@@ -177,7 +177,7 @@ func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 // anomaly from which it was found. If it is nil, one is made from the story.
 func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuilder, proof *Anomaly) {
 	end := recorded.EndOf(builder.ViolatingOp())
-	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: verdicts.EpisodeContradiction, Proof: s.proofOfStory(builder, proof)}
+	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: verdicts.EpisodeContradiction, Proof: s.proofOfStory(builder, proof, nil)}
 	e.FirstEvent = int(end.Position)
 	e.LastEvent = e.FirstEvent
 	e.FromMS = words.KnownMS(end.Time)

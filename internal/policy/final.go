@@ -43,8 +43,8 @@ func (r *Ruling) Final(v *verdicts.Verdict) verdicts.Final {
 		final.Class = f.adjustClass(final.Class)
 		final.Reason = r.explainAnswer(f, v)
 	}
-	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence
-	// anywhere in the history decides the class, whatever the policy required.
+	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence, a lost write
+	// or differing metadata anywhere in the history decides the class, whatever the policy required.
 	if v.Class == verdicts.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
 		final.Class = verdicts.ClassDivergent
 	}

@@ -17,7 +17,7 @@ var errNoHistory = errors.New("that takes the history, and only its verdict is a
 
 // recheckWithLevel returns a set's results from a check in which a level is required, as --require would do it.
 //
-// One check of the whole history serves all sets, so it is tried first and kept. Only a set that its verdict lacks is
+// One check of the whole history serves all single paths, so it is tried first and kept. Only a set that its verdict lacks is
 // checked by itself.
 func (j *judge) recheckWithLevel(set *readSet, level verdicts.Level) (*readSet, error) {
 	if j.Recheck != nil && j.setsByLevel[level] == nil {

@@ -1,15 +1,19 @@
 package verdicts
 
-// LeaderBasis is what a verdict keeps for the conditions, besides its failovers and its episodes (groups of
-// related wrong reads).
+// LeaderBasis is what a verdict keeps so that --fail-on stale-leader and --max-overlap can be answered later, without the
+// history. The failovers and the episodes show what deposed leaders did. This adds what those answers take for granted,
+// and what may have been missed.
 type LeaderBasis struct {
+	// Recorder says who recorded the history. It decides which advice an undecided answer gives.
 	Recorder Recorder `json:"recorder,omitempty"`
+
 	// Cleared has the assumptions that were needed to conclude that stale reads came from a node
 	// other than a deposed leader. A pass of --fail-on stale-leader names them.
 	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached and Excluded say which assumptions an answer about overlaps must name. That depends on the user's
-	// limit, which is not known when the verdict is made. Take the entry {A, 300 ms}, where A is a set
-	// of assumptions, and a limit of 200 ms:
+
+	// Reached and Excluded say which assumptions an answer to --max-overlap must name. The limit is not known when the
+	// verdict is made, so they have an entry for each set of assumptions that matters at some limit. Only the entries
+	// above the limit apply. Take the entry {A, 300 ms}, where A is a set of assumptions, and a limit of 200 ms:
 	//
 	//   - In Reached, the entry says that an overlap of 300 ms is proven if A is true. The limit is
 	//     violated, assuming A.
@@ -17,18 +21,22 @@ type LeaderBasis struct {
 	//     hold only by assuming A.
 	Reached  []OverlapBound `json:"reached,omitempty"`
 	Excluded []OverlapBound `json:"excluded,omitempty"`
+
 	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
-	// no episode with it.
+	// no episode with it. It keeps --fail-on stale-leader from passing.
 	Unmeasured *OpenRead `json:"unmeasured,omitempty"`
-	// UnaskedMS is the longest time after a first write for which an old leader that had answered as deposed leader
-	// kept its role, although it got no more requests. A shorter limit on overlaps is undecided.
+	// UnaskedMS is for a deposed leader that still claimed to lead after the clients had stopped asking it, and so might
+	// have gone on answering. It is how long after its successor's first write it did so. A shorter limit on overlaps is
+	// undecided.
 	UnaskedMS float64 `json:"unasked_ms,omitempty"`
-	// UnknownNodes is set if no operation names a node that the events name.
+	// UnknownNodes is set if no operation names a node that the events name. Then no answer can be related to a leader,
+	// and both requirements are undecided after a failover.
 	UnknownNodes bool `json:"unknown_nodes,omitempty"`
 }
 
-// OverlapBound is the longest overlap that some assumptions prove, or rule out.
+// OverlapBound is the length of an overlap that depends on some assumptions.
 type OverlapBound struct {
-	Assumes   Assumptions `json:"assumes"`    // The assumptions.
-	OverlapMS float64     `json:"overlap_ms"` // The longest overlap that they prove, or rule out.
+	Assumes Assumptions `json:"assumes"` // The assumptions.
+	// OverlapMS is the longest overlap that is proven if they are true (in Reached), or possible if they are false (in Excluded).
+	OverlapMS float64 `json:"overlap_ms"`
 }

@@ -79,7 +79,7 @@ type Overlaps struct {
 	// Excluded has the longest overlap that the assumptions rule out. If the overlap could be 3 s
 	// without them, a pass against a limit of 2 s depends on them, but a pass against 5 s does not.
 	Reached, Excluded []verdicts.OverlapBound
-	// UnaskedMS is as in Basis.
+	// UnaskedMS is as in verdicts.LeaderBasis.
 	UnaskedMS float64
 }
 

@@ -7,10 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file decides whether the holder of a write (see writers.go) had lost the lead by the time of a read.
+// This file decides whether the holder of a write (see writers.go) had lost the lead by the time of a read that lacks it:
+//
+//	n1 leads; write 2 at n1; read 1 at n2; n2 leads
+//
+// An election is recorded some time after it happens. So n2 may already have led when it answered, and then the 2 is
+// lost. If n1 still led, n2 was only lagging. ReplacedAt gives the answer as a position, and KeepsLeadUntil as a yes or no.
 
-// ReplacedAt returns the position from which a holder may have lost the lead, if that may have been
-// before a read. Otherwise it returns histories.Open.
+// ReplacedAt returns the earliest position at which a holder may have lost the lead. It returns histories.Open if the
+// holder is taken to have led until after a read.
 func (w *Writers) ReplacedAt(holder Holder, write, read *histories.Operation) int32 {
 	if !holder.Blame.IsCleared() { // it may have been deposed already when it took the write
 		return write.Invoked
@@ -19,14 +24,14 @@ func (w *Writers) ReplacedAt(holder Holder, write, read *histories.Operation) in
 		// The takeover may have come before the read, even if it was recorded after it.
 		return min(rival.Began.Position, read.Invoked)
 	}
-	if holder.term != beforeFirstTerm {
+	if holder.term != beforeFirstTerm { // its term is recorded, and no rival can have ended it in time
 		return histories.Open
 	}
 	return w.stoppedWritingAt(write, read)
 }
 
 // nextRival returns the first term of another node after the holder's. It returns nil if there is none, or if the holder
-// was elected again between a read and that term.
+// was elected again between a read and that term. The rival then took over from that later term, and so after the read.
 func (w *Writers) nextRival(holder Holder, read *histories.Operation) *Term {
 	for _, next := range w.terms[holder.term+1:] {
 		if next.Node != holder.Node {
@@ -39,28 +44,32 @@ func (w *Writers) nextRival(holder Holder, read *histories.Operation) *Term {
 	return nil
 }
 
-// ledAfter reports whether something shows that a holder's term lasted beyond a read. next is the term
-// that ended it.
+// ledAfter reports whether something shows that a holder's term lasted beyond a read. next is the term that ended it. Any
+// of three signs is enough: the fault came later, there was no time for a failover, or the holder's side still served.
 func (w *Writers) ledAfter(holder Holder, write, read *histories.Operation, next *Term) bool {
 	takeover := next.Began.Position
 	if takeover < read.Completed {
 		return false
 	}
-	failedLater := next.previous != nil && next.previous.Fault != nil && next.previous.Fault.Start > read.Completed
+	// Term.Fault is the fault that cost a leader the lead, so the takeover cannot have come before it.
+	replaced := next.previous
+	failedLater := replaced != nil && replaced.Fault != nil && replaced.Fault.Start > read.Completed
 	if failedLater || IsTooSoonForFailover(write, read) {
 		return true
 	}
 	// Look for a success between the read and the takeover that the next leader cannot account for: a write, or any
 	// operation at the holder.
-	isUnderHolder := func(op *histories.Operation) bool {
-		mayBeAtNext := w.h.Nodes[op.Node] == next.Node || (op.Node == 0 && op.Return > next.Began.Earliest)
+	succeededWithoutNext := func(op *histories.Operation) bool {
+		namesNoNode := op.Node == 0
+		mayBeAtNext := w.h.Nodes[op.Node] == next.Node || (namesNoNode && op.Return > next.Began.Earliest)
 		return op.Outcome == histories.Happened && !mayBeAtNext
 	}
-	if slices.ContainsFunc(sentBetween(w.acks, read.Invoked, takeover), isUnderHolder) {
+	if slices.ContainsFunc(sentBetween(w.acks, read.Invoked, takeover), succeededWithoutNext) {
 		return true
 	}
 	node := slices.Index(w.h.Nodes, holder.Node)
-	return node > 0 && slices.ContainsFunc(sentBetween(w.operations()[node], read.Invoked, takeover), isUnderHolder)
+	hasOperations := node > 0 // Nodes[0] is for the operations that name none
+	return hasOperations && slices.ContainsFunc(sentBetween(w.operations()[node], read.Invoked, takeover), succeededWithoutNext)
 }
 
 // IsTooSoonForFailover reports whether a read followed a write sooner than nodes can react to a fault.
@@ -68,7 +77,8 @@ func IsTooSoonForFailover(write, read *histories.Operation) bool {
 	return read.Call != histories.UnknownTime && read.Call-write.Return < verdicts.Reaction
 }
 
-// KeepsLeadUntil reports whether nobody had taken over from the holder of a write by the time of a read at any node.
+// KeepsLeadUntil reports whether nobody had taken over from the holder of a write by the time of a read. It
+// is ReplacedAt if the history names leaders. Otherwise it can go only by who acknowledged writes, which IsInCharge does.
 func (w *Writers) KeepsLeadUntil(holder Holder, write, read *histories.Operation) bool {
 	if !w.NamesLeaders() {
 		return w.IsInCharge(write, read)
@@ -76,7 +86,8 @@ func (w *Writers) KeepsLeadUntil(holder Holder, write, read *histories.Operation
 	return w.ReplacedAt(holder, write, read) == histories.Open
 }
 
-// IsInCharge reports whether nobody had taken over from the node of a write when that node answered a read.
+// IsInCharge reports whether a read was answered under the leadership that is in force. If the read falls in a recorded
+// term, that must be the term of the read's node. Otherwise the write's node must have acknowledged all writes since.
 func (w *Writers) IsInCharge(write, read *histories.Operation) bool {
 	if term := w.termIndexAt(read); term != beforeFirstTerm {
 		return w.isTermOf(term, read.Node)
@@ -84,13 +95,14 @@ func (w *Writers) IsInCharge(write, read *histories.Operation) bool {
 	return w.acknowledgedAllBetween(write.Node, write.Invoked, read.Invoked)
 }
 
-// IsReplacedLater reports whether another term follows the holder's.
+// IsReplacedLater reports whether the next term after the holder's belongs to another node.
 func (w *Writers) IsReplacedLater(holder Holder) bool {
 	return holder.term != beforeFirstTerm && w.terms[holder.term].ReplacedBy != nil
 }
 
 // ResignsUnderHolder reports whether the node of a read still had the role of a term before the holder's, and
-// gave it up while the holder went on acknowledging writes. It needs recorded leaders.
+// gave it up while the holder went on acknowledging writes. Such a node was a deposed leader on its way out, and not the
+// holder's successor. It needs recorded leaders.
 func (w *Writers) ResignsUnderHolder(holder Holder, read *histories.Operation) bool {
 	if holder.term == beforeFirstTerm {
 		return false

@@ -48,7 +48,7 @@ func (l *OldLeaders) NoStaleLeader(named []string) error {
 				continue
 			}
 			// Nothing shows that the node had given up its role, so only an assumption can clear the read.
-			isRestarted := old.wentDown < read.Completed && slices.Contains(named, returnsFollowing)
+			isRestarted := old.stoppedServing < read.Completed && slices.Contains(named, returnsFollowing)
 			isUpToDate := old.upToDate <= read.Completed && slices.Contains(named, upToDateFollows)
 			isAssumedFollower := isRestarted || isUpToDate
 			if l.stillHadRole(old, read) || !isAssumedFollower {
@@ -149,9 +149,9 @@ func (l *OldLeaders) mayHaveSteppedDown(old *oldLeader, answer int32) bool {
 	switch {
 	case l.stillHadRole(old, op):
 		return false
-	case old.wentDown < op.Completed || old.upToDate <= op.Completed:
+	case old.stoppedServing < op.Completed || old.upToDate <= op.Completed:
 		return true
-	case old.wasCutOffAt(op): // it cannot have followed anybody, but it may have been elected again
+	case isInForceAt(old.partition, op): // it cannot have followed anybody, but it may have been elected again
 		return old.reelection != nil && op.Return >= old.reelection.At.Earliest-electionTime
 	}
 	// Nothing tells its role, so it counts as a leader only if it missed what another node had.

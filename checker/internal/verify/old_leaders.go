@@ -6,10 +6,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file finds out what happened to each leader after it was replaced: when that first showed, when the node went down,
-// and when it was up to date again. leaders.go compares the node's answers with that.
+// This file finds out what happened to each leader after it was replaced: when that first showed, when the node stopped serving,
+// and when it was up to date again. leaders.go compares the node's answers with that. For example:
+//
+//	n1 leads; cut off n1
+//	write 2 at n2      the first write under a later leader, so n1 is replaced from here at the latest
+//	read 1 at n1       a stale read at a deposed leader
+//	read 2 at n1       n1 is up to date, so it is assumed to follow from here on
 
-// UpToDateAnswer cites a read at an old leader that returned a write of a later leader.
+// UpToDateAnswer cites a read at an old leader that returned a write of a later leader. The checks supply these, as
+// indexes of operations, and the verifier tests each one.
 type UpToDateAnswer struct{ Read, Write int32 }
 
 // OldLeaders has what happened to each tenure after its term.
@@ -22,18 +28,19 @@ type OldLeaders struct {
 // oldLeader is what happened to one tenure. Its int32 fields are positions, or Open for what never happened.
 type oldLeader struct {
 	*tenure
-	// firstWrite first showed a write that is surely under a later leader. It may be nil.
+	// firstWrite is the first write that is surely under a later leader, or a read of its value if that ended sooner. It may be nil.
 	firstWrite *histories.Operation
 	// replaced is the takeover, or firstWrite if that came earlier.
 	replaced int32
-	// wentDown is when the node was killed or refused a request, and upToDate when it returned a later leader's write.
-	wentDown, upToDate int32
+	// stoppedServing is when the node was killed or refused a request, and upToDate when it returned a later leader's write.
+	stoppedServing, upToDate int32
 	// claimedUntil is the time of its last claim, and partition what cut it off at the takeover, or nil.
 	claimedUntil int64
 	partition    *histories.FaultSpan
 }
 
-// Replaced returns the old leaders. NoStaleLeader needs all stale reads, and OverlapsWithin uses the ones it is given.
+// Replaced finds out what happened to each tenure, from the stale reads and the up-to-date answers that the checks cite.
+// stale must be complete if the result is asked for NoStaleLeader.
 func (l *Leaders) Replaced(stale []StaleRead, cited []UpToDateAnswer) *OldLeaders {
 	o := &OldLeaders{Leaders: l, stale: newStaleReadTable(l.h, stale)}
 	citedAt := map[int16][]UpToDateAnswer{} // by the node that answered
@@ -50,62 +57,69 @@ func (l *Leaders) Replaced(stale []StaleRead, cited []UpToDateAnswer) *OldLeader
 }
 
 // oldLeaderOf finds out what happened to a tenure. cited has the citations of reads at its node.
-func (l *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
+func (o *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
 	old := &oldLeader{
 		tenure:       t,
-		firstWrite:   l.firstWriteAfter(t.term),
+		firstWrite:   o.firstWriteAfter(t.term),
 		replaced:     t.successor.At.Position,
-		upToDate:     l.firstUpToDateAnswer(t, cited),
+		upToDate:     o.firstUpToDateAnswer(t, cited),
 		claimedUntil: t.lastClaim(),
 		partition:    t.faultAtTakeover(histories.Cuts),
 	}
 	if old.firstWrite != nil {
 		old.replaced = min(old.replaced, old.firstWrite.Completed)
 	}
-	old.wentDown = l.firstKillOrRefusal(old)
+	old.stoppedServing = o.firstKillOrRefusal(t, old.partition)
 	return old
 }
 
 // firstKillOrRefusal returns the position at which an old leader was killed or refused a request, or histories.Open.
-// It needs old.partition.
-func (l *Leaders) firstKillOrRefusal(old *oldLeader) int32 {
+// partition is what cut it off at the takeover, or nil.
+func (l *Leaders) firstKillOrRefusal(t *tenure, partition *histories.FaultSpan) int32 {
 	position := histories.Open
-	// A node that serves after its restart, and then resigns, did not come back as a follower.
-	resignsAfterRestart := old.resignation != nil && !old.resignation.Dated && len(old.claims) == 0
-	if kill := old.firstKill(); kill != nil && !resignsAfterRestart {
+	// A killed node is assumed to come back as a follower. An undated resignation without any claim may have been reported
+	// after the restart, by a node that had come back as leader. The kill then does not count.
+	mayHaveResumed := t.resignation != nil && !t.resignation.Dated && len(t.claims) == 0
+	if kill := t.firstKill(); kill != nil && !mayHaveResumed {
 		position = kill.Start
 	}
-	for i, end := l.sentBetween(old.from, old.until()); i < end && l.h.Operations[i].Invoked < position; i++ {
+	for i, end := l.sentBetween(t.from, t.until()); i < end && l.h.Operations[i].Invoked < position; i++ {
 		op := &l.h.Operations[i]
-		isRefusal := op.Node == old.node && op.Outcome == histories.Failed && !op.Declined
+		isRefusal := op.Node == t.node && op.Outcome == histories.Failed && !op.Declined
 		// A node that is cut off may refuse requests, and still take itself for the leader.
-		if isRefusal && old.mayBeOverAt(op, l.h) && !old.wasCutOffAt(op) {
+		if isRefusal && t.mayBeOverAt(op, l.h) && !isInForceAt(partition, op) {
 			position = min(position, op.Completed)
 		}
 	}
 	return position
 }
 
-// firstUpToDateAnswer returns the position at which the first of the citations that fit a tenure was answered, or
-// histories.Open.
-func (l *OldLeaders) firstUpToDateAnswer(t *tenure, cited []UpToDateAnswer) int32 {
+// firstUpToDateAnswer returns the position at which the old leader first returned a later leader's write, or
+// histories.Open. Citations that do not show that are ignored.
+func (o *OldLeaders) firstUpToDateAnswer(t *tenure, cited []UpToDateAnswer) int32 {
 	position := histories.Open
 	for _, c := range cited {
-		if completed := l.h.Operations[c.Read].Completed; completed < position && l.returnsLaterWrite(t, c) {
+		if completed := o.h.Operations[c.Read].Completed; completed < position && o.returnsLaterWrite(t, c) {
 			position = completed
 		}
 	}
 	return position
 }
 
-// returnsLaterWrite reports whether a citation fits a tenure. A stale read has not returned the write that it lacks.
-func (l *OldLeaders) returnsLaterWrite(t *tenure, cited UpToDateAnswer) bool {
-	read := &l.h.Operations[cited.Read]
-	write := &l.h.Operations[cited.Write]
-	if write.Node == t.node || !t.mayBeOverAt(read, l.h) || !t.mayBeOverAt(write, l.h) {
+// returnsLaterWrite reports whether a cited read at an old leader really returned a write of a later leader.
+func (o *OldLeaders) returnsLaterWrite(t *tenure, cited UpToDateAnswer) bool {
+	read := &o.h.Operations[cited.Read]
+	write := &o.h.Operations[cited.Write]
+	// The write must have gone to another node, and both operations must come when the term may be over.
+	mayBeOfLaterLeader := write.Node != t.node && t.mayBeOverAt(write, o.h)
+	if !mayBeOfLaterLeader || !t.mayBeOverAt(read, o.h) {
 		return false
 	}
-	return l.missedElsewhere(cited.Read) != write && l.mayHaveReturned(read, write) && !l.mayBeOwnDelete(read, write)
+	// Values can repeat, so the value alone is not enough. The checks may have found that the read missed this very write.
+	if o.missedElsewhere(cited.Read) == write {
+		return false
+	}
+	return o.mayHaveReturned(read, write) && !o.mayBeOwnDelete(read, write)
 }
 
 // mayBeOwnDelete reports whether the node of a read that found nothing had itself deleted the key since another write.
@@ -120,19 +134,22 @@ func (l *Leaders) mayBeOwnDelete(read, since *histories.Operation) bool {
 	})
 }
 
-// wasCutOffAt reports whether the partition at the takeover was in force when an operation returned.
-func (old *oldLeader) wasCutOffAt(op *histories.Operation) bool {
-	f := old.partition
-	return f != nil && f.Start < op.Completed && op.Return < f.To-f.Healing
+// isInForceAt reports whether a fault, which may be nil, had begun when an operation returned, and was not yet being healed.
+func isInForceAt(f *histories.FaultSpan, op *histories.Operation) bool {
+	if f == nil {
+		return false
+	}
+	healingBegan := f.To - f.Healing // a time, while Start is a position
+	return f.Start < op.Completed && op.Return < healingBegan
 }
 
 // missedElsewhere returns the operation at another node that makes a read stale, or nil.
-func (l *OldLeaders) missedElsewhere(read int32) *histories.Operation {
-	missed := l.stale.missedBy(read)
-	if missed == none || l.h.Operations[missed].Node == l.h.Operations[read].Node {
+func (o *OldLeaders) missedElsewhere(read int32) *histories.Operation {
+	missed := o.stale.missedBy(read)
+	if missed == none || o.h.Operations[missed].Node == o.h.Operations[read].Node {
 		return nil
 	}
-	return &l.h.Operations[missed]
+	return &o.h.Operations[missed]
 }
 
 // staleReadTable has 1 + StaleRead.Missed for each stale read, and 0 for other operations. It is nil if no read is stale.

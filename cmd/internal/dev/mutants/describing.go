@@ -15,6 +15,7 @@ var describing = map[string][]string{
 	"checker/divergences.go":                nil,                                                                // adds the stories of divergences
 	"checker/divergences_of_episodes.go":    nil,
 	"checker/divergences_of_splits.go":      nil,
+	"checker/divergences_proofs.go":         nil,
 	"checker/divergences_other.go":          nil,
 	"checker/records_behind.go":             nil,             // measures lag in the records of a log
 	"checker/timeline.go":                   nil,             // arranges operations for a picture
