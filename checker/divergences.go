@@ -30,10 +30,10 @@ import (
 //	divergences_of_splits.go     episodes that belong to one split brain
 //	divergences_other.go         the stories that belong to no episode
 //
-// Stories change no answer, class or count. They do rearrange the episodes, which may be merged, blame another node, or
+// Stories change no answer and no class. They do rearrange the episodes, which may be merged, blame another node, or
 // get another proof. They are added last, since a story must know which writes are lost.
 //
-// A parameter called path is the read path as Episode.Path has it, so it is empty for reads without one.
+// In these files, a parameter called path is the read path as Episode.Path has it, so it is empty for reads without one.
 
 // addDivergenceStories adds the stories and the tables of what each node held to v, the verdict on
 // h. It does nothing if package narrate does not understand the data of the model d. For the model
@@ -96,7 +96,7 @@ func (s storyWriter) addAllStories() {
 	v := s.v
 	s.addStoriesOfEpisodes()
 	s.addStoryOfFirstLoss()
-	// A story has to name one path, so that of the whole verdict takes the first path that has a name.
+	// A story has to name one path. For the whole verdict, that is the first one that has a name.
 	firstPath := cmp.Or(v.ReadPaths...)
 	s.addStoryOfPath(firstPath, v)
 	for _, name := range slices.Sorted(maps.Keys(v.paths)) {

@@ -43,7 +43,7 @@ func (r *Ruling) Final(v *verdicts.Verdict) verdicts.Final {
 		final.Class = f.adjustClass(final.Class)
 		final.Reason = r.explainAnswer(f, v)
 	}
-	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence, a lost write
+	// The class sums up the history as one word, such as linearizable or divergent. A divergence, a lost write
 	// or differing metadata anywhere in the history decides the class, whatever the policy required.
 	if v.Class == verdicts.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
 		final.Class = verdicts.ClassDivergent

@@ -78,7 +78,7 @@ func IsTooSoonForFailover(write, read *histories.Operation) bool {
 }
 
 // KeepsLeadUntil reports whether nobody had taken over from the holder of a write by the time of a read. It
-// is ReplacedAt if the history names leaders. Otherwise it can go only by who acknowledged writes, which IsInCharge does.
+// asks ReplacedAt if the history names leaders. Otherwise it can go only by who acknowledged writes, which IsInCharge does.
 func (w *Writers) KeepsLeadUntil(holder Holder, write, read *histories.Operation) bool {
 	if !w.NamesLeaders() {
 		return w.IsInCharge(write, read)

@@ -4,7 +4,8 @@
 // [Judge] receives a prepare.Input, a read path and its promise, and returns a findings.Path. It combines the
 // searches of the packages linear, order and causal, and has the rules that need more than one of them:
 //
-//	judge.go               the order of the checks, and registers
+//	judge.go               the order of the checks
+//	register.go            registers, by the order of their writes
 //	objects*.go            ordered lag and staleness of other objects, by a search
 //	growing*.go, set.go    the same for sets and counters, by rules
 //	stuck.go               lag that never ends

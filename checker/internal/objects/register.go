@@ -17,7 +17,8 @@ import (
 // This file decides the levels of registers, after the search for a linearization has run. The weaker levels all
 // follow from one order of the writes, which package order finds.
 
-// judgeRegister sets the answer for each level.
+// judgeRegister sets the answer for each level. Judge has already searched for a linearization by values, and has put that
+// result in j.linear and in the answer for Linearizable.
 func (j *judgement) judgeRegister(ctx context.Context) {
 	// A linearizable history keeps every weaker level, and has no stale read. But the search is the last word only if
 	// there are no versions, which must agree too, and if it kept the order of each client.
@@ -43,7 +44,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 
 	// Linearizability comes after them, since that order may show violations that the search has missed.
 	j.answers[verdicts.Linearizable] = j.decideLinearizability(ctx)
-	j.checkRevisions()
+	j.checkRevisions() // which compares versions across keys, and may still find a violation
 
 	j.explainUndecided()
 	j.applyImplications()
@@ -86,7 +87,7 @@ func (j *judgement) addStaleReadsByValue() {
 // decideLinearizability combines the three sources of a violation: values, versions and stale reads.
 func (j *judgement) decideLinearizability(ctx context.Context) verdicts.Answer {
 	valuesViolate := j.answers[verdicts.Linearizable] == verdicts.Violated
-	versionsViolate := j.recheckWithVersions(ctx)
+	versionsViolate := j.recheckWithVersions(ctx) // which also updates j.linear
 	hasStaleReads := len(j.stale.Stale) > 0 // the search may have missed these, if it lacks the order of clients
 	if valuesViolate || versionsViolate || hasStaleReads {
 		return verdicts.Violated
@@ -98,8 +99,7 @@ func (j *judgement) decideLinearizability(ctx context.Context) verdicts.Answer {
 //
 // If versions give the order of all states of a key, the key is linearizable exactly if that order breaks no rule and
 // leaves no read stale. Such a violation sets isViolated, and is not added to j.linear, because its proof is in
-// j.order. If some versions are
-// missing, a search looks for an order that agrees with values and versions.
+// j.order. If some versions are missing, a search looks for an order that agrees with values and versions.
 func (j *judgement) recheckWithVersions(ctx context.Context) (isViolated bool) {
 	outcomes := j.linear.Outcomes
 	toSearch := make([][]int32, len(outcomes)) // the operations, by key

@@ -5,13 +5,12 @@ import "github.com/stalemate-io/stalemate/internal/histories"
 // This file has the rule for the reason NextVersionFollows: the version of a later write shows that the write which a
 // read lacks was kept. See excuses.go for the terms.
 
-// maxConcurrency is how many operations before a write are searched for others that may have taken effect after it. The limit
-// keeps the work for each read constant.
+// maxConcurrency is how many operations before a write are taken to be concurrent with it, whenever they ended.
 const maxConcurrency = 100
 
 // nextVersionFollows accepts "write 2 with version 7; read 1 at n2; write 3 at n2 with version 8". Without the 2, the 3
 // would have got version 7, unless a write of unknown outcome had taken that. The later version need not be the very
-// next one, if other writes can account for those in between.
+// next one, if the writes nearby can account for those in between.
 func (m *miss) nextVersionFollows() bool {
 	// A reader that went on writing as leader has proven the loss, whatever the versions suggest.
 	if !m.isPlaced(m.Cites) || m.readerWentOnAsLeader() {
