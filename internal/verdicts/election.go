@@ -120,7 +120,7 @@ type DoubleWork struct {
 	NextJobMS float64 `json:"next_job_ms,omitempty"`
 }
 
-// IsDoubleWork reports whether the old leader surely still worked when the new one did.
+// IsDoubleWork reports whether the old leader surely worked on after it had been replaced, and the new one worked too.
 func (t Takeover) IsDoubleWork() bool { return t.DoubleWork != nil && t.DoubleWork.Seen }
 
 // IsKeptRole reports whether the old leader only kept the role: there was an overlap, but the old

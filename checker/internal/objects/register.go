@@ -88,7 +88,7 @@ func (j *judgement) addStaleReadsByValue() {
 func (j *judgement) decideLinearizability(ctx context.Context) verdicts.Answer {
 	valuesViolate := j.answers[verdicts.Linearizable] == verdicts.Violated
 	versionsViolate := j.recheckWithVersions(ctx) // which also updates j.linear
-	hasStaleReads := len(j.stale.Stale) > 0 // the search may have missed these, if it lacks the order of clients
+	hasStaleReads := len(j.stale.Stale) > 0       // the search may have missed these, if it lacks the order of clients
 	if valuesViolate || versionsViolate || hasStaleReads {
 		return verdicts.Violated
 	}
