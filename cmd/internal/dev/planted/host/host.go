@@ -33,13 +33,15 @@ type Host struct {
 	idle idleConns
 }
 
-// OfProcess returns the host that a program's arguments describe, and its listener:
+// OfProcess returns the host that a program's arguments describe, and a function that opens its port:
 //
 //	NAME PORT FOLDER PEER=PORT...
 //
 // It listens and connects on 127.0.0.1 only. Its bug is in the variable BUG, and traceVariable may name a file
 // for the traces of all nodes. A hunt deletes the logs of trials that pass, and must take no hints from them.
-func OfProcess(args []string, traceVariable string) (*Host, net.Listener) {
+//
+// A restart counts as done once the port is open. So a node calls listen only after its recovery, which may crash.
+func OfProcess(args []string, traceVariable string) (_ *Host, listen func() net.Listener) {
 	h := &Host{
 		Context: context.Background(), Name: args[0], Files: afero.NewBasePathFs(afero.NewOsFs(), args[2]),
 		Log: log.Default(), Bug: planted.Bug(os.Getenv("BUG")), Trace: func(line string) { log.Print(line) },
@@ -59,9 +61,11 @@ func OfProcess(args []string, traceVariable string) (*Host, net.Listener) {
 		h.Trace = func(line string) { fmt.Fprintln(file, time.Now().UTC().Format("15:04:05.000"), h.Name, line) }
 	}
 	Must(os.MkdirAll(args[2], 0o755))
-	listener, err := net.Listen("tcp", "127.0.0.1:"+args[1])
-	Must(err)
-	return h, listener
+	return h, func() net.Listener {
+		listener, err := net.Listen("tcp", "127.0.0.1:"+args[1])
+		Must(err)
+		return listener
+	}
 }
 
 // Must ends the process after an error.

@@ -23,13 +23,14 @@ func main() {
 	if len(os.Args) < 6 {
 		log.Fatal("usage: isr controller|broker NAME PORT DIR PEER=PORT...")
 	}
-	h, listener := host.OfProcess(os.Args[2:], "ISR_TRACE")
+	h, listen := host.OfProcess(os.Args[2:], "ISR_TRACE")
 	if h.Bug != planted.None && !slices.Contains(planted.ISR, h.Bug) {
 		log.Fatalf("unknown BUG %q; there are %v", h.Bug, planted.ISR)
 	}
 	if os.Args[1] == isrstore.Controller {
-		host.Must(host.Serve(listener, isrstore.StartController(h), http.NotFoundHandler()))
+		methods := isrstore.StartController(h)
+		host.Must(host.Serve(listen(), methods, http.NotFoundHandler()))
 	}
 	store, methods := isrstore.StartBroker(h)
-	host.Must(host.Serve(listener, methods, host.Handler(store, clientTimeout)))
+	host.Must(host.Serve(listen(), methods, host.Handler(store, clientTimeout)))
 }

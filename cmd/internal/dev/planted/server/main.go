@@ -22,10 +22,10 @@ func main() {
 	if len(os.Args) < 6 {
 		log.Fatal("usage: zoo NAME PORT FOLDER PEER=PORT PEER=PORT...")
 	}
-	h, listener := host.OfProcess(os.Args[1:], "ZOO_TRACE")
+	h, listen := host.OfProcess(os.Args[1:], "ZOO_TRACE")
 	if bugs := slices.Concat(planted.OfRaft(), planted.Recovery, planted.RecoveryHeldOut); h.Bug != planted.None && !slices.Contains(bugs, h.Bug) {
 		log.Fatalf("unknown BUG %q; there are %v", h.Bug, bugs)
 	}
 	store, methods := raft.Start(h)
-	host.Must(host.Serve(listener, methods, host.Handler(store, clientTimeout)))
+	host.Must(host.Serve(listen(), methods, host.Handler(store, clientTimeout)))
 }
