@@ -128,6 +128,7 @@ func (f *fake) Resume(ctx context.Context, node string) error {
 	return f.repair(node + " paused")
 }
 func (f *fake) Close() error { return nil }
+func (f *fake) Died() error  { return nil }
 
 func (f *fake) Links() systems.Links {
 	if f.noLinks {

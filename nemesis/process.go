@@ -103,7 +103,7 @@ func restartNodes(ctx context.Context, c systems.Cluster, nodes []string) error 
 			defer mu.Unlock()
 			// Died returns an error once a node has exited by itself. The others may then never get
 			// a quorum, so stop waiting for them.
-			if r, ok := c.(interface{ Died() error }); ok && r.Died() != nil {
+			if c.Died() != nil {
 				failed.Exited = true
 				giveUp()
 			}

@@ -153,6 +153,7 @@ func (c *recordingCluster) Start(context.Context, string) error  { return errors
 func (c *recordingCluster) Resume(context.Context, string) error { return errors.ErrUnsupported }
 func (c *recordingCluster) Heal(string, string) error            { return errors.ErrUnsupported }
 func (c *recordingCluster) Close() error                         { return nil }
+func (c *recordingCluster) Died() error                          { return nil }
 
 // machine is the disk and the clock of one node of a cluster.
 type machine struct {

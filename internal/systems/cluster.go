@@ -28,6 +28,9 @@ type Cluster interface {
 	// Close stops every process, container, namespace and route of the
 	// cluster.
 	Close() error
+	// Died reports which nodes ended by themselves, including servers that they depend
+	// on; nil if none did, or if that cannot be found out.
+	Died() error
 	// Abilities returns what else the cluster can do.
 	Abilities() ClusterAbilities
 }

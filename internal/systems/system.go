@@ -69,9 +69,6 @@ var ErrToFetch = errors.New("not here yet; it is fetched when needed")
 // ClusterAbilities.Registers.
 type Running interface {
 	Cluster
-	// Died reports which nodes ended by themselves, including servers that they depend
-	// on; nil if none did, or if that cannot be found out.
-	Died() error
 	// Versions returns the versions of what the system runs from.
 	Versions() map[string]string
 }
