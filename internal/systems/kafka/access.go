@@ -23,6 +23,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // Access is how clients reach a cluster: with or without TLS, and as which user. The zero value
@@ -56,7 +57,8 @@ func ReadAccess(file string, settings []string) (*Access, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--command-config: %w", err)
 		}
-		if err := s.parseProperties(text); err != nil {
+		// Kafka's tools read this file as Latin-1, which is Java's default for properties.
+		if err := s.parseProperties(bom.DecodeLatin1(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}

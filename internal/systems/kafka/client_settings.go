@@ -7,18 +7,16 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/magiconair/properties"
-	"golang.org/x/text/encoding/charmap"
-
-	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // This file parses the Java properties file of --command-config, which is the file that Kafka's own
-// tools use. It follows Java's rules for encodings, escapes and JAAS, so that a file which works
-// with those tools works here too.
+// tools use. It follows Java's rules for escapes and JAAS, so that a file which works with those
+// tools works here too.
 
 // clientSettings are the settings of a Kafka client, by name. Error messages must quote a value
 // only through abbreviateValue, since a mistake in the file may put a password anywhere.
@@ -43,15 +41,13 @@ func abbreviateValue(text string) string {
 	return text
 }
 
-// parseProperties adds the settings in a Java properties file to s. It joins continuation lines
-// itself, since the properties library does that only within values, and only for Unix line
-// endings.
-func (s clientSettings) parseProperties(file []byte) error {
-	text := bom.Decode(file)
+// parseProperties adds the settings in the UTF-8 text of a Java properties file to s. It joins
+// continuation lines itself, since the properties library does that only within values, and only
+// for Unix line endings.
+func (s clientSettings) parseProperties(text []byte) error {
 	if bytes.Contains(text, []byte{0}) {
 		return errors.New("expected a text file with key=value on each line")
 	}
-	hasByteOrderMark := !bytes.Equal(text, file)
 	logicalLine := "" // the lines of one setting, joined
 	// The extra empty line completes a last line that ends in a backslash.
 	for i, line := range append(lineEnd.Split(string(text), -1), "") {
@@ -69,12 +65,8 @@ func (s clientSettings) parseProperties(file []byte) error {
 			continue
 		}
 		logicalLine += line
-		// Java reads the file as Latin-1, and librdkafka as UTF-8, so the encoding is guessed for
-		// each setting. Only Java has the JAAS setting, so that is Latin-1 unless a byte order mark
-		// says otherwise.
-		isForJava := !hasByteOrderMark && strings.HasPrefix(logicalLine, jaasConfig)
-		if isForJava || !utf8.ValidString(logicalLine) {
-			logicalLine, _ = charmap.ISO8859_1.NewDecoder().String(logicalLine) // cannot fail
+		if !utf8.ValidString(logicalLine) {
+			return fmt.Errorf("line %d: expected UTF-8", i+1)
 		}
 		loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
 		p, err := loader.LoadBytes([]byte(propertyEscape.ReplaceAllStringFunc(logicalLine, joinSurrogates)))
@@ -82,8 +74,9 @@ func (s clientSettings) parseProperties(file []byte) error {
 			return fmt.Errorf(`line %d: expected key=value, with four hexadecimal digits after each \u; write \\ for a backslash`, i+1)
 		}
 		for name, value := range p.Map() {
-			if trimmed := strings.TrimFunc(name, isInvisible); trimmed != name {
-				return fmt.Errorf("line %d: expected key=value, found an invisible character next to the key", i+1)
+			// Text from a web page often has a no-break space. Next to security.protocol, that would turn TLS off silently.
+			if trimmed := strings.TrimFunc(name, isNotASCII); trimmed != name {
+				return fmt.Errorf("line %d: expected key=value, found an invisible or non-ASCII character next to the key", i+1)
 			}
 			s[name] = strings.TrimFunc(value, func(r rune) bool { return r <= ' ' }) // as Kafka does
 		}
@@ -105,9 +98,7 @@ func isSwallowedSetting(logicalLine, line string) bool {
 	return securitySettingStart.MatchString(line) && !strings.HasPrefix(logicalLine, jaasConfig)
 }
 
-// isInvisible reports whether r is a no-break space, a zero-width space or a byte order mark. These
-// often end up in text that is copied from a web page.
-func isInvisible(r rune) bool { return strings.ContainsRune("\u00a0\u200b\ufeff", r) }
+func isNotASCII(r rune) bool { return r > unicode.MaxASCII }
 
 // joinSurrogates decodes an escaped UTF-16 surrogate pair, which the properties library would
 // corrupt. It returns any other escape unchanged.

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 func TestTLSIsNeverOverlooked(t *testing.T) {
@@ -29,11 +31,44 @@ func TestPasswordsAreReadAsJavaReadsThem(t *testing.T) {
 		`"${HOME}"`: "${HOME}", `word`: "word", `"a" /* password="b" */`: "a", `"//a" x='password="b"'`: "//a", `""`: "",
 	} {
 		s := clientSettings{}
-		must(t, s.parseProperties([]byte("sasl.jaas.config=a.Module required \\\r\n username='u' password="+written+";")))
+		file := "sasl.jaas.config=a.Module required \\\r\n username='u' password=" + written + ";"
+		must(t, s.parseProperties(bom.DecodeLatin1([]byte(file))))
 		if got, err := s.jaasOptions(); err != nil || got["password"] != want || got["username"] != "u" {
 			t.Errorf("%s: %q, %v; want %q", written, got, err, want)
 		}
 	}
+}
+
+func TestEachFileHasTheEncodingThatKafkaExpects(t *testing.T) {
+	provided := func(text string) string {
+		path := filepath.ToSlash(accesstest.File(t, text))
+		return "config.providers=f\nconfig.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider\n" +
+			plainLogin + "sasl.username=u\nsasl.password=${f:" + path + ":p}"
+	}
+	for _, c := range []struct{ name, file, want string }{
+		{"Latin-1", plainLogin + "sasl.username=u\nsasl.password=gr\xfcn", "grün"},
+		{"UTF-8 without a mark", plainLogin + "sasl.username=u\nsasl.password=grün", "grÃ¼n"},
+		{"UTF-8 with a mark", "\ufeff" + plainLogin + "sasl.username=u\nsasl.password=grün", "grün"},
+		{"a provider's file", provided("p=grün"), "grün"},
+	} {
+		if got := passwordIn(t, c.file); got != c.want {
+			t.Errorf("%s: %q; want %q", c.name, got, c.want)
+		}
+	}
+	_, err := ReadAccess(accesstest.File(t, provided("a=b\np=gr\xfcn")), nil)
+	if want := "line 2: expected UTF-8"; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("a provider's file in Latin-1: %v; want %q", err, want)
+	}
+}
+
+const plainLogin = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+
+// passwordIn returns the password that the user u sends with the settings in a file.
+func passwordIn(t *testing.T, file string) string {
+	t.Helper()
+	access, err := ReadAccess(accesstest.File(t, file), nil)
+	must(t, err)
+	return strings.TrimPrefix(firstMessage(t, access), "\x00u\x00")
 }
 
 func TestPEMWithinAFile(t *testing.T) {
@@ -60,6 +95,8 @@ func TestErrorsShowNoPassword(t *testing.T) {
 		"security.protocol=SSL\nssl.key.location=-----BEGIN hunter":                       "name of a file",
 		"sasl.password\n=hunter":                                                          "line 2",
 		"sasl.password=\\uhunter":                                                         "line 1",
+		"a=b\n\ufeffsecurity.protocol=SSL":                                                "invisible",
+		"\xa0security.protocol=SSL":                                                       "invisible",
 		"\u00a0security.protocol=SSL":                                                     "invisible",
 	} {
 		_, err := ReadAccess(accesstest.File(t, text), nil)

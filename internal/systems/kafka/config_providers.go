@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/bom"
 )
 
 // A setting can take a part of its value from a config provider, as in password="${file:/etc/secrets:password}". This file
@@ -66,7 +68,8 @@ func (s clientSettings) provide(provider, path, key string) (string, error) {
 			return "", err
 		}
 		values := clientSettings{}
-		if err := values.parseProperties(text); err != nil {
+		// Kafka reads this file as UTF-8, unlike the file that refers to it.
+		if err := values.parseProperties(bom.Decode(text)); err != nil {
 			return "", err
 		}
 		value, isSet := values[key]
