@@ -231,8 +231,8 @@ func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
 		time.Sleep(20 * time.Millisecond) // there is nothing to wait on: they are nobody's children now
 	}
 	h := c.history(t)
-	if h.Whole || len(h.Warnings) == 0 || len(h.Operations) < 100 {
-		t.Errorf("whole %v, %d operations, warnings %q", h.Whole, len(h.Operations), h.Warnings)
+	if h.Whole || len(h.Notes) == 0 || len(h.Operations) < 100 {
+		t.Errorf("whole %v, %d operations, warnings %q", h.Whole, len(h.Operations), h.Notes)
 	}
 }
 

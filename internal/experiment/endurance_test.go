@@ -125,7 +125,7 @@ func nothingIsLost(t *testing.T, run *runs.Run, counted workloads.Counts) {
 	must(t, err)
 	t.Logf("%d operations: %d ok, %d failed, %d unknown, %d open; %d faults", invoked, ends.OK, ends.Failed, ends.Unknown, len(open), struck/2)
 	if !summary.Whole || summary.Events != index {
-		t.Errorf("the history is cut off after %d events: %v", index, summary.Warnings)
+		t.Errorf("the history is cut off after %d events: %v", index, summary.Notes)
 	}
 	// An accepted reassignment counts as a success, but is recorded as failed: see package leadership.
 	if ends.OK != counted.OK-counted.Accepted || ends.Failed != counted.Failed+counted.Accepted || ends.Unknown != counted.Unknown || int64(invoked) != counted.Completed()+int64(len(open)) {

@@ -148,7 +148,7 @@ func TestReaderAccepts(t *testing.T) {
 			if len(h.Faults) != test.faults {
 				t.Errorf("%d faults, want %d", len(h.Faults), test.faults)
 			}
-			warnings := strings.Join(h.Warnings, "\n")
+			warnings := strings.Join(Texts(h.Notes), "\n")
 			if (test.warning == "") != (warnings == "") || !strings.Contains(warnings, test.warning) {
 				t.Errorf("warnings %q, want %q", warnings, test.warning)
 			}

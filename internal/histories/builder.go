@@ -514,7 +514,6 @@ func (b *Builder) History() (*History, error) {
 	h.offsets = b.offsets
 	h.roles = b.roles
 	h.Notes = append(b.warnings(), b.final.insertMarkerEvent(h)...)
-	h.Warnings = Texts(h.Notes)
 	*b = Builder{built: true}
 	return h, nil
 }

@@ -36,10 +36,8 @@ type History struct {
 	// NilMayBeUnknown is true if the source is in one of Jepsen's formats, in which a read may return nil for a
 	// result that is unknown. Otherwise a read of nil found no value.
 	NilMayBeUnknown bool
-	// Warnings describe what was odd but not wrong: time running backwards, a process
+	// Notes describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.
-	Warnings []string
-	// Notes has each warning again, with its code.
 	Notes []Note
 	// ClientNames has the name that a converted log has for each client, unless that is the client's number. A client
 	// gets a new number after an unknown outcome, so several numbers may have one name.

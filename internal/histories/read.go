@@ -34,11 +34,10 @@ type ReadOptions struct {
 
 // Summary describes how a source ended.
 type Summary struct {
-	Format   Format
-	Events   int
-	Whole    bool // see History.Whole
-	Warnings []string
-	Notes    []Note // the warnings with their codes
+	Format Format
+	Events int
+	Whole  bool   // see History.Whole
+	Notes  []Note // see History.Notes
 }
 
 // ReadFile is like ReadHistory but reads a file.
@@ -106,11 +105,10 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 	}
 	if foundKeys {
 		summary.Notes = append(summary.Notes, keysDetectedNote)
-		summary.Warnings = Texts(summary.Notes)
 	}
 	h.Whole = summary.Whole
 	h.NilMayBeUnknown = summary.Format == EDN || summary.Format == Text
-	h.Warnings, h.Notes = append(summary.Warnings, h.Warnings...), append(summary.Notes, h.Notes...)
+	h.Notes = append(summary.Notes, h.Notes...)
 	return h, nil
 }
 
@@ -195,7 +193,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 		end.warn(CodeNoProcess, "no event names a process; all are taken for those of one client")
 	}
 	end.of(src)
-	summary.Whole, summary.Warnings, summary.Notes = end.whole, Texts(end.notes), end.notes
+	summary.Whole, summary.Notes = end.whole, end.notes
 	if summary.Events == 0 {
 		message := fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)
 		if summary.Format == Text {

@@ -70,8 +70,8 @@ func TestRecorderWritesWholeLinesInOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(h.Operations) != 800 || len(h.Faults) != 1 || !h.Whole || len(h.Warnings) != 0 {
-		t.Errorf("%d operations, %d faults, whole %v, warnings %q", len(h.Operations), len(h.Faults), h.Whole, h.Warnings)
+	if len(h.Operations) != 800 || len(h.Faults) != 1 || !h.Whole || len(h.Notes) != 0 {
+		t.Errorf("%d operations, %d faults, whole %v, warnings %q", len(h.Operations), len(h.Faults), h.Whole, h.Notes)
 	}
 }
 
@@ -88,8 +88,8 @@ func TestKilledRecordingReadsUpToItsEnd(t *testing.T) {
 		if err != nil {
 			t.Fatalf("cut at %d: %v", cut, err)
 		}
-		if h.Whole || len(h.Warnings) == 0 || len(h.Operations) != 10 {
-			t.Errorf("cut at %d: whole %v, warnings %q, %d operations", cut, h.Whole, h.Warnings, len(h.Operations))
+		if h.Whole || len(h.Notes) == 0 || len(h.Operations) != 10 {
+			t.Errorf("cut at %d: whole %v, warnings %q, %d operations", cut, h.Whole, h.Notes, len(h.Operations))
 		}
 	}
 }

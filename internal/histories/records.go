@@ -29,7 +29,7 @@ func scanEDNOrText(src *Plaintext, o ReadOptions, take func(line int, fields []F
 		return take(d.line, fields)
 	})
 	end.of(src) // adds a warning if the compressed data was cut off
-	s.Whole, s.Warnings, s.Notes = end.whole, Texts(end.notes), end.notes
+	s.Whole, s.Notes = end.whole, end.notes
 	return s, err
 }
 

@@ -49,7 +49,7 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 	records := &jsonRecords{ScanOptions: o, take: take}
 	end, err := readObjects(newWindow(src), o, records.readRecord)
 	end.of(src) // adds a warning if the compressed data was cut off
-	s = Summary{Format: o.Format, Events: records.numRecords, Whole: end.whole, Warnings: Texts(end.notes), Notes: end.notes}
+	s = Summary{Format: o.Format, Events: records.numRecords, Whole: end.whole, Notes: end.notes}
 	return s, nameInput(err, o.Name)
 }
 

@@ -228,14 +228,13 @@ func explainClosingLine(h *histories.History) {
 			h.Notes[i].Text += `. If your own script wrote all of it, ignore this, or end it with the line {"end":true,"events":N}, where N counts its events`
 		}
 	}
-	h.Warnings = histories.Texts(h.Notes)
 }
 
 func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes, warnings []string, err error) {
 	r := in.newDirectReading(o)
 	err = in.sources[0].WithText(func(t split.Text) error {
 		summary, err := histories.ReadEvents(t.Plaintext, r.directReadOptions(t), take)
-		warnings = summary.Warnings
+		warnings = histories.Texts(summary.Notes)
 		return err
 	})
 	return r.notes, warnings, r.withFlagAdvice(err)

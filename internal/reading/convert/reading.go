@@ -265,7 +265,6 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	if r.untimed {
 		h.Notes = append(h.Notes, noRealTime)
 	}
-	h.Warnings = histories.Texts(h.Notes)
 	return h, nil
 }
 
