@@ -7,9 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// A model can be written as a Definition: a plain function from a state and an operation to the next state. The models
-// of users are written so, which is what "own" means here, and so are some built-in ones. A Definition is run in two
-// ways:
+// A model can be written as a Definition: a plain function from a state and an operation to the next state. Users write
+// their own models that way, which is what "own" means in the names here. Some built-in models are Definitions too. A
+// Definition is run in two ways:
 //
 //   - ownMachine, in own_machine.go, numbers its states for the searches.
 //   - ownObject replays the order that a search has found, to confirm it.
@@ -25,15 +25,16 @@ type Definition[S comparable] struct {
 	// Start returns the state before the first operation, given the initial value that
 	// was requested. If Start is nil, that is always the zero S.
 	Start func(initial histories.Value) (S, error)
-	// Refuse returns an error for an operation that the model does not have although it
-	// has the function. It may be nil.
+	// Refuse returns an error for an operation that has a known function but is not valid,
+	// such as one with an input of the wrong type. It may be nil.
 	Refuse func(op Op) error
 	// Step returns the state after an operation, and false if the operation cannot have
 	// returned what it did. If the result is unknown, ok reports whether it can have
 	// changed anything. Step must depend on nothing but its arguments.
 	Step func(state S, op Op) (next S, ok bool)
-	// Results suggests what an operation may return in a state. Reports name those suggestions with which an operation
-	// that cannot be placed would have been valid. If Results is nil, they try what the same function returned elsewhere.
+	// Results suggests what an operation may return in a state. If an operation fits nowhere in the order, reports name
+	// the suggestions with which it would have been valid. If Results is nil, reports try what the same function returned
+	// elsewhere in the history.
 	Results func(state S, op Op) []histories.Value
 }
 
@@ -120,7 +121,8 @@ func (d *Definition[S]) guardedStep(state S, op Op, a Action) (S, bool) {
 	return next, true
 }
 
-// newOp converts an operation to the form that a Definition uses.
+// newOp converts an operation to the form that a Definition uses. known says whether the operation is known to have
+// happened. If not, its output is left out.
 func newOp(h *histories.History, op *histories.Operation, known bool) Op {
 	o := Op{F: FunctionName(h, op.F), Input: h.Data.Unpack(op.Argument), Known: known}
 	switch {
@@ -132,7 +134,7 @@ func newOp(h *histories.History, op *histories.Operation, known bool) Op {
 	return o
 }
 
-// ownObject replays operations for a certificate.
+// ownObject replays an order that a search has found, one operation at a time, to confirm it (see certificate.go).
 type ownObject[S comparable] struct {
 	d     *Definition[S]
 	h     *histories.History
@@ -145,7 +147,7 @@ func (d *Definition[S]) newObject(h *histories.History, initial histories.Datum)
 	if err != nil {
 		return nil, err
 	}
-	return &ownObject[S]{d, h, d.Actions(h), first}, nil
+	return &ownObject[S]{d: d, h: h, acts: d.Actions(h), state: first}, nil
 }
 
 func (o *ownObject[S]) execute(op *histories.Operation) error {

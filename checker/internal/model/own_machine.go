@@ -12,12 +12,12 @@ import (
 // ownMachine numbers the states of a definition. It caches each step, since a search
 // repeats the same ones many times.
 type ownMachine[S comparable] struct {
-	d      *Definition[S]
-	ops    []Op               // by the arg of a call
-	states []S                // by their number
-	number map[S]uint64       // the inverse of states
-	steps  map[ownStep]uint64 // the state after a step, or refused
-	held   int64              // bytes of the states
+	d          *Definition[S]
+	ops        []Op               // by Call.Arg
+	states     []S                // by their number
+	number     map[S]uint64       // the inverse of states
+	steps      map[ownStep]uint64 // the state after a step, or refused
+	stateBytes int64              // an estimate of the memory that the states take
 }
 
 // ownStep is a key of the cache of steps: the numbers of a state and an operation, and whether the outcome is known.
@@ -29,8 +29,8 @@ type ownStep struct {
 // refused stands in for the number of a state if the definition does not allow a step.
 const refused = ^uint64(0)
 
-// newMachine returns the machine for some calls. It changes them: the argument of each becomes the number of its
-// operation in ownMachine.ops, where equal operations share a number.
+// newMachine returns the machine for some calls. It modifies the calls: the Arg of each becomes the index of its
+// operation in ownMachine.ops, where equal operations share an entry.
 func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
 	first, err := d.initialState(h, initial)
 	if err != nil {
@@ -42,7 +42,7 @@ func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum
 		c := &calls[i]
 		op := newOp(h, &h.Operations[c.Op], c.Known)
 		n := uint64(numbers.numberOf(op))
-		if n == uint64(len(m.ops)) {
+		if isNew := n == uint64(len(m.ops)); isNew {
 			m.ops = append(m.ops, op)
 		}
 		c.Arg, c.Res = n, 0
@@ -52,7 +52,9 @@ func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum
 
 // Start returns 0, the number of the first state.
 func (m *ownMachine[S]) Start() uint64 { return 0 }
-func (m *ownMachine[S]) Bytes() int64  { return m.held + int64(len(m.steps)*64) }
+
+// Bytes estimates the memory of the states and of the cached steps.
+func (m *ownMachine[S]) Bytes() int64 { return m.stateBytes + int64(len(m.steps)*64) }
 
 func (m *ownMachine[S]) Describe(state uint64) string { return fmt.Sprint(m.states[state]) }
 
@@ -87,12 +89,12 @@ func (m *ownMachine[S]) computeStep(at ownStep, a Action) uint64 {
 		m.states = append(m.states, next)
 		state := reflect.ValueOf(&m.states[n]).Elem()
 		// An estimate, which the search compares with its limit on memory.
-		m.held += 64 + 3*int64(state.Type().Size()) + textBytes(state)
+		m.stateBytes += 64 + 3*int64(state.Type().Size()) + textBytes(state)
 	}
 	return n
 }
 
-// textBytes returns the memory that the strings in a state take, including the strings in its values.
+// textBytes estimates the memory of the strings in v, including those nested in interfaces, structs and arrays.
 func textBytes(v reflect.Value) (n int64) {
 	switch v.Kind() {
 	case reflect.String:

@@ -8,7 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// registersMachine does what the definition of Registers does, without parsing values at each step.
+// registersMachine is the Machine for the model Registers, in which transactions read and write several keys. It does
+// what the Definition in registers.go does, without parsing values at each step.
 //
 // It gives each key and each value a number. The content of all registers is then a string with one cell for each
 // key, which holds the number of its value:
@@ -18,7 +19,7 @@ import (
 // stateTexts numbers these strings, and such a number is the state that a search sees.
 type registersMachine struct {
 	txns [][]cellStep // the steps of each transaction, by Call.Arg
-	// A state is built in the buffer next of stateTexts, and numberOfNext then returns its number.
+	// A new state is built in stateTexts.next, and numberOfNext then returns its number.
 	stateTexts
 
 	// The value nil has the number 0, so a cell of zeros is an empty register.
@@ -46,7 +47,7 @@ const (
 	anyValue    = math.MaxUint32 - 1 // fits every read; see FromAnywhere
 )
 
-// valueNumbering gives values the numbers from 0.
+// valueNumbering numbers values 0, 1, 2 and so on, in the order in which it first sees them.
 type valueNumbering[T comparable] map[T]uint32
 
 // numberOf returns the number of v. A new value gets the next number.
@@ -59,8 +60,8 @@ func (n valueNumbering[T]) numberOf(v T) uint32 {
 	return i
 }
 
-// newRegistersMachine returns the machine for some calls. It changes them: the argument of each becomes the number of
-// its transaction, and a transaction that only reads becomes a read.
+// newRegistersMachine returns the machine for some calls. It modifies the calls: the Arg of each becomes the index of its
+// transaction in txns, and a successful transaction that only reads gets the action ActRead.
 func newRegistersMachine(h *histories.History, initial histories.Datum, calls []Call) (*registersMachine, error) {
 	first, err := registers.initialState(h, initial)
 	if err != nil {
@@ -98,7 +99,8 @@ func (m *registersMachine) addFirstState(first histories.Value) {
 	m.numberOfNext()
 }
 
-// numberSteps translates the steps of a transaction. If that has no result, only its writes are known.
+// numberSteps translates the steps of a transaction into cellSteps, and numbers their keys and values. If the transaction
+// has no result, its reads are left out, since it is unknown what they returned.
 func (m *registersMachine) numberSteps(op Op) (txn []cellStep) {
 	steps, _ := txnSteps(op)
 	for _, s := range steps {
@@ -132,7 +134,8 @@ func (m *registersMachine) mergeUnread() {
 func (m *registersMachine) Start() uint64 { return 0 }
 func (m *registersMachine) Bytes() int64  { return int64(len(m.states))*96 + m.size }
 
-// Step runs the steps of a transaction in order. It refuses one of known outcome if a read does not fit its cell.
+// Step runs the steps of a transaction in order. It refuses a successful transaction if one of its reads returned another
+// value than its cell has.
 func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	copy(m.next, m.states[state])
 	for _, s := range m.txns[c.Arg] {
@@ -154,9 +157,9 @@ func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 // Describe returns a state as text, without the values that nobody reads.
 func (m *registersMachine) Describe(state uint64) string {
 	var pairs []histories.Pair
-	for key, at := range m.keys {
+	for key, cell := range m.keys {
 		for value, n := range m.values {
-			if !value.IsNil() && m.valueAt(state, cellBytes*int(at)).value == n {
+			if !value.IsNil() && m.valueAt(state, cellBytes*int(cell)).value == n {
 				pairs = append(pairs, histories.Pair{Key: key, Value: value})
 			}
 		}
@@ -164,7 +167,7 @@ func (m *registersMachine) Describe(state uint64) string {
 	return histories.Map(pairs...).String()
 }
 
-// valueAt returns the read that fits the cell at an offset in a state.
+// valueAt returns the content of the cell at an offset in a state, in the form of a read of that value from that cell.
 func (m *registersMachine) valueAt(state uint64, at int) cellStep {
 	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+cellBytes]))}
 }

@@ -9,7 +9,8 @@ import (
 // This file tells the searches what they can skip or assume for the model Registers. It reads the numbered
 // transactions of a registersMachine.
 
-// seenBy returns a function that reports whether a call writes a value that one of the calls read.
+// seenBy returns a function that reports whether a call writes a value that one of the successful calls read from the
+// same key. A transaction of unknown outcome that writes no such value can be left out (see Program.Observable).
 func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
 	read := map[cellStep]bool{}
 	for i := range calls {
@@ -24,8 +25,11 @@ func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
 	}
 }
 
-// FromAnywhere returns the program with a machine that starts in a state which fits every read, or
-// nil for all models but Registers.
+// FromAnywhere returns a copy of the program whose registers start with unknown values: each fits every read until it is
+// written. That lets the proof of a violation leave out the beginning of the history. Any transaction can then serve as
+// the start of the proof, so Resets is true for all calls.
+//
+// It returns nil for all models but Registers.
 func (p *Program) FromAnywhere() *Program {
 	m, ok := p.Machine.(*registersMachine)
 	if !ok {
@@ -40,9 +44,9 @@ func (p *Program) FromAnywhere() *Program {
 	return &Program{Calls: p.Calls, Machine: &open, Resets: func(*Call) bool { return true }}
 }
 
-// OverwrittenReaders lets a search give up early on a call that comes too soon. It returns a function that appends
-// to calls the indexes of those which must come before c, because they read a value that c would overwrite in a state
-// and that nothing can write again:
+// OverwrittenReaders lets a search give up early on a call that comes too soon. It returns a function that appends to
+// calls the indexes of the calls that must come before c. These calls read a value that c would overwrite in the given
+// state, and that nothing can write again:
 //
 //	write x=1; write x=2; read x=1    while x is 1, the write of 2 must wait for the read
 //
