@@ -9,7 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file orders the states of a register by the versions that the system gave them:
+// A state is one of the successive values of a register. This file orders the states by the versions that the system gave
+// them:
 //
 //	operation                   state
 //	read 0, version 1           0: the initial value, whose version only a read can show
@@ -50,9 +51,9 @@ func (r *resolver) hasVersions(key int32) bool {
 	return slices.ContainsFunc(r.view.Keys[key], func(i int32) bool { return hasVersion(&r.view.History.Operations[i]) })
 }
 
-// versionsGiveOrder reports whether the version of every acknowledged write to a key is known. A write that returned
-// none gets it from a read, as in "write 5; read 5, version 2". That needs the value to be neither the initial one nor
-// that of another write.
+// versionsGiveOrder reports whether the version of every acknowledged write to a key is known. A write that returned no
+// version can get it from a read, as in "write 5; read 5, version 2". That works only if the read must have seen this
+// write: 5 is not the initial value, and no other write has that value.
 func (r *resolver) versionsGiveOrder(key int32) bool {
 	type uses struct {
 		writes            int
@@ -149,7 +150,7 @@ func isChangingCAS(h *histories.History, i int32) bool {
 // false if no other state has the version. hint is a state near which to look first, and affects only the speed.
 func (reg *registerOrder) stateWithVersion(version int64, hint int) (int, bool) {
 	// If versions count up by one, as they mostly do, their difference is the distance
-	// between the states.
+	// between the states. Otherwise try the neighbours of the hint, and then all states.
 	if i := hint + int(version-reg.states[hint].Version); i >= 1 && i < len(reg.states) && reg.states[i].Version == version {
 		return i, true
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file checks that each compare-and-set which made a state found the value that it expected. The versions say which
+// This file checks that each compare-and-set which made a state found the value that it expected. A state is one of the
+// successive values of a register, and its maker is the write that led to it (see by_version.go). The versions say which
 // state came before. Each example begins with "write 1, version 3":
 //
 //	cas from 1 to 9, version 4                              correct
@@ -16,8 +17,9 @@ import (
 //	write 2, outcome unknown; cas from 2 to 9, version 4    a conflict: no version is left for the write of 2
 //	write 2, outcome unknown; cas from 2 to 9, version 5    undecided: the write of 2 may have made version 4
 
-// checkCompareAndSets records a conflict or a doubt for each compare-and-set that expected another value than that of the
-// state before its own. The makers must have been placed.
+// checkCompareAndSets looks for each compare-and-set that expected another value than that of the state before its own.
+// It records a conflict in reg.Flaws, or notes in reg.doubt that the case is undecided. placeMakers must have run, since
+// r.stateOf tells which writes have a state.
 func (r *resolver) checkCompareAndSets(reg *registerOrder) {
 	ops := r.view.History.Operations
 	var unversioned map[histories.Datum][]int32 // found on demand

@@ -8,12 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file gives each operation the state that has its version, and records a conflict if the operation does not fit
-// that state. A read without a version is placed by its value. See by_version.go for the steps before and after.
+// A state is one of the successive values of a register, and its maker is the write that led to it. This file places
+// operations: it notes in resolver.stateOf which state each of them wrote or saw. An operation gets the state that has
+// its version, and a conflict is recorded if it does not fit that state. A read without a version is placed by its value.
+// See byVersion for the steps before and after.
 
-// placeOperations places the reads, and the writes that returned a version.
+// placeOperations places the reads, and the writes that returned a version. Every version that these operations returned
+// must have its state in reg.states.
 func (r *resolver) placeOperations(reg *registerOrder) {
-	state := 0            // that of the last operation with a version, near which the next one usually is
+	state := 0            // the state that was found last, which is the hint for the next search
 	var index *valueIndex // built on demand, since most histories have no read without a version
 	for i, op := range r.view.onKey(reg.key) {
 		switch {
@@ -170,16 +173,17 @@ func (r *resolver) firstWithVersion(key int32, version int64) int32 {
 	return noOp
 }
 
-// proofOfVersion returns what shows that a state has its version: its write or, if that
-// returned none, the first read that did. The initial state needs no evidence if it has
-// no version.
+// proofOfVersion returns the operations that show that state s has its version. These are the state's maker, if it has
+// one, and the first operation that returned the version, unless the maker returned it. The result is empty for an initial
+// state without a version.
 func (r *resolver) proofOfVersion(reg *registerOrder, s int32) []int32 {
 	st := &reg.states[s]
 	var proof []int32
 	if st.Op != noOp {
 		proof = append(proof, st.Op)
 	}
-	if st.Version != histories.UnknownVersion && (st.Op == noOp || !isVersionedWrite(&r.view.History.Operations[st.Op])) {
+	makerReturnedVersion := st.Op != noOp && isVersionedWrite(&r.view.History.Operations[st.Op])
+	if st.Version != histories.UnknownVersion && !makerReturnedVersion {
 		if i := r.firstWithVersion(reg.key, st.Version); i != noOp {
 			proof = append(proof, i)
 		}

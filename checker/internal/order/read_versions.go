@@ -9,8 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// A read may return a version with which no write was acknowledged, usually because the write timed out. This file makes
-// states for such versions, and finds the writes that made them. Each example has the initial value 0:
+// A read may return a version with which no write was acknowledged, usually because the write timed out. This file adds
+// a state (one of the successive values of the register) for each such version, and finds its maker: the write that led
+// to it. A phantom is a read of a value that nobody wrote. Each example has the initial value 0:
 //
 //	read 0, version 1                              the initial state gets version 1
 //	write 5, outcome unknown; read 5, version 2    a new state, made by the write
@@ -37,8 +38,9 @@ func (r *resolver) addStatesOfReadVersions(reg *registerOrder) {
 	}
 }
 
-// readersOfVersionsWithoutState returns the versions that were read but have no state, each with its reader. That is the
-// first read of the version, or a redundant compare-and-set, which like a read only shows the version's value.
+// readersOfVersionsWithoutState returns the versions that were read but have no state, each with its reader. The reader is
+// the first read of the version, or a redundant compare-and-set. That is one from a value to the same value, which changed
+// nothing, and so only shows the version's value as a read does (see redundant_writes.go).
 func (r *resolver) readersOfVersionsWithoutState(reg *registerOrder) map[int64]int32 {
 	ops := r.view.History.Operations
 	readers := make(map[int64]int32)
@@ -56,7 +58,8 @@ func (r *resolver) readersOfVersionsWithoutState(reg *registerOrder) map[int64]i
 		}
 		first, hasReader := readers[op.Version]
 		// Unlike a read, the compare-and-set can stand in as the maker if no write is left for the version.
-		isBetterReader := hasReader && isRedundantCAS && ops[first].F == histories.Read && ops[first].Result == op.Result
+		hasReadOfSameValue := hasReader && ops[first].F == histories.Read && ops[first].Result == op.Result
+		isBetterReader := isRedundantCAS && hasReadOfSameValue
 		if !hasReader || isBetterReader {
 			readers[op.Version] = i
 		}
@@ -128,8 +131,8 @@ func (r *resolver) recordUnwrittenVersion(reg *registerOrder, found []State, rea
 	reg.addFlaw(verdicts.KindConflict, "no write of the value can have the version that the last of these reads tells", append(proof, read)...)
 }
 
-// withOldestVersion returns the operation that returned the oldest version: it comes before
-// everything that does not have the initial value.
+// withOldestVersion returns the write or reader that returned the oldest version. A proof uses it to show that a later
+// version is not that of the initial state, even if it has the initial value.
 func withOldestVersion(reg *registerOrder, readers map[int64]int32) int32 {
 	oldest := slices.Min(slices.Collect(maps.Keys(readers)))
 	if len(reg.states) > 1 && reg.states[1].Version < oldest {

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file finds the states of a register (see states.go), and which of them each operation wrote or saw. It starts at
-// resolveKey.
+// This file finds the states of a register, which are its successive values (see states.go), and which of them each
+// operation wrote or saw. It starts at resolveKey.
 
 // resolver finds the states of the keys of a view, their order, and the state of each operation.
 type resolver struct {
@@ -19,12 +19,12 @@ type resolver struct {
 	// stateOf holds the state that each operation wrote or saw, or noState, by index into History.Operations.
 	// Different keys write to different elements. Operations outside the view have noState.
 	stateOf []int32
-	// final is the position after which reads must not be stale, or histories.Open.
+	// final is the position in the history after which reads must not be stale. It is histories.Open if there is none.
 	final int32
 	// skipsAmbiguous leaves out what a read or a compare-and-set found, if several writes explain it. The order of a key
-	// then proves only violations.
+	// can then prove a violation, but not that there is none.
 	skipsAmbiguous bool
-	// ctx ends the searches.
+	// ctx cancels the searches for an order.
 	ctx context.Context
 }
 
@@ -52,7 +52,8 @@ func (r *resolver) resolveKey(key int32) *registerOrder {
 		return reg
 	}
 	reg := r.byVersion(key, r.findRedundantCAS(key))
-	// Retries show only in a finished order. They must not count as the makers of states, so the order is built again.
+	// A retried write may be acknowledged with the version that its first attempt made. Such retries show only in a
+	// finished order. They must not count as the writes that made their versions, so the order is built again.
 	if redundantWrites := r.findRetries(reg); len(redundantWrites) > 0 {
 		maps.Copy(redundantWrites, reg.redundantWrites)
 		r.forgetStates(key)
@@ -62,12 +63,14 @@ func (r *resolver) resolveKey(key int32) *registerOrder {
 }
 
 // findWhenStatesWereKnown fills reg.known: for each state, the first operation to complete that wrote or saw this
-// state or a newer one. The operations must have been placed.
+// state or a newer one. r.stateOf must have the states of the key's operations.
 func (r *resolver) findWhenStatesWereKnown(reg *registerOrder) {
 	ops := r.view.History.Operations
 	reg.known = slices.Repeat([]int32{noOp}, len(reg.states))
 	keepIfSooner := func(s, i int32) {
-		if old := reg.known[s]; ops[i].Outcome == histories.Happened && (old == noOp || ops[i].Completed < ops[old].Completed) {
+		old := reg.known[s]
+		isSooner := old == noOp || ops[i].Completed < ops[old].Completed
+		if ops[i].Outcome == histories.Happened && isSooner {
 			reg.known[s] = i
 		}
 	}
@@ -90,8 +93,8 @@ func (r *resolver) isInformativeRead(op *histories.Operation) bool {
 	return op.F == histories.Read && !model.SkipsRead(r.spec, op, model.ActRead)
 }
 
-// Writes reports whether an operation that did not fail changes a register: a write, a compare-and-set or a
-// delete.
+// Writes reports whether an operation may have changed a register: it is a write, a compare-and-set or a delete, and did
+// not fail.
 func Writes(op *histories.Operation) bool {
 	// Batch is the last function with a constant. Each history numbers the others itself, and of those a register has only delete.
 	isDelete := op.F > histories.Batch
