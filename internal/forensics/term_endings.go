@@ -14,10 +14,12 @@ import (
 // follows, and by when it restarted.
 
 // shortestOverlap takes the place of verdicts.OrdinaryOverlap if the old leader had lost contact with the controller. It
-// is stricter, since such a leader may well have missed the news of the takeover.
+// is stricter, since such a leader may well have missed the news of the takeover. clockAhead also uses it, as the
+// tolerance within which two logged times count as the same.
 const shortestOverlap = 200 * time.Millisecond
 
-// loggedTerm is what logs show of a term after which its leader dropped records.
+// loggedTerm is what logs show of a term after which its leader dropped records. A term is the period in which one
+// broker was the leader, and the takeover is the moment at which its successor became leader.
 type loggedTerm struct {
 	// Overlap is for how long the leader kept the role after the takeover, if HasOverlap is set.
 	Overlap    time.Duration
@@ -34,7 +36,7 @@ type loggedTerm struct {
 // termEnding is why a leader had records that its successor lacked.
 type termEnding uint8
 
-// The endings. With the last two, the leader may have been deposed.
+// The endings. With takeoverUnknown and deathUnknown, the leader may or may not have been deposed.
 const (
 	endedDeposed    termEnding = iota // it went on as leader after the takeover
 	endedByDeath                      // it stopped before its followers had fetched the records

@@ -8,6 +8,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
+// This file gives each finding its Kind, which says how bad it is. A finding comes from an episode (a period of wrong
+// reads at one node) or from an anomaly (a proof that consists of a few operations). Anomalies have their own, finer
+// kinds, of the type verdicts.Kind.
+
 // kindOfEpisode returns the worst kind of finding that an episode shows.
 func kindOfEpisode(v *verdicts.Verdict, e *verdicts.Episode) Kind {
 	switch {
@@ -23,10 +27,10 @@ func kindOfEpisode(v *verdicts.Verdict, e *verdicts.Episode) Kind {
 	return Lag
 }
 
-// kindOfAnomaly returns the kind of finding for an anomaly in a result. It goes from the worst kind down, mostly by the
-// columns of the table in verdicts/kind_table.go. So a new kind of anomaly is a Divergence if its row says divergent, an
-// Anomaly if it breaks a level that allows lag, and Lag otherwise.
-func kindOfAnomaly(kind verdicts.Kind, of *verdicts.PathResult) Kind {
+// kindOfAnomaly returns the kind of finding for an anomaly in a result. The cases go from the worst kind down, and
+// mostly test the anomaly's row in the table in verdicts/kind_table.go. So a new kind of anomaly needs no case here. It is
+// a Divergence if its row says divergent, an Anomaly if it breaks a level that allows lag, and Lag otherwise.
+func kindOfAnomaly(kind verdicts.Kind, result *verdicts.PathResult) Kind {
 	switch {
 	case policy.ShowsLoss(kind):
 		return Loss
@@ -38,7 +42,7 @@ func kindOfAnomaly(kind verdicts.Kind, of *verdicts.PathResult) Kind {
 		return Divergence
 	case kind == verdicts.KindNotLinearizable:
 		// This kind only says that a search found no order. The class of the result may know more.
-		if of.Class == verdicts.ClassDivergent {
+		if result.Class == verdicts.ClassDivergent {
 			return Divergence
 		}
 		return Unexplained
@@ -57,7 +61,8 @@ func isOfTransactionsOrMessages(kind verdicts.Kind) bool {
 	return breaksIsolation || breaksDelivery || slices.Contains(otherKindsOfMessages, kind)
 }
 
-// otherKindsOfMessages cannot be recognized by the level that they break. Two break none, and two break OrderedLag.
+// otherKindsOfMessages are the defects of delivery that cannot be recognized by the level that they break. The first two
+// break no level. The last two break OrderedLag, as the general kinds do.
 var otherKindsOfMessages = []verdicts.Kind{verdicts.KindOvertaken, verdicts.KindUnseen, verdicts.KindUnsent, verdicts.KindInconsistentOffsets}
 
 // levelsOnRequest are checked only if they are required. The proof that one is broken has the level's name as its kind.

@@ -14,37 +14,30 @@ import (
 // A verdict describes what went wrong in two ways. An episode is a period of wrong reads at one node, and an anomaly is a
 // proof that consists of a few operations. This file turns both into one list of findings. classify.go gives each its
 // kind, and rank.go sorts them.
+//
+// A path is a way to read from the system, and a verdict may have a result for each path. An episode may have a story: a
+// step-by-step explanation of how the nodes came to disagree. An incident is an episode together with quotes from the
+// servers' logs and an explanation of the cause.
 
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
 func collect(v *verdicts.Verdict, r *policy.Ruling) []Finding {
-	byPath := verdictsByPath(v, r)
+	byPath := resultsByPath(v, r)
 	episodes := ofEpisodes(v, r, byPath)
 
 	all := slices.Clone(episodes)
-	addAnomalies := func(path string, of *verdicts.PathResult) {
-		for i := range of.Anomalies {
-			a := &of.Anomalies[i]
-			f := Finding{Kind: kindOfAnomaly(a.Kind, of), Path: path, Proof: a, Count: of.AnomalyCounts[a.Kind]}
-			// An element that vanished at one node is not yet a loss, because other nodes may have it. Episodes need no
-			// such test, since the checker tells the story of a loss only about writes that it has found lost.
-			if a.Kind == verdicts.KindLost && v.JudgeLoss().Status != verdicts.LossProven {
-				f.Kind = Divergence
-			}
-			all = append(all, f.withIncidentAmong(episodes))
-		}
-	}
 	for _, path := range slices.Sorted(maps.Keys(byPath)) {
-		addAnomalies(path, byPath[path])
+		all = append(all, ofAnomalies(v, path, byPath[path], episodes)...)
 	}
 	if log := v.WithLog; log != nil {
-		addAnomalies("", &verdicts.PathResult{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts})
+		ofLog := &verdicts.PathResult{Anomalies: log.Anomalies, AnomalyCounts: log.AnomalyCounts}
+		all = append(all, ofAnomalies(v, "", ofLog, episodes)...)
 	}
 	slices.SortStableFunc(all, worseFirst)
 
 	// A loss is the worst kind, so it must lead even if no episode or anomaly shows it.
 	reportsLoss := v.LostText() != ""
 	beginsWithLoss := len(all) > 0 && all[0].Kind == Loss
-	if reportsLoss && !beginsWithLoss && !onlyCachesLack(v, all) {
+	if reportsLoss && !beginsWithLoss && !isMissedLeaderChange(v, all) {
 		all = slices.Insert(all, 0, lossWithoutStory(all))
 	}
 	return all
@@ -66,7 +59,25 @@ func ofEpisodes(v *verdicts.Verdict, r *policy.Ruling, byPath map[string]*verdic
 	return findings
 }
 
-// lossWithoutStory is for a loss that only a count shows, as when the final reads of a counter are too low.
+// ofAnomalies returns a finding for each anomaly in the result for one path. episodes is the result of ofEpisodes. An
+// anomaly that one of them explains gets its incident.
+func ofAnomalies(v *verdicts.Verdict, path string, result *verdicts.PathResult, episodes []Finding) []Finding {
+	var findings []Finding
+	for i := range result.Anomalies {
+		a := &result.Anomalies[i]
+		f := Finding{Kind: kindOfAnomaly(a.Kind, result), Path: path, Proof: a, Count: result.AnomalyCounts[a.Kind]}
+		// An element that vanished at one node is not yet a loss, because other nodes may have it. Episodes need no
+		// such test, since the checker tells the story of a loss only about writes that it has found lost.
+		if a.Kind == verdicts.KindLost && v.JudgeLoss().Status != verdicts.LossProven {
+			f.Kind = Divergence
+		}
+		findings = append(findings, f.withIncidentAmong(episodes))
+	}
+	return findings
+}
+
+// lossWithoutStory returns the finding for a loss that only a count shows, as when the final reads of a counter are too
+// low. It borrows the proof of the first finding about reads that never caught up, if there is one.
 func lossWithoutStory(all []Finding) Finding {
 	for _, f := range all {
 		if proofKind(f) == verdicts.KindUnconverged || proofKind(f) == verdicts.KindStuck {
@@ -76,10 +87,10 @@ func lossWithoutStory(all []Finding) Finding {
 	return Finding{Kind: Loss}
 }
 
-// verdictsByPath returns the verdict whose anomalies are reported for each read path. It prefers the verdict that a
-// broken requirement rests on. That may come from a further check, for example of several paths together, or with the
+// resultsByPath returns the result whose anomalies are reported for each read path. It prefers the result that a broken
+// requirement rests on. That result may come from a further check, for example of several paths together, or with the
 // help of the system's own log.
-func verdictsByPath(v *verdicts.Verdict, r *policy.Ruling) map[string]*verdicts.PathResult {
+func resultsByPath(v *verdicts.Verdict, r *policy.Ruling) map[string]*verdicts.PathResult {
 	byPath := map[string]*verdicts.PathResult{}
 	maps.Copy(byPath, v.Paths)
 	// The name "" stands for the whole history. If that has several paths, it is listed only for anomalies of its own.
@@ -97,8 +108,8 @@ func verdictsByPath(v *verdicts.Verdict, r *policy.Ruling) map[string]*verdicts.
 	return byPath
 }
 
-// incidentOf adds to the n-th of the ranked episodes what a run knows about it: the lines that the servers logged, and why
-// the system behaves this way. A run stores these for one episode only, in v.Incident.
+// incidentOf returns the incident for e, which is the n-th of the ranked episodes. A run stores the quotes from logs and
+// the explanation for one episode only, in v.Incident. The incident of any other episode has neither.
 func incidentOf(v *verdicts.Verdict, r *policy.Ruling, e verdicts.Episode, n int) *verdicts.Incident {
 	explained := &verdicts.Incident{}
 	switch stored := v.Incident; {
@@ -111,7 +122,8 @@ func incidentOf(v *verdicts.Verdict, r *policy.Ruling, e verdicts.Episode, n int
 	return &verdicts.Incident{Episode: e, Quotes: explained.Quotes, Why: explained.Why}
 }
 
-// withIncidentAmong gives the finding of an anomaly the first episode on its path that explains it, if there is one.
+// withIncidentAmong returns f, the finding for an anomaly, with the incident of the first episode on its path that
+// explains the anomaly. If no episode does, it returns f unchanged.
 func (f Finding) withIncidentAmong(episodes []Finding) Finding {
 	for _, e := range episodes {
 		if e.Path != f.Path {
@@ -132,7 +144,7 @@ func (f Finding) withIncidentAmong(episodes []Finding) Finding {
 	return f
 }
 
-// includesEndOf reports whether the last operation of an anomaly is one of the reads of an episode.
+// includesEndOf reports whether the last operation of an anomaly returned during the episode of f, and at its node.
 func (f *Finding) includesEndOf(a *verdicts.Anomaly) bool {
 	e := f.Incident
 	if len(a.Witness) == 0 || e.FromMS == nil || e.ToMS == nil {
@@ -143,7 +155,8 @@ func (f *Finding) includesEndOf(a *verdicts.Anomaly) bool {
 	return e.Node == last.Node && returnedInEpisode
 }
 
-// isProvenBy reports whether an episode has a story, and an anomaly has all the operations that it calls wrong.
+// isProvenBy reports whether the episode of f has a story, and an anomaly has all the operations that the story calls
+// wrong. It is false for the story of a loss, and for a story that calls no operation wrong.
 func (f *Finding) isProvenBy(a *verdicts.Anomaly) bool {
 	story := f.Story()
 	if story == nil || story.Kind == divergence.Lost {
@@ -163,9 +176,10 @@ func (f *Finding) isProvenBy(a *verdicts.Anomaly) bool {
 	return hasWrongOperation
 }
 
-// onlyCachesLack reports whether what counts as lost is a change of leader that the brokers never got. The store may
-// still have such a change, so its story says more than the count.
-func onlyCachesLack(v *verdicts.Verdict, all []Finding) bool {
+// isMissedLeaderChange reports whether what counts as a lost write is a change of leader that the brokers never got. The
+// store from which the brokers learn the leaders may still have such a change. So the story of the worst finding, all[0],
+// says more than the count of lost writes.
+func isMissedLeaderChange(v *verdicts.Verdict, all []Finding) bool {
 	return v.Model == checker.Leadership.String() && len(all) > 0 && all[0].Story() != nil
 }
 

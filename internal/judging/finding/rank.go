@@ -6,8 +6,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// worseFirst keeps the order of the episodes, which the checker has ranked, and puts them before the anomalies of the
-// same kind of finding.
+// worseFirst compares findings for a stable sort, so that a report can lead with the first one. The worse Kind comes
+// first. Within a kind, episodes (periods of wrong reads) come before anomalies (proofs of a few operations). Episodes
+// compare as equal, and so keep the order in which the checker has ranked them. Among anomalies, the more specific comes
+// first, and then the more serious.
 func worseFirst(a, b Finding) int {
 	switch {
 	case a.Kind != b.Kind:
@@ -31,7 +33,8 @@ func (f *Finding) isRankedAsEpisode() bool {
 	return f.Kind < Divergence || f.Story() != nil
 }
 
-// vagueness puts a kind such as "a failed transaction was read" before the fork that follows from it.
+// vagueness returns 0 if a finding's proof names a specific defect, and 1 if it is of a general kind. That puts a kind
+// such as "a failed transaction was read" before the fork that follows from it.
 func vagueness(f Finding) int {
 	if isOfTransactionsOrMessages(proofKind(f)) || isCheckedOnRequest(proofKind(f)) {
 		return 0
