@@ -8,6 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
+// This file applies allowances to findings about a consistency level. An allowance accepts one kind of anomaly, and a
+// violation that is excused by allowances counts as met (see allow.go).
+//
 // A consistency level cannot be excused just because all of its known causes are allowed. The checker may stop at an
 // allowed anomaly, and never find a second one that is not allowed. For example, a policy allows lost updates, and the
 // same history also has a write skew. So a level is excused only if it holds apart from the allowed anomalies.
@@ -33,7 +36,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	allowed := j.allowedKinds(set.allowancePaths)
 	isAllowed := func(k verdicts.Kind) bool { return slices.Contains(allowed, k) }
 	causes := j.narrowCauses(f, allowed)
-	mustRecheck := f.Reads.MayHide
+	mustRecheck := f.Reads.MayHide // the anomalies that were found may hide other kinds
 
 	// A lost write shows as other anomalies too, such as a fork. So if losses are allowed, the other causes are set aside for
 	// now. The second check leaves out the lost writes, and finds again any cause that they do not explain.
@@ -43,7 +46,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 		mustRecheck = true
 	}
 
-	// This comes before the next return, since it also tells the user of allowances that have expired.
+	// allowanceReasons also adds a note for each expired allowance, so it must run even if no cause is allowed.
 	excuse := j.allowanceReasons(causes, set.allowancePaths)
 	allowedCauses := xslices.Filter(causes, isAllowed)
 	if len(allowedCauses) == 0 {
@@ -62,8 +65,8 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	f.reportRemainder(rest, allowed)
 }
 
-// reportRemainder rewrites a finding that its AllowedKinds do not excuse, so that it shows only what remains. The finding
-// gets its own copy of the result, since other findings share that.
+// reportRemainder rewrites a finding that its AllowedKinds do not excuse, so that it shows only what remains, as in "you
+// allow A, but not B". The finding gets its own copy of f.Reads, since other findings share the original.
 func (f *Finding) reportRemainder(rest remainder, allowed []verdicts.Kind) {
 	reads := *f.Reads
 	forbidden := slices.DeleteFunc(Breaking(f.Level, rest.reads), func(k verdicts.Kind) bool { return slices.Contains(allowed, k) })
@@ -103,8 +106,8 @@ func (j *judge) narrowCauses(f *Finding, allowed []verdicts.Kind) (causes []verd
 	canRecheck := f.Reads.MayHide && j.Recheck != nil
 	mayOnlyLag := f.Reads.Levels[verdicts.OrderedLag] != verdicts.Violated
 	for _, k := range f.Kinds {
-		// If one order explains all reads, only stale ones can keep a history from being linearizable. If that order is
-		// undecided, whyOtherAnomaliesPossible objects later.
+		// OrderedLag means that one order of the writes explains all reads. Then only stale reads can keep a history from
+		// being linearizable. If OrderedLag is undecided, whyOtherAnomaliesPossible later keeps the level from passing.
 		if k == verdicts.KindNotLinearizable && mayOnlyLag && !isAllowed(k) {
 			k = verdicts.KindStale
 		}

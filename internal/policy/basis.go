@@ -2,13 +2,14 @@ package policy
 
 import "github.com/stalemate-io/stalemate/internal/verdicts"
 
-// Basis is the result that a requirement is checked on.
+// Basis is the checker's result that a requirement is checked on. A verdict may have several: one for the whole history,
+// and one for each read path (a way to read from the system).
 type Basis struct {
 	// Reads is the result for the reads that the requirement is about. They are those of one path, of several paths or of
 	// the whole history, and the system's own log may have completed them.
 	Reads *verdicts.PathResult
-	// Verdict is set if Reads is the result for all reads of a verdict, as the clients saw them. Only levels and limits on
-	// staleness can be checked without it.
+	// Verdict is the whole verdict if Reads is its result for all reads, as the clients saw them. Otherwise it is nil, and
+	// only levels and limits on staleness can be checked.
 	Verdict *verdicts.Verdict
 }
 

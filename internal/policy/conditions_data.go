@@ -48,6 +48,7 @@ func hasUnexplainedMiss(v *verdicts.Verdict) bool {
 	return v.Facts.UnexplainedMisses > 0 || v.JudgeLoss().Status == verdicts.LossSuspected
 }
 
+// hasCountedLosses reports whether the verdict counts at least one write as lost.
 func hasCountedLosses(v *verdicts.Verdict) bool { return v.Lost != nil && v.Lost.Writes > 0 }
 
 // checkNoLostWrites checks that no acknowledged write was lost. A loss that is only suspected gives
@@ -65,7 +66,8 @@ func checkNoLostWrites(v *verdicts.Verdict) (verdicts.Answer, string) {
 	}
 }
 
-// checkLagEnds checks that no node was still behind, or deposed, long after it should have caught up.
+// checkLagEnds checks that no node was still behind, or still acted as leader after it was replaced, long after it should
+// have caught up.
 func checkLagEnds(v *verdicts.Verdict) (verdicts.Answer, string) {
 	answer, why := verdicts.Holds, "no node stayed behind"
 	for _, lag := range v.Facts.LastingLags {
@@ -76,7 +78,7 @@ func checkLagEnds(v *verdicts.Verdict) (verdicts.Answer, string) {
 	return answer, why
 }
 
-// answerFor returns the answer that a lasting lag gives.
+// answerFor returns Violated for a lasting lag that is proven, and Undecided for one that the history only suggests.
 func answerFor(lag verdicts.LastingLag) verdicts.Answer {
 	if lag.IsProven {
 		return verdicts.Violated

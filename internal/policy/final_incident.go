@@ -6,13 +6,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file chooses the one episode that a report explains in detail. An episode is a period in which a node returned wrong
-// values, or in which two leaders overlapped. The episode should explain why the ruling failed, so paths are ranked by how
-// they did against their requirements.
+// This file chooses the incident: the one episode that a report explains in detail. An episode is a period in which a node
+// returned wrong values, or in which two leaders overlapped. The incident should explain why the ruling failed. So the read
+// paths (ways to read from the system) are ranked by how they did against their requirements.
 
 // Incident returns the incident that reports should describe, or nil. For an election that failed,
-// it prefers an overlap that violates the deciding requirement. For example, if only overlaps with
-// work count, a longer overlap without work would not explain the failure.
+// it prefers an overlap that violates the deciding requirement. For example, --by-work counts only
+// the time in which both leaders did work. A longer overlap with an idle leader would then not explain
+// the failure.
 func (r *Ruling) Incident(v *verdicts.Verdict) *verdicts.Incident {
 	incident := v.IncidentBy(r.IncidentRank)
 	if v.Election == nil || incident == nil || r.Answer != verdicts.Violated {
@@ -20,13 +21,15 @@ func (r *Ruling) Incident(v *verdicts.Verdict) *verdicts.Incident {
 	}
 	deciding := r.Deciding(v)
 	i := slices.IndexFunc(v.Episodes, func(e verdicts.Episode) bool { return deciding.Concerns(&e) })
-	switch {
-	case i <= 0: // no episode concerns the requirement, or the first one does anyway
+	if i <= 0 { // no episode concerns the requirement, or the first one does anyway
 		return incident
-	case v.Incident != nil && v.Incident.Node == v.Episodes[i].Node && v.Incident.FirstEvent == v.Episodes[i].FirstEvent:
+	}
+	episode := &v.Episodes[i]
+	isStored := v.Incident != nil && v.Incident.Node == episode.Node && v.Incident.FirstEvent == episode.FirstEvent
+	if isStored {
 		return v.Incident // the same episode, but it may have quotes from logs
 	}
-	return &verdicts.Incident{Episode: v.Episodes[i]}
+	return &verdicts.Incident{Episode: *episode}
 }
 
 // IncidentRank says how badly the reads over a path did, so that the incident can be taken from the

@@ -49,8 +49,8 @@ func (j *judge) checkRequirements(set *readSet, basis Basis) []Finding {
 	return slices.Concat(out, j.checkLimits(set, basis), j.checkOwnLimit(set, basis))
 }
 
-// checkLevel checks a consistency level on a basis, or its promise (the level that the system claims) if
-// level is empty. from says where the requirement comes from.
+// checkLevel checks a consistency level on a basis, and applies the allowances. If level is empty, it
+// checks the promise (the level that the system claims). from says where the requirement comes from.
 func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from string) Finding {
 	reads := basis.Reads
 	f := levelFinding(set.name, cmp.Or(level, reads.Promise), from, basis)
@@ -59,16 +59,17 @@ func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from
 	isMissing := level.IsOnRequest() && reads.Levels[level] == ""
 	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && level != reads.Promise
 	if isMissing || (wasSearchedBriefly && f.Answer == verdicts.Undecided) {
-		switch found, err := j.recheckWithLevel(set, level); {
+		switch rechecked, err := j.recheckWithLevel(set, level); {
 		case err == nil && set.usesLog(basis):
-			f = levelFinding(set.name, level, from, cmp.Or(found.logged, found.seen))
+			f = levelFinding(set.name, level, from, cmp.Or(rechecked.logged, rechecked.seen))
 		case err == nil:
-			f = levelFinding(set.name, level, from, found.seen)
+			f = levelFinding(set.name, level, from, rechecked.seen)
 		case isMissing:
 			f.Why = err.Error()
 		}
 	}
-	// The check itself may have been told to allow some anomalies. Kept then says that the level holds apart from them.
+	// The checker itself may have been told to allow some anomalies. Kept, its answer for the promise, then says whether
+	// the level holds apart from them.
 	isKeptApartFromAllowed := f.Level == reads.Promise && reads.Kept == verdicts.Holds
 	if f.Answer == verdicts.Violated && isKeptApartFromAllowed {
 		f.Excused = "the check allowed " + Names(f.Kinds, ", ")
@@ -78,6 +79,7 @@ func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from
 	return f
 }
 
+// sessionGuarantees are the levels about the order of one client's own operations.
 var sessionGuarantees = []verdicts.Level{verdicts.MonotonicReads, verdicts.ReadYourWrites, verdicts.MonotonicWrites, verdicts.WritesFollowReads}
 
 // levelFinding turns the verdict's answer for a level into a finding.

@@ -7,8 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file checks the limits on staleness of one readSet. A limit comes from the policy or from a flag (checkLimits), or
-// only the check itself knew it (checkOwnLimit).
+// This file checks the limits on staleness of one readSet: the reads over one or more read paths. checkLimits handles the
+// limits from the policy and from a flag. checkOwnLimit handles a limit that was given only to the checker, when it made
+// the verdict.
 
 // checkLimits checks the limits on staleness, whether they come from the policy or from a flag.
 func (j *judge) checkLimits(set *readSet, basis Basis) (out []Finding) {
@@ -29,8 +30,9 @@ func (j *judge) checkLimits(set *readSet, basis Basis) (out []Finding) {
 	return out
 }
 
-// recheckLimit tries to decide an undecided finding by a check that knows the limit. Such a check measures more, and
-// searches for an order that keeps the limit. It leaves out the allowed anomalies, which may be why there is no order.
+// recheckLimit tries to decide an undecided finding by running the checker again, with the limit. The checker then
+// measures more, and searches for an order that keeps the limit. It leaves out the allowed anomalies, since they may be why
+// no order was found.
 func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 	allowed := slices.DeleteFunc(j.allowedKinds(set.allowancePaths), func(k verdicts.Kind) bool { return k == verdicts.KindTooStale })
 	checkerTriedLimit := f.Reads.BoundUndecided && req.limit == j.Flags.MaxStaleness
@@ -40,7 +42,7 @@ func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 	}
 	v, err := j.RecheckStaleness(set.paths, req.limit, allowed)
 	if err != nil || v.IsInDoubt() {
-		return f // which stays undecided, for its first reason
+		return f // the finding stays undecided, with its original reason
 	}
 	rechecked := WholeOf(v)
 	if set.usesLog(f.Basis) && hasLogVerdict(v) {
@@ -53,9 +55,9 @@ func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 	return again
 }
 
-// checkOwnLimit reports the checker's answer to a limit on staleness that no flag gave it. The run of a canary, for
-// example, has the limit with which it watched. The value is not known here, so a limit shows only if it is broken or
-// undecided. One that was kept gets no finding.
+// checkOwnLimit reports the checker's answer to a limit on staleness that no flag gave it. For example, the canary (the
+// workload of "stalemate watch") has its history checked against the limit with which it watched. The limit's value is not
+// known here, so there is a finding only if the limit is broken or undecided.
 func (j *judge) checkOwnLimit(set *readSet, basis Basis) []Finding {
 	if j.Flags.MaxStaleness > 0 { // checkLimits has reported the checker's limit
 		return nil
@@ -81,12 +83,13 @@ func isOwnLimitUndecided(basis Basis) bool {
 		return true
 	}
 	// A result may be undecided although its level holds. It must not become a pass, so the limit is taken to be the cause,
-	// unless an untested path explains it. That has a finding of its own.
+	// unless an untested path explains it. Such a path has a finding of its own.
 	isUndecidedBeyondLevel := reads.Kept == verdicts.Undecided && reads.Levels[reads.Promise] == verdicts.Holds
 	hasUntestedPath := basis.Verdict != nil && len(basis.Verdict.Facts.UntestedPromises) > 0
 	return isUndecidedBeyondLevel && !hasUntestedPath
 }
 
+// tooStaleText returns the reason for a limit on staleness that count reads have exceeded.
 func tooStaleText(count int, v *verdicts.PathResult) string {
 	longest := v.StalenessMS.Max
 	if b := v.StalenessBounds; b != nil {

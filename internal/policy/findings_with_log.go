@@ -6,9 +6,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
+// Some systems keep a log of their own, which reveals the outcomes that clients never learned. Requirements are then
+// checked twice: on what the clients saw, and on the history as completed by that log. Each check gives Findings, which
+// are requirements with their answers. This file merges the two lists.
+
 // mergeLogFindings merges the findings on what clients saw with the findings that also use the
 // system's log. The result has at most one finding for each requirement. Neither source may hide a
-// violation that the other shows.
+// violation that the other shows. The result reuses the memory of fromClients.
 func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 	merged := slices.DeleteFunc(fromClients, func(f Finding) bool { return isSettledByLog(f, fromLog) })
 	for _, f := range fromLog {

@@ -77,7 +77,8 @@ func (req requirement) check(path string, basis Basis) Finding {
 		verdicts.AboutMetadata, verdicts.AboutLastingLag:
 		f.checkCondition(req.byWork)
 	case verdicts.AboutLevel, verdicts.AboutLog, verdicts.AboutRun, verdicts.AboutInvariant, verdicts.AboutReads, verdicts.AboutEntry:
-		fallthrough // only a Go caller can put these into FailOn
+		// These are neither limits nor conditions. Only a Go caller can put them into FailOn.
+		fallthrough
 	default:
 		f.checkCondition(req.byWork)
 	}
@@ -85,7 +86,8 @@ func (req requirement) check(path string, basis Basis) Finding {
 	return f
 }
 
-// downgradeIfRefused makes a finding undecided if it holds, but the verifier did not confirm that.
+// downgradeIfRefused makes a finding undecided if it holds, but the verifier refused to confirm that. The verifier is
+// separate code that checks the answers of the checker.
 func (f *Finding) downgradeIfRefused() {
 	if f.Verdict == nil { // the verifier answers only for whole histories
 		return

@@ -9,8 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file decides which sets of reads (read_set.go) are checked, and against which consistency level.
-// findings.go then checks each set. The receiver, judge, collects the findings for Policy.Rule.
+// A path is a way to read from the system, such as ZooKeeper's "get" or "sync". A readSet (read_set.go) has the reads over
+// one or more paths. This file decides which sets are checked, and against which consistency level. findings.go then
+// checks each set. The receiver, judge, collects the findings for Policy.Rule.
 //
 // Each path is judged alone first. That is not enough, because two paths can each be consistent and still
 // contradict each other. So paths are also judged together, as one history. paths_together.go has that part.
@@ -33,7 +34,12 @@ func (j *judge) judgeAllPaths(v *verdicts.Verdict) {
 	for _, set := range alone {
 		j.judgeAlone(set)
 	}
+	j.judgePathsTogether(v, alone, together)
+}
 
+// judgePathsTogether adds the findings for groups of paths. The sets in alone must have been judged, since their answers
+// and requirements decide which groups are checked. together is the checker's result for several paths, or nil.
+func (j *judge) judgePathsTogether(v *verdicts.Verdict, alone []*readSet, together *readSet) {
 	entry := j.readRequirementsFor("", verdicts.Together)
 	if together != nil {
 		j.judgeCheckersGroup(together, alone, entry)
@@ -91,6 +97,7 @@ func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 	if j.policy == nil && len(j.Flags.Allow) == 0 {
 		return nil
 	}
+	// The signature of a path is a text with its levels, allowed kinds and limits.
 	bySignature := map[string]*readSet{}
 	for _, path := range whole.paths {
 		required := j.readRequirementsFor(whole.seen.Reads.Promise, path, Every)

@@ -21,7 +21,7 @@ type readSet struct {
 	// there is no such result.
 	seen, logged Basis
 
-	// These come from the policy, and are set just before the set is judged.
+	// These come from the policy and the flags, and must be filled before judgeReadSet is called.
 
 	required readRequirements
 	// allowancePaths lists the paths whose allowances (accepted anomalies) apply to the set.
@@ -42,7 +42,8 @@ func (set *readSet) level() verdicts.Level {
 // hasLog reports whether the set has a second result, which uses the system's own log.
 func (set *readSet) hasLog() bool { return set.logged.Reads != nil }
 
-// covers reports whether the set has the reads of a path.
+// covers reports whether the set has the reads of a path. Every set covers the empty path, and a set without paths covers
+// every path.
 func (set *readSet) covers(path string) bool {
 	return path == "" || len(set.paths) == 0 || slices.Contains(set.paths, path)
 }

@@ -17,8 +17,8 @@ var errNoHistory = errors.New("that takes the history, and only its verdict is a
 
 // recheckWithLevel returns a set's results from a check in which a level is required, as --require would do it.
 //
-// One check of the whole history serves all single paths, so it is tried first and kept. Only a set that its verdict lacks is
-// checked by itself.
+// One check of the whole history gives the results for all single paths, so that check is tried first, and cached. A set
+// is checked by itself only if that check has no result for exactly its paths.
 func (j *judge) recheckWithLevel(set *readSet, level verdicts.Level) (*readSet, error) {
 	if j.Recheck != nil && j.setsByLevel[level] == nil {
 		v, err := j.Recheck(nil, level, nil)
