@@ -39,7 +39,7 @@ func (a Answer) ExitCode() int {
 // Class is the one-word summary of a verdict.
 type Class string
 
-// The classes of a history with operations. ClassUndecided means that no other could be shown, also in an election.
+// The classes of a history with operations. ClassUndecided is also used for an election.
 const (
 	ClassLinearizable Class = "linearizable" // One order of all operations agrees with real time and with every result.
 	ClassOrderedLag   Class = "ordered-lag"  // Some reads were stale, but all observers moved forward through one order of writes.
@@ -47,7 +47,8 @@ const (
 	ClassUndecided    Class = "undecided"    // The history says too little, a search hit its limit, or the run tested too little.
 )
 
-// The classes of an election. Two leaders may be harmless: see Fencing.
+// The classes of an election, in which the processes of an application (its instances) elect a leader. Two leaders may
+// be harmless: see Fencing.
 const (
 	ClassOneLeader  Class = "one-leader"  // No two instances of an election were seen to act as leader at once.
 	ClassTwoLeaders Class = "two-leaders" // Two instances of an election acted as leader at once.

@@ -4,6 +4,16 @@ import "github.com/stalemate-io/stalemate/internal/histories"
 
 // A verdict can have warnings, which only inform, and doubts, which turn a pass into undecided. This file has the codes
 // of those that the checks give, and codes_run.go has the codes of those that only a run can notice.
+//
+// The comments below use these terms:
+//
+//	run          stalemate started a workload and faults itself, and recorded the history
+//	level        a consistency level, such as linearizable
+//	path         a way to read, such as a local or a quorum read
+//	lag          reads were stale, but every observer moved forward through one order of the writes
+//	divergence   no single order explains the results, or an observer never caught up
+//	final reads  the reads at the end of a history, after the system has had time to settle
+//	election     a history in which the processes of an application record when they lead and when they work
 
 // A Code names the reason for a warning or a doubt. Programs should act on codes, which
 // stay the same from release to release. Texts may change.
@@ -25,8 +35,8 @@ const (
 	CodeFilesUnread Code = "files-unread"
 	// CodeUnsettled means that the nodes did not agree again in time, or that an election ended without a leader.
 	CodeUnsettled Code = "unsettled"
-	// CodeNoFinalAnswer means that a node or a key has no answer to its final reads, or that a node looks stuck and has
-	// none.
+	// CodeNoFinalAnswer means that no final read succeeded for some node or key, such as a node that seems to have
+	// stopped catching up.
 	CodeNoFinalAnswer Code = "no-final-answer"
 	// CodePromiseUntested means that a path has a requirement, and that all of its ten or more reads failed.
 	CodePromiseUntested Code = "promise-untested"
@@ -93,7 +103,7 @@ const (
 	// this explains was allowed.
 	CodeTryModel Code = "try-model"
 	// CodeTryMerge means that files that were checked separately may be parts of one history. A pass stands only if nothing
-	// shows that they are. For files of one time, or of one folder with different clients, it is a doubt.
+	// shows that they are. It is a doubt if the files cover the same time, or are in one folder and have different clients.
 	CodeTryMerge Code = "try-merge"
 	// CodeAssumed means that a less plausible way to read the log may give another answer. A pass stands, because a log is
 	// refused if two plausible ways disagree.
@@ -119,7 +129,7 @@ const (
 	// levels do not depend on who led, and conditions about leaders are then undecided.
 	CodeUnknownNodes Code = "unknown-nodes"
 	// CodePathUntested means that no read succeeded on a path. A pass stands, because nothing is required of the path, or
-	// its fewer than ten reads may all have met one election. The headline names the path.
+	// it had fewer than ten reads, which may all have failed during one election. The headline names the path.
 	CodePathUntested Code = "path-untested"
 	// CodeBriefElection means that an election is so short that the unit of its times is probably wrong. A pass stands,
 	// because two leaders overlap or not in any unit, and a limit on an overlap is then undecided.

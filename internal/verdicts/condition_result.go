@@ -1,6 +1,7 @@
 package verdicts
 
-// This file has the answer that the conditions in leader_conditions.go and election_conditions.go return.
+// A condition is something that a user can require about leaders, such as "no deposed leader served a stale read". This
+// file has the result of checking one. leader_conditions.go and election_conditions.go have the conditions themselves.
 
 // ConditionResult says whether a condition holds, why, and under which assumptions.
 type ConditionResult struct {

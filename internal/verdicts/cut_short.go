@@ -7,12 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// An overlap of two leaders is cut short if the test ended it, for example by healing the partition. It might otherwise
-// have gone on, so it cannot show that a limit holds. This file words that answer, and says how to get a better one.
+// An overlap is a time in which two nodes both act as leader. It is cut short if the test ended it, for example by healing
+// the partition. It might otherwise have gone on, so it cannot show that a limit on overlaps holds. This file builds the
+// undecided answer for that case, with advice on how to change the test.
 
 // faultLengthToExceed returns how long a fault has to last for an overlap to exceed a limit.
-// faultAgeMS is for how long the fault had lasted when the overlap began. The result is 0 if that is
-// not known.
+// faultAgeMS is how long the fault had lasted when the overlap began. If that is 6 s and the limit is
+// 2 s, the result is 8 s. The result is 0 if faultAgeMS is nil.
 func faultLengthToExceed(limitMS float64, faultAgeMS *float64) float64 {
 	if faultAgeMS == nil {
 		return 0
@@ -20,7 +21,7 @@ func faultLengthToExceed(limitMS float64, faultAgeMS *float64) float64 {
 	return *faultAgeMS + limitMS
 }
 
-const spreadFaults = "leave more time between the faults"
+const remedySpreadFaults = "leave more time between the faults"
 
 // undecidedByCut returns the answer about an overlap that is within its limit, but was cut short.
 // overlap is a clause that describes it. neededFaultMS is how long the fault would have had to last
@@ -31,7 +32,7 @@ func undecidedByCut(overlap string, by Cut, neededFaultMS float64) ConditionResu
 	case CutByHeal:
 		return conditionUndecided(overlap+". The overlap was not seen to end before the fault ended, so a longer fault may give a longer overlap", remedy)
 	case CutByFault:
-		return conditionUndecided(overlap+". A kill or a pause ended that, so it could have lasted longer", spreadFaults)
+		return conditionUndecided(overlap+". A kill or a pause ended that, so it could have lasted longer", remedySpreadFaults)
 	case CutByEnd:
 		if neededFaultMS == 0 {
 			remedy = "record for longer"

@@ -2,12 +2,13 @@ package verdicts
 
 import "github.com/stalemate-io/stalemate/internal/histories"
 
-// DeadEnd shows why a small history is not linearizable. It has the longest valid order of the operations on one key,
-// which is the one that passes the most completions, and the operation that cannot be placed after it. Operations are
-// given by the Witness.Index that they have in a witness.
+// DeadEnd shows why a small history is not linearizable. It has the valid order of the operations on one key that gets
+// furthest through the history, and the operation that cannot be placed after it. In "write 1, write 2, read 1", that
+// order is "write 1, write 2", and the read cannot be placed. Operations are given by the Witness.Index that they have
+// in a witness.
 type DeadEnd struct {
-	// Summary is a clause that names the operation that cannot be placed, and the write that it missed. Ending says
-	// State and Possible in whole sentences.
+	// Summary is a clause that names the operation that cannot be placed, and the write that it missed. Ending puts
+	// State and Possible into whole sentences.
 	Summary string `json:"summary"`
 	Ending  string `json:"ending"`
 	// Operation cannot be placed. It is part of the anomaly's witness.

@@ -8,6 +8,9 @@ import "slices"
 //	Doubt       what holds becomes undecided, and violations stay; for example, the run did not reach its end
 //	Withdrawn   everything becomes undecided, violations too, since the test itself may have caused them
 //	Unclassify  the class becomes undecided, since another reading of the same file gives another class
+//
+// The promise is the consistency level that the history had to keep, and the field Kept is the answer for that level. The
+// class is the verdict in one word, such as "linearizable" or "divergent".
 
 // Doubt records a reason why a history shows less than it seems to, such as a run that did not reach its end. It adds a
 // warning, and turns all that holds into undecided: the promise and the levels, for each path, and with the system's own
@@ -37,7 +40,8 @@ func (v *PathResult) IsInDoubt() bool {
 	return v.Levels[None] == Undecided // every history keeps that level, so only a doubt makes it undecided
 }
 
-// markAllUndecided calls markUndecided for every part of v, and of its result with the system's own log.
+// markAllUndecided calls markUndecided on the result for all reads and on the result of each path. It does the same in
+// the second check of the history, which uses the system's own log (see WithLog).
 func (v *HistoryResult) markAllUndecided(why Note) {
 	for _, part := range v.Parts() {
 		part.markUndecided(why)
@@ -87,7 +91,7 @@ func (v *PathResult) markUndecided(why Note) {
 func (v *PathResult) replaceReason(reason string) {
 	v.Reason = reason
 	if v.Lost != nil {
-		v.SetLost(*v.Lost)
+		v.SetLost(*v.Lost) // puts the count in front of the reason
 	}
 }
 

@@ -105,7 +105,7 @@ type Crowd struct {
 	AtOnce int      `json:"at_once"`
 }
 
-// DoubleWork is the part of an overlap up to the old leader's last work.
+// DoubleWork is the part of an overlap in which the old leader still did a leader's jobs. It ends with its last job.
 type DoubleWork struct {
 	// Seen is set if the old leader surely worked while the new one led, or after the new one had
 	// worked.
@@ -115,7 +115,7 @@ type DoubleWork struct {
 	LengthMS float64 `json:"length_ms"`
 	MostMS   float64 `json:"most_ms"`
 	CutShort bool    `json:"cut_short,omitempty"`
-	// NextJobMS is set with CutShort if the history shows how often a leader works. It is for how
+	// NextJobMS is set with CutShort if the history shows how often a leader works. It says how
 	// long the fault would have had to last for the old leader's next job to be overdue.
 	NextJobMS float64 `json:"next_job_ms,omitempty"`
 }
@@ -173,7 +173,7 @@ func LongerOverlapFirst(a, b Takeover) int {
 	)
 }
 
-// LongestElection is how many nanoseconds an election may take. A fault that was healed this long
+// LongestElection is how many nanoseconds an election may take. A fault that was healed up to this long
 // before a takeover may still have caused it.
 const LongestElection = int64(time.Second)
 
@@ -185,7 +185,7 @@ const Reaction = int64(100 * time.Millisecond)
 // nanoseconds, as they are assumed to be.
 const MinPlausibleElection = int64(10 * time.Millisecond)
 
-// TimeUnitAdvice is for an election that is shorter than MinPlausibleElection.
+// TimeUnitAdvice is the advice to the user about an election that is shorter than MinPlausibleElection.
 const TimeUnitAdvice = "if its times are not nanoseconds, give their unit with --time-unit"
 
 // UncheckedWorkText explains Facts.HasUncheckedWork.

@@ -37,9 +37,9 @@ type ElectionFindings struct {
 	ByWork bool
 }
 
-// longest returns the matching takeover with the longest overlap, or nil. With ByWork, each takeover
+// longestOverlap returns the matching takeover with the longest overlap, or nil. With ByWork, each takeover
 // is first converted by Takeover.ByWork, so that its overlap is only the double work.
-func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeover) {
+func (f ElectionFindings) longestOverlap(matches func(Takeover) bool) (longest *Takeover) {
 	for _, t := range f.Takeovers {
 		if f.ByWork {
 			t = t.ByWork()
@@ -51,7 +51,7 @@ func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeove
 	return longest
 }
 
-// summary describes an overlap that longest has returned.
+// summary describes an overlap that longestOverlap has returned.
 func (f ElectionFindings) summary(t *Takeover) string {
 	if f.ByWork {
 		return t.bothNames() + " did double work " + t.LengthText()
@@ -79,10 +79,11 @@ func (f ElectionFindings) byRole() ElectionFindings {
 // leader was fenced: all its work had a lower fencing token than the new leader's, so a resource could
 // have refused that work.
 func (f ElectionFindings) OneLeader() ConditionResult {
-	if t := f.longest(Takeover.IsUnsafe); t != nil {
+	if t := f.longestOverlap(Takeover.IsUnsafe); t != nil {
 		return f.violatedBy(t)
 	}
-	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
+	hasUnknownFencing := func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }
+	if t := f.longestOverlap(hasUnknownFencing); t != nil {
 		return conditionUndecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
 	isFenced := func(t Takeover) bool { return t.Fencing == Fenced }
@@ -91,7 +92,7 @@ func (f ElectionFindings) OneLeader() ConditionResult {
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
 func (f ElectionFindings) NoOverlap() ConditionResult {
-	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
+	if t := f.longestOverlap(func(t Takeover) bool { return t.Overlapped }); t != nil {
 		return f.violatedBy(t)
 	}
 	excusesNothing := func(Takeover) bool { return false }
@@ -101,7 +102,7 @@ func (f ElectionFindings) NoOverlap() ConditionResult {
 // OverlapWithin checks that no overlap was longer than a limit, whatever the tokens.
 func (f ElectionFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	limitMS := words.MS(int64(limit))
-	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
+	if t := f.longestOverlap(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
 		return f.violatedBy(t)
 	}
 	isWithinLimit := func(t Takeover) bool { return !t.mayExceed(limitMS) }
@@ -126,17 +127,20 @@ func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeo
 	// nil if one of the two recorded no work in its whole time as leader. That instance may simply not
 	// report its work, so we cannot conclude that it was idle.
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
-	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
-		return conditionUndecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
+	if t := f.byRole().longestOverlap(lacksWork); t != nil && f.ByWork {
+		return conditionUndecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+remedyWorkAtOnce)
 	}
 	// Find the longest overlap that may break the condition, and say why it cannot be decided.
-	switch t := f.longest(func(t Takeover) bool { return t.mayExceed(limitMS) && !isExcused(t) }); {
+	mayViolate := func(t Takeover) bool { return t.mayExceed(limitMS) && !isExcused(t) }
+	t := f.longestOverlap(mayViolate)
+	switch {
 	case t == nil:
 		return conditionHolds(f.whyHolds(excuse), f.Assumes)
 	case t.CutShort && t.Overlapped:
 		// There was an overlap, and the test ended it. Advise a fault that lasts until the overlap could
 		// exceed the limit, and until the old leader's next job is overdue (NextJobMS).
-		return undecidedByCut(f.summary(t), t.CutBy, max(t.NextJobMS, faultLengthToExceed(limitMS, t.FaultAgeMS)))
+		neededFaultMS := max(t.NextJobMS, faultLengthToExceed(limitMS, t.FaultAgeMS))
+		return undecidedByCut(f.summary(t), t.CutBy, neededFaultMS)
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
 		// No double work was seen, but the test ended the overlap before the old leader's next job
 		// was overdue.
@@ -169,8 +173,8 @@ func (f ElectionFindings) whyHolds(excuse string) string {
 	// overlap is the longest one, sure or possible, that counts for the condition. roleOverlap is the
 	// longest sure overlap of roles. The cases that use roleOverlap are for ByWork, where the roles
 	// may have overlapped although the work did not.
-	overlap := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
-	roleOverlap := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
+	overlap := f.longestOverlap(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
+	roleOverlap := f.byRole().longestOverlap(func(t Takeover) bool { return t.Overlapped })
 	switch {
 	case overlap != nil && overlap.Overlapped: // a sure overlap, which the condition accepts
 		return f.summary(overlap) + excuse
@@ -189,6 +193,8 @@ func (f ElectionFindings) whyHolds(excuse string) string {
 }
 
 // undecidedByUnseenOverlap returns the undecided answer for an overlap that was not seen, but may have been too long.
+// Users who record the history themselves are told which events to add. The others are told what to change in their
+// application.
 func (f ElectionFindings) undecidedByUnseenOverlap(t *Takeover) ConditionResult {
 	switch {
 	case f.Recorder == RecorderOfUser && t.isOpenEnded():
@@ -196,14 +202,15 @@ func (f ElectionFindings) undecidedByUnseenOverlap(t *Takeover) ConditionResult 
 	case f.Recorder == RecorderOfUser:
 		return conditionUndecided(t.possibleOverlapText(), "record each election and resignation, and the event claims while a node leads")
 	case t.CutShort:
-		return conditionUndecided(t.possibleOverlapText(), tellRoleAtOnce)
+		return conditionUndecided(t.possibleOverlapText(), remedyTellRoleAtOnce)
 	}
-	return conditionUndecided(t.possibleOverlapText(), tellRoleAtOnce+", or allow that with --max-overlap")
+	return conditionUndecided(t.possibleOverlapText(), remedyTellRoleAtOnce+", or allow that with --max-overlap")
 }
 
+// Advice that several undecided answers share.
 const (
-	tellRoleAtOnce = "let each instance tell its role at once, also while it is cut off"
-	workAtOnce     = "let a leader work as soon as it is elected"
+	remedyTellRoleAtOnce = "let each instance tell its role at once, also while it is cut off"
+	remedyWorkAtOnce     = "let a leader work as soon as it is elected"
 )
 
 // tokenRemedy says how to get tokens that show whether the old leader was fenced.
@@ -211,7 +218,7 @@ func (t *Takeover) tokenRemedy() string {
 	if t.OldToken != nil && t.NewToken != nil {
 		return "see that each leader gets a higher token than all before it, and shows it with all its work"
 	}
-	return workAtOnce + ", and run again"
+	return remedyWorkAtOnce + ", and run again"
 }
 
 // nextJobRemedy says how to find out whether an old leader that kept its role would have done its
@@ -220,7 +227,7 @@ func (t *Takeover) nextJobRemedy() string {
 	const orWorkMoreOften = ", or let a leader work more often"
 	switch {
 	case t.CutBy == CutByFault:
-		return spreadFaults + orWorkMoreOften
+		return remedySpreadFaults + orWorkMoreOften
 	case t.NextJobMS > 0:
 		return longerFaultRemedy(t.NextJobMS) + orWorkMoreOften
 	}

@@ -7,6 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
+// This file describes the overlap of a Takeover in words. That is the time in which two instances (processes) of an
+// application both acted as leader. election.go explains the terms.
+
 // Summary says in a clause what happened in an overlap. t.Crowd is set if more than two instances
 // took part.
 func (t *Takeover) Summary() string {
@@ -27,6 +30,8 @@ func (t *Takeover) Summary() string {
 	return fmt.Sprintf("%s both acted as leader %s", t.bothNames(), t.LengthText())
 }
 
+// crowdWorkClause returns the end of the summary of a Crowd. It names the old and the new leader if both worked, and is
+// empty otherwise.
 func (t *Takeover) crowdWorkClause() string {
 	if t.IsDoubleWork() {
 		return ", and " + t.bothNames() + " both worked"
@@ -58,5 +63,5 @@ func (t *Takeover) LengthText() string {
 	return "for " + OverlapLength(t.OverlapMS)
 }
 
-// OverlapLength formats the milliseconds of an overlap.
+// OverlapLength formats the length of an overlap. It shows anything shorter than 1 ms as 1 ms.
 func OverlapLength(ms float64) string { return timetext.Length(timetext.FromMS(max(ms, 1))) }

@@ -7,6 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
+// This file has Episode, which groups the wrong reads of one node, as in "n1 served stale reads from 8 s to 10 s, after
+// it was cut off". A path is a way to read, such as a local or a quorum read. episode_story.go puts episodes into words.
+
 // EpisodeKind says why the reads of an episode were wrong.
 type EpisodeKind string
 
@@ -86,12 +89,12 @@ type Episode struct {
 	// Takeover is set for EpisodeTwoLeaders, and repeats the election's entry about the two leaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Proof is an anomaly that consists of the episode's reads. If Divergence explains what went wrong, it consists
-	// of the operations of that story instead. Only the worst episode and the worst deposed leader of each path have
-	// one, and each entry of HistoryResult.OtherDivergences.
+	// of the operations of that story instead. Only these have a proof: the worst episode of each path, the worst
+	// deposed leader of each path, and each entry of HistoryResult.OtherDivergences.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
-	// disagree. An episode with contradictory reads has one if its data is of a kind that stories cover. Beyond the worst
-	// episode of each path, only the first 50 stories get another kind than "other".
+	// disagree. An episode with contradictory reads has one if its data is of a kind that stories cover. Only the 50 worst
+	// episodes and the worst of each path are analysed, unless there was a split brain. The rest have the kind "other".
 	Divergence *divergence.Story `json:"divergence,omitempty"`
 	// Copies is a table of what each node held meanwhile. Only an episode with a proof has one,
 	// and only if that episode is a divergence or is about who leads a partition.

@@ -41,7 +41,8 @@ func (e *Episode) Story() []Step {
 }
 
 // AddStep adds what a history cannot show, such as an event in a node's trace, to the story of an
-// episode. A less important step may give way to it. The step gets the position of a neighbouring step.
+// episode. The new step reads "subject predicate", as in "b2" and "missed epoch 5". Episode.Steps has room
+// for five steps, so a less important one may be dropped. The step gets the position of a neighbouring step.
 // AddStep does nothing if the episode was read from a stored verdict.
 func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
 	if e.known == nil {
@@ -50,7 +51,8 @@ func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
 	instant := words.Instant{Time: int64(at), Position: positionNear(e.known, at)}
 	story := *e.known
 	story.Steps = slices.Clone(story.Steps)
-	if e.Candidates != nil { // the step says more than a guess among several faults
+	if e.Candidates != nil {
+		// The story could only guess which of several faults was the cause. The new step explains more, so drop the guess.
 		story.Steps = slices.DeleteFunc(story.Steps, func(step words.Step) bool { return step.Rank == words.Fault })
 	}
 	story.Steps = append(story.Steps, words.NewStep(words.Behaviour, instant, subject, predicate))
@@ -80,26 +82,26 @@ func (e *Episode) Tell(story words.Story) {
 	e.Steps = &steps
 	e.Text = strings.Join(sentences, " ")
 	if e.Divergence != nil {
-		told := *e.Divergence
-		e.fillSentences(&told, story)
-		e.Divergence = &told
+		e.Divergence = e.divergenceWithSentences(story)
 	}
 }
 
-// fillSentences repeats the steps of story as sentences in told, for programs that read those and not Episode.Steps.
-// The faults and takeovers go into told.Before, and the other steps into told.Sentences.
-func (e *Episode) fillSentences(told *divergence.Story, story words.Story) {
+// divergenceWithSentences returns a copy of e.Divergence that repeats the steps of story as sentences, for programs that
+// read those and not Episode.Steps. The faults and takeovers go into its field Before, and the other steps into Sentences.
+func (e *Episode) divergenceWithSentences(story words.Story) *divergence.Story {
+	told := *e.Divergence
 	isContext := func(step words.Step) bool { return step.Rank == words.Fault || step.Rank == words.Takeover }
 	context := story
 	context.Steps = slices.DeleteFunc(slices.Clone(story.Steps), func(step words.Step) bool { return !isContext(step) })
 	story.Steps = slices.DeleteFunc(slices.Clone(story.Steps), isContext)
 	told.Before = strings.Join(context.Sentences(), " ")
-	if told.IsTold() {
+	if told.IsTold() { // a story of the kind "other" has no sentences
 		told.Sentences = story.Sentences()
 	}
 	if e.ContradictoryReads > 0 {
 		told.After = "The episode has " + english.Count(e.ContradictoryReads, "contradictory read") + "."
 	}
+	return &told
 }
 
 // KnownStory returns every step that is known of an episode, including those that Steps has no room for. It must not be
@@ -162,7 +164,7 @@ func (e *Episode) Age() string {
 	if e.StalenessMS == nil || *e.StalenessMS == 0 {
 		return ""
 	}
-	age := tableNumber(*e.StalenessMS) + " ms"
+	age := formatAsInTables(*e.StalenessMS) + " ms"
 	switch {
 	case e.LowerBounds && e.StaleReads == 1:
 		return ", at least " + age + " old"
@@ -174,8 +176,9 @@ func (e *Episode) Age() string {
 	return ", up to " + age + " old"
 }
 
-// tableNumber rounds as the tables of reports do, so that a reader finds the same figure there.
-func tableNumber(ms float64) string {
+// formatAsInTables formats milliseconds with the precision that the tables of reports use, so that a reader finds the
+// same figure there.
+func formatAsInTables(ms float64) string {
 	switch {
 	case ms == math.Trunc(ms) || ms >= 100:
 		return fmt.Sprintf("%.0f", ms)

@@ -6,17 +6,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// Facts is what the conditions of a policy are decided from, besides the levels, the failovers and the
-// decision about lost writes. Warnings and the lists of a verdict are written for people, and may be
+// A policy lists what a user requires of a history, and may be applied to a stored verdict whose history is gone. This
+// file has the findings that a verdict keeps for that purpose. A deposed leader is a node that still acts as leader after
+// another has taken over. An episode is a period in which one node served stale or contradictory reads.
+
+// Facts has the findings from which the conditions of a policy are decided, besides the levels, the failovers and the
+// decision about lost writes. The warnings and lists of a verdict are written for people, and may be
 // shortened. Facts covers everything that the check found.
 type Facts struct {
-	// DeposedLeaders has the deposed leaders that served wrong reads. Of those that rest on the same
-	// assumptions, it has only the first.
+	// DeposedLeaders has the deposed leaders that served wrong reads. If several rest on the same
+	// assumptions, only the first is listed.
 	DeposedLeaders []DeposedLeader `json:"deposed_leaders,omitempty"`
 	// OpenReads has one read of each episode whose node may or may not have been a deposed leader. Such a read was
 	// stale or contradictory, but the history does not show whether the node still acted as leader.
 	OpenReads []*OpenRead `json:"open_reads,omitempty"`
-	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
+	// UnexplainedMisses counts the periods in which a node lacked a write, and nothing shows whether that write survived.
 	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
 	// LossWithConflicts is the decision about lost writes under the levels that let either of two concurrent writes win,
 	// such as causal. It is left out if it is the same as under other levels. In Go, read it through JudgeLossUnder.
@@ -28,7 +32,7 @@ type Facts struct {
 	NothingTested string `json:"nothing_tested,omitempty"`
 	// UntestedPromises has the paths in HistoryResult.SilentPaths that have a promise.
 	UntestedPromises []string `json:"untested_promises,omitempty"`
-	// IncompleteEpisodes says why DeposedLeaders and OpenReads may lack a stale read. It is empty if they have all.
+	// IncompleteEpisodes says why DeposedLeaders and OpenReads may be incomplete. It is empty if they are complete.
 	IncompleteEpisodes string `json:"incomplete_episodes,omitempty"`
 	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
 	HasInternalError bool `json:"has_internal_error,omitempty"`
@@ -58,7 +62,7 @@ type LastingLag struct {
 	Path string `json:"path,omitempty"` // The read path on which the node lagged.
 	// IsProven is false if the history only suggests that the node never caught up.
 	IsProven bool `json:"is_proven"`
-	// LengthMS is for how long the node had lagged, counted from the end of the last fault that held it.
+	// LengthMS is how long the node had lagged, counted from the end of the last fault that kept it from catching up.
 	LengthMS float64 `json:"length_ms"`
 	// MayBeConflict is set if the node's value is old only in real time. Under a level that lets either of two
 	// concurrent writes win, such as causal, it may be the newest.
@@ -93,7 +97,9 @@ func (v *HistoryResult) Verification(about About) (_ Verification, wasAsked bool
 	return v.Facts.Verifications[i], true
 }
 
-// AddEpisodes adds what some episodes show about deposed leaders to f.DeposedLeaders and f.OpenReads.
+// AddEpisodes adds what some episodes show about deposed leaders to f.DeposedLeaders and f.OpenReads. One
+// deposed leader for each set of assumptions is enough, because a condition reports only the violation that needs the
+// fewest assumptions.
 func (f *Facts) AddEpisodes(episodes []Episode) {
 	for _, e := range episodes {
 		assumesTheSame := func(d DeposedLeader) bool { return d.Assumes == e.Assumes }

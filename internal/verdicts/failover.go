@@ -2,6 +2,9 @@ package verdicts
 
 import "slices"
 
+// This file has what a verdict says about the changes of leader in a store, and whether they tested anything. For the
+// election of an application, see election.go.
+
 // Failover measures one change of leader, from the node Old to the node New. It shows whether Old
 // went on answering as leader after New had begun to accept writes:
 //
@@ -74,7 +77,7 @@ type Term struct {
 	ResignedMS *float64 `json:"resigned_ms,omitempty"`
 }
 
-// Cut is what the test did that cut an overlap short.
+// Cut names the event by which the test ended an overlap of two leaders. The overlap might otherwise have gone on.
 type Cut string
 
 const (
@@ -108,6 +111,8 @@ func (v *HistoryResult) NamesLeaders() bool {
 // history could have shown such a read.
 func (v *HistoryResult) WhyUntested() string {
 	if e := v.Election; e != nil && e.Changes > 0 {
+		// An election has no reads. It tests something if a living leader was replaced, since a dead one cannot overlap
+		// with its successor.
 		if e.Tests == 0 && !e.TestsUnknown {
 			return "no living leader was replaced"
 		}
@@ -121,11 +126,11 @@ func (v *HistoryResult) WhyUntested() string {
 	if t := v.Tested; t != nil {
 		changes = len(t.LeaderChanges)
 		wasOldLeaderRead = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
-		onlyClusterLeaderChanged = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
+		keyChangedLeader := slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
+		onlyClusterLeaderChanged = t.LedKeys > 0 && !keyChangedLeader
 	}
 	switch facts := v.Facts; {
-	// A deposed leader was caught, so the history was clearly able to show one.
-	case len(facts.DeposedLeaders) > 0:
+	case len(facts.DeposedLeaders) > 0: // a deposed leader was caught, so the history was able to show one
 		return ""
 	case facts.LeaderWasSilenced:
 		return "the run's own write kept the old leader from answering any read"

@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// This file has the result for a whole history. It embeds the PathResult for all reads, and adds one for each read path,
+// which is a way to read, such as a local or a quorum read. The other fields explain the result, or measure the leaders,
+// the outages and the lost writes. An episode is a period in which one node served stale or contradictory reads.
+
 // HistoryResult is all that the checks find in one history.
 type HistoryResult struct {
 	// The embedded result is about the reads of all paths. If the history has several, it is the worst of them.
@@ -15,9 +19,9 @@ type HistoryResult struct {
 	Paths map[string]*PathResult `json:"paths,omitempty"`
 	// SilentPaths names the paths on which none of ten or more reads succeeded. They have no verdict.
 	SilentPaths []string `json:"silent_paths,omitempty"`
-	// HardlyTriedPaths is like SilentPaths for paths with fewer reads.
+	// HardlyTriedPaths names the paths that had fewer than ten reads, none of which succeeded.
 	HardlyTriedPaths []string `json:"hardly_tried_paths,omitempty"`
-	// Within compares the paths of each node that answered over several.
+	// Within says, for each node that answered over several read paths, how far one path was behind another.
 	Within []Within `json:"within,omitempty"`
 
 	// Incident is the episode that reports begin with, or nil if there is none.
@@ -26,7 +30,7 @@ type HistoryResult struct {
 	// MoreEpisodes counts the milder ones that are left out.
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
-	// OtherDivergences tells the divergences that no episode has, such as those of sets and messages, or a lost write
+	// OtherDivergences describes the divergences that belong to no episode, such as those of sets and messages, or a lost write
 	// that nobody read. Each has the form of an episode without counts, and may be the incident.
 	OtherDivergences []Episode `json:"other_divergences,omitempty"`
 	// RecordsBehind is set if answers about leaders have offsets in a metadata log, as with KRaft.
@@ -45,7 +49,8 @@ type HistoryResult struct {
 	// Election is set if the history is that of an application's election. It then has no model, no level but None, and no
 	// failovers. Kept says whether the lead moved, and there was one leader at a time.
 	Election *Election `json:"election,omitempty"`
-	// LateAnswer is an open read that had to wait, and may be part of an overlap that Failovers lacks.
+	// LateAnswer is an operation that a deposed leader may have served, although no takeover from its node is recorded.
+	// It may be part of an overlap that Failovers lacks.
 	LateAnswer *OpenRead `json:"late_answer,omitempty"`
 	// LeaderBasis lets stalemate answer any condition about leaders from a stored verdict. Scripts rarely need it.
 	LeaderBasis *LeaderBasis `json:"leader_basis,omitempty"`
@@ -65,12 +70,13 @@ type HistoryResult struct {
 	// LossDecision says whether any acknowledged write was lost. It is nil if no search for lost writes was made, as in a
 	// history without real time. In Go, read it through JudgeLoss.
 	LossDecision *LossDecision `json:"loss_decision,omitempty"`
-	// Facts is what conditions are decided from.
+	// Facts has further findings from which the conditions of a policy are decided.
 	Facts Facts `json:"facts,omitzero"`
 	// WithLog is what the system's own log adds, if that log is available.
 	WithLog *WithLog `json:"with_log,omitempty"`
 
-	roleAdvice string // see AdviseOnRoles
+	// roleAdvice tells the user how to record which node led, in the format of the user's file. AdviseOnRoles sets it.
+	roleAdvice string
 }
 
 // OfPath returns the result for the reads of one path. That is the result for all reads if the path has none of its own.

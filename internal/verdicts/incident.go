@@ -1,7 +1,7 @@
 package verdicts
 
-// Incident is an episode together with what a run knows about it. A verdict stores the one that all reports begin with. Like
-// every episode, it explains a verdict and never changes it.
+// Incident is the episode (a period of wrong reads at one node) that all reports begin with, together with what a run
+// knows about it. Like every episode, it explains a verdict and never changes it.
 type Incident struct {
 	Episode
 	// Quotes are the lines that the servers logged about the incident. Only a run has them. In Go, checker.Check

@@ -2,8 +2,9 @@ package verdicts
 
 import "slices"
 
-// This file fits a result's advice about leaders to the user. An undecided answer says what to record to decide it, and
-// that depends on who recorded the history, and in which format. remedies.go has the usual texts.
+// This file adapts a result's advice about leaders to the user. If a history does not show whether a node was still the
+// leader, the answer is undecided, and says what to record to decide it. The right advice depends on who recorded the
+// history, and in which format. remedies.go has the usual texts.
 
 // Explain lists the assumptions in set, each with advice on how to make it unnecessary. The advice
 // depends on who recorded the history (see SetRecorder).

@@ -1,5 +1,9 @@
 package verdicts
 
+// A deposed leader is a node that still acts as leader after another has taken over. Its overlap is the time for which it
+// still answers after its successor's first write. A history rarely shows exactly who led when, so an answer about either
+// may rest on Assumptions, such as "a leader that was down comes back as a follower".
+
 // LeaderBasis is what a verdict keeps so that --fail-on stale-leader and --max-overlap can be answered later, without the
 // history. The failovers and the episodes show what deposed leaders did. This adds what those answers take for granted,
 // and what may have been missed.
@@ -25,12 +29,12 @@ type LeaderBasis struct {
 	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
 	// no episode with it. It keeps --fail-on stale-leader from passing.
 	Unmeasured *OpenRead `json:"unmeasured,omitempty"`
-	// UnaskedMS is for a deposed leader that still claimed to lead after the clients had stopped asking it, and so might
-	// have gone on answering. It is how long after its successor's first write it did so. A shorter limit on overlaps is
-	// undecided.
+	// UnaskedMS is set if a deposed leader still claimed to lead after the clients had stopped sending it requests. It is
+	// the time from the successor's first write to that claim. The node might have answered for that long, so a shorter
+	// limit on overlaps is undecided.
 	UnaskedMS float64 `json:"unasked_ms,omitempty"`
-	// UnknownNodes is set if no operation names a node that the events name. Then no answer can be related to a leader,
-	// and both requirements are undecided after a failover.
+	// UnknownNodes is set if the history names leaders, but no operation went to a node that an event names. Then no
+	// response can be related to a leader, and both requirements are undecided after a failover.
 	UnknownNodes bool `json:"unknown_nodes,omitempty"`
 }
 

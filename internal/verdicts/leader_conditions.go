@@ -24,16 +24,16 @@ import (
 // The result for a condition is a ConditionResult. It may rest on assumptions, such as "a killed leader comes
 // back as a follower", and then names them.
 //
-// The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
+// The conditions read only the fields of a verdict, since a stored verdict may have lost its history.
 
 // LeaderFindings is the part of a verdict that the conditions read.
 type LeaderFindings struct {
 	LeaderBasis
-	// Deposed has a violation for each entry of Facts.DeposedLeaders. Open
-	// is for the episodes whose node may or may not have been a deposed leader, and has one read of
-	// each.
+	// Deposed has a violation for each entry of Facts.DeposedLeaders.
 	Deposed []ConditionResult
-	Open    []*OpenRead
+	// Open has one read of each episode (a period of wrong reads at one node) whose node may or may not have been a
+	// deposed leader.
+	Open []*OpenRead
 
 	// Worst is the failover with the longest overlap, or nil if none was measured.
 	Worst     *Failover
@@ -57,12 +57,15 @@ func (f *LeaderFindings) undecidedForLackOf(missing Missing, why string) Conditi
 	return conditionUndecided(why, Remedy(missing, f.Recorder))
 }
 
+// Texts that several answers share.
 const (
-	noLeaders    = "the history names no leader"
-	neverChanged = "the leader never changed"
-	unknownNodes = "no operation names a node that led"
-	reportBug    = "see the warnings"
+	reasonNoLeaders          = "the history names no leader"
+	reasonLeaderNeverChanged = "the leader never changed"
+	reasonUnknownNodes       = "no operation names a node that led"
 )
+
+// remedyForInternalError is the advice if the analysis failed in part (see LeaderFindings.IsDamaged).
+const remedyForInternalError = "see the warnings"
 
 // undecidedForLackOfLeaders is undecidedForLackOf for a history that names no leader at all.
 func (f *LeaderFindings) undecidedForLackOfLeaders(why string) ConditionResult {
@@ -78,40 +81,40 @@ func (f *LeaderFindings) undecidedForLackOfLeaders(why string) ConditionResult {
 // NoStaleLeader checks that no deposed leader served a stale read. It looks for a proven or possible
 // violation first, and then for reasons why the verdict may have overlooked one.
 func (f *LeaderFindings) NoStaleLeader() ConditionResult {
-	// A deposed leader that declined a compare-and-set of the newest value may have compared it with a stale one,
-	// even if no read was stale.
+	// A compare-and-set reads too. Suppose that x is 2, and an old leader declines "set x to 3 if it is 2". It may have
+	// compared with a stale value, even if no plain read was stale.
 	hasOpenComparison := f.Unmeasured != nil && f.Unmeasured.Missing == MissingCompared
 	switch {
 	case len(f.Deposed) > 0: // report the violation that needs the fewest assumptions
 		return slices.MinFunc(f.Deposed, func(a, b ConditionResult) int { return FewestFirst(a.Assumes, b.Assumes) })
 	case len(f.Open) > 0:
-		return openAnswer(f.Open[0], "")
+		return undecidedByOpenOperation(f.Open[0], "")
 	case f.NothingStale && !hasOpenComparison:
 		return conditionHolds("no read was stale", NoAssumptions)
 	case !f.NamesLeaders:
-		return f.undecidedForLackOfLeaders(noLeaders + ", so stale reads may be a deposed leader's")
+		return f.undecidedForLackOfLeaders(reasonNoLeaders + ", so stale reads may be a deposed leader's")
 	case f.IsDamaged:
-		return conditionUndecided("not every stale read could be related to the leaders", reportBug)
+		return conditionUndecided("not every stale read could be related to the leaders", remedyForInternalError)
 	case f.Unmeasured != nil:
 		// No episode blames a deposed leader, but a read outside the episodes may be a deposed leader's
 		// stale read.
-		return openAnswer(f.Unmeasured, ", and stale")
+		return undecidedByOpenOperation(f.Unmeasured, ", and stale")
 	case len(f.Failovers) == 0 && f.HasTimes && f.MissingLeader == "":
 		// The leader never changed, so nobody was deposed, and the next two cases do not matter. An
 		// empty list of failovers shows that only if the history has times and lacks no leader, since
 		// failovers are not measured without times.
-		return conditionHolds(neverChanged, f.Cleared)
+		return conditionHolds(reasonLeaderNeverChanged, f.Cleared)
 	case f.UnknownNodes:
-		return f.undecidedForLackOf(MissingNames, unknownNodes)
+		return f.undecidedForLackOf(MissingNames, reasonUnknownNodes)
 	case f.Incomplete != "":
 		return conditionUndecided(f.Incomplete, "check the history again, or a shorter one")
 	}
 	return conditionHolds("no deposed leader served a stale read", f.Cleared)
 }
 
-// openAnswer returns an undecided answer that names an open operation. effect is appended to say what
+// undecidedByOpenOperation returns an undecided answer that names an open operation. effect is appended to say what
 // would follow if a deposed leader had served the operation, and may be "".
-func openAnswer(open *OpenRead, effect string) ConditionResult {
+func undecidedByOpenOperation(open *OpenRead, effect string) ConditionResult {
 	what := "read"
 	if open.IsWrite {
 		what = "write"
@@ -130,7 +133,7 @@ func openAnswer(open *OpenRead, effect string) ConditionResult {
 func (f *LeaderFindings) Tested() ConditionResult {
 	switch {
 	case !f.NamesLeaders:
-		return f.undecidedForLackOfLeaders(noLeaders)
+		return f.undecidedForLackOfLeaders(reasonNoLeaders)
 	case f.Untested == "":
 		return conditionHolds("reads reached an old leader after its successor's first write", NoAssumptions)
 	}
@@ -140,7 +143,7 @@ func (f *LeaderFindings) Tested() ConditionResult {
 	case !f.HasTimes:
 		return f.undecidedForLackOf(MissingTimes, "failovers were not measured, which needs a time for every operation")
 	case f.UnknownNodes && len(f.Failovers) > 0:
-		return f.undecidedForLackOf(MissingNames, unknownNodes)
+		return f.undecidedForLackOf(MissingNames, reasonUnknownNodes)
 	case len(f.Open) > 0:
 		return conditionUndecided(f.Untested, f.Open[0].Remedy)
 	case f.MissingLeader != "":

@@ -11,8 +11,10 @@ import (
 )
 
 // This file decides a limit on overlaps (--max-overlap) for a store. An overlap is the time for which an old leader
-// still answers as leader after the first write under a later one. leader_conditions.go has an example, and explains
-// open operations.
+// still answers as leader after the first write under a later one. leader_conditions.go has an example.
+//
+// An operation is open if the history does not show whether an old leader served it as leader or as a follower. An open
+// operation never violates the limit, but can make the answer undecided.
 
 // OverlapWithin checks that every old leader stopped acting as leader within a limit after the first
 // write under a later leader.
@@ -23,25 +25,25 @@ import (
 func (f *LeaderFindings) OverlapWithin(limit time.Duration) ConditionResult {
 	limitMS := words.MS(int64(limit))
 	worst := f.Worst
-	open := f.openBeyond(limitMS)
+	open := f.findOpenOperationOverLimit(limitMS)
 	hasLastAnswer := func(failover Failover) bool { return failover.LastAnswerMS != nil }
 	switch {
 	case !f.HasTimes:
 		return f.undecidedForLackOf(MissingTimes, "overlaps were not measured, which needs a time for every operation")
 	case !f.NamesLeaders:
-		return f.undecidedForLackOfLeaders(noLeaders)
+		return f.undecidedForLackOfLeaders(reasonNoLeaders)
 	case worst != nil && *worst.OverlapMS > limitMS:
-		return ConditionViolated(overlapText(worst), f.neededToExceed(limitMS))
+		return ConditionViolated(overlapText(worst), f.assumptionsOfViolation(limitMS))
 
 	// No measured overlap is too long. The remaining cases are reasons why a longer one may have been missed.
 	case f.UnknownNodes && len(f.Failovers) > 0:
-		return f.undecidedForLackOf(MissingNames, unknownNodes)
+		return f.undecidedForLackOf(MissingNames, reasonUnknownNodes)
 	case open != nil:
-		return openAnswer(open, fmt.Sprintf(", with an overlap of up to %.0f ms", math.Ceil(*open.OverlapMS)))
+		return undecidedByOpenOperation(open, fmt.Sprintf(", with an overlap of up to %.0f ms", math.Ceil(*open.OverlapMS)))
 	case f.MissingLeader != "" && worst == nil:
 		return f.undecidedForLackOf(MissingLeader, f.MissingLeader)
 	case f.IsDamaged:
-		return conditionUndecided("not every read could be related to the leaders", reportBug)
+		return conditionUndecided("not every read could be related to the leaders", remedyForInternalError)
 	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, hasLastAnswer):
 		// A deposed leader served a read, so there was an overlap. But no failover has its length.
 		return f.undecidedForLackOf(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
@@ -68,7 +70,7 @@ func (f *LeaderFindings) holdsIfOldLeadersStopped(limitMS float64) ConditionResu
 		why := fmt.Sprintf("an old leader still claimed to lead %.0f ms after its successor's first write, but got no requests then", math.Ceil(f.UnaskedMS))
 		return conditionUndecided(why, "keep sending requests to the old leader until it stops")
 	}
-	return conditionHolds(f.whyWithin(), f.neededToKeep(limitMS))
+	return conditionHolds(f.whyLimitHolds(), f.assumptionsOfPass(limitMS))
 }
 
 // overlapOrOpenText describes the overlap of a failover. If none was measured, it says that there may
@@ -77,18 +79,18 @@ func (f *Failover) overlapOrOpenText() string {
 	if f.OverlapMS != nil && *f.OverlapMS > 0 {
 		return overlapText(f)
 	}
-	return fmt.Sprintf("%s may still have answered as leader after the first write under %s", f.Old, f.firstWriter())
+	return fmt.Sprintf("%s may still have answered as leader after the first write under %s", f.Old, f.nameOfLaterLeader())
 }
 
-// whyWithin explains why the limit on overlaps holds.
-func (f *LeaderFindings) whyWithin() string {
+// whyLimitHolds explains why the limit on overlaps holds.
+func (f *LeaderFindings) whyLimitHolds() string {
 	worst := f.Worst
 	switch {
 	case len(f.Failovers) == 0:
-		return neverChanged
+		return reasonLeaderNeverChanged
 	case worst != nil && *worst.OverlapMS > 0:
 		return overlapText(worst)
-	case f.openBeyond(0) != nil:
+	case f.findOpenOperationOverLimit(0) != nil:
 		return "an old leader may have answered after its successor's first write, but within the limit"
 	case worst == nil && f.Untested != "":
 		return f.Untested
@@ -102,25 +104,25 @@ func overlapText(f *Failover) string {
 	if f.OfWrites {
 		did = "still answered a write as leader"
 	}
-	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), f.firstWriter())
+	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), f.nameOfLaterLeader())
 }
 
-// firstWriter returns what texts call the leader under which the first write was made. If that is not New, it is just
-// "a later leader", since the story of a result tells only New's takeover.
-func (f *Failover) firstWriter() string {
+// nameOfLaterLeader returns the name that messages use for the leader under which the first write was made. If that leader is
+// not New, the name is just "a later leader", since reports describe only New's takeover.
+func (f *Failover) nameOfLaterLeader() string {
 	if f.FirstWriteUnder != "" {
 		return "a later leader"
 	}
 	return f.New
 }
 
-// openBeyond returns an open operation that may break a limit on overlaps, or nil.
-func (f *LeaderFindings) openBeyond(limitMS float64) *OpenRead {
+// findOpenOperationOverLimit returns an open operation that may break a limit on overlaps, or nil.
+func (f *LeaderFindings) findOpenOperationOverLimit(limitMS float64) *OpenRead {
 	return xslices.Find(f.AllOpen(), func(open *OpenRead) bool { return open.OverlapMS != nil && *open.OverlapMS > limitMS })
 }
 
-// neededToExceed returns the fewest assumptions under which some overlap exceeds a limit.
-func (f *LeaderFindings) neededToExceed(limitMS float64) Assumptions {
+// assumptionsOfViolation returns the fewest assumptions under which some overlap exceeds a limit.
+func (f *LeaderFindings) assumptionsOfViolation(limitMS float64) Assumptions {
 	var proofs []Assumptions
 	for _, b := range f.Reached {
 		if b.OverlapMS > limitMS {
@@ -133,8 +135,8 @@ func (f *LeaderFindings) neededToExceed(limitMS float64) Assumptions {
 	return slices.MinFunc(proofs, FewestFirst)
 }
 
-// neededToKeep returns all assumptions without which some overlap might exceed a limit.
-func (f *LeaderFindings) neededToKeep(limitMS float64) (needed Assumptions) {
+// assumptionsOfPass returns all assumptions without which some overlap might exceed a limit.
+func (f *LeaderFindings) assumptionsOfPass(limitMS float64) (needed Assumptions) {
 	for _, b := range f.Excluded {
 		if b.OverlapMS > limitMS {
 			needed |= b.Assumes
@@ -143,7 +145,8 @@ func (f *LeaderFindings) neededToKeep(limitMS float64) (needed Assumptions) {
 	return needed
 }
 
-// ClaimedOverlapMS returns the shortest limit on overlaps that the measured answers allow to hold.
+// ClaimedOverlapMS returns the longest overlap that was measured, or that an open operation may imply. No shorter limit
+// can hold. The checker asks the independent verifier to confirm that no overlap was longer.
 func (f *LeaderFindings) ClaimedOverlapMS() (longest float64) {
 	if f.Worst != nil {
 		longest = max(0, *f.Worst.OverlapMS)

@@ -11,6 +11,9 @@ import (
 // This file answers the requirements about leaders, such as --fail-on stale-leader and --max-overlap. It uses only the
 // fields of a result, so it also works on stored verdicts. leader_conditions.go and election_conditions.go have the rules.
 // A history rarely shows exactly who led when, so each answer comes with the assumptions that it needs.
+//
+// There are two kinds of histories. That of a store has reads and writes. That of an election has no operations: the
+// processes of an application (its instances) record when they lead, and when they do a leader's job (the event "works").
 
 // JudgeLeaders answers one requirement about leaders: AboutStaleLeader, AboutUntested or
 // AboutOverlap, and for an election also AboutOneLeader. limit is the longest allowed overlap, and
@@ -76,7 +79,9 @@ func (v *HistoryResult) judgeElection(about About, limit time.Duration, byWork b
 	case AboutOverlap:
 		// If the times seem to have the wrong unit, every overlap looks far shorter than it was, and
 		// would pass any ordinary limit.
-		if v.Facts.IsBriefElection && len(v.Episodes) > 0 && int64(limit) >= MinPlausibleElection {
+		hasOverlap := len(v.Episodes) > 0 // the episodes of an election are its overlaps
+		isOrdinaryLimit := int64(limit) >= MinPlausibleElection
+		if v.Facts.IsBriefElection && hasOverlap && isOrdinaryLimit {
 			return ConditionResult{Answer: Undecided, Why: "the limit is longer than the whole election; " + TimeUnitAdvice}
 		}
 		return found.OverlapWithin(limit)

@@ -11,11 +11,12 @@ import (
 // is partial: neither of Serializable and OrderedLag implies the other. It also has a cycle, since Sequential and
 // StrongSessionSerializable imply each other.
 
-// implied maps each level to those that directly follow from it. Ordered lag does not
-// imply monotonic reads or read your writes: a client that moves to another node may find
-// older data there. It does imply the other two session guarantees, since its order of writes agrees with
-// real time and no observer is ahead of it.
-var implied = map[Level][]Level{
+// directlyImplied maps each level to those that directly follow from it.
+//
+// OrderedLag means that reads may be stale, but every node moves forward through one order of the writes. It does not
+// imply MonotonicReads or ReadYourWrites: a client that moves to another node may find older data there. It does imply
+// the other two session guarantees, since its order of writes agrees with real time and no observer is ahead of that order.
+var directlyImplied = map[Level][]Level{
 	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable, Sequential},
 	Sequential:        {StrongSessionSerializable},
 	CausalConvergent:  {Causal},
@@ -51,7 +52,7 @@ var implied = map[Level][]Level{
 }
 
 // NextWeaker returns the levels that follow directly from l.
-func (l Level) NextWeaker() []Level { return implied[l] }
+func (l Level) NextWeaker() []Level { return directlyImplied[l] }
 
 // Implies reports whether a history that satisfies l also satisfies weaker.
 func (l Level) Implies(weaker Level) bool { return l == weaker || weakerLevels()[l][weaker] }
@@ -72,15 +73,17 @@ func (l Level) addWithWeaker(set map[Level]bool) {
 		return
 	}
 	set[l] = true
-	for _, next := range implied[l] {
+	for _, next := range directlyImplied[l] {
 		next.addWithWeaker(set)
 	}
 }
 
-// ApplyImplications completes some answers with all that follows from them.
+// ApplyImplications updates answers in place. A violated level makes all stronger ones violated. A level that still
+// holds then makes all weaker ones hold. No level is added to the map.
 func ApplyImplications(answers map[Level]Answer) { implication.Apply(answers, Level.Implies) }
 
-// IsOnRequest reports whether a verdict may lack an answer for l, unless l is the promise.
+// IsOnRequest reports whether l is checked only on request. A verdict may lack an answer for such a level, unless it is
+// the level that the history was required to keep.
 func (l Level) IsOnRequest() bool { return l == Eventual || l.IsAboutSessions() }
 
 // IsAboutSessions reports whether l is Sequential, Causal, CausalConvergent or
@@ -105,7 +108,7 @@ func (l Level) NeedsClients() bool {
 func (l Level) NeedsRealTime() bool { return !Sequential.Implies(l) }
 
 // OrdersWritesByRealTime reports whether, under l, a write replaces every write that was acknowledged before it began.
-// The empty level stands for the default, under which that is so.
+// It returns true for the empty level, which stands for the default.
 func (l Level) OrdersWritesByRealTime() bool {
 	isDefault := l == ""
 	return isDefault || l.Implies(OrderedLag) || l.Implies(StrongReadUncommitted)

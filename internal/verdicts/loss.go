@@ -6,6 +6,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
+// This file has the types that say whether acknowledged writes were lost, and how many. loss_decision.go decides that.
+
 // Lost counts the acknowledged writes that are lost: the system's own complete log lacks them, or the
 // history proves that they are gone. This differs from a stale read, which returns an
 // earlier state. Most are lost when a primary is replaced but keeps accepting writes.
@@ -57,7 +59,8 @@ func (v *PathResult) LostText() string {
 	return v.Lost.String()
 }
 
-// SetLost records how many writes are lost. If any are, the reason begins with that.
+// SetLost records how many writes are lost. If any are, it puts their count in front of v.Reason. So set Reason and
+// LostAtLeast first, and call SetLost only once for each reason.
 func (v *PathResult) SetLost(lost Lost) {
 	v.Lost = &lost
 	if lost.Writes > 0 {
@@ -66,7 +69,8 @@ func (v *PathResult) SetLost(lost Lost) {
 	}
 }
 
-// ProvenLosses returns how many acknowledged writes, messages or transactions are at least lost.
+// ProvenLosses returns a lower bound on the number of acknowledged writes, messages or transactions that are lost.
+// Several counts may include the same loss, so it returns the largest count and not their sum.
 func (v *PathResult) ProvenLosses() int {
 	most := max(v.AnomalyCounts[KindLostWrite], v.AnomalyCounts[KindOffsetReused], v.AnomalyCounts[KindLostCommit])
 	if v.Lost != nil {

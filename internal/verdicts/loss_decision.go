@@ -9,6 +9,10 @@ import (
 // This file decides whether acknowledged writes were lost. The checker searches a history for signs of a loss, and
 // DecideLoss combines these with what the checks of the levels have counted. The checker stores the decision in
 // HistoryResult.LossDecision, and later code reads it through JudgeLoss or JudgeLossUnder.
+//
+// The difficulty is to tell a loss from lag. In "write 1; write 2; read 1 at n2", the 2 may be gone, or n2 may only be
+// behind. A write that a read missed is accounted for once something shows that it survived, such as a later read of 2.
+// A path is a way to read, such as a local or a quorum read.
 
 // LossEvidence is what a history shows about lost writes, short of a proof.
 type LossEvidence struct {
@@ -16,7 +20,7 @@ type LossEvidence struct {
 	// HasLinearizablePath is set if the history, or any one of its paths, is linearizable then.
 	Levels              map[Level]Answer
 	HasLinearizablePath bool
-	// Sign describes a write that is unaccounted for. It is empty if there is none.
+	// Sign describes the strongest sign of a loss: a missed write that is not accounted for. It is empty if there is none.
 	Sign string
 	// IsSuspected is set if more than a follower's lag points to a loss.
 	IsSuspected bool
@@ -44,8 +48,9 @@ func (v *HistoryResult) LossesWithLog() int {
 	return max(v.ProvenLosses(), v.CompletedByLog().ProvenLosses())
 }
 
-// JudgeLoss returns whether any acknowledged write was lost. That is v.LossDecision, unless no search for losses was
-// made, or v has the proof of a loss, which a run may have added after the search.
+// JudgeLoss returns whether any acknowledged write was lost. That is normally v.LossDecision. It decides again from the
+// other fields of v in two cases: no search for losses was made, or v has the proof of a loss, which a run may have added
+// after the search.
 func (v *HistoryResult) JudgeLoss() LossDecision {
 	if v.LossDecision != nil && v.LossesWithLog() == 0 {
 		return *v.LossDecision
@@ -72,8 +77,8 @@ func (v *HistoryResult) JudgeLossUnder(level Level) LossDecision {
 	return *milder
 }
 
-// DecideLoss turns evidence into a decision. That nothing was lost needs two things: every missed write is accounted for,
-// and no loss can have escaped that list.
+// DecideLoss turns evidence into a decision. To conclude that nothing was lost, it needs two things: every write that a
+// read missed is accounted for, and no write can have been lost without a read missing it.
 //
 // The stronger kind of evidence decides: first a proof of a loss, then the system's own record of its writes, then signs
 // of a loss in the reads, and last the levels that rule a loss out.
@@ -81,7 +86,8 @@ func (v *HistoryResult) DecideLoss(e LossEvidence) LossDecision {
 	if proof := v.describeProvenLoss(); proof != "" {
 		return LossDecision{Status: LossProven, Reason: proof}
 	}
-	// A complete record of the system's writes was compared with the history, and no read contradicts it.
+	// No loss is proven, so a count in v.Lost is 0 here. It shows that a complete record of the system's writes was
+	// compared with the history, and had all of them. That settles the question unless a read points to a loss.
 	agreesWithRecord := v.Lost != nil && e.Sign == ""
 	switch {
 	case agreesWithRecord && v.WithLog == nil:

@@ -43,6 +43,7 @@ type OpenRead struct {
 	//	"shard"       the shard of the read
 	//	"node"        the node that served the read
 	//	"staleness"   whether the read was stale
+	//	"compared"    the value that a declined compare-and-set found
 	Missing string `json:"missing"`
 	// Why says in a clause what is missing, and Remedy says what to do about it.
 	Why    string `json:"why"`

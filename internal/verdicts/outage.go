@@ -10,6 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
+// This file has the outages that a verdict lists, and describes them in words. outage_limit.go compares them with a limit.
+
 // Outage is a period in which clients tried, and no write or no read succeeded on any node.
 //
 // It is what the clients saw. A write of unknown outcome does not end it, even if a later read or the
@@ -121,7 +123,7 @@ func (o *Outage) Summary() string {
 	return text
 }
 
-// OutageLength formats milliseconds.
+// OutageLength formats a length in milliseconds for a message, such as "5.1 s".
 func OutageLength(ms float64) string { return timetext.Length(timetext.FromMS(ms)) }
 
 // maxFaultsInText is how many faults the text of an outage names.

@@ -7,10 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// Together names the result for the reads of several paths as one history.
+// This file has the result for one read path, which is a way to read, such as a local or a quorum read. Each path is
+// checked separately, since a system may promise a different consistency level for each.
+
+// Together is the key in HistoryResult.Paths of the result for the reads of several paths as one history.
 const Together = "together"
 
-// PathName returns the name of a path in a verdict; reads without a path get a name too.
+// PathName returns the key of a path in HistoryResult.Paths. That is "unnamed" for the reads without a path.
 func PathName(path string) string {
 	return cmp.Or(path, "unnamed")
 }
@@ -35,11 +38,11 @@ type PathResult struct {
 	OnlyExpected Level `json:"only_expected,omitempty"`
 	// Model is the sequential specification that was checked.
 	Model string `json:"model"`
-	// ReadPaths names the paths whose reads this verdict judges as one history, unless that is
-	// the one path under which it stands in Paths, or the reads have no paths.
+	// ReadPaths names the paths whose reads this result judges as one history. It is left out if the reads have no
+	// paths, and for a single path that is listed under its own name in Paths.
 	ReadPaths []string `json:"read_paths,omitempty"`
-	// Operations counts the operations that happened or may have, Reads the reads among
-	// them that returned, Unknown the writes of unknown outcome.
+	// Operations counts the operations that happened or may have happened. Reads counts the reads among
+	// them that returned, and Unknown the writes of unknown outcome.
 	Operations int `json:"operations"`
 	Reads      int `json:"reads"`
 	Unknown    int `json:"unknown"`

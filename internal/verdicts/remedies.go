@@ -1,8 +1,8 @@
 package verdicts
 
-// An operation is open if the history does not decide whether a deposed leader served it. This file
-// says what the user can do about that. The advice depends on what is missing, and on who recorded
-// the history: users can add events to their own recorder, but can only configure one of ours.
+// A history may not show whether an operation was served by a deposed leader, which is a node that still acts as leader
+// after another has taken over. This file says what the user can do about that. The advice depends on what is missing, and
+// on who recorded the history: users can add events to their own recorder, but can only configure one of ours.
 
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
@@ -34,8 +34,8 @@ const (
 	RecorderOfBuiltInSystem  Recorder = "built-in"        // a run of a built-in system, such as ZooKeeper
 )
 
-// Each remedy that asks for an event also asks for its field earliest. Without that field, the late
-// events of a recorder that polls would be taken for exact.
+// The remedies about the events "leads" and "resigns" also ask for their field "earliest". A recorder that polls notices a
+// change of role late. Without that field, the time of the poll would be taken for the exact time of the change.
 const (
 	RemedyRecordResignations = "record when nodes resign (the event resigns, with the field earliest for when the node last said that it leads)"
 	RemedyRecordLeaders      = "record every leader, also the first (the event leads, with the field earliest for when it may have taken over), " +

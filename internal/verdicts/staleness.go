@@ -2,6 +2,10 @@ package verdicts
 
 import "time"
 
+// This file has the measurements of stale reads. A read is stale if it missed a write, and its staleness is how long a
+// newer value had been known when the read began. If the history does not show the order of some writes, that order is
+// called open, and the staleness is known only within bounds. staleness_limit.go compares it with a limit.
+
 // Staleness says how many reads missed a write, and how old their answers were.
 type Staleness struct {
 	// Measured reports whether staleness could be measured for every key. If the order of writes is not
@@ -15,8 +19,8 @@ type Staleness struct {
 	// LowerBounds is set if there are stale reads, and the real numbers may be higher because the
 	// order of some writes is not known.
 	LowerBounds bool `json:"lower_bounds,omitempty"`
-	// StalenessMostMS is set if StalenessMS has only lower bounds, as the order of some
-	// writes is open: it is the most that the staleness is in the order that was found.
+	// StalenessMostMS is set if StalenessMS has only lower bounds, because the order of some
+	// writes is not known. It has the upper bounds for the order of writes that was found.
 	StalenessMostMS *Spread `json:"staleness_most_ms,omitempty"`
 	// StalenessBounds is what a limit on staleness is decided from. It is left out if the fields above say the same. With
 	// several paths, it is about their reads as one history. In Go, read it through JudgeStaleness.
@@ -58,11 +62,12 @@ type Convergence struct {
 }
 
 // Elements reports what became of the elements added to a set, as Jepsen's set-full does.
-// An element is known once its add was acknowledged or a read that saw it completed. It
-// is stable if the latest read to begin saw it, lost if it was known before the latest
-// read that missed it began and no later read saw it, and never read if no read saw it or
-// could be expected to. It was stale if it became stable only after a read had missed it
-// while it was known.
+// An element is known once its add was acknowledged or a read that saw it completed.
+//
+//   - It is stable if the latest read to begin saw it.
+//   - It is lost if it was known before the latest read that missed it began, and no later read saw it.
+//   - It is never read if no read saw it or could be expected to.
+//   - It was stale if it became stable only after a read had missed it while it was known.
 type Elements struct {
 	Attempted int `json:"attempted"`  // The number of elements that clients tried to add.
 	Stable    int `json:"stable"`     // The number of elements that the latest read saw.
@@ -73,10 +78,9 @@ type Elements struct {
 	StableMS Spread `json:"stable_ms"`
 }
 
-// Within compares two read paths of one node, which are two places where it keeps the
-// same data: how far one was behind the other. Since each answer is compared with earlier
-// ones of the same node, differences between nodes do not matter, nor does the system's
-// own order.
+// Within says how far one read path of a node was behind another path of the same node, for example a cache behind
+// the store. Each answer is compared only with earlier answers of that node. So differences between nodes do not matter,
+// nor does the system's own order.
 type Within struct {
 	Node string `json:"node"` // The node that answered over both paths.
 	// Behind is the path whose answers were older than what the node had already answered

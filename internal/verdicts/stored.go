@@ -40,7 +40,7 @@ type StoredHistory struct {
 	// PromiseKept is set if the promise held, and "holds" has the final answer instead, because that is no pass.
 	PromiseKept bool     `json:"promise_kept,omitempty"`
 	Warnings    []string `json:"warnings"` // What to know before you use the numbers.
-	// Facts is what conditions are decided from. Only the outermost result has it.
+	// Facts has further findings from which the conditions of a policy are decided. Only the outermost result has it.
 	Facts *Facts `json:"facts,omitempty"`
 	// WithLog is what the system's own log adds, if that log is available.
 	WithLog *StoredLog `json:"with_log,omitempty"`
@@ -134,7 +134,9 @@ func (stored *StoredHistory) restore() HistoryResult {
 	return result
 }
 
-// storeAnswer returns the fields "holds" and "promise_kept" for the answer to a promise.
+// storeAnswer returns the fields "holds" and "promise_kept". kept says whether the history kept its promised level, and
+// final is the answer of the whole verdict. For example, a linearizable history with too long an outage is stored as
+// "holds": "violated" and "promise_kept": true.
 func storeAnswer(kept, final Answer) (holds Answer, promiseKept bool) {
 	if kept == Holds && final != Holds {
 		return final, true

@@ -7,6 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// This file has the part of a verdict that says what was tried, as opposed to what was found. A run is a test in which
+// stalemate itself sends the requests and injects the faults. It knows more than its history shows.
+
 // Tested summarizes what a history put to the test: its operations, faults and changes of leader.
 // That shows how much a pass is worth. In Go, checker.NewTested fills in what the history shows, and a run adds
 // what only it knows, such as crashes.
@@ -73,7 +76,7 @@ type Crash struct {
 	Line string `json:"line,omitempty"`
 }
 
-// String says what happened, without the line.
+// String says what happened. It leaves out c.Line.
 func (c Crash) String() string {
 	text := c.Node + " ended by itself"
 	if c.Fault != "" {
@@ -141,7 +144,7 @@ type TestedFault struct {
 	ReadsUnavailableMS  float64 `json:"reads_unavailable_ms"`
 }
 
-// Stall is the time from the last successful write to the last attempt.
+// Stall is the end of a history in which no write succeeded. It runs from the last successful write to the last attempt.
 type Stall struct {
 	FromMS   float64 `json:"from_ms"`  // When the last write succeeded.
 	ToMS     float64 `json:"to_ms"`    // When the last write was attempted.

@@ -1,13 +1,16 @@
 package verdicts
 
+// Some systems keep a log of the writes that they committed, such as the transaction log of ZooKeeper. That log can show
+// whether a write that timed out took effect, which the clients cannot know. This file has the result of using it.
+
 // WithLog is the result of checking the history a second time, with the outcomes from the system's own log. The log may
 // be wrong, so it never replaces what the clients saw, and a violation in either result counts. If the first result is
 // undecided, this one decides. In Go, HistoryResult.Answer combines the two.
 type WithLog struct {
 	// Complete reports whether the log reached past the end of the history.
 	Complete bool `json:"complete"`
-	// Writes is the number of writes in the log. Of the history's writes of unknown
-	// outcome, Happened are in it and Never are not; for Open ones it does not decide.
+	// Writes is the number of writes in the log. The other three count the history's writes of unknown outcome: Happened
+	// those that are in the log, Never those that are not, and Open those for which the log does not decide.
 	Writes   int `json:"writes"`
 	Happened int `json:"happened"`
 	Never    int `json:"never"`
