@@ -5,11 +5,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file finds the events "leads" that may begin no new term. The Blamer does not rely on such an event to show
-// that a node was replaced, or that it was the rightful leader.
+// This file finds the events "leads" that may not be real takeovers. A leader that was cut off and replaced may go on
+// saying that it leads, and the program that records the history may mistake that for a new election. The Blamer, which
+// decides whether a deposed leader served an operation, does not rely on such an event to show that a node was
+// replaced, or that it was the rightful leader.
 
-// findOldClaims says for each term whether its event "leads" may be no takeover at all, but a deposed
-// leader's claim to its old term:
+// findOldClaims says for each term, by Term.index, whether its event "leads" may be no takeover at all,
+// but a deposed leader's claim to its old term:
 //
 //	n1 leads
 //	n2 leads
@@ -33,6 +35,8 @@ func (f *contradictionFinder) findOldClaims() []bool {
 // The last two assume that n2 really led. So they do not count if the second event may itself be an old
 // claim (previousMayBeOldClaim).
 func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool) bool {
+	// A tenure is an unbroken time in which a node takes itself for the leader. In the example, earlierTenure
+	// began with the first event, and old is the term of n2.
 	earlierTenure := f.ends.tenures.at(t.node, t.Began.Position-1)
 	old := t.previous
 	hasEpochs := t.Epoch != histories.Version{} && old.Epoch != histories.Version{}

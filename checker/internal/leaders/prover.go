@@ -5,19 +5,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// In this package, a set of assumptions also serves as the proof of a statement: it has the assumptions under which the
-// statement is true. unproven is the proof of a statement that nothing shows. It acts as an assumption that every history
-// contradicts, so p|unproven is unproven too.
-const unproven verdicts.Assumptions = 1 << 15
-
 // A history rarely shows exactly when each node was the leader. So a statement such as "n1 had given up
 // the lead when it served this read" may be true only under an assumption, such as "a leader that was
 // killed comes back as a follower". The user is told which assumptions an answer rests on. This file has
 // the rules for combining such statements, and for choosing the one that assumes least.
+//
+// The set of assumptions under which a statement is true is called its proof. It is a bit set, so p|q
+// proves that two statements are both true. The proof NoAssumptions means that the statement is a fact.
 
-// prover compares proofs for one history. A proof is the set of Assumptions under which a statement
-// is true. The proof NoAssumptions needs no assumption, and the proof unproven means that nothing shows the
-// statement. p|q proves that two statements are both true.
+// unproven is the proof of a statement that nothing shows. It acts as an assumption that every history
+// contradicts, so p|unproven is unproven too.
+const unproven verdicts.Assumptions = 1 << 15
+
+// prover decides which proofs are acceptable for one history, and which of two proofs is better.
 type prover struct {
 	// contradicted has the assumptions to which the history has a counterexample. No answer may use
 	// them.

@@ -11,29 +11,33 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
-// A history may have a role on each answer. This file infers the events about leaders from these:
+// Some histories have no events about leaders. Instead, each answer says whether its node was leader or follower. This
+// file infers the events from those roles, so that the rest of the package needs to know only events:
 //
+//	answer                   inferred event
 //	a answers as leader      a leads
 //	b answers as leader      b leads
-//	a answers as leader      a claims, just after that answer
+//	a answers as leader      a claims (it still takes itself for the leader), just after that answer
 //	a answers as follower    a resigns, just before that request
 //
-// The third answer may also come from a new term of a. Epochs decide that. Without them a stays
-// deposed, unless hasReturned finds a sign of a new election. Either is the assumption answer-order.
+// The third answer may also mean that a was elected again. If the answers have epochs, those decide. Otherwise a counts
+// as deposed, unless hasReturned finds a sign of a new election. Both conclusions rest on the assumption answer-order.
 //
-// If the history records some of these events itself, they are followed in their order among the answers,
-// and only what they lack is added.
+// If the history records some of these events itself, they are processed in order with the answers, and only the
+// missing events are added.
 //
-// This file splits the answers by leadership, and adds the inferred events to the history. role_tracer.go walks
-// through the answers of one leadership and writes the events. role_decisions.go decides what an answer as leader
-// means, and role_look_ahead.go finds the evidence for that in the answers that follow.
+// A leadership is whatever has a leader of its own: the cluster, a key or a shard. This file splits the answers by
+// leadership, and adds the inferred events to the history. role_tracer.go walks through the answers of one leadership
+// and writes the events. role_decisions.go decides what an answer as leader means, and role_look_ahead.go finds the
+// evidence for that in the answers that follow.
 
-// assumedFlag is the field of an inferred election which says that it rests on answer-order.
+// assumedFlag is the name of a field that every inferred election has. Its value says whether the
+// election rests on the assumption answer-order.
 const assumedFlag = "assumed"
 
-// WithInferredTerms returns a fork of a history that also has the events which the roles on its answers
-// imply. These share their positions with other events, so that none is renumbered. It returns h itself
-// if that has inferred elections already. The other parameters are as for NewTimeline.
+// WithInferredTerms returns a fork of a history that also has the events which the roles on its answers imply. The new
+// events share their positions with existing events, so that none is renumbered. It returns h itself if h already has
+// inferred elections. The other parameters are as for NewTimeline.
 func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func() *written.Index, valuesAreLeaders bool) *histories.History {
 	if slices.ContainsFunc(h.Faults, isInferredElection) {
 		return h
@@ -44,11 +48,21 @@ func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func(
 	byKey, lacksRoles := collectSightings(h, roles, scopes)
 	keys, reports := reportsByKey(h)
 	if scopes.LedKeys() > 0 && len(reports[histories.Nil]) == 0 {
-		delete(byKey, histories.Nil) // these answers are about keys too, and need not have one leader
+		// The history records leaders of keys, but none of the cluster (Nil). So the remaining answers are probably about
+		// keys too, and need not have one common leader.
+		delete(byKey, histories.Nil)
 	}
 	var events []histories.Event
 	for _, key := range keys {
-		t := termTracer{h: h, roles: roles, evidence: evidence, key: key, nodes: map[string]*tracedNode{}, highestEpoch: noEpochYet, reports: reports[key]}
+		t := termTracer{
+			h:            h,
+			roles:        roles,
+			evidence:     evidence,
+			key:          key,
+			nodes:        map[string]*tracedNode{},
+			highestEpoch: noEpochYet,
+			reports:      reports[key],
+		}
 		events = append(events, t.trace(byKey[key])...)
 		delete(byKey, key) // a key may be listed several times, and is traced once
 	}
@@ -57,7 +71,7 @@ func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func(
 		events = append(events, inferredMembers(h, lacksRoles))
 	}
 	fork := h.Fork()
-	fork.Faults = slices.Concat(h.Faults, events)
+	fork.Faults = slices.Concat(h.Faults, events) // Faults has all events that are not from a client
 	slices.SortStableFunc(fork.Faults, func(a, b histories.Event) int { return cmp.Compare(a.Index, b.Index) })
 	return fork
 }

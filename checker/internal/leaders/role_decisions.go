@@ -2,13 +2,15 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/internal/histories"
 
-// This file decides what an answer as leader means. There are three outcomes:
+// This file is part of inferring events about leaders from the roles on answers (see role_answers.go). It decides what
+// it means that a node answers as leader. There are three outcomes:
 //
-//	elect    the node has won a new term
-//	claim    the node is deposed, and still acts as leader
+//	elect    the node has won a new term, so add the event "leads"
+//	claim    the node is deposed and still acts as leader, so add the event "claims"
 //	nothing  the newest leader goes on, or the answers do not tell
 //
-// In each switch, the stronger evidence comes first.
+// In all functions, the sighting s is the answer, and n is the node that it shows as leader. An epoch is a number that
+// grows with each election, like a term in Raft. In each switch, the stronger evidence comes first.
 
 // heardOfLeader handles an answer in which another node names n as leader. That node may be out of date, so only a new
 // epoch counts.
@@ -35,6 +37,7 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 	case t.leader == nil, hasHigherEpoch:
 		t.elect(n, s, n.earliestElection(), false)
 	case hasLowerEpoch:
+		// The node is deposed. If it has no term yet and its epoch is the oldest, it led before the history began.
 		if n.termBegan < 0 && epoch < t.firstEpoch {
 			t.electBeforeHistory(n, s)
 		}
@@ -43,7 +46,8 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 		// The newest leader goes on.
 	default:
 		if hasEpoch && epoch == t.highestEpoch {
-			s.Epoch = histories.Version{} // two leaders cannot share it, so it counts something else
+			// Two terms cannot share an epoch, so this number must count something else. Ignore it.
+			s.Epoch = histories.Version{}
 		}
 		t.electOrClaim(n, s)
 	}
@@ -52,10 +56,11 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 	n.lastLeading = s.Operation
 }
 
-// electOrClaim handles an answer as leader that no epoch explains, from a node that is not the acting leader.
-// If it adds no event, the later stages leave the operation open.
+// electOrClaim handles an answer as leader that no epoch explains, from a node that is not the acting leader. If it adds
+// no event, the later stages leave undecided whether a deposed leader served the operation.
 //
-// The examples continue "write 1 at a; write 2 at b". All answers are as leader unless it says otherwise.
+// The examples continue "write 1 at a; write 2 at b", so b is the successor of a. All answers are as leader, except
+// that "a follows" stands for an answer as follower.
 func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 	successor := t.leader
 	hasLed := n.termBegan >= 0
@@ -82,7 +87,7 @@ func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 		// "a follows; a answers" is a new term. If a never followed, that is only assumed.
 		isAssumed := n.hasRole
 		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), isAssumed)
-	case tookWrite && t.bothGoOnApart(n, successor):
+	case tookWrite && t.isSplitBrain(n, successor):
 		// "write 3 at a; read 2 at b" is a split brain.
 		t.claim(n, s)
 		n.isDeposed = true
@@ -95,8 +100,9 @@ func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 	}
 }
 
-// bothGoOnApart reports whether the successor of an old leader goes on as leader too, without following it.
-func (t *termTracer) bothGoOnApart(old, successor *tracedNode) bool {
+// isSplitBrain reports whether the successor of an old leader goes on answering as leader too, although the two have
+// diverged. They have if the old leader is already known to be deposed, or if the successor misses another node's write.
+func (t *termTracer) isSplitBrain(old, successor *tracedNode) bool {
 	return successor.leadsNext() && (old.isDeposed || t.missesRivalsWrite(successor))
 }
 
@@ -111,7 +117,7 @@ func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
 	if !successor.hasRole {
 		return true
 	}
-	// "read 2 at a": a has caught up. Reads alone are not enough if b answers as leader again before that one.
+	// "read 2 at a": a has caught up. If b answers as leader again before that read, a must also have taken a write.
 	if hasCaughtUp := own.has != nil && own.has.Invoked < s.Completed; hasCaughtUp {
 		successorLeadsMeanwhile := successor.leadsNext() && successor.pending[0].position <= own.until
 		return tookWrite || !successorLeadsMeanwhile
@@ -128,4 +134,5 @@ func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
 	return successorHasFollowed || (outlastsSuccessor && successorStepsDown)
 }
 
+// tookWrite reports whether an answer is to a write that the node did not decline.
 func (t *termTracer) tookWrite(s sighting) bool { return t.roles.Writes(s.Operation) && !s.Declined }

@@ -10,14 +10,17 @@ import (
 // An answer as leader often does not show whether its node is deposed or was elected again. The node's next answers do: a
 // deposed leader misses the writes that its rival took, and a new leader has them. This file searches those answers.
 
-// readFinding is what the answers of a node up to a position show about the writes that other nodes took.
+// readFinding is what some answers of a node show about the writes that other nodes took.
 type readFinding struct {
+	// until is the position at which the last of these answers arrived.
 	until int32
-	// has is a write of a rival that the node returned, and lacks shows one that it missed. At most one is set.
+	// has is a write of another node that the node returned. lacks is an operation which shows a write of another node
+	// that the node missed. At most one of the two is set.
 	has, lacks *histories.Operation
 }
 
-// leadsNext reports whether the next answer of a node is as leader.
+// leadsNext reports whether the next answer of a node is as leader. Throughout this file, a node's next answers are those
+// in tracedNode.pending. They include the answer that is being processed, if that is the node's own.
 func (n *tracedNode) leadsNext() bool { return len(n.pending) > 0 && n.pending[0].leads }
 
 // countLeadingAhead returns how many of a node's next answers in a row are as leader.
@@ -40,8 +43,8 @@ func (n *tracedNode) leadsUntil() int32 {
 // missesRivalsWrite reports whether a node's next answers as leader lack a write of another node, before any returns one.
 func (t *termTracer) missesRivalsWrite(n *tracedNode) bool { return t.lookAhead(n).lacks != nil }
 
-// lookAhead returns the first finding in a node's next answers as leader. It remembers the result, so that
-// no answer is examined twice.
+// lookAhead searches a node's next answers, for as long as they are as leader. It stops at the first one that returns or
+// misses a write of another node. It remembers the result, so that no answer is examined twice.
 func (t *termTracer) lookAhead(n *tracedNode) readFinding {
 	if n.leadsNext() && n.pending[0].position <= n.finding.until {
 		return n.finding

@@ -8,14 +8,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file walks through the answers of one leadership in order, and writes the events that they imply (see
-// role_answers.go). A sighting is an answer that shows the role of a node. It is hearsay if it names another node
-// as leader.
+// This file walks through the answers of one leadership (the cluster, a key or a shard) in order. It writes the events
+// "leads", "claims" and "resigns" that the roles on these answers imply (see role_answers.go).
 //
-// trace is the loop. It follows the recorded events, and turns an answer as follower into a resignation. It passes the
+// A sighting is an answer that shows the role of a node. It is hearsay if it names another node as leader. A report is
+// an event about a role that the history already has. A position is the index of an event in the history.
+//
+// trace is the main loop. It applies the reports, and turns an answer as follower into a resignation. It passes the
 // other sightings to role_decisions.go, which calls back elect or claim.
 
-// Both lie below all real epochs and positions, which the comparisons in role_decisions.go rely on.
+// These two values lie below all real epochs and positions. The comparisons in role_decisions.go rely on that.
 const (
 	noEpochYet   = -1
 	neverElected = -1
@@ -23,15 +25,18 @@ const (
 
 // termTracer turns the sightings of one leadership into events.
 type termTracer struct {
-	h        *histories.History
-	roles    *recorded.Roles
+	h *histories.History
+	// roles says which operations read and which write. It has nothing to do with the roles of nodes.
+	roles *recorded.Roles
+	// evidence tells which writes a read returned or missed. It is built on first use.
 	evidence func() *missFinder
-	key      histories.Value
-	nodes    map[string]*tracedNode
+	// key is the key or shard that is led, or Nil for the cluster.
+	key   histories.Value
+	nodes map[string]*tracedNode
 	// reports has the recorded events that are still ahead, and elections the ones that begin a term.
 	reports, elections []histories.RoleReport
 
-	// leader is the newest one, or nil, and electedBy is the operation that showed its election.
+	// leader is the node that was elected last, or nil, and electedBy is the operation that showed its election.
 	leader    *tracedNode
 	electedBy *histories.Operation
 	// isOnlyRecorded is set if an event has recorded that election, and the leader has not answered as such since.
@@ -52,7 +57,7 @@ type tracedNode struct {
 	hasRole bool
 	// wasNamed is set if only other nodes have told of its last election so far.
 	wasNamed bool
-	// isDeposed is set if the node has gone on apart from its successor since it was replaced.
+	// isDeposed is set if the node, since it was replaced, has been seen to lead with a state that differs from its successor's.
 	isDeposed bool
 	// mayLeadAgain is set if the node has taken a write since it was replaced, and nothing shows whether it was elected again.
 	mayLeadAgain bool
@@ -66,7 +71,7 @@ type tracedNode struct {
 	// These are its last answers as leader and as follower, and the one that showed its last resignation. Each may be nil.
 	lastLeading, lastFollowing, resignedBy *histories.Operation
 
-	// pending has its own answers from the present one on.
+	// pending has the node's own answers that trace has not finished with, including the one that is being processed.
 	pending []sightingRef
 	// ledAhead and finding keep what countLeadingAhead and lookAhead have found in pending.
 	ledAhead int
@@ -158,7 +163,8 @@ func (t *termTracer) isExplainedByReport(n *tracedNode, s sighting) bool {
 	return next.At.Latest-maxNoticeDelay <= s.Return
 }
 
-// earliestElection returns the time from which a node may have had the term that it shows now.
+// earliestElection returns the earliest time at which a node may have won the term that its present answer shows. That
+// is when the request of its previous answer was sent, or 0 if it has not answered before.
 func (n *tracedNode) earliestElection() (earliest int64) {
 	for _, op := range [...]*histories.Operation{n.lastFollowing, n.lastLeading} {
 		if op != nil {
@@ -171,7 +177,7 @@ func (n *tracedNode) earliestElection() (earliest int64) {
 // elect adds the election that an answer shows. earliest is the earliest time at which it may have happened, and
 // isAssumed says that it rests on the assumption answer-order.
 func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed bool) {
-	if n != t.leader { // it did not serve this operation in its old term
+	if n != t.leader { // if n still has the role from an old term, it gave that up before this operation
 		t.resign(n, s)
 	}
 	// The election is certain only by the time of the answer, so the event stands just before that.
@@ -193,7 +199,8 @@ func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed 
 	t.beginTerm(n, s.Operation, s.Epoch, position)
 }
 
-// electBeforeHistory adds the election of a node whose epoch is lower than that of the first election so far.
+// electBeforeHistory adds an election of n at the very start of the history. It is for a node that answers with a lower
+// epoch than that of the first election so far, and so must have led before that election.
 func (t *termTracer) electBeforeHistory(n *tracedNode, s sighting) {
 	first := t.event(histories.Leads(n.name, s.Epoch, histories.UnknownTime), 0, t.h.Operations[0].Call)
 	t.events = slices.Insert(t.events, 0, first)
@@ -221,7 +228,8 @@ func (t *termTracer) beginTerm(n *tracedNode, shownBy *histories.Operation, epoc
 	n.mayLeadAgain = false
 }
 
-// resign adds the event that a node no longer had its role when an operation was sent, if it had the role until now.
+// resign notes that n no longer had the leader's role when the request of s was sent. If n had the role until then, it
+// adds the event "resigns" just before that request.
 func (t *termTracer) resign(n *tracedNode, s sighting) {
 	if n.hasRole {
 		e := histories.NoticedLate(histories.Resigns(n.name, n.lastLeading.Return), int64(t.h.ClockError))

@@ -9,8 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file finds out whether followers take writes and forward them to a leader. If they do, it is no sign of a
-// failover that another node acknowledges the next write. The comment of Writers has an example.
+// This file finds out whether followers accept writes and forward them to a leader. If they do, it is no sign of a
+// failover that the next write is acknowledged by another node. The evidence of forwarding is a history like this:
+//
+//	write 1 at n2; write 2 at n1; read 2 at n2; write 3 at n2
+//
+// Between two writes of its own, n2 got a write of n1. Without forwarding, the lead must have gone from n2 to n1 and
+// back. That is unlikely if it all happened within forwardingWindow.
 
 const (
 	// forwardingWindow is a time in which two failovers are unlikely. Evidence of forwarding also counts for about this long,
@@ -20,7 +25,8 @@ const (
 	forwardingSlice = forwardingWindow / 10
 )
 
-// areForwardedAt reports whether the nodes are seen to forward writes at about the time of an operation.
+// areForwardedAt reports whether writes are forwarded at the time of an operation, that is, whether there is evidence
+// of forwarding within about forwardingWindow of its start.
 func (w *Writers) areForwardedAt(op *histories.Operation) bool {
 	if len(w.acks) == 0 || w.acknowledgedAll(w.acks[0].Node) {
 		return false
@@ -51,24 +57,24 @@ func (w *Writers) sliceShowsForwarding(slice int64) bool {
 	return shows
 }
 
-// showsForwarding reports whether an operation returned another node's write, which was sent between two writes that
-// the operation's own node acknowledged within forwardingWindow.
+// showsForwarding reports whether an operation is like the read of 2 at the top of the file. It returned a write of
+// another node, and its own node acknowledged one write before that write and one after it, both within forwardingWindow.
 func (w *Writers) showsForwarding(op *histories.Operation) bool {
 	own := w.acksAt[op.Node]
 	if len(own) < 2 || w.acknowledgedAll(op.Node) {
 		return false
 	}
-	write := w.followedWrite(op)
+	write := w.returnedWriteOfOtherNode(op)
 	if write == nil {
 		return false
 	}
-	next := len(sentBetween(own, 0, write.Invoked))
+	next := len(sentBetween(own, 0, write.Invoked)) // the index of the first own write after the other node's
 	isBetweenOwnWrites := next > 0 && next < len(own)
 	return isBetweenOwnWrites && own[next].Return-own[next-1].Call < forwardingWindow
 }
 
-// followedWrite returns a write that an operation returned, and that another node had acknowledged, or nil.
-func (w *Writers) followedWrite(op *histories.Operation) *histories.Operation {
+// returnedWriteOfOtherNode returns a write whose value an operation read, and that was sent to another node, or nil.
+func (w *Writers) returnedWriteOfOtherNode(op *histories.Operation) *histories.Operation {
 	for access := range written.Accesses(w.h, op) {
 		if write := w.timeline.history.values.Source(op, access); write != nil && write.Node != op.Node {
 			return write
@@ -79,5 +85,6 @@ func (w *Writers) followedWrite(op *histories.Operation) *histories.Operation {
 
 // HasFollowed reports whether a node returned another node's write in a read between two positions.
 func (w *Writers) HasFollowed(node int16, from, to int32) bool {
-	return slices.ContainsFunc(sentBetween(w.operations()[node], from, to), func(op *histories.Operation) bool { return w.followedWrite(op) != nil })
+	ops := sentBetween(w.operations()[node], from, to)
+	return slices.ContainsFunc(ops, func(op *histories.Operation) bool { return w.returnedWriteOfOtherNode(op) != nil })
 }

@@ -6,7 +6,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file finds the holder of an acknowledged write. See writers.go for why that matters.
+// This file finds the holder of an acknowledged write: the node whose failure could lose the write. That need not be
+// the node that acknowledged it. In "n1 leads; write 2 at n2", n2 probably forwarded the write, and n1 is the holder.
+// The check for lost writes asks what happened to the holder when a read lacks the write (see writers.go).
+//
+// A term runs from one event "leads" to the next. A deposed leader is one that still acts as leader after its term.
 
 // Holder is the node on which an acknowledged write depends until it is replicated: the leader that
 // committed it, or the node that acknowledged it if no leader is recorded.
@@ -15,11 +19,12 @@ type Holder struct {
 	Node string
 	// Blame says whether the node acknowledged the write as a deposed leader.
 	Blame Blame
-	// term is the index of the node's term, or beforeFirstTerm.
+	// term is the index in Writers.terms of the term under which the node took the write, or beforeFirstTerm.
 	term int
 }
 
-// HolderOf returns the holder of an acknowledged write. The examples begin with "n1 leads", and the first that fits decides.
+// HolderOf returns the holder of an acknowledged write. The first case that fits decides. The example of each case
+// continues the history "n1 leads".
 func (w *Writers) HolderOf(write *histories.Operation) Holder {
 	name := w.h.Nodes[write.Node]
 	term := w.termIndexAt(write)
@@ -27,6 +32,7 @@ func (w *Writers) HolderOf(write *histories.Operation) Holder {
 		// "write at n1", or a write before any recorded term.
 		return Holder{Node: name, term: term}
 	}
+	// Another node is the recorded leader. own is the last term of the write's node, or nil if it has not led.
 	own := w.timeline.Terms.LastTerm(name, w.terms[term].Key, write.Invoked)
 	hasOldRole := own != nil && own.Resigned != nil && own.Resigned.Position > write.Completed
 	if w.isTermOf(term+1, write.Node) && !hasOldRole && w.mayHaveTakenOver(term+1, write) {
@@ -47,8 +53,12 @@ func (w *Writers) HolderOf(write *histories.Operation) Holder {
 	return Holder{Node: w.terms[term].Node, term: term}
 }
 
-// mayHaveTakenOver reports whether the node of a write may already have begun a term that was recorded later. It had
-// not if it answered as a follower, or if the recorded leader failed only afterwards or went on acknowledging writes.
+// mayHaveTakenOver reports whether the node of a write may already have begun a term that was recorded only after the
+// write was sent. term is the index of that term, and must be at least 1. Each of these speaks against it:
+//
+//   - The fault that cost the previous leader the lead began after the write.
+//   - The node answered the write as a follower.
+//   - The previous leader acknowledged a later write before the term was recorded.
 func (w *Writers) mayHaveTakenOver(term int, write *histories.Operation) bool {
 	previous := w.terms[term-1]
 	failedLater := previous.Fault != nil && previous.Fault.Start > write.Completed
@@ -67,14 +77,16 @@ func (w *Writers) HasSameHolder(holder Holder, write, later *histories.Operation
 	other := w.HolderOf(later)
 	precedeAllTerms := holder.term == beforeFirstTerm && other.term == beforeFirstTerm
 	if precedeAllTerms && w.areForwardedAt(write) && w.areForwardedAt(later) {
-		// Both went to a leader that is not recorded. Only a fault is taken to change it.
-		return !slices.ContainsFunc(w.h.FaultSpans(), func(f histories.FaultSpan) bool { return f.Start < later.Invoked && f.Stop > write.Invoked })
+		// Both writes were forwarded to an unknown leader. Assume that it stayed the same, unless there was a fault.
+		isBetweenWrites := func(f histories.FaultSpan) bool { return f.Start < later.Invoked && f.Stop > write.Invoked }
+		return !slices.ContainsFunc(w.h.FaultSpans(), isBetweenWrites)
 	}
+	// "write at n1; n1 leads; later write at n1" counts as one term.
 	isFirstTermRecordedLate := holder.term == beforeFirstTerm && other.term == 0 && !w.WasForwarded(write)
 	isSameTerm := other.term == holder.term || isFirstTermRecordedLate
 	if other.Node != holder.Node || !isSameTerm {
 		return false
 	}
-	// Without a recorded term, the history must show otherwise that nobody took over in between.
+	// Without a recorded term, no other node may have acknowledged a write in between.
 	return other.term != beforeFirstTerm || w.IsInCharge(write, later)
 }

@@ -6,46 +6,54 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file decides whether the node of a read had taken over from the holder of a write (see writers.go).
+// This file decides whether the node of a read, the reader, had taken over from the holder of a write that the read
+// lacks. The holder is the node on which the write depends until it is replicated, usually the leader. If the reader
+// is a follower, it may only be lagging. If it has taken over, later writes build on a state without the write.
+//
+// The examples continue "n1 leads; write 1 at n1; write 2 at n1". So n1 is the holder, and n2 is the reader.
 
 // Succession says how the node of a read is related to the holder of a write that the read lacks.
 type Succession int
 
-// The values are ordered by how much the node's lack says about the write.
+// The values are ordered by how strongly the read suggests that the write is lost.
 const (
-	// Follows means that later writes do not build on the node's state.
+	// Follows means that later writes do not build on the reader's state. The reader is a follower or a deposed leader,
+	// or is not known.
 	Follows Succession = iota
-	// TakesOverLater means that the node is the next to take the writes.
+	// TakesOverLater means that the reader begins to take the writes after the read, and before it is seen to catch up:
+	// "read 1 at n2; n2 leads".
 	TakesOverLater
-	// TakesWrites means that the node already took the writes when it answered.
+	// TakesWrites means that the reader had already begun to take the writes when it answered: "n2 leads; read 1 at n2".
 	TakesWrites
 )
 
-// SuccessionOf returns the role of a node that lacked a write at a read. From the position until on,
-// the node has a newer state. Recorded terms decide if they can, and otherwise the node's own writes do.
+// SuccessionOf returns the role of the node whose read lacks a write. until is the position at which that node next
+// showed another state, or histories.Open. Recorded terms decide if they can, and otherwise the node's own writes do.
 func (w *Writers) SuccessionOf(holder Holder, write, read *histories.Operation, until int32) Succession {
 	term := w.termIndexAt(read)
 	hasRecordedLeader := term != beforeFirstTerm
 	readerLeads := w.isTermOf(term, read.Node)
+	onlyLeadersTakeWrites := w.timeline.history.isDeclared[writeService]
 	switch {
 	case read.Node == 0: // the history does not name the node
 		return Follows
-	case readerLeads && holder.term > term: // the holder had taken over, which was recorded late
+	case readerLeads && holder.term > term: // the holder had replaced the reader, which was recorded late
 		return Follows
 	case readerLeads, w.hasLedAfter(holder, read):
 		return TakesWrites
 	case w.isTermOf(term+1, read.Node) && w.terms[term+1].Began.Position < until: // it is elected before it catches up
 		return TakesOverLater
-	case hasRecordedLeader && !w.timeline.history.isDeclared[writeService]:
+	case hasRecordedLeader && !onlyLeadersTakeWrites:
 		return Follows // another node leads, and the reader may have forwarded its writes
 	case hasRecordedLeader && w.timeline.Terms.LastTerm(w.h.Nodes[read.Node], w.terms[term].Key, read.Invoked) != nil:
-		return Follows // its writes are a deposed leader's
+		return Follows // the reader led earlier, so any writes that it takes are a deposed leader's
 	}
 	// No leader is recorded yet. Or only leaders take writes, so that a write at the reader shows a missing term.
 	return w.successionByOwnWrites(write, read, until)
 }
 
-// successionByOwnWrites is SuccessionOf by the writes that the node of the read acknowledged.
+// successionByOwnWrites is the part of SuccessionOf that needs no recorded terms. It takes the reader for a leader from
+// the first write that it acknowledged after the lacked write was sent, unless nodes forward writes.
 func (w *Writers) successionByOwnWrites(write, read *histories.Operation, until int32) Succession {
 	own := w.Acks(read.Node, write.Invoked, until)
 	switch {
@@ -66,22 +74,24 @@ func (w *Writers) hasLedAfter(holder Holder, read *histories.Operation) bool {
 	return own != nil && w.indexOf(own) > holder.term
 }
 
-// IsSuccessor reports whether the node of a later operation had taken over the writes from the node of a read.
+// IsSuccessor reports whether the node of a later operation had taken over the writes from the node of a read, as n3
+// has in "n2 leads; read 1 at n2; n3 leads; read 2 at n3".
 func (w *Writers) IsSuccessor(later, read *histories.Operation) bool {
 	if term := w.termIndexAt(later); term != beforeFirstTerm {
-		ofRead := w.termIndexAt(read)
-		if w.isTermOf(ofRead+1, read.Node) { // the reader may have taken over already
-			ofRead++
+		termOfRead := w.termIndexAt(read)
+		if w.isTermOf(termOfRead+1, read.Node) { // the reader may have taken over already
+			termOfRead++
 		}
-		return term >= ofRead && later.Node != read.Node && w.isTermOf(term, later.Node)
+		return term >= termOfRead && later.Node != read.Node && w.isTermOf(term, later.Node)
 	}
 	// Without a recorded term, the writes must have moved to the later node after the read, and never returned to the reader.
 	own := w.Acks(later.Node, read.Completed, later.Invoked)
 	return len(own) > 0 && len(w.Acks(read.Node, own[0].Invoked, histories.Open)) == 0
 }
 
-// AckAsNextLeader returns the last write that the node of a read had acknowledged before the read, as the
-// leader after the holder of a write. It returns nil if the history does not show one.
+// AckAsNextLeader returns a write that the reader had acknowledged before the read, as a leader that came after the
+// holder. It returns nil if the history shows none. Such a write, like the 3 in "n2 leads; write 3 at n2; read at n2",
+// shows that the reader really worked as leader. If the reader's term is recorded, the last such write is returned.
 func (w *Writers) AckAsNextLeader(holder Holder, write, read *histories.Operation) *histories.Operation {
 	term := w.termIndexAt(read)
 	if term == beforeFirstTerm {
