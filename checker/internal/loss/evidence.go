@@ -12,9 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file collects the signs of a loss that are no proof. Package missed lists the reads that lack an acknowledged
-// write, as entries. An entry is unexplained if no rule shows that the write was kept or lost. Such entries differ in
-// how much they suggest a loss:
+// This file collects the signs that a write was lost, where they fall short of a proof. Package missed lists the reads
+// that lack an acknowledged write. Consecutive reads at one node that lack the same write form an entry. An entry is
+// unexplained if no rule shows that the write was kept or lost. Such entries differ in how much they suggest a loss:
 //
 //	write 2; read 2 at n2; read 1 at n2    n2 took the write back, which is a strong sign
 //	write 2; read 1 at n2; the end         a weak sign, and only after a failure or if n2 had been behind for long
@@ -29,16 +29,18 @@ type Evidence struct {
 	IsOnlyAtEnd bool
 	// RestsOnLog is set if the system's own log has each write of registers for certain.
 	RestsOnLog bool
-	// apparent has the writes that a node went on without, or took back.
+	// apparent has the writes that appear to be lost: a node took over without them, or returned them and then an older value.
 	apparent map[*histories.Operation]bool
 }
 
-// collectLossEvidence returns what points to a loss, or rules one out, besides the proofs in lost.
+// collectLossEvidence returns what points to a loss, or rules one out, besides the proofs in lost. order has the results of
+// the checks of consistency levels, and misses has the reads that lack a write.
 func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
 	e := Evidence{LossEvidence: order.OfLevels, apparent: map[*histories.Operation]bool{}}
 	if s.model.Subject == verdicts.OfMessages {
 		return e
 	}
+	// What does the system's own log say, and was there a failover after which nobody read?
 	e.IsLogInconclusive = len(s.record.unconfirmed) > 0
 	logConfirmsAllWrites := s.record.hasLog && !s.record.logShowsLoss && !e.IsLogInconclusive
 	e.RestsOnLog = logConfirmsAllWrites && s.model.HasRegistersAsKeys()
@@ -46,11 +48,16 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	if order.Linearizable == verdicts.Holds && len(misses.Unexplained) == 0 {
 		return e
 	}
+
+	// Some read may have lacked a write. If the history is not known to satisfy the level ordered lag, look at whether
+	// other reads rule out a loss.
 	e.Remedy = s.lossRemedy()
 	if order.OfLevels.Levels[verdicts.OrderedLag] != verdicts.Holds {
 		e.IsOpen = slices.Contains(order.IsPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.IsPathLinearizable)
 		e.EndsWithAllWrites = s.finalReadsRuleOutLoss(order)
 	}
+
+	// Find the strongest sign of a loss.
 	signs := s.findSigns(misses.Unexplained)
 	e.apparent = signs.apparent
 	e.Sign = s.describeStrongestSign(signs, lost)
@@ -120,6 +127,7 @@ const (
 
 // signOf returns the sign that an unexplained entry gives.
 func signOf(e *missed.Entry) sign {
+	// The read's node leads or is about to. If it acknowledged the lacked write itself, it must also have gone on writing.
 	tookOver := e.Reader != leaders.Follows && (e.WritesOn || e.Read.Node != e.Write().Node)
 	switch {
 	case e.MayBeFresh(), e.IsOnlyCached: // the read may lack nothing, or the store had the write
@@ -132,20 +140,23 @@ func signOf(e *missed.Entry) sign {
 	return noSign
 }
 
-// finalReadsRuleOutLoss reports whether every written key has a fresh final read, in which a lost write
-// would be missing. That is so if writes only add to their keys, or if nothing contradicts one order of
-// the writes of registers. Nodes that show changes of leader say nothing about the store behind them.
+// finalReadsRuleOutLoss reports whether the final reads would have shown any lost write, and show none. Final reads are
+// those after the event "final-reads". Every written key needs one that is not stale.
+//
+// A loss would show if writes only add to their keys. For registers, it would show if the stale final reads are all that
+// contradicts one order of the writes. It would not show if the values are names of leaders, since the nodes that return
+// those may only be caches of a store.
 func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
 	final := recorded.FinalReads(s.h)
-	grows := s.model.OnlyAdds
-	lossWouldShow := grows || (order.IsOnlyStuck && s.model.HasRegistersAsKeys())
+	onlyAdds := s.model.OnlyAdds
+	lossWouldShow := onlyAdds || (order.IsOnlyStuck && s.model.HasRegistersAsKeys())
 	hasFinalReads := final != histories.Open
 	if !hasFinalReads || s.model.ValuesAreLeaders || !lossWouldShow {
 		return false
 	}
 	// After a removal or a subtraction, a missing amount no longer shows what was lost.
 	mayHideLoss := func(change written.Entry) bool {
-		return grows && (change.F != histories.Add || isSubtraction(s.model, s.h.Data.Unpack(change.Argument)))
+		return onlyAdds && (change.F != histories.Add || isSubtraction(s.model, s.h.Data.Unpack(change.Argument)))
 	}
 	index := s.index()
 	// A set may lose an element that was read, but never acknowledged. So only its acknowledged elements count.

@@ -44,7 +44,8 @@ func (s Finder) describeStrongestSign(signs lossSigns, lost Proven) string {
 	return ""
 }
 
-// describeApparentLoss counts the writes that a node went on without or took back, and describes the first entry.
+// describeApparentLoss returns a sentence about the writes that appear to be lost, because a node took over without them or
+// went back to an older value. writes is their number, and e has the first reads that lacked one of them.
 func (s Finder) describeApparentLoss(e *missed.Entry, writes int) string {
 	if s.model.ValueKind() == written.Counters {
 		return s.describeLackedWrite(e)

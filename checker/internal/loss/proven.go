@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file counts the writes whose loss is proven. evidence.go has the signs of a loss that are no proof.
+// This file counts the writes whose loss is proven. evidence.go has the signs of a loss that fall short of a proof.
 
 // Proven is what a history proves about lost writes without the system's own log.
 type Proven struct {
@@ -25,7 +25,8 @@ type Proven struct {
 	IsByStore bool
 	// Remarks become warnings of the verdict.
 	Remarks []string
-	// unproven is a change of leader that the final reads lack, and that the store may still have.
+	// unproven is set only if the values of registers are names of leaders. It is a write, that is, a change of leader, which
+	// later reads lack. That proves no loss, since the nodes may only be caches of a store that still has the write.
 	unproven *histories.Operation
 	// proofs has the reads that prove the losses. A loss that the system's own record shows has none.
 	proofs []lackingRead
@@ -34,7 +35,7 @@ type Proven struct {
 func (p Proven) hasLoss() bool { return p.Count != nil && p.Count.Writes > 0 }
 
 // proveLosses combines the proofs of package missed with the ones that need versions, sums or the event "store-has".
-// A log that has a write overrules no proof, since either may be wrong.
+// A proof stands even if the system's own log has the write, since the log may be wrong too.
 func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
 	found := s.countLosses(order, misses)
 	for _, e := range misses.Lost {
@@ -59,7 +60,11 @@ func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
 	case len(byReads) == 0:
 		return Proven{}
 	}
-	found := Proven{Count: &verdicts.Lost{Writes: len(byReads), Acknowledged: s.countAcknowledged()}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(byReads))}
+	found := Proven{
+		Count:        &verdicts.Lost{Writes: len(byReads), Acknowledged: s.countAcknowledged()},
+		IsLowerBound: true,
+		Writes:       slices.Sorted(maps.Keys(byReads)),
+	}
 	if s.model.ValueKind() == written.Sets {
 		return s.describeLostElements(found, misses)
 	}

@@ -18,12 +18,17 @@ import (
 //	the reader   the node that answered s.Read. s.Reader says whether it follows, takes over later or takes the writes
 //	at risk      s.isAtRisk(): the holder may have failed or lost the lead before the read
 //	went back    s.Had != nil: the reader had returned a newer state before
+//	evidence     a read that returned the write, or a later write that builds on it. s.hasEvidence searches these
 //
 // situation.explain tries every rule with the fate Lost. If none applies, the first rule that finds the write kept
 // sets the fate. If no rule applies, the entry stays unexplained. A rule may cite a read or a fault in s.excuse, for the
 // verifier. hasEvidence does so for the read that it finds.
 //
-// Many rules end with isOnlyBehind, since lag explains nothing if all reads of the key stay stale.
+// s.nodes knows who led and which node acknowledged each write. A node is an index into History.Nodes, where 0 means that
+// the history does not name the node.
+//
+// Many rules end with isOnlyBehind. It requires that the key shows progress later, or that the history ends too soon
+// for that. Lag explains nothing if all reads of the key stay stale.
 
 // rule gives an entry a fate if it finds evidence for that fate. It must not rely on an earlier rule.
 type rule struct {
@@ -92,8 +97,8 @@ func (s *situation) thirdNodeTakesKeyFirst() bool {
 	return false
 }
 
-// holderOutlivedRead reports whether the history shows that the holder had not failed by the time of the read. The
-// holder must not be at risk. With recorded leaders, that is evidence enough.
+// holderOutlivedRead reports whether the history shows that the holder had not failed by the time of the read. The caller
+// must have checked that the holder is not at risk. With recorded leaders, that is evidence enough.
 func (s *situation) holderOutlivedRead() bool {
 	if s.nodes.NamesLeaders() {
 		return true
@@ -179,10 +184,12 @@ func (s *situation) nextReadShowsLaterWriteOfHolder() bool {
 	})
 }
 
-// hasHandedOverKey finds an old leader of one key in a history without leaders. Other keys may have other
-// leaders, so their writes say nothing here. The holder must keep the key until after the read:
+// hasHandedOverKey is for a history without leaders. It finds a reader that used to take the writes of the key, and is
+// stale because they have moved to the holder:
 //
 //	write 1 at n2; write 2 at n1; read 1 at n2; write 3 at n1
+//
+// The holder must keep the key until after the read. Other keys may have other leaders, so their writes are ignored.
 func (s *situation) hasHandedOverKey() bool {
 	isOnlyFollower := s.Reader == leaders.Follows && s.Had == nil
 	isOtherNode := s.Read.Node != 0 && s.Read.Node != s.Write().Node
@@ -209,8 +216,8 @@ func (s *situation) hasHandedOverKey() bool {
 	return false
 }
 
-// isShownBySurvivor finds a follower that lacks a write which has left the holder: "n1 is killed; read 1
-// at n2; read 2 at n3".
+// isShownBySurvivor finds a follower that lacks a write which has survived the trouble of its holder, usually because it
+// was replicated: "n1 is killed; read 1 at n2; read 2 at n3".
 func (s *situation) isShownBySurvivor() bool {
 	return s.Reader == leaders.Follows && s.hasEvidence(s.isAtSurvivor)
 }
@@ -229,18 +236,19 @@ func (s *situation) isAtSurvivor(read *histories.Operation) bool {
 	return true
 }
 
-// holderSurvivedAsLeader reports whether a read at the holder counts as evidence. The holder's own copy counts only
-// while nobody has taken over. Unless that read follows s.Read, the holder must also keep the lead until s.Read, without
-// a new fault.
-func (s *situation) holderSurvivedAsLeader(read *histories.Operation) bool {
-	strikesLater := func(f *recorded.Fault) bool { return f.Start > read.Invoked }
-	lastsUntilRead := s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read) && !s.hasFault(s.holder.Node, read.Invoked, s.Read.Completed, strikesLater)
-	leadsAfterRisk := read.Invoked > s.riskFrom && s.nodes.IsInCharge(s.Write(), read)
-	return leadsAfterRisk && (s.Read.Precedes(read) || lastsUntilRead)
+// holderSurvivedAsLeader reports whether a read at the holder that shows the write, the witness, counts as evidence. The
+// holder's own copy counts only if it has outlasted the risk, and while nobody has taken over. If the witness does not
+// follow s.Read, the holder must also keep the lead until s.Read, without a new fault.
+func (s *situation) holderSurvivedAsLeader(witness *histories.Operation) bool {
+	strikesLater := func(f *recorded.Fault) bool { return f.Start > witness.Invoked }
+	keepsLead := s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read)
+	lastsUntilRead := keepsLead && !s.hasFault(s.holder.Node, witness.Invoked, s.Read.Completed, strikesLater)
+	leadsAfterRisk := witness.Invoked > s.riskFrom && s.nodes.IsInCharge(s.Write(), witness)
+	return leadsAfterRisk && (s.Read.Precedes(witness) || lastsUntilRead)
 }
 
-// isShownBySuccessor finds a write that the node after the reader has: "n2 leads; read 1 at n2; n3 leads;
-// read 2 at n3". Other nodes do not count, since they will adopt the state of the node that takes the writes.
+// isShownBySuccessor finds a write that the leader after the reader has: "n2 leads; read 1 at n2; n3 leads; read 2 at
+// n3". A read at a follower would not count, since followers adopt the state of their leader.
 func (s *situation) isShownBySuccessor() bool {
 	return s.hasEvidence(func(read *histories.Operation) bool {
 		return (s.Read.Precedes(read) || s.nodeOf(read) != s.holder.Node) && s.nodes.IsSuccessor(read, s.Read)
