@@ -6,10 +6,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file has the rule for each Reason, followed by its helpers. Only nextVersionFollows is in excuse_versions.go.
-// In the examples, n1 is the holder and n2 the reader, and the history begins with "write 1 at n1; write 2 at n1".
+// An excuse says why a read that lacks an acknowledged write does not show a loss (see excuses.go). This file has the
+// rule that checks each Reason for an excuse, followed by the rule's helpers. Only nextVersionFollows is elsewhere, in
+// excuse_versions.go. Unless they have their own writes, the examples continue this history:
+//
+//	write 1 at n1; write 2 at n1
+//
+// "The write" is the write of 2, and "the read" is a read of 1 at n2. n2 is the reader. n1 is the holder: the node on
+// which the write depends until it is replicated.
 
-// isOnRecord accepts a read if the system's own log or the event "store-has" lists each write that it lacks.
+// isOnRecord accepts a read if the system itself is known to have each write that the read lacks. The evidence is the
+// system's own log, or the event "store-has", which lists the keys whose writes the durable store has kept.
 func (m *miss) isOnRecord() bool {
 	key := m.h.Keys[m.read.Key]
 	isInStore := slices.Contains(m.store.Keys, key)
@@ -22,9 +29,11 @@ func (m *miss) isOnRecord() bool {
 	return true
 }
 
-// lackedWrites yields all writes that were acknowledged before the read, and that it lacks.
+// lackedWrites yields the writes that were acknowledged before the read, and that come after the read's state in the
+// replayed order of its key.
 func (m *miss) lackedWrites(yield func(*histories.Operation) bool) {
 	for _, s := range m.replay.states[m.replay.stateOf[m.Read]+1:] {
+		// A state without a write is the initial state of the next key.
 		if s.write == none || m.h.Operations[s.write].Invoked > m.read.Invoked {
 			return
 		}
@@ -34,8 +43,8 @@ func (m *miss) lackedWrites(yield func(*histories.Operation) bool) {
 	}
 }
 
-// holderWasHealthy accepts "read 1 at n2", if nothing had happened to n1 by then. The leader itself may lack the write
-// only briefly.
+// holderWasHealthy accepts "read 1 at n2" as ordinary lag, if nothing had happened to n1 by then. If the reader is itself
+// the leader, it may lack the write only briefly.
 func (m *miss) holderWasHealthy() bool {
 	if m.wasReplaced(m.write.Invoked, m.read.Invoked) || m.holderWasThreatened() {
 		return false
@@ -47,15 +56,16 @@ func (m *miss) holderWasHealthy() bool {
 	return !m.readerLeads() || m.leaderAppliesLate()
 }
 
-// leaderAppliesLate reports whether the reader lacks only writes that it has committed itself in its present term, and
-// not for long.
+// leaderAppliesLate reports whether the reader, which leads, may only be slow to apply its own writes. It must have
+// committed each lacked write itself, must not have begun a new term since, and must be behind for less than longLag.
 func (m *miss) leaderAppliesLate() bool {
-	termOfWrite := len(m.termsBefore(m.write.Invoked))
+	termOfWrite := len(m.termsBefore(m.write.Invoked)) // the first term is 1
 	// If the holder was not yet the recorded leader, it took the write in the next term, which was recorded late.
 	if m.leaderAt(m.write.Invoked) != m.holder {
 		termOfWrite++
 	}
-	if m.reader != m.holder || m.termsBegunBy(m.read) > termOfWrite || timeBetween(m.write, m.read) >= longLag {
+	isHolderInSameTerm := m.reader == m.holder && m.termsBegunBy(m.read) <= termOfWrite
+	if !isHolderInSameTerm || timeBetween(m.write, m.read) >= longLag {
 		return false
 	}
 	// Another node can have acknowledged one of these writes only by forwarding it to the reader.
@@ -70,10 +80,15 @@ func (m *miss) leaderAppliesLate() bool {
 	return true
 }
 
-// readerWasDeposed accepts an old leader that lacks a write which another node acknowledged. The takeover was then
-// recorded late: "n2 leads; write 2 at n3; n1 leads; read 1 at n2".
+// readerWasDeposed accepts an old leader that lacks a write which another node acknowledged:
+//
+//	n2 leads; write 2 at n3; n1 leads; read 1 at n2
+//
+// By the recorded terms, n3 forwarded the write to n2. But then n2 would have it. So n1 had already taken over and
+// committed the write, and the takeover was recorded late.
 func (m *miss) readerWasDeposed() bool {
-	isReplacedLater := slices.ContainsFunc(m.terms[len(m.termsBefore(m.write.Invoked)):], func(t histories.Term) bool { return t.Node != m.reader })
+	termsAfterWrite := m.terms[len(m.termsBefore(m.write.Invoked)):]
+	isReplacedLater := slices.ContainsFunc(termsAfterWrite, func(t histories.Term) bool { return t.Node != m.reader })
 	wasKilled := m.wasHit(m.reader, m.write.Invoked, m.read.Completed, kills)
 	isReaderRecordedLeader := m.WasForwarded && m.reader == m.holder
 	wasAcknowledgedElsewhere := m.write.Node != m.read.Node
@@ -95,8 +110,8 @@ func (m *miss) readerHadFault() bool {
 	return hitReaderButNotHolder && wasBetweenWriteAndRead
 }
 
-// isShownByRead accepts "read 1 at n2; read 2 at n2", and a read of the 2 at any node that the loss of n1 cannot affect.
-// The cited read, which shows the write, is the witness.
+// isShownByRead accepts an excuse that cites another read, the witness, which shows that the write still exists. That may
+// be the reader's own, as in "read 1 at n2; read 2 at n2", or a read at another node whose copy is likely to last.
 func (m *miss) isShownByRead() bool {
 	if !m.isPlaced(m.Cites) || m.h.Operations[m.Cites].F != histories.Read || !m.showsWrite(m.Cites) {
 		return false
@@ -105,9 +120,10 @@ func (m *miss) isShownByRead() bool {
 	node := m.h.Nodes[witness.Node]
 	isLater := witness.Completed > m.read.Invoked
 	switch {
-	case m.mayShowDeposedCopy(witness, m.write, m.read): // that copy may be discarded
+	case m.mayShowDeposedCopy(witness, m.write, m.read): // a deposed leader's copy may be discarded
 		return false
-	case witness.Node == m.read.Node && isLater: // the reader caught up, unless it is a leader that got the value anew
+	case witness.Node == m.read.Node && isLater:
+		// The reader caught up. But a leader may have lost the write, and then got the same value from a later write.
 		return !m.readerLeads() || !m.replay.mayBeOfLaterWrite(m.Cites)
 	case m.readerLeads(): // a follower will adopt the reader's state, so only a later leader counts
 		return m.isAtLeader(witness) && m.termsBegunBy(witness) > m.termsBegunBy(m.read)
@@ -126,7 +142,7 @@ func (m *miss) holderWasUndisturbedSince(witness *histories.Operation) bool {
 	strikesLater := func(f *histories.FaultSpan) bool { return f.Start > witness.Invoked && (kills(f) || cuts(f)) }
 	isUndisturbed := !m.wasHit(m.holder, witness.Invoked, m.read.Completed, strikesLater)
 	from := m.write.Invoked
-	if m.isAtLeader(witness) { // it may have been replaced and elected again, and still has the write
+	if m.isAtLeader(witness) { // earlier takeovers do not matter: the holder leads again, and still has the write
 		from = witness.Invoked
 	}
 	return isUndisturbed && !m.wasReplaced(from, m.read.Invoked) && !m.writesHaveMoved()
@@ -142,6 +158,7 @@ func (m *miss) showsWrite(read int32) bool {
 	if r.objects.AreSets || m.h.Operations[read].Key != m.read.Key || r.stateOf[read] < r.stateOf[m.Write] {
 		return false
 	}
+	// The read returned a later write of the same register. Check that this write was made on top of the lacked one.
 	later := &m.h.Operations[r.states[r.stateOf[read]].write]
 	if later.Invoked > m.read.Completed {
 		return false

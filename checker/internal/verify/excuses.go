@@ -11,8 +11,8 @@ import (
 //
 //	write 1 at n1; write 2 at n1; read 1 at n2
 //
-// To pass, the check must give an Excuse for such a read, for example that n2 was cut off. This file checks what
-// all excuses have in common, and then passes each to the rule for its reason:
+// To pass, the check for lost writes must give an Excuse for such a read, for example that n2 was cut off. The verifier
+// does not trust it. This file checks what all excuses have in common, and then passes each to the rule for its reason:
 //
 //	excuse_reasons.go     the rules
 //	excuse_versions.go    the rule that counts versions
@@ -22,9 +22,10 @@ import (
 
 // Excuse says why a read that lacks an acknowledged write does not show a loss.
 type Excuse struct {
-	// Write is the first write that Read lacks. The read says nothing about later ones, since nodes apply writes in order.
+	// Read and Write are indexes into History.Operations. Write is the first write that Read lacks. The read says nothing
+	// about later ones, since nodes apply writes in order.
 	Read, Write int32
-	// Cites depends on the reason.
+	// Cites is the index of the evidence. The constants of Reason say what it refers to.
 	Cites  int32
 	Reason Reason
 	// WasForwarded is set if the write depended on the recorded leader until it was replicated, and not on the node that
@@ -32,21 +33,21 @@ type Excuse struct {
 	WasForwarded bool
 }
 
-// Reason is the kind of an excuse. Each has one method of miss, with an example.
+// Reason is the kind of an excuse. miss.reasonHolds calls the rule for each, and the rules have examples.
 type Reason uint8
 
 // The reasons.
 const (
 	NoReason           Reason = iota
-	IsOnRecord                // cites nothing
-	HolderWasHealthy          // cites nothing
-	ReaderWasDeposed          // cites nothing
-	ReaderHadFault            // cites an index into History.FaultSpans
-	IsShownByRead             // cites that read
-	NextVersionFollows        // cites the write with that version
+	IsOnRecord                // the system's own record has the write; cites nothing
+	HolderWasHealthy          // nothing had happened that could lose the write; cites nothing
+	ReaderWasDeposed          // the read was at a leader that had been replaced; cites nothing
+	ReaderHadFault            // a fault kept the write from the read's node; cites an index into History.FaultSpans
+	IsShownByRead             // another read shows the write; cites that read
+	NextVersionFollows        // the version of a later write counts the write; cites that later write
 )
 
-// excuseJudge has what all excuses of a history are compared with.
+// excuseJudge checks the excuses of one history. It has the facts about the history that the rules need.
 type excuseJudge struct {
 	replay       *Replay
 	h            *histories.History
@@ -60,7 +61,8 @@ type excuseJudge struct {
 	store               histories.StoreHas
 	areWritesLeaderOnly bool
 
-	// The next three are the results of acknowledgedWrites. They are set only in a history without terms.
+	// The next three are set only in a history without terms. acks has the acknowledged writes in order of invocation, and
+	// lastAck has the last one of each node. writesAlternate is set if the writes ever left a node and came back to it.
 	acks, lastAck   []int32
 	writesAlternate bool
 
@@ -126,12 +128,11 @@ func isAcknowledgedWrite(op *histories.Operation) bool {
 	return op.F != histories.Read && op.Outcome == histories.Happened
 }
 
-// miss is a read that lacks a write, together with its excuse. In the examples of its methods, n1 is the holder and n2
-// the reader, and the history begins with "write 1 at n1; write 2 at n1".
+// miss is a read that lacks a write, together with its excuse. The embedded fields Read and Write are indexes of
+// operations, while read and write point to the same operations.
 type miss struct {
 	*excuseJudge
 	Excuse
-	// read and write are the operations with the indexes Excuse.Read and Excuse.Write.
 	read, write *histories.Operation
 	// reader is the node of the read, and holder the node on which the write depended, if the excuse is right. A name is
 	// empty if the history does not say.
@@ -158,7 +159,8 @@ func (j *excuseJudge) newMiss(e Excuse) miss {
 	return m
 }
 
-// accepts reports whether an excuse clears its read. lacked is the first acknowledgement of a write that the read lacks.
+// accepts reports whether an excuse is valid, so that its read does not show a loss. lacked is the first acknowledgement
+// of a write that the read lacks.
 func (j *excuseJudge) accepts(e Excuse, lacked completion) bool {
 	if !j.citesFirstLackedWrite(e, lacked) {
 		return false
@@ -200,7 +202,8 @@ func (m *miss) reasonHolds() bool {
 	return false
 }
 
-// isPlaced reports whether an index is that of an operation in the replayed order.
+// isPlaced reports whether an index is that of an operation in the replayed order. An index from an excuse must pass this
+// test before it is used.
 func (j *excuseJudge) isPlaced(op int32) bool {
 	return op >= 0 && int(op) < len(j.h.Operations) && j.replay.stateOf[op] != none
 }
@@ -219,7 +222,7 @@ func (m *miss) isLackedByAllFinalReads() bool {
 	}
 	r := m.replay
 	for _, i := range m.finalReadsOf[m.read.Key] {
-		if r.stateOf[i] < r.stateOf[m.Write] {
+		if r.stateOf[i] < r.stateOf[m.Write] { // this final read lacks the write too
 			continue
 		}
 		// A newer value counts too, unless it was written during the final reads: that would hide the loss.

@@ -7,11 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file finds the first write under a later leader. An old leader's overlap is measured from there:
+// An overlap is the time for which an old leader goes on answering after a later leader has begun to take writes. This
+// file finds where an overlap begins: at the first operation which shows a write under a later leader.
 //
+//	history                                            the overlap begins at
 //	n1 leads; n2 leads; write 2 at n2                  the acknowledgement of the write
 //	n1 leads; n1 is cut off; write 2 at n2; n2 leads   the same, although the takeover is recorded later
 //	n1 leads; n2 leads; write 2 times out; read 2      the read, if neither went to n1
+//
+// In all functions, t is the term of the old leader, n1 above. t.successor is the event "n2 leads".
 
 // firstWriteAfter returns the first operation to show a write that is surely under a later leader than t, or nil. That
 // is the acknowledged write, or a read of its value. A write at the successor counts even before the takeover is
@@ -34,7 +38,8 @@ func (l *Leaders) firstWriteAfter(t *term) (first *histories.Operation) {
 			continue
 		}
 		isWrite := l.of(op) == writeService && !l.mayBeAtOlderLeader(op, t)
-		// A write that was sent earlier may still have been committed by the old leader.
+		// Remember the value of a write, acknowledged or not, unless it was sent so early that the old leader may have
+		// committed it.
 		wasSentTooLateForOldLeader := op.Invoked > t.successor.At.Position || op.Call > separatedFrom
 		if isWrite && op.F == histories.Write && wasSentTooLateForOldLeader {
 			isLaterValue[keyAndValue{op.Key, op.Argument}] = true
@@ -55,7 +60,7 @@ func (l *Leaders) firstWriteAfter(t *term) (first *histories.Operation) {
 // histories.OpenTime.
 func (t *term) separatedFrom() int64 {
 	if f := t.faultAtTakeover(histories.Cuts | histories.Pauses | histories.Kills); f != nil {
-		return f.From + f.Beginning + reactionTime
+		return f.From + f.Beginning + reactionTime // Beginning is how long it took to inject the fault
 	}
 	return histories.OpenTime
 }
@@ -78,12 +83,16 @@ func (l *Leaders) wasWrittenBefore(read *histories.Operation, t *term) bool {
 	})
 }
 
-// mayBeAtOlderLeader reports whether a write went to a node that seems to have kept the role from a term before t.
+// mayBeAtOlderLeader reports whether a write went to a node that seems to have kept the leader's role from a term before
+// t. Such a write is another deposed leader's, and shows nothing about a later leader.
 func (l *Leaders) mayBeAtOlderLeader(write *histories.Operation, t *term) bool {
-	// Keep the tenures of the write's node that began before t, and had not ended when the write was sent.
+	// A tenure is a time in which a node took itself for the leader. Keep the tenures of the write's node whose terms
+	// began before t, and that had not ended when the write was sent.
 	all := l.tenuresOf[nodeAndKey{write.Node, t.election.Key}]
 	all = all[:sort.Search(len(all), func(i int) bool { return all[i].election.At.Position >= t.election.At.Position })]
 	all = all[sort.Search(len(all), func(i int) bool { return all[i].until() > write.Invoked }):]
+	// The node may have stepped down without an event. So it takes a sign that it had not: it resigned only later, it
+	// claimed the lead, or only leaders take writes.
 	return slices.ContainsFunc(all, func(older *tenure) bool {
 		return older.resignation != nil || len(older.claims) > 0 || l.leaderOnly.Writes
 	})

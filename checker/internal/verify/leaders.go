@@ -13,31 +13,35 @@ import (
 //
 //	n1 leads; n2 leads; write 2 at n2; read 1 at n1
 //
-// An answer is late if its node had been replaced, had not resigned, and did not answer as a follower. The events that
-// show this are looked up, so a pass need not cite them. Each late answer needs an assumption that the pass names, and
-// that fits the history of the node.
+// An answer is late if its node had been replaced, had not resigned, and did not answer as a follower. The verifier finds
+// the late answers itself. One that would break a claim is tolerated only under an assumption, such as "a leader that was
+// killed comes back as a follower". The verdict must name the assumption to the user, unless the history guarantees it,
+// and the assumption must fit what happened to the node.
+//
+// A tenure is a time in which a node took itself for the leader. An overlap runs from the first write under a later
+// leader to an answer of the old leader: from the write of 2 to the read of 1 above.
 //
 // tenures.go reads the events about roles, old_leaders.go adds what the operations show about each old leader, and
 // first_write.go finds the write with which an overlap begins.
 
-// The assumptions that can clear a late answer.
+// The assumptions under which a late answer is not a deposed leader's.
 const (
-	returnsFollowing = "returns-following"
-	upToDateFollows  = "up-to-date-follows"
-	rightfulWrites   = "rightful-writes"
+	returnsFollowing = "returns-following"  // a leader that was down comes back as a follower
+	upToDateFollows  = "up-to-date-follows" // an old leader that returns a later leader's write has become a follower
+	rightfulWrites   = "rightful-writes"    // a write at a node of unknown role went to the rightful leader
 )
 
 // OverlapClaim is what a verdict says about overlaps.
 type OverlapClaim struct {
-	// Longest is the shortest limit that holds.
+	// Longest is the longest overlap that the verdict admits. Any limit from there on holds.
 	Longest time.Duration
-	// NamedBelow says for each assumption below which limit a pass names it.
+	// NamedBelow has a duration for each assumption. The verdict names the assumption if the user's limit is shorter.
 	NamedBelow map[string]time.Duration
 }
 
 // NoStaleLeader confirms that no deposed leader served a stale read, under the named assumptions.
 func (l *OldLeaders) NoStaleLeader(named []string) error {
-	if l.stale == nil {
+	if l.stale == nil { // no read is stale
 		return nil
 	}
 	named = slices.Concat(named, l.h.Guarantees())
@@ -74,8 +78,9 @@ func (l *OldLeaders) OverlapsWithin(claim OverlapClaim) error {
 	return nil
 }
 
-// maxOverlapClearedByAssumption returns the overlap up to which the pass admits that it rests on an assumption. What the
-// history guarantees need not be named, so then there is no limit.
+// maxOverlapClearedByAssumption returns the longest overlap that an assumption may excuse. For longer limits the verdict
+// names no assumption, so it must be true without one. An assumption that the history guarantees need not be named, and
+// so may excuse an overlap of any length.
 func (l *OldLeaders) maxOverlapClearedByAssumption(claim OverlapClaim) time.Duration {
 	longest := time.Duration(0)
 	for _, name := range []string{returnsFollowing, upToDateFollows, rightfulWrites} {
@@ -89,7 +94,7 @@ func (l *OldLeaders) maxOverlapClearedByAssumption(claim OverlapClaim) time.Dura
 
 // confirmOverlap is OverlapsWithin for one old leader. maxAssumed is the result of maxOverlapClearedByAssumption.
 func (l *OldLeaders) confirmOverlap(old *oldLeader, limit, maxAssumed time.Duration) error {
-	var lastAsLeader *histories.Operation
+	var lastAsLeader *histories.Operation // the last answer in the overlap that counts as a leader's
 	for i, end := l.sentBetween(old.from, old.until()); i < end; i++ {
 		op := &l.h.Operations[i]
 		if !l.isLate(old, op) || op.Return <= old.firstWrite.Return || old.hadResignedAt(op.Return) {
@@ -114,7 +119,8 @@ func (l *OldLeaders) confirmOverlap(old *oldLeader, limit, maxAssumed time.Durat
 	return nil
 }
 
-// isLate reports whether the node of a tenure answered an operation after it had been replaced, and not as a follower.
+// isLate reports whether an old leader answered an operation after it had been replaced, and not as a follower. The
+// callers check that it had not resigned.
 func (l *Leaders) isLate(old *oldLeader, op *histories.Operation) bool {
 	if op.Node != old.node || op.Completed <= old.replaced {
 		return false
@@ -122,11 +128,12 @@ func (l *Leaders) isLate(old *oldLeader, op *histories.Operation) bool {
 	if !op.IsAnswered() || op.Return == histories.OpenTime {
 		return false
 	}
-	// A claim between a resignation and an election may be about that election.
+	// "n1 resigns; n1 claims; n1 leads": the claim seems to resume the old role, but may be an early sign of the new term.
 	isEarlyClaim := old.isResumed() && old.resignation == nil && old.reelection != nil
 	return !isEarlyClaim && l.isLedBy(op, old.term) && l.h.RoleAnswerOf(op).Role != histories.FollowerRole
 }
 
+// hadResignedAt reports whether the node had certainly resigned by a time.
 func (t *tenure) hadResignedAt(at int64) bool {
 	return t.resignation != nil && t.resignation.At.Latest <= at
 }
@@ -151,22 +158,24 @@ func (l *OldLeaders) mayHaveSteppedDown(old *oldLeader, answer int32) bool {
 		return false
 	case old.stoppedServing < op.Completed || old.upToDate <= op.Completed:
 		return true
-	case isInForceAt(old.partition, op): // it cannot have followed anybody, but it may have been elected again
+	case isInForceAt(old.partition, op): // cut off, it cannot be a follower, but its next election may be near
 		return old.reelection != nil && op.Return >= old.reelection.At.Earliest-electionTime
 	}
-	// Nothing tells its role, so it counts as a leader only if it missed what another node had.
+	// Nothing shows the node's role. It counts as a leader only if the answer was a read that missed another node's write.
 	return l.missedElsewhere(answer) == nil
 }
 
-// wasInterrupted reports whether a pause or a kill may have delayed an answer that was served in time.
+// wasInterrupted reports whether a pause or a kill of the leader took effect while an operation was under way. The node may
+// then have served the operation before the fault, and only the answer came late.
 func (t *term) wasInterrupted(op *histories.Operation) bool {
 	return slices.ContainsFunc(t.faults, func(f histories.FaultSpan) bool {
 		return f.Traits.Any(killingTraits|histories.Pauses) && op.Call <= f.From+f.Beginning && f.Start < op.Completed
 	})
 }
 
-// wasSeenToStop reports whether an old leader resigned, was elected again, was up to date or left a request unserved,
-// after its last answer as leader and before its partition began to heal.
+// wasSeenToStop reports whether an old leader stopped acting as leader by itself, after its last answer as leader. It did
+// if it resigned, was elected again, was up to date or left a request unserved, before its partition began to heal. If
+// only the healing stopped it, a longer partition might have made the overlap longer too.
 func (l *Leaders) wasSeenToStop(old *oldLeader, last *histories.Operation) bool {
 	healed := histories.OpenTime
 	if f := old.partition; f != nil {

@@ -6,15 +6,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file says what may have happened to the holder of a write that a read lacks (a miss, see excuses.go): a fault, or a
-// failover in a history that records no leaders.
+// A miss is a read that lacks an acknowledged write (see excuses.go). This file finds out whether something happened to
+// the write's holder, the node on which the write depended until it was replicated. It looks for faults, and for signs
+// of a failover in a history that records no leaders.
 
 // holderWasThreatened reports whether a fault may have cost the write: the holder was killed, or was already cut off when
 // it got the write.
 func (m *miss) holderWasThreatened() bool {
 	return m.wasHit(m.holder, m.write.Invoked, m.read.Completed, func(f *histories.FaultSpan) bool {
 		if kills(f) {
-			// A holder that itself takes a write long after its kill has restarted.
+			// The history may leave out the restart. But a node that accepts a write long after its kill must have restarted.
 			isAtHolder := m.write.Node != 0 && m.h.Nodes[m.write.Node] == m.holder
 			hasRestarted := isAtHolder && m.write.Call-f.From >= int64(longLag)
 			return !hasRestarted
@@ -24,7 +25,7 @@ func (m *miss) holderWasThreatened() bool {
 }
 
 // wasHit reports whether a matching fault may have hit a node between two positions. The empty name stands for any node,
-// and a fault that names no node may have hit each.
+// and a fault that names no node may have hit any node.
 func (m *miss) wasHit(node string, from, to int32, matches func(*histories.FaultSpan) bool) bool {
 	for i := 0; i < len(m.faults) && m.faults[i].Start < to; i++ {
 		f := &m.faults[i]
@@ -39,14 +40,17 @@ func (m *miss) wasHit(node string, from, to int32, matches func(*histories.Fault
 	return false
 }
 
+// cuts reports whether a fault is a network partition that took effect.
 func cuts(f *histories.FaultSpan) bool { return f.NoEffect == "" && f.Traits.Any(histories.Cuts) }
 
+// kills reports whether a fault took effect, and is of a kind that ends a process.
 func kills(f *histories.FaultSpan) bool {
 	return f.NoEffect == "" && f.Traits.Any(killingTraits)
 }
 
-// lastWriteOfHolder is for a history without leaders, where a failover shows only in that the holder acknowledges no
-// further write. It returns the holder's last one if that came before the read, and otherwise none.
+// lastWriteOfHolder returns the index of the last write that the holder acknowledged in the whole history, if that write
+// was sent before the read. In a history without leaders, such an end of its writes may mean a failover. It returns none
+// if the holder wrote after the read, if the holder is not known, or if the history records leaders.
 func (m *miss) lastWriteOfHolder() int32 {
 	if m.hasTerms || m.write.Node == 0 || m.lastAck[m.write.Node] > m.Read {
 		return none

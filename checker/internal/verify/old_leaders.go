@@ -13,6 +13,9 @@ import (
 //	write 2 at n2      the first write under a later leader, so n1 is replaced from here at the latest
 //	read 1 at n1       a stale read at a deposed leader
 //	read 2 at n1       n1 is up to date, so it is assumed to follow from here on
+//
+// A term runs from one event "leads" to the next. A tenure is a time in which a node takes itself for the leader, and may
+// outlast the node's term (see tenures.go).
 
 // UpToDateAnswer cites a read at an old leader that returned a write of a later leader. The checks supply these, as
 // indexes of operations, and the verifier tests each one.
@@ -30,17 +33,18 @@ type oldLeader struct {
 	*tenure
 	// firstWrite is the first write that is surely under a later leader, or a read of its value if that ended sooner. It may be nil.
 	firstWrite *histories.Operation
-	// replaced is the takeover, or firstWrite if that came earlier.
+	// replaced is when the takeover was recorded, or when firstWrite completed if that came earlier.
 	replaced int32
 	// stoppedServing is when the node was killed or refused a request, and upToDate when it returned a later leader's write.
 	stoppedServing, upToDate int32
-	// claimedUntil is the time of its last claim, and partition what cut it off at the takeover, or nil.
+	// claimedUntil is the time at which the node last said that it leads, or 0.
 	claimedUntil int64
-	partition    *histories.FaultSpan
+	// partition is the fault that kept the node from its successor at the takeover, or nil.
+	partition *histories.FaultSpan
 }
 
 // Replaced finds out what happened to each tenure, from the stale reads and the up-to-date answers that the checks cite.
-// stale must be complete if the result is asked for NoStaleLeader.
+// A caller that goes on to NoStaleLeader must pass all stale reads.
 func (l *Leaders) Replaced(stale []StaleRead, cited []UpToDateAnswer) *OldLeaders {
 	o := &OldLeaders{Leaders: l, stale: newStaleReadTable(l.h, stale)}
 	citedAt := map[int16][]UpToDateAnswer{} // by the node that answered
@@ -56,7 +60,7 @@ func (l *Leaders) Replaced(stale []StaleRead, cited []UpToDateAnswer) *OldLeader
 	return o
 }
 
-// oldLeaderOf finds out what happened to a tenure. cited has the citations of reads at its node.
+// oldLeaderOf finds out what happened to a tenure. cited has the up-to-date answers that the checks cite for its node.
 func (o *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
 	old := &oldLeader{
 		tenure:       t,
@@ -77,8 +81,9 @@ func (o *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
 // partition is what cut it off at the takeover, or nil.
 func (l *Leaders) firstKillOrRefusal(t *tenure, partition *histories.FaultSpan) int32 {
 	position := histories.Open
-	// A killed node is assumed to come back as a follower. An undated resignation without any claim may have been reported
-	// after the restart, by a node that had come back as leader. The kill then does not count.
+	// A killed node is assumed to come back as a follower. But take "n1 is killed; n1 resigns", where n1 never claims the
+	// lead, and the resignation does not say how late it was recorded. n1 may have come back as leader, and resigned only
+	// then. So the kill does not count.
 	mayHaveResumed := t.resignation != nil && !t.resignation.Dated && len(t.claims) == 0
 	if kill := t.firstKill(); kill != nil && !mayHaveResumed {
 		position = kill.Start
@@ -122,7 +127,8 @@ func (o *OldLeaders) returnsLaterWrite(t *tenure, cited UpToDateAnswer) bool {
 	return o.mayHaveReturned(read, write) && !o.mayBeOwnDelete(read, write)
 }
 
-// mayBeOwnDelete reports whether the node of a read that found nothing had itself deleted the key since another write.
+// mayBeOwnDelete reports whether a read found nothing, and its own node had acknowledged a delete of the key after the
+// write named since was sent. The empty result then does not show that the node got that write.
 func (l *Leaders) mayBeOwnDelete(read, since *histories.Operation) bool {
 	first, end := l.sentBetween(since.Invoked, read.Invoked)
 	if read.Result != nilDatum || first >= end {

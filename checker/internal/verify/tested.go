@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// That no deposed leader served a stale read means little if no client gave it the chance. This file confirms that one did:
+// "No deposed leader served a stale read" means little if no client ever read from a deposed leader. This file confirms
+// that the history has a read which could have been stale:
 //
 //	n1 leads
 //	n2 leads         Test.Takeover
@@ -18,8 +19,8 @@ import (
 type Test struct {
 	// Takeover is the position of the successor's event "leads".
 	Takeover int32
-	// Write is a write under a later leader. Shown is the write itself if it was acknowledged in time, or else a read
-	// that returned it. Read was then sent to the old leader.
+	// These are indexes of operations. Write is a write under a later leader. Shown is the write itself if it was
+	// acknowledged before Read, or else a read that returned it. Read was then sent to the old leader.
 	Write, Shown, Read int32
 }
 
@@ -55,6 +56,7 @@ func (l *Leaders) WasTested(test Test) error {
 // fault may have kept the news from it.
 func (l *Leaders) mayHaveMissedTakeover(old *term, read *histories.Operation) bool {
 	wasKilled := old.wasKilledBefore(read)
+	// A tenure is a time in which the node took itself for the leader. One term may have several.
 	mayHaveRole := func(t *tenure) bool {
 		isReadInTenure := t.term == old && t.from < read.Completed && read.Invoked < t.until()
 		resignsLater := t.resignation != nil && t.resignation.At.Earliest >= read.Call
@@ -62,6 +64,7 @@ func (l *Leaders) mayHaveMissedTakeover(old *term, read *histories.Operation) bo
 		// A restart ends the role, unless the node says that it still has it.
 		return isReadInTenure && (isSeenWithRole || !wasKilled)
 	}
+	// A fault hides the takeover if it began before it, and lasted until about when the read was sent.
 	isUnderFault := func(f histories.FaultSpan) bool {
 		return f.Start < old.successor.At.Position && read.Call-reactionTime <= f.To && !wasKilled
 	}
@@ -74,7 +77,8 @@ func (t *term) wasKilledBefore(read *histories.Operation) bool {
 	if kill == nil || max(kill.Start, kill.Exited) >= read.Invoked {
 		return false
 	}
-	// A kill that is only guessed from the name of a fault was none if its target answers meanwhile.
+	// Unless the fault is declared to be a kill, that is only guessed from its name. The guess is wrong if the node answers
+	// during the fault.
 	answeredDuringKill := wasAnswered(read) && kill.Stop >= read.Invoked
 	return kill.Declared || !answeredDuringKill
 }
@@ -84,7 +88,8 @@ func (l *Leaders) hasOperations(indexes ...int32) bool {
 	return slices.Min(indexes) >= 0 && int(slices.Max(indexes)) < len(l.h.Operations)
 }
 
-// mayHaveReturned reports whether a read may have returned a write. It compares values only for registers and sets.
+// mayHaveReturned reports whether a read may have returned the value of a write. It compares values only for registers
+// and sets.
 func (l *Leaders) mayHaveReturned(read, write *histories.Operation) bool {
 	isRead := read.F == histories.Read || read.F == histories.Txn || read.F == histories.CAS
 	isWrite := l.of(write) == writeService && write.Outcome != histories.Failed
