@@ -31,7 +31,7 @@ type Experiment struct {
 	// Confirmed allows faults on nodes that the run did not start, as --yes does.
 	Confirmed bool
 
-	// load returns the experiment without any flag. Each call returns a system of its own.
+	// load returns the experiment as it is before any call of Set. Each call creates a new system, with its own settings.
 	load       func() (experiment.Experiment, error)
 	isFromFile bool
 	flags      flags
@@ -41,7 +41,7 @@ type Experiment struct {
 
 var _ stalemate.Experiment = Experiment{}
 
-var errZero = errors.New("expected an experiment from New or ReadFile")
+var errZeroExperiment = errors.New("expected an experiment from New or ReadFile")
 
 // New returns the default experiment on a built-in system, such as "etcd". "stalemate run --help" lists the systems.
 func New(system string) (Experiment, error) {
@@ -68,15 +68,15 @@ func ReadFile(name string) (Experiment, error) {
 	return Experiment{Store: described.Store, load: load, isFromFile: true, described: described}, nil
 }
 
-// Set does what a flag of "stalemate run" does: Set("size", "5") is --size 5. It takes the flags that say which
-// cluster is used, what its clients do and which faults it gets, except --server-version. The flags of the check are
-// in [stalemate.Options].
+// Set does what a flag of "stalemate run" does: Set("size", "5") is --size 5. It accepts the flags that say which
+// cluster is used, what its clients do and which faults it gets, except --server-version. The flags that say how the
+// run is checked are fields of [stalemate.Options] instead.
 //
-// An unknown flag or an invalid value is an error, and changes nothing. The order of flags does not matter, so only
-// [stalemate.Run] refuses those that exclude each other or have no effect.
+// An unknown flag or an invalid value is an error, and changes nothing. Flags may be set in any order, so Set
+// cannot tell whether they fit together. [stalemate.Run] refuses flags that exclude each other or have no effect.
 func (x *Experiment) Set(flag, value string) error {
 	if x.load == nil {
-		return errZero
+		return errZeroExperiment
 	}
 	// The settings of a system are behind a pointer, which copies of x share. So start from a new system.
 	described, err := x.load()
@@ -107,11 +107,12 @@ func (x Experiment) Record(ctx context.Context, required *stalemate.Requirements
 	return recorded.Run.Dir, err
 }
 
-// complete returns the experiment with its fields and all that its flags imply, unless the flags do not fit together.
+// complete returns x.described with Store, Confirmed and the settings that the flags imply. It returns an error if
+// the flags do not fit together.
 func (x Experiment) complete() (experiment.Experiment, error) {
 	described := x.described
 	if x.load == nil {
-		return described, errZero
+		return described, errZeroExperiment
 	}
 	described.Store = x.Store
 	described.Confirmed = x.Confirmed
@@ -123,7 +124,7 @@ func (x Experiment) complete() (experiment.Experiment, error) {
 
 // adjustDefaults changes the defaults that depend on the given flags, as the command does.
 func (x Experiment) adjustDefaults(described *experiment.Experiment) {
-	hasOwnTime := !described.HasDefaultLoad() // also if it comes from the file
+	hasOwnTime := !described.HasDefaultLoad() // a length of the run in the experiment file counts like --time
 	isGiven := func(flag string) bool { return x.flags.has(flag) || (flag == "time" && hasOwnTime) }
 	if x.isFromFile {
 		described.AdjustFileToGiven(isGiven)

@@ -17,7 +17,7 @@ import (
 // flag is one call of Set.
 type flag struct{ name, value string }
 
-// flags are in the order of their calls, which matters for a flag that may be repeated.
+// flags lists the calls of Set in their order, which matters for a flag that may be repeated.
 type flags []flag
 
 // hostFlags name the user's containers or pods.
@@ -30,7 +30,7 @@ func (all flags) has(name string) bool {
 	return slices.ContainsFunc(all, func(f flag) bool { return f.name == name })
 }
 
-// settings are those of an experiment, by the names of their flags.
+// settings has the settings of an experiment, indexed by the names of their flags.
 type settings map[string]systems.Setting
 
 func settingsOf(x *experiment.Experiment) settings {
@@ -41,7 +41,7 @@ func settingsOf(x *experiment.Experiment) settings {
 	return byFlag
 }
 
-// applyTo sets the settings of an experiment. Its errors do not repeat a value, since that may be a secret.
+// applyTo sets the setting of each flag in x. Its errors do not repeat a value, since the value may be a secret.
 func (all flags) applyTo(x *experiment.Experiment) error {
 	known := settingsOf(x)
 	for _, f := range all {
@@ -77,6 +77,7 @@ func (all flags) implyConnect(x *experiment.Experiment) error {
 // check returns an error for flags that exclude each other. It also refuses a flag that has no effect, since
 // whoever sets a flag relies on its effect.
 func (all flags) check(x *experiment.Experiment) error {
+	// A trouble is a named failure scenario, which --trouble chooses.
 	if ignored := x.IgnoredByTrouble(all.has); len(ignored) > 0 {
 		return fmt.Errorf("--%s has no effect, because a trouble has its own faults and times", ignored[0])
 	}
@@ -89,19 +90,23 @@ func (all flags) check(x *experiment.Experiment) error {
 		if !known.worksAt(s, x.Place) {
 			return fmt.Errorf("--%s has no effect with --on %s", f.name, x.Place)
 		}
-		if s.Beside != "" && !known.isSet(s.Beside) {
-			return fmt.Errorf("--%s works only with --%s", f.name, s.Beside)
+		if prerequisite := s.Beside; prerequisite != "" && !known.isSet(prerequisite) {
+			return fmt.Errorf("--%s works only with --%s", f.name, prerequisite)
 		}
 	}
 	return nil
 }
 
-// worksAt reports whether a setting has an effect in a place.
+// worksAt reports whether a setting has an effect in a place, which is where the nodes run (--on). A setting
+// works everywhere if it lists no Places, or if one of the settings in its list Unless is set.
 func (known settings) worksAt(s systems.Setting, place systems.Place) bool {
 	return s.Places == nil || slices.Contains(s.Places, place) || slices.ContainsFunc(s.Unless, known.isSet)
 }
 
-// isSet reports whether a setting has a certain value, as in "workload set", or any value except none, as in "faults".
+// isSet evaluates a condition from Setting.Beside or Setting.Unless. A condition has one of two forms:
+//
+//	"workload log"  the setting workload has the value "log"
+//	"faults"        the setting faults has any value other than "" and "none"
 func (known settings) isSet(condition string) bool {
 	name, wanted, wantsValue := strings.Cut(condition, " ")
 	value := known[name].String()

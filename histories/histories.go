@@ -11,8 +11,8 @@
 //	pending.OK(histories.Event{Node: "n1"})
 //	history, err := recorder.History()
 //
-// Only the order of the events says what happened before what. So an operation can only seem to take longer than it
-// did, and a violation that a check finds is real.
+// Only the order of the events says what happened before what. The recorded interval of an operation contains the
+// real one, so a delay in recording may hide a violation, but cannot create one.
 package histories
 
 import impl "github.com/stalemate-io/stalemate/internal/histories"
@@ -47,6 +47,6 @@ func String(s string) Value { return impl.String(s) }
 // List returns a list as a value. For example, the argument of a compare-and-set is List(expected, next).
 func List(elements ...Value) Value { return impl.List(elements...) }
 
-// At returns the Version of an [Event] for a number by which the system orders its writes, such as a zxid or
-// a revision. The number must not be negative.
+// At returns n as a value for the field Version of an [Event]. n is the number by which the system orders its writes,
+// such as a zxid or a revision. It must not be negative.
 func At(n int64) impl.Version { return impl.At(n) }

@@ -15,8 +15,9 @@ import (
 // headline_finding.go the first line, headline_advice.go what to do, and headline_reservations.go what else the reader
 // must know. headline_write.go writes it as plain text.
 
-// Opening is what every report for people begins with, in this order. All of it is about one finding: the worst that
-// breaks a requirement, or in a pass the worst of all.
+// Opening is what every report for people begins with, in this order. It centres on one finding, that is,
+// one thing that went wrong: the worst that breaks a requirement, or in a pass the worst of all. The first two lines
+// show Label, Finding and Advice:
 //
 //	FAIL: b2 skipped the move of t-10 to b1.
 //	Let each node apply updates from one ordered log, so that it notices a gap.
@@ -29,17 +30,18 @@ type Opening struct {
 	NextStep string
 	// Advice follows NextStep, except in a list of several results. It may be empty too.
 	Advice string
-	// Incident has the story of the finding, and may be nil. Why says why the system behaves so, if that is known.
+	// Incident has the story of the finding: the steps that led to it, with their times. It may be nil.
 	Incident *verdicts.Incident
-	Why      string
+	// Why explains why the system behaved as in the incident. It is empty if that is not known.
+	Why string
 	// Proof has the operations that prove the finding. It may be nil.
 	Proof *verdicts.Anomaly
-	// Assumed names the assumptions about leaders that the result rests on, and what would replace them.
+	// Assumed names the assumptions about leaders that the result rests on, and says how to replace them by facts.
 	Assumed string
-	// Scope gives the class, what was required, and what was tested under which faults.
+	// Scope gives the class of the result (such as ordered lag), what was required, and what was tested under which faults.
 	Scope string
 	// Result is like Label, but is CRASHED if the answer is undecided and a server crashed. Label is then UNDECIDED,
-	// as the exit code has it.
+	// to match the exit code.
 	Result string
 
 	// Reservations has sentences about what else the reader must know. Each gets a line of its own.
@@ -61,9 +63,10 @@ func asSingleLines(sentences []string) []string {
 // Opening returns what the reports begin with. There has to be a verdict.
 func (j *Judged) Opening() Opening { return j.openingOf(j.findings()) }
 
-// findings returns what the result is about.
+// findings returns the main finding of the result, and the others that a report should mention.
 func (j *Judged) findings() finding.Result { return finding.Choose(j.Verdict, j.Ruling) }
 
+// openingOf puts the findings into words. found is the result of j.findings.
 func (j *Judged) openingOf(found finding.Result) Opening {
 	v := j.Verdict
 	f := &found.Finding
@@ -95,7 +98,7 @@ func (j *Judged) openingOf(found finding.Result) Opening {
 }
 
 // causeBesideStory returns a sentence with the cause that a simulation has found for the proof of f. It returns "" if
-// there is none, or if the incident is explained without it.
+// there is no such cause, or if the incident already gives one, in its Why or among its steps.
 func causeBesideStory(v *verdicts.Verdict, f *finding.Finding) string {
 	if f.Proof == nil || f.Incident == nil {
 		return ""
@@ -107,15 +110,19 @@ func causeBesideStory(v *verdicts.Verdict, f *finding.Finding) string {
 	return sentenceEnd(prefixed("Cause: ", naming.Anomaly(v, f.Proof).Cause))
 }
 
-// story returns the steps of the finding's story.
+// story returns the steps of the finding's story, or nil if there is none to tell.
 func (o Opening) story() []verdicts.Step {
-	if e := o.Incident; e == nil || (e.IsOnlyStory() && !e.Divergence.IsTold()) { // it has only a picture to add
+	if o.Incident == nil {
+		return nil
+	}
+	// An incident that exists only to carry a divergence, and cannot explain it, adds nothing but a picture.
+	if o.Incident.IsOnlyStory() && !o.Incident.Divergence.IsTold() {
 		return nil
 	}
 	return o.Incident.Story()
 }
 
-// isAbout reports whether a finding concerns a requirement of some kind.
+// isAbout reports whether a finding concerns a requirement of one of the given kinds.
 func isAbout(f *finding.Finding, about ...verdicts.About) bool {
 	return f.Requirement != nil && slices.Contains(about, f.Requirement.About)
 }

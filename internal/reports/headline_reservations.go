@@ -7,8 +7,8 @@ import (
 
 // This file collects Opening.Reservations: what a reader of the first line must also know, such as that a server crashed.
 
-// reservations returns sentences on what the reader must know beside the finding f. It leaves out what the first line
-// is about.
+// reservations returns sentences on what the reader must know beside the finding f. It leaves out what the report's
+// first line already says about f.
 func (j *Judged) reservations(f *finding.Finding) []string {
 	v := j.Verdict
 	all := assumptionSentences(v)
@@ -33,11 +33,14 @@ func (j *Judged) reservations(f *finding.Finding) []string {
 	add(j.conditionSentences()...)
 	add(j.unfinishedSentence())
 	add(j.metadataReservations(f)...)
-	switch final := j.Final(); {
+	final := j.Final()
+	failsWithUndecidedClass := final.Answer == verdicts.Violated && final.Class == verdicts.ClassUndecided
+	switch {
 	case final.Answer == verdicts.Holds:
 		add(j.reservationsOfPass(f)...)
-	case final.Answer == verdicts.Violated && final.Class == verdicts.ClassUndecided && hasOwnClause(f):
-		all = append(all, reasonSentence(final.Reason, v)) // it says why lag and divergence cannot be told apart
+	case failsWithUndecidedClass && hasOwnClause(f):
+		// The first line describes f instead of giving the reason, which says why lag and divergence cannot be told apart.
+		all = append(all, reasonSentence(final.Reason, v))
 	}
 	for _, n := range v.Notes {
 		if IsInOpening(n) && n.Code != verdicts.CodeAssumed { // the assumptions are at the start already
@@ -47,8 +50,9 @@ func (j *Judged) reservations(f *finding.Finding) []string {
 	return all
 }
 
-// mentionsOutagesBeside reports whether outages belong among the reservations of the finding f. A failure for another
-// reason mentions them only if they break a limit, or may break it.
+// mentionsOutagesBeside reports whether outages belong among the reservations of the finding f. They do not if f
+// itself is about outages. Otherwise a pass or an undecided result always mentions them, and a failure does so only if
+// they break the limit on outages, or may break it.
 func (j *Judged) mentionsOutagesBeside(f *finding.Finding) bool {
 	if isAbout(f, verdicts.AboutOutages) {
 		return false
@@ -63,7 +67,8 @@ func IsInOpening(n verdicts.Note) bool {
 	return n.Code == verdicts.CodeMaybeLost || n.Code == verdicts.CodeDeposedController || n.Code == verdicts.CodeAssumed
 }
 
-// assumptionSentences returns a sentence for each thing that a pass assumes about its files.
+// assumptionSentences returns a sentence for each assumption about how to read an ambiguous input file. Another
+// interpretation of the file might have given another answer.
 func assumptionSentences(v *verdicts.Verdict) (sentences []string) {
 	for _, n := range v.Notes {
 		if n.Code == verdicts.CodeAssumed {

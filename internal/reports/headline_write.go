@@ -8,7 +8,7 @@ import (
 
 // This file writes an Opening as plain text.
 
-// writeOpening writes the result and all that explains it.
+// writeOpening writes the first line of a report, followed by the advice, the reservations, the story and the other findings.
 func (p *printer) writeOpening(j *Judged, o Opening) {
 	p.firstLine(o.Label, o.Finding)
 	if advice := joinSentences(o.NextStep, o.Advice); advice != "" {
@@ -45,18 +45,22 @@ func (p *printer) writeStory(steps []verdicts.Step) {
 	}
 }
 
-// firstLine writes the result and the finding about a history, a run or logs. Colours are added after the lines were
-// broken, since they take no space. A line break takes the place of one space, so the parts keep their lengths.
+// firstLine writes the first line of a report, such as "FAIL: b2 skipped the move of t-10 to b1.", with a coloured label.
+//
+// It wraps the text before it adds the colour, because escape codes must not count towards the width of a line.
+// Wrapping only replaces spaces with line breaks, so the label is still the first len(label) bytes.
 func (p *printer) firstLine(label, finding string) {
 	text := Wrap(label+": "+sentenceEnd(finding), p.TextOptions)
 	p.paint(labelColor(label), text[:len(label)])
 	p.WriteString(text[len(label):])
 }
 
+// writeReservations writes each sentence as an item of a list.
 func (p *printer) writeReservations(sentences []string) {
 	p.wrap("  - ", 4, sentences...)
 }
 
+// printParagraphs writes each text after an empty line.
 func (p *printer) printParagraphs(texts []string) {
 	for _, text := range texts {
 		p.WriteByte('\n')

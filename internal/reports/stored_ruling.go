@@ -5,33 +5,37 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// ByStoredAnswer returns a verdict as judged by the final answer that is stored in it, so that flags and policies
-// count too. A verdict without a final answer is judged by its own promises.
+// This file rebuilds a policy.Ruling from a stored verdict. Reports are made from a ruling, which has a policy.Finding
+// for each requirement. A verdict stores only a summary of each finding, as a verdicts.Requirement in its final answer.
+
+// ByStoredAnswer returns a verdict as judged by the final answer that is stored in it, which reflects the flags
+// and the policy of that check. A verdict without a final answer is judged by the levels that its read paths promise.
 func ByStoredAnswer(name string, v *verdicts.Verdict) *Judged {
 	if v.Final == nil {
 		return ByPromises(name, v)
 	}
-	return &Judged{Name: name, Verdict: v, Ruling: rulingIn(v)}
+	return &Judged{Name: name, Verdict: v, Ruling: restoreRuling(v)}
 }
 
-// rulingIn returns the ruling that the final answer of a verdict lists.
-func rulingIn(v *verdicts.Verdict) *policy.Ruling {
+// restoreRuling rebuilds the ruling from v.Final, which must not be nil.
+func restoreRuling(v *verdicts.Verdict) *policy.Ruling {
 	ruling := &policy.Ruling{Policy: v.Final.Policy, Answer: v.Final.Answer}
 	for _, r := range v.Final.Requirements {
-		if r.Answer == "" {
+		if r.Answer == "" { // the requirement does not apply to this history
 			ruling.Unapplied = append(ruling.Unapplied, r)
 		} else {
-			ruling.Findings = append(ruling.Findings, findingOf(r, v))
+			ruling.Findings = append(ruling.Findings, restoreFinding(r, v))
 		}
 	}
 	return ruling
 }
 
-// findingOf is the reverse of policy.Ruling.Requirements, for one requirement of a verdict.
-func findingOf(r verdicts.Requirement, v *verdicts.Verdict) policy.Finding {
+// restoreFinding is the reverse of policy.Ruling.Requirements, for one requirement of a verdict.
+func restoreFinding(r verdicts.Requirement, v *verdicts.Verdict) policy.Finding {
 	f := policy.Finding{
-		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, From: r.From, Answer: r.Answer, Why: r.Why, Basis: policy.WholeOf(v),
-		Assumes: r.Assumes,
+		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, From: r.From,
+		Answer: r.Answer, Why: r.Why, Assumes: r.Assumes,
+		Basis: policy.WholeOf(v),
 	}
 	if r.About == verdicts.AboutLevel || r.About.IsStaleness() {
 		f.Basis = policy.OfPath(v, r.Path)
@@ -46,21 +50,31 @@ func findingOf(r verdicts.Requirement, v *verdicts.Verdict) policy.Finding {
 		verdicts.AboutMetadata, verdicts.AboutLastingLag, verdicts.AboutLog, verdicts.AboutRun, verdicts.AboutInvariant, verdicts.AboutReads, verdicts.AboutEntry:
 		// Their findings get no further field.
 	}
-	if r.Status == verdicts.StatusNotChecked && r.Answer == verdicts.Holds { // a suspicion that is allowed
+	// r.Answer is what the requirement contributed to the final answer, so it is Holds if the user allowed a violation
+	// or a suspected one. f.Answer is the answer before any such allowance, which r.Status still shows.
+	countsAsHeld := r.Answer == verdicts.Holds
+	switch {
+	case r.Status == verdicts.StatusNotChecked && countsAsHeld:
 		f.Answer = verdicts.Undecided
 		f.Excused = r.Why
-	}
-	if r.Status != verdicts.StatusBroken {
-		return f
-	}
-	f.Answer = verdicts.Violated
-	if r.Answer == verdicts.Holds {
-		f.Excused = r.Why
-	}
-	if f.Level != "" {
-		f.Kinds = policy.Breaking(f.Level, f.Reads)
-	} else if r.About.IsStaleness() {
-		f.Kinds = []verdicts.Kind{verdicts.KindTooStale}
+	case r.Status == verdicts.StatusBroken:
+		f.Answer = verdicts.Violated
+		f.Kinds = kindsThatBreak(&f)
+		if countsAsHeld {
+			f.Excused = r.Why
+		}
 	}
 	return f
+}
+
+// kindsThatBreak returns the kinds of anomalies that violate the requirement of f. It returns nil unless that
+// requirement is a level or a limit on staleness.
+func kindsThatBreak(f *policy.Finding) []verdicts.Kind {
+	switch {
+	case f.Level != "":
+		return policy.Breaking(f.Level, f.Reads)
+	case f.About.IsStaleness():
+		return []verdicts.Kind{verdicts.KindTooStale}
+	}
+	return nil
 }

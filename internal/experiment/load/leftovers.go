@@ -16,14 +16,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file sees to it that a run leaves no data in a cluster that outlives it:
+// This file makes sure that a run leaves no data in a cluster that outlives it:
 //
 //  1. Before the run creates its keys or its topic, recordKeysAsLeftover writes their name to a journal, LeftoverFile.
 //  2. At the end, removeRunData removes the data, and then the journal.
 //  3. If that fails, or the run is killed, the journal remains. From it, stalemate clean can find the cluster and the data.
 
-// Leftover is what a run creates in a cluster that somebody else runs. From before it is created
-// until it is removed, it is recorded in a file of the run's folder, which the run has locked.
+// Leftover describes the data that a run creates in a cluster that somebody else runs, and how to reach that
+// cluster. It is the content of LeftoverFile, which the run keeps locked.
 type Leftover struct {
 	Version  int                 `json:"version"`  // see migrate.LeftoverVersion
 	System   string              `json:"system"`   // the name of the system
@@ -45,9 +45,9 @@ func (l *Leftover) UnmarshalJSON(text []byte) error {
 
 // Hosts says where to find the nodes again, if the system's settings have no addresses.
 type Hosts struct {
-	// Containers are ids.
+	// Containers has the ids of the nodes' containers.
 	Containers []string `json:"containers,omitempty"`
-	// Pods is a kubernetes.Choice.
+	// Pods is a kubernetes.Choice as JSON.
 	Pods json.RawMessage `json:"pods,omitempty"`
 	// AreTemporary is true if the hosts and all their data are removed at the end of the run.
 	AreTemporary bool `json:"-"`
@@ -56,11 +56,11 @@ type Hosts struct {
 // LeftoverFile is the file in a run's folder that holds its Leftover.
 const LeftoverFile = "to-remove.json"
 
-// readAndRemoveTimeout is how long a run has to read back all that it wrote and to remove it, and
-// RemoveTimeout how long removing alone is tried.
 const (
+	// readAndRemoveTimeout is how long a run may take to read back all that it wrote and to remove it.
 	readAndRemoveTimeout = time.Minute
-	RemoveTimeout        = 10 * time.Second
+	// RemoveTimeout is how long a removal may take if nothing has to be read back first.
+	RemoveTimeout = 10 * time.Second
 )
 
 // recordKeysAsLeftover returns the name of the run's keys, after it has recorded them as a leftover. It records
@@ -71,7 +71,13 @@ func (e *Env) recordKeysAsLeftover() (name string, err error) {
 	if dataOf == nil || !e.Connected {
 		return name, nil
 	}
-	l := Leftover{Version: migrate.LeftoverVersion, System: e.System.Describe().Name, Settings: e.settingsToReconnect(), Name: name, Data: dataOf(name)}
+	l := Leftover{
+		Version:  migrate.LeftoverVersion,
+		System:   e.System.Describe().Name,
+		Settings: e.settingsToReconnect(),
+		Name:     name,
+		Data:     dataOf(name),
+	}
 	if e.Hosts != nil {
 		l.Hosts = *e.Hosts
 	}
@@ -79,7 +85,8 @@ func (e *Env) recordKeysAsLeftover() (name string, err error) {
 	return name, err
 }
 
-// settingsToReconnect returns the value for Leftover.Settings.
+// settingsToReconnect returns the settings with which stalemate clean can connect to the cluster again. In a setting
+// that may be repeated, each secret is replaced by a ${NAME}.
 func (e *Env) settingsToReconnect() map[string][]string {
 	settings := map[string][]string{}
 	for _, s := range e.System.Settings() {
@@ -94,17 +101,17 @@ func (e *Env) settingsToReconnect() map[string][]string {
 }
 
 // removeRunData removes what the run has created in a cluster that outlives it. can has the abilities of that data,
-// and used says whether any operation on it succeeded.
+// and wasUsed says whether any operation on it succeeded.
 //
-// Data that remains is no error of the run. It becomes a warning, as do the system's remarks about the data.
-func (e *Env) removeRunData(can systems.DataAbilities, used bool) error {
+// A failure to remove the data is not returned as an error. It becomes a warning, as do the system's remarks about the data.
+func (e *Env) removeRunData(can systems.DataAbilities, wasUsed bool) error {
 	var warnings []verdicts.Note
 	if can.Remarks != nil {
 		warnings = folder.Notes(verdicts.CodeSystemRemark, can.Remarks()...)
 	}
 	var removeErr error
 	if e.hasDataToRemove(can) {
-		removeErr = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTimeout, used)
+		removeErr = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTimeout, wasUsed)
 	}
 	journalErr := e.closeLeftover(removeErr == nil)
 	if removeErr != nil {
@@ -126,7 +133,8 @@ func (e *Env) hasDataToRemove(can systems.DataAbilities) bool {
 	return e.leftover != nil || (e.Connected && can.Remove != nil)
 }
 
-// closeLeftover deletes the run's journal, if it has one. Unless the data is gone, it leaves the file for stalemate clean.
+// closeLeftover closes the run's journal, if there is one. It deletes the file if the data is gone, and otherwise
+// leaves it for stalemate clean.
 func (e *Env) closeLeftover(isDataGone bool) error {
 	switch {
 	case e.leftover == nil:
@@ -137,7 +145,7 @@ func (e *Env) closeLeftover(isDataGone bool) error {
 	return e.leftover.Close()
 }
 
-// removeTopic is like removeRunData for the topic of brokers.
+// removeTopic is like removeRunData for the topic that a workload on brokers has used.
 func (e *Env) removeTopic() error {
 	can := e.Cluster.Can
 	return e.removeRunData(systems.DataAbilities{Remarks: can.TopicRemarks, Remove: can.RemoveTopic}, true)
@@ -145,11 +153,12 @@ func (e *Env) removeTopic() error {
 
 // RemoveKeys removes the keys of a run from a cluster. The error names what remains.
 //
-// It first calls remove, with which the keys remove themselves, and gives that the time patience. If remove fails or is
-// nil, it lets the cluster remove the keys by their name. used says whether any operation on the keys succeeded.
-func RemoveKeys(from systems.ClusterWithAbilities, remove func(context.Context) error, name string, patience time.Duration, used bool) (err error) {
+// It first calls remove, which is the keys' own Remove function, and timeout limits that call. If remove fails or is
+// nil, it falls back on the cluster's RemoveData, which finds the keys by name. wasUsed says whether any operation
+// on the keys succeeded.
+func RemoveKeys(from systems.ClusterWithAbilities, remove func(context.Context) error, name string, timeout time.Duration, wasUsed bool) (err error) {
 	if remove != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		if err = remove(ctx); err == nil {
 			return nil
@@ -161,16 +170,17 @@ func RemoveKeys(from systems.ClusterWithAbilities, remove func(context.Context) 
 		err = removeByName(from, name, err)
 	}
 	// If the server denies access and no operation ever succeeded, the keys could not be created either.
-	wereNeverCreated := !used && errors.As(err, new(*systems.DeniedError))
+	wereNeverCreated := !wasUsed && errors.As(err, new(*systems.DeniedError))
 	if err == nil || wereNeverCreated {
 		return nil
 	}
 	return fmt.Errorf("%s could not be removed: %w", data, oneLine{err})
 }
 
-// removeByName retries the cluster's RemoveData for up to RemoveTimeout. It returns nil if an attempt succeeds, and
-// otherwise the last error that the timeout did not cause, if there is one. earlierErr is the error of an attempt by
-// other means, or nil.
+// removeByName retries the cluster's RemoveData for up to RemoveTimeout. It returns nil if an attempt succeeds.
+//
+// Otherwise it returns the last error, but prefers an earlier one to an error that the timeout caused, which says
+// little. earlierErr counts as the first of these errors. It comes from the keys' own Remove function, and may be nil.
 func removeByName(from systems.ClusterWithAbilities, name string, earlierErr error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), RemoveTimeout)
 	defer cancel()

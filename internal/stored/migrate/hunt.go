@@ -9,7 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
-// A hunt runs random trials, and keeps its state in hunt.json. These parts of that file matter here:
+// This file upgrades hunt.json. A hunt searches for bugs with many short random runs, called trials. A bug that it has
+// found is a finding. These parts of hunt.json matter here:
 //
 //	subject.flags             the flags that the user gave for all trials
 //	covered.settings          counts by setting, with keys such as "servers=3"
@@ -71,7 +72,7 @@ func renameSettingsOfHunt(hunt object) {
 	})
 }
 
-// wasInVirtualTime reports whether a run that a hunt has kept was made by go test.
+// wasInVirtualTime reports whether a run that a hunt has kept was made by go test, which uses a simulated clock.
 //
 // It returns false if the run is missing or cannot be read, so the finding gets no further setting, and the hunt can still
 // be opened. Package hunt skips such a run too when it decides whether go test replays the findings.
@@ -84,8 +85,9 @@ func wasInVirtualTime(folder fs.FS, runName string) bool {
 	return field[string](run, "deployment") == "test"
 }
 
-// addQuickHandshakes adds quick-handshakes=true to a finding that ran before that setting existed. Handshakes were always
-// quick then, but are not by default now, so a replay would have another timing.
+// addQuickHandshakes adds quick-handshakes=true to a finding that ran before that setting existed. The setting exempts
+// handshakes from the delays of the network. Those releases always did so, but the current default does not, so a replay
+// would have another timing.
 //
 // [UpgradeSchedule] adds the same setting to a schedule of version 1. That is not enough, because the hunt writes the
 // finding's schedule again from hunt.json, and marks it with the current version.

@@ -1,13 +1,13 @@
 package migrate
 
-// A journal says what "stalemate clean" has to undo after a killed run. Releases up to c6db57f7 wrote its records without a
-// version, and they count as version 1.
+// This file upgrades journals, which say what "stalemate clean" has to undo after a killed run. Releases up to commit
+// c6db57f7 wrote their records without a version. Such records count as version 1.
 
 // The current versions of the records in journals.
 const (
-	// LeftoverVersion is that of to-remove.json, which names the data that a run has created in somebody's cluster.
+	// LeftoverVersion is the version of to-remove.json, which names the data that a run has created in somebody's cluster.
 	LeftoverVersion = 2
-	// ContainersVersion is that of to-restore.jsonl, which says what a run has done to somebody's containers.
+	// ContainersVersion is the version of to-restore.jsonl, which says what a run has done to somebody's containers.
 	ContainersVersion = 2
 )
 
@@ -31,8 +31,8 @@ func UpgradeLeftover(text []byte) ([]byte, error) { return leftoverFormat.upgrad
 // UpgradeContainers returns a record of to-restore.jsonl in the current version.
 func UpgradeContainers(text []byte) ([]byte, error) { return containersFormat.upgrade(text) }
 
-// upgradeLeftover1 gives each setting the name of its flag. Unlike in renameSettings, each setting has a list of values,
-// as in {"brokers": ["3"]}.
+// upgradeLeftover1 gives each setting the name of its flag (see setting_names.go). Unlike in renameSettings, each setting
+// has a list of values, as in {"brokers": ["3"]}.
 func upgradeLeftover1(leftover object) error {
 	leftover.changeObject("settings", func(settings object) {
 		for stored, r := range renamings[field[string](leftover, "system")] {
@@ -51,8 +51,8 @@ func upgradeLeftover1(leftover object) error {
 	return nil
 }
 
-// upgradeContainers1 marks the records of the first releases. They always started a whole Compose project, and so did not
-// say which parts of it.
+// upgradeContainers1 sets "started_all" in a record that names a Compose project but has no field "start". The first
+// releases always started the whole project, and so did not record which parts of it they had started.
 func upgradeContainers1(record object) error {
 	if record.has("compose") && !record.has("start") {
 		setField(record, "started_all", true)

@@ -3,6 +3,9 @@
 // A file is upgraded in memory when it is opened, and opening never rewrites it. All other code sees only the current version of
 // each format. Each format has a table with one step for each version, which turns that version into the next.
 //
+// The number in a name such as upgradeRun2 is the version that the step upgrades from. Comments name a release by its
+// commit, such as c6db57f7.
+//
 // To change the shape of a format, raise its version, and add a step for the version before. Never change a step that has
 // been released. Steps work on plain JSON, so that they stay right when the Go types change again.
 package migrate

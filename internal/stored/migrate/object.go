@@ -9,8 +9,8 @@ type object map[string]json.RawMessage
 // has reports whether a field is present, and not null.
 func (o object) has(name string) bool { return o[name] != nil && string(o[name]) != "null" }
 
-// field returns the value of a field, or the zero value if the field is absent. A value of another type also counts as
-// absent here, since decoding the upgraded file reports it.
+// field returns the value of a field, or the zero value if the field is absent. A value of the wrong type also counts
+// as absent. A step need not report such a value, because decoding the upgraded file will.
 func field[T any](o object, name string) (value T) {
 	if err := json.Unmarshal(o[name], &value); err != nil {
 		var zero T

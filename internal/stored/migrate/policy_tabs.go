@@ -7,6 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// indentation matches the spaces and tabs at the start of each line.
 var indentation = regexp.MustCompile(`(?m)^[ \t]+`)
 
 // expandTabsOfPolicy upgrades the policy in a run's requirements if it is indented with tabs. YAML forbids that, but
@@ -19,8 +20,8 @@ func expandTabsOfPolicy(required object) {
 
 // withoutTabs returns a policy that is indented with spaces. A policy that is valid YAML stays as it is.
 //
-// A policy was only stored if it had the same meaning for each usual width of a tab that made it valid. So the first
-// such width is right.
+// It tries tabs of 2, 4 and 8 spaces, and takes the first width that gives valid YAML. That is safe, because earlier
+// releases stored a policy only if all such widths gave it the same meaning.
 func withoutTabs(policy string) string {
 	if !strings.Contains(policy, "\t") || isValidYAML(policy) {
 		return policy

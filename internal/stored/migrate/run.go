@@ -1,5 +1,7 @@
 package migrate
 
+// This file upgrades run.json, which describes a run. The step from version 2 is in run2.go.
+
 // RunVersion is the current version of run.json.
 const RunVersion = 3
 
@@ -20,8 +22,9 @@ func UpgradeRun(text []byte, readVerdict func() ([]byte, error)) ([]byte, error)
 	return runFormat(readVerdict).upgrade(text)
 }
 
-// upgradeRun1 turns a run of version 1 into version 2. The versions differ only in their histories, so the step says how
-// to read the history.
+// upgradeRun1 turns a run of version 1 into version 2. The versions differ only in their histories: in version 1, what
+// a write wrote has to be taken from its response, whatever its invocation says. The step leaves the history alone, and
+// sets the field that tells the reader of the history to do that.
 func upgradeRun1(run object) error {
 	setField(run, "writes_in_answers", true)
 	return nil

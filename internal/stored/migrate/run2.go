@@ -6,8 +6,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// All releases from 148db75 to c6db57f7 wrote runs of version 2, although each added fields. So the step for that version
-// has to look at which fields a run has.
+// This file upgrades a run.json of version 2. All releases from 148db75 to c6db57f7 wrote that version, although each
+// added fields. So the step has to look at which fields a run has.
 
 // upgradeRun2 turns a run of version 2 into version 3.
 func upgradeRun2(run object, readVerdict func() ([]byte, error)) error {
@@ -76,8 +76,8 @@ func renameSettingsOfRun(run object) {
 	}
 }
 
-// addRequired sets "required" in a run that had requirements but did not save them, as those of release f523b8e. final is
-// the final answer in the run's verdict, or nil.
+// addRequired sets "required" in a run that had requirements but did not save them, like the runs of release f523b8e.
+// final is the final answer in the run's verdict, or nil.
 //
 // That answer lists each requirement with its result, but not the anomalies that a policy allowed. That is enough to
 // report the answer, but not to compute it again. So the requirements are marked as incomplete.

@@ -7,8 +7,9 @@ import (
 	"strconv"
 )
 
-// A schedule is a text file that lists faults. If it belongs to a finding of a hunt in virtual time, it begins with
-// comments that give its version and the settings of the finding's trial:
+// This file upgrades schedules. A schedule is a text file that lists faults. A hunt, which is a search for bugs with
+// many random trials, writes a schedule for each bug that it finds. If the trial ran in virtual time, the schedule
+// begins with comments that give its version and the settings of the trial:
 //
 //	# stalemate schedule, version 2
 //	# set seed=7
@@ -26,7 +27,8 @@ func ScheduleVersionLine() string {
 
 var (
 	scheduleVersionLine = regexp.MustCompile(`^\s*# stalemate schedule, version (\d{1,9})\s*$`)
-	settingLine1        = regexp.MustCompile(`^\s*#\s*set\s+([\w-]+)\s*=`)
+	// settingLine1 matches a line such as "# set keys=5" in version 1, and captures the name of the setting.
+	settingLine1 = regexp.MustCompile(`^\s*#\s*set\s+([\w-]+)\s*=`)
 )
 
 // scheduleSteps has, for each earlier version, the function that upgrades the lines of a schedule to the next. Steps only
@@ -73,7 +75,7 @@ func upgradeSchedule1(lines []string) []string {
 	return slices.Concat(lines, []string{"# set " + quickHandshakes + "=true"})
 }
 
-// quickHandshakes is the setting that spares handshakes from the delays of the network. Releases up to d1c24cfc always did
+// quickHandshakes is the setting that exempts handshakes from the delays of the network. Releases up to d1c24cfc always did
 // that, and had no such setting.
 const quickHandshakes = "quick-handshakes"
 

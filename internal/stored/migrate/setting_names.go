@@ -7,7 +7,9 @@ import (
 	"strings"
 )
 
-// Releases up to c6db57f7 stored some settings under another name than their flag, and accepted that name as a flag too.
+// This file gives stored settings the names of their flags. Releases up to c6db57f7 stored some settings under another
+// name, and accepted that name as a flag too.
+//
 // For example, --size 3 was stored as "servers": "3" for ZooKeeper, and as "standbys": "2" for PostgreSQL.
 //
 // Stored files have settings in several forms: as the fields of an object, as objects with a name and a value, as
@@ -15,9 +17,10 @@ import (
 
 // renaming says what has become of a stored name.
 type renaming struct {
+	// flag is the current name of the setting.
 	flag string
-	// uncounted is how much larger the flag's value is. It is 1 if the stored number left out the primary.
-	uncounted int
+	// uncountedNodes is added to the stored number to get the flag's value. It is 1 if the stored number left out the primary.
+	uncountedNodes int
 }
 
 // renamings is indexed by the name of a system, and then by the stored name of a setting.
@@ -27,19 +30,19 @@ var renamings = map[string]map[string]renaming{
 	"kafka-zk":    {"brokers": {flag: "size"}},
 	"kraft":       {"brokers": {flag: "size"}, "nodes": {flag: "addr"}},
 	"nats":        {"servers": {flag: "size"}, "nats-image": {flag: "image"}},
-	"postgres":    {"standbys": {flag: "size", uncounted: 1}, "postgres-image": {flag: "image"}},
+	"postgres":    {"standbys": {flag: "size", uncountedNodes: 1}, "postgres-image": {flag: "image"}},
 	"push":        {"brokers": {flag: "size"}, "nodes": {flag: "addr"}},
-	"redis":       {"replicas": {flag: "size", uncounted: 1}, "redis-image": {flag: "image"}},
+	"redis":       {"replicas": {flag: "size", uncountedNodes: 1}, "redis-image": {flag: "image"}},
 	"zookeeper":   {"servers": {flag: "size"}, "zookeeper-image": {flag: "image"}},
 }
 
 // convert returns the flag's value for a stored value. A value that is not a number stays as it is.
 func (r renaming) convert(value string) string {
 	count, err := strconv.Atoi(value)
-	if r.uncounted == 0 || err != nil {
+	if r.uncountedNodes == 0 || err != nil {
 		return value
 	}
-	return strconv.Itoa(count + r.uncounted)
+	return strconv.Itoa(count + r.uncountedNodes)
 }
 
 // convertJSON is convert for a value in JSON. One that is not a string stays as it is, so that decoding reports it.

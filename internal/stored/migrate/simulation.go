@@ -13,7 +13,8 @@ import (
 // compares the digest of each form with the stored one.
 
 // RecordingsOf yields the history of a simulation in each form that some release has stored, the current one first.
-// There are four, since earlier releases differ from this one in two independent ways.
+// There are four forms, since earlier releases differ from this one in two independent ways: see withRequestsAsValues
+// and withCommitsOfTimedOutRequests.
 func RecordingsOf(events []histories.Event) iter.Seq[[]histories.Event] {
 	return func(yield func([]histories.Event) bool) {
 		if !yield(events) || !yield(withRequestsAsValues(events)) {
@@ -35,14 +36,14 @@ func withRequestsAsValues(events []histories.Event) []histories.Event {
 	events = slices.Clone(events)
 	for i := range events {
 		e := &events[i]
-		request := slices.IndexFunc(e.Extra, func(f histories.Field) bool { return f.Name == "request" })
-		if request < 0 {
+		requestIndex := slices.IndexFunc(e.Extra, func(f histories.Field) bool { return f.Name == "request" })
+		if requestIndex < 0 {
 			continue
 		}
 		if e.Value.IsNil() {
-			e.Value = e.Extra[request].Value
+			e.Value = e.Extra[requestIndex].Value
 		}
-		e.Extra = slices.Concat(e.Extra[:request], e.Extra[request+1:])
+		e.Extra = slices.Concat(e.Extra[:requestIndex], e.Extra[requestIndex+1:])
 	}
 	return events
 }

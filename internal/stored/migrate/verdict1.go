@@ -9,8 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// All releases up to c6db57f7 wrote verdicts of format 1, although each added fields. So the step for that format has to
-// look at which fields a verdict has. It derives the missing ones from the others, or marks them as unknown.
+// This file upgrades a verdict.json of format 1. All releases up to c6db57f7 wrote that format, although each added
+// fields. So the step has to look at which fields a verdict has. It derives the missing ones from the others, or marks
+// them as unknown.
 //
 // A verdict contains further results of the same form: one for each read path in "paths", and one for the check with the
 // system's own log in "with_log".
@@ -18,16 +19,18 @@ import (
 // upgradeVerdict1 turns a verdict of format 1 into format 2.
 func upgradeVerdict1(verdict object) error {
 	upgradeResult1(verdict, nil)
-	verdict.changeElements("failovers", addCutOfFailover)
-	verdict.changeObject("election", markGapsOfElection)
+	verdict.changeElements("failovers", addCutByToFailover)
+	verdict.changeObject("election", markUnknownsOfElection)
 	if verdict.has("facts") {
 		return nil
 	}
 	return addFacts(verdict)
 }
 
-// upgradeResult1 upgrades a result and those inside it. The first releases stored the doubts of a run only as warnings of
-// the outermost result, although they apply to all. outerDoubts passes them down.
+// upgradeResult1 upgrades a result and the results inside it.
+//
+// A doubt is a reason why a history without a violation does not pass. The first releases stored the doubts of a run
+// only as warnings of the outermost result, although they apply to the inner results too. outerDoubts passes them down.
 func upgradeResult1(result object, outerDoubts []histories.Note) {
 	notes := notesOf(field[[]string](result, "warnings"), field[[]histories.Note](result, "notes"))
 	if len(notes) > 0 {
@@ -42,7 +45,8 @@ func upgradeResult1(result object, outerDoubts []histories.Note) {
 	result.changeObject("with_log", func(withLog object) { withLog.changeObject("judgement", upgradeInner) })
 }
 
-// addDoubts sets the field "doubts" of an undecided result that lacks it. The result's reason must be among them.
+// addDoubts sets the field "doubts" of an undecided result that lacks it. If the result's reason is not among the
+// given doubts, it becomes the first doubt.
 func addDoubts(result object, doubts []histories.Note) {
 	isUndecided := field[verdicts.Answer](result, "holds") == verdicts.Undecided
 	if !isUndecided || len(field[[]histories.Note](result, "doubts")) > 0 {
@@ -58,8 +62,8 @@ func addDoubts(result object, doubts []histories.Note) {
 // countOfLosses1 matches the count of lost writes with which a reason of format 1 begins.
 var countOfLosses1 = regexp.MustCompile(`^(at least )?\d+ of \d+ acknowledged writes? (is|are) lost(; )?`)
 
-// addReasonBesidesLoss sets that field in a result with lost writes. Its reason then reads like "2 of 9 acknowledged writes
-// are lost; n1 served stale reads", and the field gets the part after the semicolon.
+// addReasonBesidesLoss sets "reason_besides_loss" in a result with lost writes. The reason of such a result reads like
+// "2 of 9 acknowledged writes are lost; n1 served stale reads", and the field gets the part after the semicolon.
 func addReasonBesidesLoss(result object) {
 	lost := field[verdicts.Lost](result, "lost")
 	if lost.Writes == 0 || result.has("reason_besides_loss") {
@@ -80,15 +84,17 @@ func addReasonBesidesLoss(result object) {
 	setField(result, "reason_besides_loss", reason)
 }
 
-// addCutOfFailover sets "cut_by" in a failover that only says that the old leader answered until its fault was healed.
-func addCutOfFailover(failover object) {
+// addCutByToFailover sets "cut_by", which names the event that ended the measurement of how long an old leader went on
+// answering. A failover without that field may still say, in "until_healed", that the event was the healing of the fault.
+func addCutByToFailover(failover object) {
 	if field[bool](failover, "until_healed") && !failover.has("cut_by") {
 		setField(failover, "cut_by", verdicts.CutByHeal)
 	}
 }
 
-// markGapsOfElection marks what the first releases with elections did not record.
-func markGapsOfElection(election object) {
+// markUnknownsOfElection marks as unknown what the first releases with elections did not record: the field "tests", and
+// what ended an overlap of two leaders that was cut short.
+func markUnknownsOfElection(election object) {
 	if !election.has("tests") {
 		setField(election, "tests_unknown", true)
 	}

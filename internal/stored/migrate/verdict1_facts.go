@@ -9,9 +9,11 @@ import (
 )
 
 // Conditions such as --fail-on stale-leader are decided from a verdict's facts. Verdicts of the first releases have none,
-// so this file derives them from the warnings and the episodes.
+// so this file derives them from the warnings and the episodes. An episode is a period in which one node served stale or
+// contradictory reads on one read path. A deposed leader is a node that has been replaced but still acts as leader.
 
-// addFacts sets the field "facts" of a verdict whose warnings already have their codes.
+// addFacts sets the field "facts" of a verdict from its other fields. It looks for warnings by their codes, so
+// upgradeResult1 must have added the codes first.
 func addFacts(verdict object) error {
 	text, err := json.Marshal(verdict)
 	if err != nil {
@@ -69,10 +71,11 @@ func whyEpisodesAreIncomplete(v *verdicts.Verdict) string {
 	return ""
 }
 
-// mayHaveOmittedDeposedLeader reports whether contradictions may have taken the room for every episode of a deposed
-// leader. A verdict lists only the worst episodes of each path, and contradictions rank before deposed leaders.
+// mayHaveOmittedDeposedLeader reports whether the verdict may have left out every episode of a deposed leader. A verdict
+// lists only the worst episodes of each path, and episodes with contradictory reads rank first. So a path with 200 of
+// those has no room for its deposed leaders.
 func mayHaveOmittedDeposedLeader(v *verdicts.Verdict) bool {
-	if v.MoreEpisodes <= 0 {
+	if v.MoreEpisodes <= 0 { // no episode was left out
 		return false
 	}
 	// If nothing but contradictions is listed, the list was cut before the place where deposed leaders would follow.

@@ -4,6 +4,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
+// This file lists the optional abilities of etcd. internal/systems/abilities.go explains each of them.
+
 // Abilities implements systems.System.
 func (s *System) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{

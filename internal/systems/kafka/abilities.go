@@ -6,7 +6,9 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// Abilities returns those of a Kafka that the run starts itself.
+// This file lists the optional abilities of Kafka. internal/systems/abilities.go explains each of them.
+
+// Abilities returns the abilities of a Kafka that the run starts itself.
 func (k *System) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{
 		Lacks:    k.Lacks,
@@ -18,7 +20,7 @@ func (k *System) Abilities() systems.SystemAbilities {
 	}
 }
 
-// Abilities returns those of the user's Kafka.
+// Abilities returns the abilities of the user's Kafka.
 func (k *Existing) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{
 		Adoption: k.Adoption,
@@ -27,7 +29,7 @@ func (k *Existing) Abilities() systems.SystemAbilities {
 	}
 }
 
-// Abilities returns those of the Kafka that System has started.
+// Abilities returns the abilities of the Kafka that System has started.
 func (c *Cluster) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Logs:          c.Logs,
@@ -58,7 +60,7 @@ func (c *Cluster) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of the user's Kafka, at addresses that the user gave.
+// Abilities returns the abilities of the user's Kafka, at addresses that the user gave.
 func (e *existing) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Logs:         e.Logs,
@@ -74,7 +76,7 @@ func (e *existing) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of the user's Kafka in containers or pods, which faults can hit.
+// Abilities returns the abilities of the user's Kafka in containers or pods, which faults can hit.
 func (a *adopted) Abilities() systems.ClusterAbilities {
 	can := a.existing.Abilities()
 	can.Leadership = a.Leadership
@@ -92,7 +94,7 @@ func (a *adopted) Abilities() systems.ClusterAbilities {
 	return can
 }
 
-// Abilities returns those of an adopted Kafka that uses KRaft.
+// Abilities returns the abilities of the user's Kafka in containers or pods, if it uses KRaft.
 func (q *adoptedQuorum) Abilities() systems.ClusterAbilities {
 	can := q.adopted.Abilities()
 	can.Leadership = q.Leadership
@@ -101,7 +103,7 @@ func (q *adoptedQuorum) Abilities() systems.ClusterAbilities {
 	return can
 }
 
-// DataAbilities returns those of the topic that a run's clients use.
+// DataAbilities returns the abilities of the topic that a run's clients use.
 func (l *logs) DataAbilities() systems.DataAbilities {
 	return systems.DataAbilities{
 		LogLeadership: l.LogLeadership,
@@ -109,7 +111,7 @@ func (l *logs) DataAbilities() systems.DataAbilities {
 	}
 }
 
-// DataAbilities returns those of such a topic in the user's Kafka, which the run creates and deletes.
+// DataAbilities returns the abilities of a topic that the run creates in the user's Kafka, and deletes at the end.
 func (t *ownTopic) DataAbilities() systems.DataAbilities {
 	can := t.logs.DataAbilities()
 	can.Remarks = t.Remarks

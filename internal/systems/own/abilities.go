@@ -5,6 +5,8 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
+// This file lists the optional abilities of the user's own system. internal/systems/abilities.go explains each of them.
+
 // Abilities implements systems.System.
 func (s *System) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{
@@ -67,4 +69,5 @@ func (l *logs) DataAbilities() systems.DataAbilities {
 	return can
 }
 
+// A run finds the system's own faults by type assertion, so the compiler would not notice a missing method otherwise.
 var _ nemesis.Faulting = (*System)(nil)

@@ -5,6 +5,8 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
+// This file lists the optional abilities of PostgreSQL. internal/systems/abilities.go explains each of them.
+
 // Abilities implements systems.System.
 func (s *System) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{
@@ -18,7 +20,7 @@ func (s *System) Abilities() systems.SystemAbilities {
 	}
 }
 
-// Abilities returns those of servers that the run has started.
+// Abilities returns the abilities of servers that the run has started.
 func (c *Cluster) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Registers:   c.Registers,
@@ -34,7 +36,7 @@ func (c *Cluster) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of the user's servers, at addresses that the user gave.
+// Abilities returns the abilities of the user's servers, at addresses that the user gave.
 func (f *foreign) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Registers:   f.Registers,
@@ -48,7 +50,7 @@ func (f *foreign) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of the user's servers in containers or pods.
+// Abilities returns the abilities of the user's servers in containers or pods.
 func (a *adoptedServers) Abilities() systems.ClusterAbilities {
 	can := a.foreign.Abilities()
 	can.Claim = a.Claim
@@ -68,4 +70,5 @@ func (r *registers) DataAbilities() systems.DataAbilities {
 	return can
 }
 
+// A run finds the system's own faults by type assertion, so the compiler would not notice a missing method otherwise.
 var _ nemesis.Faulting = (*System)(nil)

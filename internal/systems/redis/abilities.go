@@ -4,6 +4,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
+// This file lists the optional abilities of Redis. internal/systems/abilities.go explains each of them.
+
 // Abilities implements systems.System.
 func (s *System) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{
@@ -16,7 +18,7 @@ func (s *System) Abilities() systems.SystemAbilities {
 	}
 }
 
-// Abilities returns those of servers that the run has started.
+// Abilities returns the abilities of servers that the run has started.
 func (c *cluster) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Registers:    c.Registers,
@@ -33,7 +35,7 @@ func (c *cluster) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of the user's servers, at addresses that the user gave.
+// Abilities returns the abilities of the user's servers, at addresses that the user gave.
 func (f *foreign) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Registers:   f.Registers,
@@ -45,7 +47,7 @@ func (f *foreign) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of the user's servers in containers or pods.
+// Abilities returns the abilities of the user's servers in containers or pods.
 func (a *adoptedServers) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Registers:    a.Registers,

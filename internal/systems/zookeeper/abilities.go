@@ -5,6 +5,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
+// This file lists the optional abilities of ZooKeeper. internal/systems/abilities.go explains each of them.
+
 // Abilities implements systems.System.
 func (s *System) Abilities() systems.SystemAbilities {
 	return systems.SystemAbilities{
@@ -19,7 +21,7 @@ func (s *System) Abilities() systems.SystemAbilities {
 	}
 }
 
-// Abilities returns those of an ensemble in a run, wherever its servers are.
+// Abilities returns the abilities of an ensemble in a run, wherever its servers are.
 func (r *running) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Registers:        r.Registers,
@@ -39,7 +41,7 @@ func (r *running) Abilities() systems.ClusterAbilities {
 	}
 }
 
-// Abilities returns those of servers that were launched outside a run.
+// Abilities returns the abilities of servers that were launched outside a run.
 func (e *Ensemble) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{
 		Claim:      e.Claim,
@@ -55,4 +57,5 @@ func (r *Registers) DataAbilities() systems.DataAbilities {
 	return systems.DataAbilities{Remove: r.Remove}
 }
 
+// A run finds this interface by type assertion, so the compiler would not notice a missing method otherwise.
 var _ tree.System = (*running)(nil)

@@ -31,10 +31,11 @@ func DecodeLatin1(file []byte) []byte {
 func NewReader(r *bufio.Reader) *bufio.Reader {
 	const longestMark = 3
 	head, _ := r.Peek(longestMark)
-	if bytes.Equal(Decode(head), head) {
+	if hasNoMark := bytes.Equal(Decode(head), head); hasNoMark {
 		return r
 	}
 	return bufio.NewReaderSize(transform.NewReader(r, newDecoder()), r.Size())
 }
 
+// newDecoder returns a decoder that follows the byte order mark, and copies a text without one unchanged.
 func newDecoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }

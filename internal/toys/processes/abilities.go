@@ -4,6 +4,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
+// This file lists the optional abilities of the models of Kafka. internal/systems/abilities.go explains each of them.
+
 // Abilities implements systems.Cluster.
 func (c *Cluster) Abilities() systems.ClusterAbilities {
 	return systems.ClusterAbilities{

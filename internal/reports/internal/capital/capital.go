@@ -10,18 +10,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
-// and levels, whose case matters, and anything else that is not a plain word, such as n1.
+// UnlessName capitalizes the first word of a text about the verdict v. The text stays as it is if that word names one
+// of v's nodes, faults, keys or levels, whose case matters. It also stays if it begins with anything other than a plain
+// word, such as n1.
 func UnlessName(text string, v *verdicts.Verdict) string {
-	first := text[:len(text)-len(strings.TrimLeft(text, "abcdefghijklmnopqrstuvwxyz-"))]
-	isWord := first == text || strings.ContainsAny(text[len(first):len(first)+1], " ,:;'")
-	if !isWord || isName(first, v) {
+	rest := strings.TrimLeft(text, "abcdefghijklmnopqrstuvwxyz-")
+	firstWord := text[:len(text)-len(rest)]
+	isPlainWord := rest == "" || strings.ContainsAny(rest[:1], " ,:;'")
+	if !isPlainWord || isName(firstWord, v) {
 		return text
 	}
 	return english.Capitalized(text)
 }
 
-// isName reports whether a verdict knows a word as the name of something.
+// isName reports whether a word is the name of a level, node, key or fault in v.
 func isName(word string, v *verdicts.Verdict) bool {
 	var names []string
 	for _, part := range v.Parts() {
@@ -47,7 +49,7 @@ func isName(word string, v *verdicts.Verdict) bool {
 	return slices.Contains(names, word)
 }
 
-// namesIn returns the nodes and keys that the result of a path names.
+// namesIn returns the nodes and keys that appear in the result for one read path.
 func namesIn(path *verdicts.PathResult) []string {
 	names := xslices.ConvertAll(path.Nodes, func(node verdicts.Share) string { return node.Name })
 	for _, a := range path.Anomalies {
