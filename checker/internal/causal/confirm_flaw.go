@@ -7,14 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file checks a flaw again. It follows the definitions in the plainest way, and uses nothing that
-// the other files have found, except the operations that it is given.
+// A Flaw is a few operations that are claimed to break a consistency level. The files confirm_flaw*.go verify that claim,
+// so that a bug in the fast checks of this package is not reported as a bug of the user's system. They follow the
+// definitions in the plainest way, and use nothing that the fast checks have found, except the flaw itself.
 //
 // A flaw is confirmed in one of three ways:
 //
 //   - isUnexplained: nobody wrote what a read returned, or another operation contradicts its version.
 //   - hasBadPattern, in confirm_flaw_patterns.go: the order that the level demands has a cycle, or a read missed a write
-//     in its past.
+//     in its past, which is the operations that it causally depends on.
 //   - hasOrder, in confirm_flaw_search.go, only for the sequential level: no order of the operations fits.
 //
 // All three see operations as reads and writes of single keys, which confirm_flaw_accesses.go provides.
@@ -24,7 +25,7 @@ type proof struct {
 	h              *histories.History
 	spec           *model.Spec
 	ofTransactions bool
-	ops            []int32
+	ops            []int32 // indexes into h.Operations, in the order of the history
 	// own has the accesses made by ops. all has those accesses to the same keys, in the whole history, that tell
 	// something about the order of writes: writes, reads with a version, and reads of lists.
 	own, all []access
@@ -65,9 +66,14 @@ func newProof(h *histories.History, spec *model.Spec, ops []int32) *proof {
 	return p
 }
 
-// isUnexplained reports whether nobody wrote what a read returned, or another operation contradicts its version.
+// isUnexplained reports whether nobody wrote what a read returned, or another operation contradicts its version. Versions
+// are compared only if the read has exactly one possible source: a single write, or the initial value.
 func (p *proof) isUnexplained(read access) bool {
 	sources := p.possibleWriters(read)
+	if len(sources) != 1 {
+		return len(sources) == 0
+	}
+	readsInitialValue := sources[0] == none
 	contradicts := func(a access) bool {
 		if a.key != read.key || a.version == noVersion || read.version == noVersion {
 			return false
@@ -79,7 +85,7 @@ func (p *proof) isUnexplained(read access) bool {
 		// Nothing is older than the initial value, and no other value has its version.
 		isOlder := a.version < read.version
 		sharesVersion := a.version == read.version && a.value != read.value
-		return sources[0] == none && (isOlder || sharesVersion)
+		return readsInitialValue && (isOlder || sharesVersion)
 	}
-	return len(sources) == 0 || (len(sources) == 1 && slices.ContainsFunc(p.own, contradicts))
+	return slices.ContainsFunc(p.own, contradicts)
 }

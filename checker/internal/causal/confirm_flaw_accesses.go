@@ -13,7 +13,7 @@ import (
 
 // An access is a read or a write of one key.
 type access struct {
-	op      int32
+	op      int32 // the operation that made the access, as an index into History.Operations
 	key     int32
 	isWrite bool
 	// isList is set for an append to a list, and for a read of a list.
@@ -43,7 +43,7 @@ func accessesOf(h *histories.History, i int32, visit func(access)) {
 	accessesOfSteps(h, i, visit)
 }
 
-// accessesOfSteps visits the steps of a transaction. If that has no answer, only its writes are known.
+// accessesOfSteps visits the steps of a transaction. If the transaction got no response, only its writes are known.
 func accessesOfSteps(h *histories.History, i int32, visit func(access)) {
 	op := &h.Operations[i]
 	from, to, isAnswered := h.Data.Steps(op.Result)
@@ -54,11 +54,11 @@ func accessesOfSteps(h *histories.History, i int32, visit func(access)) {
 		step := h.Data.Step(n)
 		a := access{op: i, key: step.Key, isWrite: step.Changes(), value: step.Value, version: noVersion}
 		a.isList = step.Kind == histories.StepList || step.Kind == histories.StepAppend
-		told := h.Data.StepVersion(n)
+		reported := h.Data.StepVersion(n)
 		if a.isWrite {
-			told = model.WrittenVersion(h, i, n)
+			reported = model.WrittenVersion(h, i, n)
 		}
-		if version, ok := told.Get(); ok && !a.isList {
+		if version, ok := reported.Get(); ok && !a.isList {
 			a.version = version
 		}
 		if step.Kind == histories.StepList {
@@ -90,19 +90,22 @@ func (p *proof) versionOf(write access) int64 {
 		return write.version
 	}
 	// A read of the value tells the version, unless it may have returned another write of the same value.
-	isAlike := func(a access) bool { return a.key == write.key && a.value == write.value }
+	hasSameKeyAndValue := func(a access) bool { return a.key == write.key && a.value == write.value }
 	isRepeated := slices.ContainsFunc(p.all, func(a access) bool {
 		isOtherWrite := a.isWrite && a.op != write.op
-		return isOtherWrite && isAlike(a) && a.version == noVersion
+		return isOtherWrite && hasSameKeyAndValue(a) && a.version == noVersion
 	})
 	if isRepeated {
 		return noVersion
 	}
 	for _, read := range p.all {
-		if read.isWrite || !isAlike(read) || read.version == noVersion {
+		if read.isWrite || !hasSameKeyAndValue(read) || read.version == noVersion {
 			continue
 		}
-		hasVersionOfRead := func(other access) bool { return other.isWrite && isAlike(other) && other.version == read.version }
+		// If a write of the same value has the read's version, the read returned that write and not this one.
+		hasVersionOfRead := func(other access) bool {
+			return other.isWrite && hasSameKeyAndValue(other) && other.version == read.version
+		}
 		if !slices.ContainsFunc(p.all, hasVersionOfRead) {
 			return read.version
 		}
@@ -154,7 +157,8 @@ func (p *proof) possibleWriters(read access) (ops []int32) {
 	return ops
 }
 
-// mayRepeat reports whether a write without a version has a value that another write or the beginning has too.
+// mayRepeat reports whether a write to a register has no version of its own, and repeats the initial value or the value
+// of another write. Reads of that value may then report several versions, so a version cannot rule this write out.
 func (p *proof) mayRepeat(write access) bool {
 	if write.version != noVersion || p.ofTransactions {
 		return false

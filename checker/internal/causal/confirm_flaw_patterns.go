@@ -7,7 +7,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file confirms a flaw by building the order that a level demands of its operations, and looking for a cycle.
+// This file confirms a flaw by building the order that a level demands of its operations, and looking for a bad pattern,
+// as Bouajjani et al. call it (see doc.go). The order begins with the past of each operation, which is what the operation
+// causally depends on. There are two bad patterns: a cycle, and a read that missed a write in its past:
+//
+//	client 1: write x=1; write x=2
+//	client 2: read x=2; read x=1      the write of 2 is in the past of this read, and had replaced the 1
 
 // proofOrder is a relation on the operations of a proof. It is true for {a, b} if a must come before b.
 type proofOrder map[[2]int32]bool
@@ -40,33 +45,45 @@ func (p *proof) hasBadPattern(level Level) bool {
 	return slices.ContainsFunc(p.ops, func(i int32) bool { return demanded[[2]int32{i, i}] })
 }
 
-// readsWithCertainWriters returns the reads whose writers are certain. One of a register is left out if its writer is not in the proof.
+// readsWithCertainWriters returns the reads of the proof for which it is certain which writes they returned. A read of a
+// register is left out if it has several possible sources, or if its writer is not another operation of the proof.
 func (p *proof) readsWithCertainWriters() (reads []readWithWriters) {
 	for _, read := range p.own {
 		if read.isWrite {
 			continue
 		}
-		v := readWithWriters{access: read}
 		if read.isList {
-			elements := p.elementsOf(read)
-			for _, a := range p.own {
-				isAppendOfOther := a.isWrite && a.key == read.key && a.op != read.op
-				if isAppendOfOther && slices.Contains(elements, a.value) {
-					v.writers = append(v.writers, a.op)
-				}
-			}
-			reads = append(reads, v)
-		} else if sources := p.possibleWriters(read); slices.Equal(sources, []int32{none}) {
-			reads = append(reads, v)
-		} else if len(sources) == 1 && sources[0] != read.op && slices.Contains(p.ops, sources[0]) {
+			reads = append(reads, readWithWriters{read, p.appendersOf(read)})
+			continue
+		}
+		sources := p.possibleWriters(read)
+		if len(sources) != 1 {
+			continue
+		}
+		switch source := sources[0]; {
+		case source == none: // the initial value
+			reads = append(reads, readWithWriters{access: read})
+		case source != read.op && slices.Contains(p.ops, source):
 			reads = append(reads, readWithWriters{read, sources})
 		}
 	}
 	return reads
 }
 
-// pastOf returns the past of each operation: the earlier operations of its client, and the writes that it read. For the
-// levels above ReadAtomic, it also has the past of these.
+// appendersOf returns the other operations of the proof that appended an element which a read of a list returned.
+func (p *proof) appendersOf(read access) (ops []int32) {
+	elements := p.elementsOf(read)
+	for _, a := range p.own {
+		isAppendOfOther := a.isWrite && a.key == read.key && a.op != read.op
+		if isAppendOfOther && slices.Contains(elements, a.value) {
+			ops = append(ops, a.op)
+		}
+	}
+	return ops
+}
+
+// pastOf returns the past of each operation: the earlier acknowledged operations of its client, and the writes that it
+// read. For the levels above ReadAtomic the past is transitive, so it also includes the past of those operations.
 func (p *proof) pastOf(reads []readWithWriters, level Level) proofOrder {
 	past := proofOrder{}
 	for n, first := range p.ops {
@@ -99,10 +116,14 @@ func (p *proof) orderWritesByReads(past proofOrder, reads []readWithWriters) (or
 			if !isInPastOfRead || slices.Contains(read.writers, write.op) {
 				continue
 			}
-			if read.isList || len(read.writers) == 0 || past[[2]int32{read.writers[0], write.op}] {
+			if read.isList || len(read.writers) == 0 {
 				return nil, true
 			}
-			order[[2]int32{write.op, read.writers[0]}] = true
+			returned := read.writers[0]
+			if wasReplaced := past[[2]int32{returned, write.op}]; wasReplaced {
+				return nil, true
+			}
+			order[[2]int32{write.op, returned}] = true
 		}
 	}
 	return order, false
@@ -122,7 +143,7 @@ func (p *proof) addVersions(r proofOrder) {
 			// Two values with one version are ordered both ways, and so form a cycle.
 			sharesVersion := a.key == b.key && a.version == b.version
 			isConflict := sharesVersion && !a.isList && a.value != b.value
-			areComparable := a.key == b.key || p.h.Revisions
+			areComparable := a.key == b.key || p.h.Revisions // revisions count the writes of all keys together
 			if isConflict || (areComparable && a.version < b.version) {
 				r[[2]int32{a.op, b.op}] = true
 			}

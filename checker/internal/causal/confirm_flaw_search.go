@@ -7,19 +7,22 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file confirms a flaw of the sequential level that has no bad pattern, by trying the orders of its operations.
+// This file confirms that a few operations on registers are not sequentially consistent, by trying all their orders.
+// confirmFlaw falls back on it if the cheaper test in confirm_flaw_patterns.go finds no contradiction.
 
 // maxProofStates is the number of states after which the search for an order of a proof gives up.
 const maxProofStates = 1 << 16
 
-// hasOrder tries the orders of a proof's operations on registers. It gives up, and says no, if there are too many.
+// hasOrder reports whether some order of a proof's operations keeps the order of each client, and explains what they
+// read. It returns false if it gives up after maxProofStates, so a flaw that is too costly to check is accepted.
 func (p *proof) hasOrder() bool {
 	s := proofSearch{hasRevisions: p.h.Revisions, registers: map[int32]register{}, tried: map[string]bool{}}
 	var ops []histories.Operation
 	for _, i := range p.ops {
 		op := p.h.Operations[i]
 		s.registers[op.Key] = register{value: p.spec.Start(op.Key), newest: -1}
-		// If the write behind a read may be missing from the proof, what was read is ignored.
+		// A read whose write is missing from the proof fits no order, which would confirm the flaw for a wrong reason.
+		// So drop such a read, and turn such a compare-and-set into a plain write of its new value.
 		if p.mayReadOutside(i) {
 			if op.F == histories.Read {
 				continue
@@ -77,5 +80,6 @@ func (s *proofSearch) canComplete(left []histories.Operation, revision int64) bo
 		}
 		s.registers[op.Key] = before
 	}
+	// No next operation leads to an order. The order so far is still complete if no acknowledged operation is left.
 	return !slices.ContainsFunc(left, func(op histories.Operation) bool { return op.Outcome == histories.Happened })
 }

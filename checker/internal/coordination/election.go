@@ -2,15 +2,23 @@ package coordination
 
 import "github.com/stalemate-io/stalemate/internal/verdicts"
 
-// In an election, sessions compete to create one ephemeral node. The winner leads for as long as its session lives, and
-// begins a new epoch. Three checks follow from that:
+// The files election*.go check a leader election in a service such as ZooKeeper. Sessions compete to create one
+// ephemeral node, which the service deletes when the session ends. The winner leads for as long as its session lives,
+// and begins a new epoch. Three checks follow from that:
 //
 //	checkElection   the node stays while its winner's session lives
 //	followHolders   some session can have held the node whenever a read listed it (election_holders.go)
 //	checkEpochs     no change is accepted in an epoch that is over (election_epochs.go)
 
-// checkElection checks that no acknowledged winner loses the node name while its session lives. If that session is not
-// known to be alive when the node is gone, checkElection records that it has ended.
+// checkElection checks that no acknowledged winner loses the election's node while its session lives. name is the name of
+// that node. folder has the answers about its parent, sorted by zxid, which is their place in the order of all changes.
+//
+//	elect in session s       zxid 1
+//	elect in session t       zxid 2
+//	create k/a in session s  zxid 3
+//
+// The last change shows that s was still alive when t won, so there were two leaders. Without that change, s may have
+// expired before zxid 2. checkElection then records that s has ended, which the later checks rely on.
 func (c *historyCheck) checkElection(name string, folder answersByZxid) {
 	var leader *op // the last acknowledged election, until its node is gone
 	for _, o := range folder.ops {

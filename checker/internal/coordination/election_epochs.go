@@ -7,16 +7,17 @@ import (
 )
 
 // This file checks fencing. A change may name the epoch of the leader that requests it, and the service must refuse it
-// once a later epoch has begun.
+// once a later epoch has begun. Answers are compared by their zxid, which is their place in the order of all changes.
 
-// begunEpoch is an answer that shows that all epochs below one are over.
+// begunEpoch records that an epoch has begun, so that all lower epochs are over.
 type begunEpoch struct {
-	by    *op
+	by    *op // the answer that shows it
 	epoch int64
 }
 
 // checkEpochs checks that each election begins a new epoch, which is valid until the next one.
-// hasElections is set if the history records the elections.
+// hasElections is set if the history records the elections. In that case followHolders must have run, since it marks the
+// reads that show a change of leader (op.deposed).
 //
 //	create k/a in epoch 2  zxid 1
 //	create k/b in epoch 1  zxid 2
@@ -54,7 +55,8 @@ func (c *historyCheck) collectEpochs() {
 func (c *historyCheck) checkFencing(hasElections bool) {
 	var won int64 // the highest epoch of an acknowledged election so far
 	for _, o := range c.answered.ops {
-		switch fence := c.firstAnswerAfterEpoch(o.epoch); {
+		fence := c.firstAnswerAfterEpoch(o.epoch) // from its zxid on, the service must refuse o's epoch
+		switch {
 		case o.f == Elect:
 			won = max(won, o.epoch)
 		case fence != nil && fence.zxid <= o.zxid:
@@ -66,15 +68,18 @@ func (c *historyCheck) checkFencing(hasElections bool) {
 	}
 }
 
-// firstAnswerAfterEpoch returns the answer with the lowest zxid that shows the end of an epoch, or nil.
+// firstAnswerAfterEpoch returns the answer with the lowest zxid that shows the end of an epoch, or nil if there is none.
+// The epoch 0 stands for an operation that names no epoch, and never ends.
 func (c *historyCheck) firstAnswerAfterEpoch(epoch int64) *op {
-	if n := sort.Search(len(c.epochs), func(n int) bool { return c.epochs[n].epoch > epoch }); epoch > 0 && n < len(c.epochs) {
+	n := sort.Search(len(c.epochs), func(n int) bool { return c.epochs[n].epoch > epoch })
+	if epoch > 0 && n < len(c.epochs) {
 		return c.epochs[n].by
 	}
 	return nil
 }
 
-// mayFollowUnknownElection reports whether an election of unknown outcome was requested in time to precede an answer.
+// mayFollowUnknownElection reports whether an election of unknown outcome was requested in time to precede the answer o.
+// That election may have begun o's epoch. Only the first such election needs testing, since it was requested earliest.
 func (c *historyCheck) mayFollowUnknownElection(o *op) bool {
 	return len(c.unknownElections) > 0 && c.reachedBeforeRequest(c.unknownElections[0], o) == nil
 }

@@ -8,9 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// Whenever a read lists the node of the election, a living session holds it: the last winner that
-// is known, or one whose election has an unknown outcome. The node goes only with its session. So
-// a session holds it once, and has ended when the node is next missing or won by another.
+// This file checks that the ephemeral node of an election has an owner whenever a read lists it. That owner, the holder,
+// is a living session: the last acknowledged winner, or a candidate, which is a session whose election has an unknown
+// outcome. The node disappears only when its session ends. So a session holds the node at most once, and has ended by
+// the time the node is next missing or won by another.
+//
+// In this example, the election is for the node l in the folder e. A zxid is a place in the order of all changes.
 //
 //	elect in session t  unknown outcome
 //	read e              zxid 1, lists l
@@ -20,14 +23,14 @@ import (
 // The election of t explains the first read, and the second read shows that t has ended. No candidate
 // is left for the third, so the node is an orphan.
 //
-// Each read that needs a holder gets the possible one that must end first. No other choice is
-// better, since the remaining ones can do for later reads all that it could.
+// If several candidates could explain a read, the search takes the one whose session must end first. It never has to
+// undo that choice, since the other candidates can explain every later read that this one could.
 
 // holderSearch is the state of the search for the sessions that held the node of the election.
 type holderSearch struct {
 	*historyCheck
-	name  string
-	final *op // the first final read of the folder
+	name  string // of the election's node
+	final *op    // the first read of the folder after the system had settled, or nil
 	// leader is the last acknowledged election, or nil.
 	leader *op
 	// holder is the last election that was taken to have made the node, or nil. Its outcome may be unknown. vacant is
@@ -44,7 +47,8 @@ type holderSearch struct {
 	longestLived *op
 }
 
-// followHolders checks that somebody can have held the node whenever it was listed.
+// followHolders checks that some session can have held the node whenever it was listed. folder has the answers about the
+// node's parent. It uses the ends of sessions that checkElection and explainAbsence have recorded, so it runs after them.
 func (c *historyCheck) followHolders(name string, folder answersByZxid) {
 	s := holderSearch{historyCheck: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
 	nextGone := 0       // the index of the next answer that shows the node gone; it only moves forward
@@ -57,6 +61,7 @@ func (c *historyCheck) followHolders(name string, folder answersByZxid) {
 			s.vacant = false
 			isReported = false
 		case o.showsNodeGone(name):
+			// If the holder's session is known to be still alive, the read is wrong, and the holder stays.
 			s.vacated = o
 			s.vacant = s.vacant || !c.sessionByID(s.holder.session).aliveAt(o.zxid)
 			isReported = false
@@ -86,8 +91,9 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 		return false
 	}
 	s.listed = read
-	// The read may show the node of the leader or of any candidate, so it is only known to outlive the one that ends
-	// last. If it has the zxid of the leader's election, it shows the leader's node.
+	// Note when the listed node disappeared at the latest, which may show that the read was stale. The node may belong to
+	// the leader or to any candidate, so take the session that ends last. But a read with the zxid of the leader's
+	// election can only show the leader's node.
 	last := s.leader
 	if last == nil || last.zxid < read.zxid {
 		last = s.longerLived(last, s.longestLived)
@@ -130,7 +136,8 @@ func (s *holderSearch) hasEndedBy(elect, read *op) bool {
 	return end != nil && end.zxid <= read.zxid
 }
 
-// candidateEnd returns the answer from whose zxid on a candidate cannot hold the node, or nil.
+// candidateEnd returns the first answer by whose zxid the session of an election must have ended, or nil. That is an
+// answer which lacks one of the session's nodes or, for a session that was closed in time to expire, the first final read.
 func (s *holderSearch) candidateEnd(elect *op) *op {
 	session := s.sessionByID(elect.session)
 	hadExpired := s.final != nil && s.mustHaveExpired(session)
@@ -148,7 +155,7 @@ func zxidOf(o *op) int64 {
 	return o.zxid
 }
 
-// longerLived returns the election whose session may end later. One of them may be nil.
+// longerLived returns whichever of two elections has the session that may end later. Either may be nil.
 func (s *holderSearch) longerLived(a, b *op) *op {
 	if a == nil || (b != nil && zxidOf(s.sessionByID(b.session).ended) > zxidOf(s.sessionByID(a.session).ended)) {
 		return b

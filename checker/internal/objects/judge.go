@@ -13,19 +13,23 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file has the steps of the check of one read path:
+// This file is the entry point of the package. It checks the reads of one read path, which is a way to read, such as a
+// local or a quorum read. The result has an answer (holds, violated or undecided) for each consistency level, and the
+// anomalies behind these answers. runChecks has the steps:
 //
-//  1. searchLinearization asks whether the values are linearizable.
-//  2. judgeRegister or judgeObject decides all levels, with further evidence such as versions.
-//  3. addClientOrderViolations adds what follows from the order of each client, if the search had to ignore some of it.
+//  1. searchLinearization asks whether the values that clients saw are linearizable.
+//  2. judgeRegister or judgeObject decides the weaker levels. It may also correct the first answer, since it has
+//     further evidence, such as the version numbers that the store returned.
+//  3. addClientOrderViolations runs only if the clocks were too coarse to show the order of each client's operations.
+//     It adds the violations that step 1 may have missed for that reason.
 //  4. findCertainlyStale and abridgeProofs prepare the stale reads and the proofs for the report.
 //
-// Each step stores its results in one judgement, whose method findings then puts them together.
+// Each step stores its results in one judgement. Its method findings, in compose.go, builds the result from them.
 
-// Judge checks the reads of one read path against a promised level. path is an index into History.Paths, or
-// order.EveryPath.
+// Judge checks the reads of one read path against the level that the path promises. path is an index into
+// History.Paths, or order.EveryPath for all reads.
 func Judge(ctx context.Context, c *prepare.Input, path int16, promise verdicts.Level) (*findings.Path, error) {
-	if len(c.Options.Allowed) > 0 {
+	if len(c.Options.Allowed) > 0 { // the user accepts some kinds of anomalies
 		return checkPathWithoutAllowedAnomalies(ctx, c, path, promise)
 	}
 	j, err := runChecks(ctx, c, path)
@@ -39,35 +43,38 @@ func Judge(ctx context.Context, c *prepare.Input, path int16, promise verdicts.L
 type judgement struct {
 	// What is checked.
 	*prepare.Input
-	growth    growth // nil unless the model only adds
-	view      *order.View
-	readPath  int16
-	pathIndex *written.Index
+	growth    growth         // the rules for sets and counters that only grow, or nil for any other model
+	view      *order.View    // by key: the reads of the path, and all operations that change something
+	readPath  int16          // an index into History.Paths, or order.EveryPath
+	pathIndex *written.Index // finds the writes that each read of the path saw or missed
 
-	// The results of searchLinearization.
+	// The results of searchLinearization. All but linear matter only if some operations of one client seem to
+	// overlap, because the clocks are coarse. clients_overlap.go has a table of the two flags.
 	linear linear.Result
-	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
+	// lacksClientOrder is set if a pass in linear may still hide a violation of the order of some client's operations.
 	lacksClientOrder bool
-	// valuesFitTurns is set if a linearization was found that keeps the order of each client.
+	// valuesFitTurns is set if a linearization of the values was found that keeps every turn. A turn is a pair of
+	// consecutive operations of one client.
 	valuesFitTurns bool
 	// exact is the result of searchAllKeysInClientOrder, if that search ran.
 	exact order.CommonOrder
 
 	// The evidence that judgeRegister or judgeObject finds.
-	order    *order.Result
-	stale    order.Staleness
-	sessions order.Sessions
-	set      *setResult
-	flaws    []objectFlaw
-	stuck    []order.Stuck
-	// certainlyStale has the reads that a limit on staleness is compared with. See staleness_limit.go.
+	order    *order.Result   // the order of the writes to registers, or nil if it was not needed
+	stale    order.Staleness // the reads that missed an acknowledged write
+	sessions order.Sessions  // for registers: the session guarantees, such as read your writes
+	set      *setResult      // for sets: the lost and the repeated elements
+	flaws    []objectFlaw    // the anomalies that addFlaw has recorded
+	stuck    []order.Stuck   // for registers: the reads that were still stale after the system had settled
+	// certainlyStale has the reads that are stale in every order of the writes. Only these can prove that a limit on
+	// staleness was exceeded. See staleness_limit.go.
 	certainlyStale []order.StaleRead
-	// commonOrder is what searchCommonOrder found last.
+	// commonOrder is the order of the operations on all keys that the last call of searchCommonOrder found.
 	commonOrder []int32
 
 	// The conclusion.
 	answers map[verdicts.Level]verdicts.Answer
-	reason  string // why something is undecided
+	reason  string // why some of the answers are undecided
 }
 
 // runChecks runs all checks on one read path.
@@ -99,20 +106,25 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 	return j, nil
 }
 
-// searchLinearization sets j.linear. A turn is a pair of consecutive operations of one client. If the clocks make
-// some turns overlap, up to three searches are needed, which clients_overlap.go explains.
+// searchLinearization searches for a linearization of each key, and sets j.linear. For registers with versions, it
+// also calls orderWrites.
 func (j *judgement) searchLinearization(ctx context.Context) error {
 	hasVersionedRegisters := j.Spec.Model.Register && j.HasVersions
 	var ordering sync.WaitGroup
 	if hasVersionedRegisters {
-		// The order of versions is needed whatever the search finds, so both run at once.
-		ordering.Go(func() { j.findOrder(ctx) })
+		// judgeRegister will need the order of the writes whatever the search finds, so look for both at once.
+		ordering.Go(func() { j.orderWrites(ctx) })
 	}
-	// If turns overlap, first look for a linearization that keeps their order. Without one, search by the times alone.
+
+	// Usually one search is enough. But with coarse clocks, two consecutive operations of one client (a turn) may seem to
+	// overlap, and the ordinary search would be free to swap them. Up to three searches then run, which
+	// clients_overlap.go explains. The first forces each turn into its order. That may add false constraints, so only a
+	// pass counts.
 	hasOverlappingTurns := len(j.Clients.Overlaps) > 0
 	if hasOverlappingTurns {
 		j.linear, j.valuesFitTurns = j.searchInClientOrder(ctx)
 	}
+	// The ordinary search uses the times as they were recorded. If turns overlap, only a violation is certain.
 	if !j.valuesFitTurns {
 		j.linear = linear.Check(ctx, j.History, j.view.Keys, j.SearchedSpec(), j.SearchOptions())
 	}
@@ -122,14 +134,15 @@ func (j *judgement) searchLinearization(ctx context.Context) error {
 	if j.linear.Err != nil {
 		return j.linear.Err
 	}
+	// If neither search was conclusive, run the third, which is exact but slower.
 	if j.lacksClientOrder && j.linear.Answer != linear.Violated {
 		j.searchAllKeysInClientOrder(ctx)
 	}
 	return nil
 }
 
-// abridgeProofs gives a shortened proof, called a brief, to each violation of linearizability that
-// the verdict will list. If that panics, the violation just gets no brief.
+// abridgeProofs adds a shortened proof (Failure.Brief) to the violations of linearizability that the verdict will list,
+// where the full proof is hard to read. The short proof is optional, so a panic while making it does not fail the check.
 func (j *judgement) abridgeProofs(ctx context.Context) {
 	spec := j.SearchedSpec() // the model with which the search found the violations
 	for n := range min(len(j.linear.Failures), explain.MaxAnomalies) {

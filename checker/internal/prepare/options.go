@@ -18,34 +18,36 @@ type Options struct {
 	// partitions or similar and whose values are their leaders: one version with two
 	// values is then reported as two leaders.
 	Model catalog.Model
-	// Initial is the value of each key before the first operation; other keys have
-	// Default. An ok read of nil found nothing, and a register that is found so before its
-	// first write began empty. But if the default is a value and the history has NilMayBeUnknown,
-	// such a read means that the client learned nothing, as in Knossos. Neither applies to
+	// Initial is the value of each key before the first operation. Keys that it lacks begin with Default. An empty map
+	// that is not nil says that Default is known to be right.
+	//
+	// A successful read of nil normally means that the key had no value. If a register is read as nil before its first
+	// write, it is therefore taken to have begun empty, despite Default. But if Default is not nil and the history has
+	// NilMayBeUnknown, a read of nil means that the client learned nothing, as in Knossos. Neither rule applies to
 	// transactions, or to a history with deletes.
-	// An empty map that is not nil says that this default is known to be right.
 	Initial map[histories.Value]histories.Value
 	Default histories.Value
-	// Promise is the level to check the history against, by default Linearizable;
-	// Promises sets one per read path and takes precedence there.
-	Promise  verdicts.Level
+	// Promise is the level to check the history against, by default Linearizable.
+	Promise verdicts.Level
+	// Promises overrides Promise for the read paths that it names. A read path is a way to read, such as a local or a
+	// quorum read.
 	Promises map[string]verdicts.Level
 	// MaxStaleness, if positive, is a limit on the staleness of every read.
 	MaxStaleness time.Duration
 	// Paths, if not empty, names read paths whose reads are checked as one history against
 	// Promise. The reads of other paths are left out.
 	Paths []string
-	// Allowed, if not empty, lists kinds of anomalies that are left out. Verdict.Kept then
-	// says whether the promise holds apart from them; the rest of the verdict is only good
-	// for the other anomalies that it shows. With KindLost, the lost writes of registers count as failed.
+	// Allowed lists the kinds of anomalies that the user accepts. If there are any, Verdict.Kept says whether the promise
+	// holds apart from them. Of the rest of the verdict, rely only on the other anomalies that it shows. With KindLost,
+	// the lost writes of registers count as failed.
 	Allowed []verdicts.Kind
-	// Names says what episodes call keys and copies. It changes no answer.
+	// Names has the words that explanations use for keys, and for the copy that each path reads. It changes no answer.
 	Names divergence.Names
 
 	// Engine selects how linearizability is decided.
 	Engine verdicts.Engine
 	// Timeout limits the whole check, and MemoryMB its searches; zero means five minutes
-	// and 2048 MB. A violation that was found in time stays one.
+	// and 2048 MB. A violation that was found before a limit was reached is still reported.
 	Timeout  time.Duration
 	MemoryMB int
 }
