@@ -176,8 +176,9 @@ func (v *draft) mergeLevelsOfPaths(names []string) {
 	})
 }
 
-// worsenByAllPaths adds what the reads of all paths show as one history. That verdict is missing from v.paths if a
-// smaller group of paths has taken the name Together, and the group must not hide it.
+// worsenByAllPaths makes v at least as bad as v.allPaths, the verdict on the reads of all paths as one history. That
+// verdict is usually in v.paths, under the name Together. But if a smaller group of paths has taken that name (see
+// checkTogether), it has to be merged separately.
 func (v *draft) worsenByAllPaths() {
 	all := v.allPaths
 	v.Kept = verdicts.Worse(v.Kept, all.Kept)
@@ -326,9 +327,9 @@ func (v *draft) concludeProvenLoss() {
 
 // Part 4: later corrections.
 
-// limitOrderedLag lowers ordered lag, and each level that implies it, for the reads of one path. With a
-// proof the levels are violated, and if proof is nil they are undecided. why becomes the reason. The result that trusts
-// the system's own log is lowered too.
+// limitOrderedLag records that ordered lag does not hold for the reads of one path, and neither does any level that
+// implies it. With a proof these levels are violated, and if proof is nil they are undecided. why becomes the reason. The
+// result that trusts the system's own log is changed in the same way.
 func (v *draft) limitOrderedLag(path string, why verdicts.Note, proof *Anomaly) {
 	name := verdicts.PathName(path)
 	if ofPath := v.paths[name]; ofPath != nil {

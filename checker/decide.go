@@ -27,13 +27,15 @@ import (
 // Package loss has already found the lost writes. analyze receives no options, so the analysis does not depend on what
 // is required. decide then leaves out the facts on paths that are not selected, and the anomalies that are allowed.
 //
-// Most facts end in limitOrderedLag. To limit ordered lag on a path means that it no longer holds there: it is violated
-// if there is a proof, and otherwise undecided.
+// Most facts concern the level ordered lag, which allows stale reads if one order explains them all and every node catches
+// up in the end. To limit ordered lag on a read path (limitOrderedLag) means that the level no longer holds there: it is
+// violated if there is a proof, and otherwise undecided.
 
-// analysis has the facts about a whole history. Nothing in it is shortened.
+// analysis has the facts about a whole history. Its lists are complete, unlike those of a verdict, which are cut short.
 type analysis struct {
 	loss.Found
-	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
+	// silentReads is indexed like History.Paths. For a silent path, on which no read succeeded, it counts the reads that
+	// were tried.
 	silentReads []int
 	// doubts say why the history shows less than it seems to, whatever is required.
 	doubts []verdicts.Note
@@ -71,8 +73,8 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 	v.decideDualLeader(h, a.DualLeader, o)
 	v.decideLostAtNextLeader(h, a.Misses, o)
 
-	// 2. Lost writes. The count is put before the reason that step 1 has left. The decision reads that count, and
-	// whether the promise still holds.
+	// 2. Lost writes. addProvenLosses puts their count in front of the reason that step 1 has set. addLossDecision reads
+	// that count, and whether the promise still holds.
 	v.addProvenLosses(a.Proven)
 	if !recorded.LacksRealTime(h) {
 		v.addLossDecision(a.Evidence)
@@ -156,8 +158,8 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 // decideSplit limits ordered lag, without a proof, if two nodes seem to have gone separate ways. missed.Split has an
 // example.
 //
-// Unlike the other steps, it does not consult o.Allowed. That lists kinds of anomalies, and a split has no kind: one
-// order explains its reads, so all that is known is that they may be more than lag.
+// Unlike the other steps, it does not consult o.Allowed. That lists kinds of anomalies, and a split is not an anomaly:
+// one order still explains its reads, so a split brain is only suspected.
 func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options) {
 	write := split.First.Write()
 	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
@@ -200,8 +202,8 @@ func (v *draft) decideBehind(h *histories.History, behind []missed.Behind, o *Op
 	}
 }
 
-// addLastingLags copies the lags on the selected paths to v.Facts, and changes no level. A lag without a read is of the
-// whole node, and is always copied.
+// addLastingLags records in v.Facts the nodes that had been behind for too long when the history ended. It changes no
+// level, and leaves out the paths that are not selected. A lag without a read concerns the whole node, and is always kept.
 func (v *draft) addLastingLags(h *histories.History, lags []loss.LastingLag, o *Options) {
 	for _, lag := range lags {
 		fact := verdicts.LastingLag{IsProven: lag.IsProven, LengthMS: words.MS(int64(lag.Length)), MayBeConflict: lag.MayBeConflict, Text: lag.Text}

@@ -57,7 +57,8 @@ func (v *draft) addDivergenceStories(h *histories.History, d *catalog.Descriptor
 	storyWriter{Narrator: n, v: v, allowsAnomalies: len(o.Allowed) > 0}.addAllStories()
 }
 
-// narratedData returns what the keys of a history hold, and whether there are stories about such data.
+// narratedData returns what kind of data the keys of a history hold, such as sets or registers. hasStories is false if
+// package narrate cannot explain that kind.
 func narratedData(d *catalog.Descriptor, h *histories.History) (data narrate.Data, hasStories bool) {
 	switch kind := d.ValueKind(); {
 	case d.ValuesAreLeaders:

@@ -13,6 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
+// An Episode is a period in which one node served wrong reads on one read path. If no order of the writes explains these
+// reads, this file gives the episode a story, such as "n2 skipped the change of x to 2". The story replaces a placeholder
+// that only names the first wrong read. The worst episode of each path also gets a table of what each node held (Copies).
+// divergences.go has the overview.
+
 // maxStories is how many of the worst episodes get a story, besides the worst episode of each path.
 // No report lists more.
 //
@@ -21,8 +26,9 @@ import (
 // moves the blame to the right node.
 const maxStories = 50
 
-// addStoriesOfEpisodes goes through the episodes, which are sorted with the worst first. The checks have left two marks on
-// them: only the worst episode of each path has a Proof, and only one with contradictory reads has a Divergence.
+// addStoriesOfEpisodes adds the stories and tables to the verdict's episodes, which must be sorted with the worst first.
+// It relies on two marks that the checks have left: only the worst episode of each path has a Proof, and only an episode
+// with contradictory reads has a Divergence.
 func (s storyWriter) addStoriesOfEpisodes() {
 	splits := splitEpisodes{} // the split brains found so far
 	// merged has the indexes of the episodes that became part of an earlier one.
@@ -50,7 +56,7 @@ func (s storyWriter) addStoriesOfEpisodes() {
 // episode was merged into an earlier episode of the same split brain, in which case the caller must
 // remove it.
 func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged bool) {
-	firstWrongRead := e.Divergence.Facts[0].Index // which the placeholder names
+	firstWrongRead := e.Divergence.Facts[0].Index // e.Divergence is still the placeholder, which names this read
 	// The search starts from the episode's own proof if that shows a divergence, and otherwise from that read.
 	start := e.Proof
 	if start == nil || !start.Kind.Divergent() {
@@ -70,7 +76,7 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 	case movesBlame(e, builder):
 		isMerged = splits.addOrMerge(e, builder)
 	default:
-		setStory(e, builder, s.contextOf(e, builder))
+		setStory(e, builder, s.stepsBesidesStory(e, builder))
 	}
 
 	// Only the worst episode of each path has a Proof, and so gets a table.
@@ -101,15 +107,17 @@ func movesBlame(e *Episode, builder *narrate.StoryBuilder) bool {
 	return builder != nil && builder.Split != nil && e.Kind == verdicts.EpisodeContradiction
 }
 
-// contextOf returns the steps that are told besides the story of an episode, such as the fault.
-func (s storyWriter) contextOf(e *Episode, builder *narrate.StoryBuilder) []words.Step {
-	// The story says what the node did better than a count of its reads, except that it still acted as leader.
+// stepsBesidesStory returns the steps of an episode's text that are shown besides its new story, such as the fault.
+func (s storyWriter) stepsBesidesStory(e *Episode, builder *narrate.StoryBuilder) []words.Step {
+	// The story replaces the details, and the step that sums up the wrong reads (Behaviour). For a deposed leader that
+	// step stays, since it says that the node still acted as leader.
 	isReplaced := func(step words.Step) bool {
 		return step.Rank == words.Detail || (step.Rank == words.Behaviour && !e.DeposedLeader)
 	}
 	context := slices.DeleteFunc(slices.Clone(e.KnownStory().Steps), isReplaced)
 	if builder.Story.Kind == divergence.TwoValues && len(e.Faults()) == 0 {
-		// The episode may have only the later of two answers, long after the node that gave the first was cut off.
+		// Two nodes gave conflicting answers. The episode may have only the later answer, given long after the node with
+		// the earlier one was cut off. So look for a cause during all operations of the story.
 		cuts := incident.CutsDuring(s.History, recorded.Faults(s.History), builder.Evidence())
 		context = append(context, incident.StepsOfCauses(s.History, cuts)...)
 	}

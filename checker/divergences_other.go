@@ -13,8 +13,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// Some divergences belong to no episode: a lost write, a conflict between writes, and the anomalies of sets, counters and
-// messages. This file adds their stories to Verdict.OtherDivergences.
+// A story explains a divergence in words, such as "n2 skipped the change of x to 2" (see divergences.go). Most stories
+// belong to an episode, which is a period in which one node served wrong reads. But some divergences have no episode: a
+// lost write, a conflict between writes, and the anomalies of sets, counters and messages. This file adds their stories
+// to Verdict.OtherDivergences. The entries of that list have the type Episode too.
 
 // addStoryOfFirstLoss adds a story about the first lost write, unless the worst episode of some
 // path is already about a loss.
@@ -58,16 +60,13 @@ func (s storyWriter) rollbackOf(write *histories.Operation) *Anomaly {
 // has one. That is the usual case for sets, counters and messages, whose episodes have no stories.
 // verdict is the verdict on that path, or the whole verdict. name is what reports call the path: one of the history's paths,
 // verdicts.Together for all at once, or a label for the reads that have none.
-//
-// It makes three attempts: a story from one of the path's anomalies, a story from the operations near
-// the main anomaly, and a table without a story.
 func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
 	if verdict.Class != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
 	}
 	path := name
 	if !slices.Contains(s.History.Paths, name) && name != verdicts.Together {
-		path = "" // name is that label
+		path = "" // name is the label for reads without a path
 	}
 	// withTables has the divergences of this path for which reports already show a table. The path
 	// needs nothing more if one of them has a real story (IsTold), and not just a placeholder.
@@ -91,6 +90,13 @@ func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
 	if len(withTables) > 0 && !isDivergenceRelevant {
 		return
 	}
+	s.searchStoryOfPath(path, verdict, isDivergenceRelevant, len(withTables) > 0)
+}
+
+// searchStoryOfPath makes up to three attempts to explain a path that has no story yet, and adds the first result.
+// isDivergenceRelevant is false if the path fails for another reason than its divergence. hasTable is set if reports
+// already show a table of what each node held for this path.
+func (s storyWriter) searchStoryOfPath(path string, verdict *draft, isDivergenceRelevant, hasTable bool) {
 	// First attempt: the anomalies of the path.
 	if builder, proof := s.findStoryAmongAnomalies(path, verdict); builder != nil {
 		s.addOtherDivergence(path, builder, proof)
@@ -108,7 +114,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *draft) {
 		}
 	}
 	// Third attempt: only a table, if the path has none yet.
-	if len(withTables) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
+	if !hasTable && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
 		s.addTableWithoutStory(path, proof)
 	}
 }
@@ -120,7 +126,8 @@ func (s storyWriter) addStoryOfConflict(path string, verdict *draft) {
 		return
 	}
 	proof := &verdict.Anomalies[0]
-	if builder := s.findStory(path, proof); builder != nil && builder.Story.Kind == divergence.ConflictingWrites && builder.Split == nil {
+	builder := s.findStory(path, proof)
+	if builder != nil && builder.Story.Kind == divergence.ConflictingWrites && builder.Split == nil {
 		s.addOtherDivergence(path, builder, proof)
 	}
 }
@@ -210,7 +217,8 @@ func (s storyWriter) causesOfProof(proof *Anomaly) []*recorded.Fault {
 	return onset.Candidates(faults)
 }
 
-// operationInvokedAt returns the index of the operation that was invoked at a position, by which a witness names it.
+// operationInvokedAt returns the index in h.Operations of the operation that was invoked at a position of the history.
+// Witness.Index is such a position.
 func operationInvokedAt(h *histories.History, position int) int32 {
 	fromThere := recorded.InvokedAfter(h, int32(position-1))
 	return int32(len(h.Operations) - len(fromThere))

@@ -9,8 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// The stories are found from anomalies, and reports show an anomaly as the proof beside each story. This file converts an
-// anomaly for the search, and chooses the one to show afterwards.
+// A story explains a divergence in words, such as "n2 went back to an older value" (see divergences.go). Package narrate
+// derives it from an anomaly, whose witness is the few operations that show the violation. Reports then show an anomaly
+// beside the story, as its proof. This file converts an anomaly to the input of package narrate, and afterwards chooses
+// the anomaly to show.
 
 // kindsWithStories are the kinds of anomalies that a story may explain. Other kinds, such as a
 // cycle of transactions, have well-known names of their own. A story about their operations could
@@ -42,6 +44,7 @@ func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 	for _, w := range a.Witness {
 		p.Parts = append(p.Parts, narrate.Part{Index: w.Index, Log: w.Key, Message: w.Value, Offset: w.Version, IsSend: w.F == "send"})
 	}
+	// For a cycle of transactions, also pass on the keys through which they depend on each other.
 	for _, link := range a.Cycle {
 		if !link.Key.IsNil() && a.Witness[link.From].F == "txn" {
 			p.Keys = append(p.Keys, link.Key)
@@ -72,7 +75,8 @@ func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, preferred, othe
 // kindsOfLoss are the kinds of anomalies that can stand beside the story of a lost write.
 var kindsOfLoss = []Kind{verdicts.KindLost, verdicts.KindLostCommit, verdicts.KindRolledBack}
 
-// proves reports whether an anomaly has the operations of a story, and says as much.
+// proves reports whether an anomaly can be shown as the proof of a story. It must have the story's operations, and its
+// kind must be specific enough. For example, "not linearizable" does not prove that a write was lost.
 func (s storyWriter) proves(a *Anomaly, builder *narrate.StoryBuilder) bool {
 	saysLessThanAnyStory := a.Kind == verdicts.KindNotLinearizable || a.Kind == verdicts.KindStale
 	omitsLoss := builder.Story.Kind == divergence.Lost && !slices.Contains(kindsOfLoss, a.Kind)

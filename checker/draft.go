@@ -9,19 +9,21 @@ import (
 // draft is the result of a check while that check is under way. Besides the result, it has what one step of the check
 // leaves for a later one.
 //
-// The check of a single path has a draft too. Only its PathResult becomes part of the final result, and gatherEpisodes
-// moves its episodes to the draft of the whole history.
+// A read path is a way to read, such as a local or a quorum read. The check of each path has a draft too. Only its
+// PathResult becomes part of the final result. gatherEpisodes moves its episodes, which are the periods in which a node
+// served wrong reads, to the draft of the whole history.
 type draft struct {
 	verdicts.HistoryResult
 	// paths has the drafts whose results are in Paths. It is empty if all reads were checked as one path. See setPaths.
 	paths map[string]*draft
-	// logged is the draft of a second check, with the outcomes from the system's own log, or nil. See setLogged.
+	// logged is the draft of a second check, in which the system's own log of committed writes has resolved the
+	// operations that timed out. It is nil if there was no such check. See setLogged.
 	logged *draft
 	// allPaths is the draft for the reads of all paths as one history, if paths[verdicts.Together] is about a smaller
 	// group of paths. Otherwise it is nil.
 	allPaths *draft
-	// omittedEpisodes has the episodes beyond MaxEpisodes whose node was or may have been a deposed leader. They count for
-	// the facts, although the result does not list them.
+	// omittedEpisodes has the episodes beyond MaxEpisodes whose node was or may have been a deposed leader. The result
+	// does not list them, but a requirement about deposed leaders must still take them into account.
 	omittedEpisodes []Episode
 	// hasInternalError is set if a part of the check failed because of a bug in the checker.
 	hasInternalError bool
@@ -47,13 +49,14 @@ func draftOf(f *findings.Path, model string) *draft {
 		}
 		if found.Story != nil {
 			e.Divergence = new(*found.Story)
-			e.Tell(e.KnownStory()) // tell it again, to fill in the sentences of the divergence too
+			e.Tell(e.KnownStory()) // regenerates the text, this time including that of the divergence
 		}
 		v.Episodes = append(v.Episodes, e)
 	}
 	v.MoreEpisodes = len(f.OmittedPeriods)
 	for _, p := range f.OmittedPeriods {
-		if p.Kind == verdicts.EpisodeDeposedLeader || p.Open != nil {
+		mayBeDeposedLeader := p.Kind == verdicts.EpisodeDeposedLeader || p.Open != nil
+		if mayBeDeposedLeader {
 			v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
 		}
 	}
@@ -61,7 +64,7 @@ func draftOf(f *findings.Path, model string) *draft {
 	return v
 }
 
-// setPaths makes some drafts the paths of v.
+// setPaths records the draft of each read path, by name. It makes the exported v.Paths point into these drafts.
 func (v *draft) setPaths(paths map[string]*draft) {
 	v.paths = paths
 	v.Paths = make(map[string]*verdicts.PathResult, len(paths))

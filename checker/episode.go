@@ -32,7 +32,7 @@ func episodeOf(p *incident.Period, description incident.Description) Episode {
 	return e
 }
 
-// setCause sets Fault if there is one candidate, and Candidates if there are several.
+// setCause names the faults that may have caused an episode: in Fault if there is one, and in Candidates if there are several.
 func setCause(e *Episode, candidates []*recorded.Fault) {
 	faults := xslices.ConvertAll(candidates, func(f *recorded.Fault) verdicts.Fault { return faultOf(&f.FaultSpan) })
 	if len(faults) == 1 {

@@ -36,9 +36,11 @@ func reportIgnoredInput(c *prepare.Input, v *draft) error {
 	return nil
 }
 
-// warnOfNilReads counts the reads of nil that contradict the initial value, and were not taken for a violation. That
-// happens in two ways, each with its own warning: the key was taken to be empty at first, or the read was ignored.
+// warnOfNilReads warns of reads that returned nil although the options give an initial value. The check tolerates such
+// reads in two ways, and each has its own warning: the key was taken to have begun empty, or the read was ignored.
+// The comment on Options.Initial says when each applies.
 func warnOfNilReads(c *prepare.Input, v *draft) {
+	// Spec.Initial has the initial values that the check used. A nil that the user did not give was inferred from a read.
 	empty := 0
 	for key, value := range c.Spec.Initial {
 		if _, isGiven := c.Options.Initial[c.History.Keys[key]]; !isGiven && value == model.NilDatum {

@@ -7,7 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// addProvenLosses sets v.Lost, unless the system's own log has done so.
+// This file connects the verdict with package loss, which looks for acknowledged writes that the system has lost.
+// orderFacts and reportedLosses prepare that package's input. addProvenLosses and addLossDecision copy its findings to
+// the verdict.
+
+// addProvenLosses records in v.Lost how many writes the history proves to be lost, and adds the warnings about them. If
+// package loss has counted nothing, v.Lost stays as it is. It may already have a count from the system's own log of
+// committed writes.
 func (v *draft) addProvenLosses(lost loss.Proven) {
 	for _, text := range lost.Remarks {
 		v.Warn(verdicts.CodeRolledBack, text)
@@ -18,17 +24,21 @@ func (v *draft) addProvenLosses(lost loss.Proven) {
 	}
 }
 
-// addLossDecision sets v.LossDecision and v.LossOpen, and warns of a suspected loss.
+// addLossDecision answers the question whether any acknowledged write was lost, in v.LossDecision, and warns of a loss
+// that is only suspected. The answer depends on v.Lost, so addProvenLosses must run first.
 func (v *draft) addLossDecision(evidence loss.Evidence) {
 	v.LossOpen = evidence.IsOpen
 	v.LossDecision = new(v.DecideLoss(evidence.LossEvidence))
-	// Many failing histories end with a stale read, and have more to say than that.
-	if v.LossDecision.Status == verdicts.LossSuspected && (v.Kept == Holds || !evidence.IsOnlyAtEnd) {
+	// Many failing histories end with a stale read at some node. If that is the only sign of a loss, and the promised
+	// level is not known to hold anyway, a warning would only distract.
+	deservesWarning := v.Kept == Holds || !evidence.IsOnlyAtEnd
+	if v.LossDecision.Status == verdicts.LossSuspected && deservesWarning {
 		v.Warn(verdicts.CodeMaybeLost, evidence.Sign+words.Prefixed(". ", english.Capitalized(evidence.Remedy)))
 	}
 }
 
-// reportedLosses returns what the search for the writes of cut-off nodes needs to know of v.
+// reportedLosses returns the losses that v already reports. loss.Finder.FindCutOffWrites uses them to tell which of the
+// writes that were acknowledged during a network partition are lost.
 func (v *draft) reportedLosses() loss.Reported {
 	reported := loss.Reported{AreCounted: v.Lost != nil, AreProven: v.JudgeLoss().Status == verdicts.LossProven}
 	for _, part := range v.Parts() {
@@ -42,10 +52,10 @@ func (v *draft) reportedLosses() loss.Reported {
 	return reported
 }
 
-// orderFacts returns what the search for losses needs to know of the checks of the levels.
+// orderFacts returns what the checks of the consistency levels have found, in the form that loss.Finder.Find takes.
 // paths is History.Paths.
 func (v *draft) orderFacts(paths []string) loss.OrderFacts {
-	logged := v.CompletedByLog()
+	logged := v.CompletedByLog() // the result after the system's own log has resolved unknown outcomes, or else v's own
 	f := loss.OrderFacts{
 		Linearizable: v.Levels[Linearizable], OrderedLag: v.Levels[OrderedLag], OfLevels: v.LossEvidenceOfLevels(),
 		IsOnlyStuck: v.Levels[OrderedLag] == Violated, LostByLog: v.Lost, LostInAnomalies: v.LossesWithLog(), HasLog: v.WithLog != nil,
@@ -55,6 +65,7 @@ func (v *draft) orderFacts(paths []string) loss.OrderFacts {
 		f.IsPathLinearizable = append(f.IsPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
 		f.PathOnlyLags = append(f.PathOnlyLags, v.OfPath(name).Levels[OrderedLag] == Holds)
 	}
+	// IsOnlyStuck stays set only if no anomaly breaks ordered lag, apart from nodes that never caught up (KindStuck).
 	for _, part := range logged.Parts() {
 		for kind := range part.AnomalyCounts {
 			f.IsOnlyStuck = f.IsOnlyStuck && (kind == verdicts.KindStuck || !kind.Breaks(OrderedLag))

@@ -26,7 +26,8 @@ import (
 // keys that are separate objects, and judgeAsWhole in paths_whole.go for all others. Package readpath says which reads
 // and which promise belong to each check.
 
-// concludeVerified returns the verdict that follows from the findings of one check, as far as the verifier agrees.
+// concludeVerified returns the verdict that follows from the findings of one check. It first lets the verifier, which is
+// independent code, check these findings (see verifyPath).
 func concludeVerified(c *prepare.Input, path int16, found *findings.Path) *draft {
 	checked := verifyPath(c, path, found)
 	v := conclude(found, c.Model)
@@ -43,7 +44,7 @@ type pathJudge func(ctx context.Context, c *prepare.Input, path int16, promise v
 // The first path is always checked.
 func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge pathJudge) (map[string]*draft, error) {
 	all := make(map[string]*draft, len(paths))
-	var last *draft
+	var last *draft // the verdict on the last path that was checked
 	for _, p := range paths {
 		name := verdicts.PathName(c.History.Paths[p])
 		promise := c.PromiseOf(c.History.Paths[p])
@@ -51,8 +52,8 @@ func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge p
 			all[name] = unexaminedVerdict(last, c.Model, promise, why)
 			continue
 		}
-		share, cancel := withHalfOfTimeLeft(ctx, time.Now())
-		v, err := judge(share, c, p, promise)
+		pathCtx, cancel := withHalfOfTimeLeft(ctx, time.Now())
+		v, err := judge(pathCtx, c, p, promise)
 		cancel()
 		if err != nil {
 			return nil, err
@@ -79,6 +80,8 @@ func worstOfPaths(c *prepare.Input, paths map[string]*draft, allPaths *draft) *d
 	})
 	out.setPaths(paths)
 	out.checked = allPaths.takeCheckedReads()
+	// The verdict named Together may be about only some of the paths (see checkTogether). The verdict on all of them
+	// must then be kept separately.
 	if group := paths[verdicts.Together]; group != nil && group != allPaths {
 		out.allPaths = allPaths
 	}
@@ -95,10 +98,11 @@ func (v *draft) addUpPaths() {
 	v.Measured = true
 	engines := map[verdicts.Engine]bool{}
 	nonReads := 0 // paths differ only in their reads, so the other operations count once
+	// ConfirmedBy names a second engine that agreed with a violation. The whole is confirmed only if every violation is.
 	hasUnconfirmedViolation := false
 	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
 		p := v.paths[name]
-		if name == verdicts.Together { // its reads are those of the others
+		if name == verdicts.Together { // it has the same reads as the single paths, so a sum would count them twice
 			v.StaleReads = max(v.StaleReads, p.StaleReads)
 			v.Untimed = max(v.Untimed, p.Untimed)
 		} else {
@@ -110,8 +114,8 @@ func (v *draft) addUpPaths() {
 		v.Unknown = max(v.Unknown, p.Unknown)
 		v.LowerBounds = v.LowerBounds || p.LowerBounds
 		v.Measured = v.Measured && p.Measured
-		widen(&v.StalenessMS, p.StalenessMS)
-		widen(&v.VersionsBehind, p.VersionsBehind)
+		raiseSpread(&v.StalenessMS, p.StalenessMS)
+		raiseSpread(&v.VersionsBehind, p.VersionsBehind)
 		v.ConfirmedBy = cmp.Or(v.ConfirmedBy, p.ConfirmedBy)
 		if p.Levels[Linearizable] == Violated && p.ConfirmedBy == "" {
 			hasUnconfirmedViolation = true
@@ -127,12 +131,13 @@ func (v *draft) addUpPaths() {
 	v.Engine = linear.Joined(engines)
 }
 
-// widen replaces each number by the larger one of two spreads.
-func widen(s *verdicts.Spread, t verdicts.Spread) {
+// raiseSpread raises each percentile of s to that of t, if that is larger.
+func raiseSpread(s *verdicts.Spread, t verdicts.Spread) {
 	s.P50, s.P99, s.Max = max(s.P50, t.P50), max(s.P99, t.P99), max(s.Max, t.Max)
 }
 
-// warnOfManyPaths warns that the paths have no verdicts of their own. v may be nil.
+// warnOfManyPaths warns that there were too many read paths to give each its own verdict. It does nothing if v is nil,
+// as it is after a check that returned an error.
 func (v *draft) warnOfManyPaths(paths []int16) {
 	if v != nil {
 		v.Warn(verdicts.CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))

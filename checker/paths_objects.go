@@ -12,9 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file checks the read paths of a history in which every key is a separate object, such as a register or a set.
-// paths.go has the overview. checkObjects selects the reads, withoutIgnored removes the operations that the model
-// ignores, and objectPaths checks what is left.
+// This file checks the read paths of a history in which every key is a separate object, such as a register or a set. A
+// read path is a way to read, such as a local or a quorum read, and paths.go has the overview. checkObjects selects the
+// reads, judgeWithoutIgnoredOps removes the operations that the model ignores, and judgeObjectPaths checks what is left.
 
 // checkObjects judges a history in which every key is a separate object.
 func checkObjects(ctx context.Context, c *prepare.Input) (*draft, error) {
@@ -24,24 +24,28 @@ func checkObjects(ctx context.Context, c *prepare.Input) (*draft, error) {
 	if err := prepare.ValidateOperations(c.History, &c.Spec, c.Options.Model != (Model{})); err != nil {
 		return nil, err
 	}
-	v, err := withoutIgnored(ctx, c)
+	v, err := judgeWithoutIgnoredOps(ctx, c)
 	if err == nil && v.Levels[Linearizable] != Violated {
 		err = c.ErrIfNothingChecked()
 	}
 	return v, err
 }
 
-// withoutIgnored judges a history without the operations that its model ignores. If it is not
-// certain which these are, a violation counts only if the most lenient choice has one too.
-// It leaves the history that it checked last in c, so that the caller looks for evidence in the same operations.
-func withoutIgnored(ctx context.Context, c *prepare.Input) (*draft, error) {
+// judgeWithoutIgnoredOps judges a history without the operations that its model ignores. For example, a queue with
+// acknowledgements ignores a repeated ack of a message, since that changes nothing.
+//
+// If some operations have an unknown outcome, it may be uncertain what to ignore. The model then offers a strict and a
+// lenient choice. A pass counts only with the strict choice, and a violation only with the lenient one.
+//
+// The function leaves the history that it checked last in c, so that the caller looks for evidence in the same operations.
+func judgeWithoutIgnoredOps(ctx context.Context, c *prepare.Input) (*draft, error) {
 	ignored, whole := c.Spec.Model.Ignored, c.History
 	if ignored == nil {
-		return objectPaths(ctx, c)
+		return judgeObjectPaths(ctx, c)
 	}
 	strict := ignored(whole, &c.Spec, false /* lenient */)
 	c.History = recorded.Without(whole, strict)
-	v, err := objectPaths(ctx, c)
+	v, err := judgeObjectPaths(ctx, c)
 	if err != nil || v.Levels[Linearizable] != Violated {
 		return v, err
 	}
@@ -50,21 +54,23 @@ func withoutIgnored(ctx context.Context, c *prepare.Input) (*draft, error) {
 		return v, nil
 	}
 	c.History = recorded.Without(whole, lenient)
-	if v, err = objectPaths(ctx, c); err == nil && v.Levels[Linearizable] == Holds {
+	v, err = judgeObjectPaths(ctx, c)
+	if err == nil && v.Levels[Linearizable] == Holds { // the two choices disagree, so the answer is undecided
 		v.Doubt(verdicts.CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
 	}
 	return v, err
 }
 
-// objectPaths judges each read path of a history of objects, and all of them together.
-func objectPaths(ctx context.Context, c *prepare.Input) (*draft, error) {
+// judgeObjectPaths judges each read path of a history of objects, and all of them together.
+func judgeObjectPaths(ctx context.Context, c *prepare.Input) (*draft, error) {
 	if len(c.Options.Paths) > 0 { // the selected paths count as one, and checkObjects has removed all other reads
 		return judgePath(ctx, c, order.EveryPath, readpath.PromiseOfAll(c))
 	}
 	h := c.History
 	paths := recorded.ReadPaths(h)
-	if areTooMany := readpath.AreCheckedOnlyTogether(c, paths); len(paths) < 2 || areTooMany {
-		// One check is enough: there is at most one path, or all have the same promise.
+	areTooMany := readpath.AreCheckedOnlyTogether(c, paths)
+	if len(paths) < 2 || areTooMany {
+		// Check all reads at once. There is at most one path, or there are very many that all have the same promise.
 		promise := readpath.PromiseOfAll(c)
 		if len(paths) > 0 {
 			promise = c.PromiseOf(h.Paths[paths[0]])
@@ -121,7 +127,7 @@ func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone m
 		}
 		// Only one group is reported. So once one has broken its level, only the verdict on all paths is still needed.
 		isAll := len(group) == len(paths)
-		hasBrokenGroup := worstGroup != nil && worstGroup.keptLevel() == Violated
+		hasBrokenGroup := worstGroup != nil && worstGroup.keptIgnoringStalenessLimit() == Violated
 		if hasBrokenGroup && !isAll {
 			continue
 		}
@@ -159,7 +165,8 @@ func pathsThatPromise(c *prepare.Input, paths []int16, level verdicts.Level) (gr
 	return group, promises
 }
 
-// isWorseThanItsPaths reports whether a verdict on several paths has a worse answer than each of them has alone.
+// isWorseThanItsPaths reports whether a verdict on several paths has a worse answer than each of them has alone. For
+// example, two paths may each keep ordered lag, but see the writes in opposite orders.
 func (v *draft) isWorseThanItsPaths(alone map[string]*draft) bool {
 	for _, l := range []Level{Linearizable, OrderedLag, v.Promise} {
 		isAsBad := func(name string) bool { return alone[name].Levels[l].Rank() >= v.Levels[l].Rank() }
@@ -172,14 +179,15 @@ func (v *draft) isWorseThanItsPaths(alone map[string]*draft) bool {
 	return v.Kept != Holds && !slices.ContainsFunc(v.ReadPaths, isAsBad)
 }
 
-// seriousness ranks the verdicts on groups of paths, for slices.Compare. The promised level comes first, since no other
-// verdict would show that it is broken.
+// seriousness ranks the verdicts on groups of paths, for slices.Compare. The answer for the group's promised level
+// weighs most, since no other verdict would show that this level is broken.
 func (v *draft) seriousness() []int {
-	return []int{v.keptLevel().Rank(), v.Kept.Rank(), v.Levels[OrderedLag].Rank()}
+	return []int{v.keptIgnoringStalenessLimit().Rank(), v.Kept.Rank(), v.Levels[OrderedLag].Rank()}
 }
 
-// keptLevel is like Kept, but holds if only the limit on staleness is in question.
-func (v *draft) keptLevel() Answer {
+// keptIgnoringStalenessLimit returns Holds if the promised level holds, and otherwise v.Kept. v.Kept alone would also
+// count a limit on staleness that was exceeded.
+func (v *draft) keptIgnoringStalenessLimit() Answer {
 	if v.Levels[v.Promise] == Holds {
 		return Holds
 	}

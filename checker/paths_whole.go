@@ -16,7 +16,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file checks the read paths of a history whose keys cannot be checked separately. paths.go has the overview.
+// This file checks the read paths of a history whose keys cannot be checked separately. A read path is a way to read,
+// such as a local or a quorum read, and its promise is the consistency level that it must keep. paths.go has the overview.
 
 // judgeAsWhole judges a history whose keys cannot be checked separately: one of transactions, messages or
 // coordination.

@@ -16,7 +16,11 @@ import (
 )
 
 // Verdict.Reason explains a verdict in one sentence. This file builds that sentence, for one read path
-// of each model, and for several paths.
+// of each model, and for several paths. A read path is a way to read, such as a local or a quorum read.
+//
+// The sentence depends mostly on the verdict's Class, which says what the system did: it was linearizable, it showed
+// ordered lag (reads were stale, but one order explains them all), or it was divergent (no single order does). The field
+// Kept says whether that is enough for the promised level.
 
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
 // It may also add a warning to v: see lagOrDivergenceSentence.
@@ -76,7 +80,7 @@ func (v *draft) objectSentence(f *findings.Path, isRegister bool) string {
 		return lagSentence(v)
 	case ClassDivergent:
 		reason := "no single order explains what was observed"
-		if why := v.divergence(f); why != model.ViolationOrder {
+		if why := v.describeDivergence(f); why != model.ViolationOrder { // that text would only repeat the reason
 			reason += ": " + why
 		}
 		return reason
@@ -126,8 +130,8 @@ func lagSentence(v *draft) string {
 	return fmt.Sprintf("%d of %s stale%s, but one order explains all reads", v.StaleReads, english.Count(v.Reads, "read"), lag)
 }
 
-// divergence describes the anomaly that a divergent verdict rests on.
-func (v *draft) divergence(f *findings.Path) string {
+// describeDivergence names the anomaly that a divergent verdict rests on.
+func (v *draft) describeDivergence(f *findings.Path) string {
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() {
 			return fmt.Sprintf("%s (%s)", titleInSentence(a.Kind), a.Kind)
@@ -169,11 +173,13 @@ func isolationSentence(v *draft, whyUndecided string) string {
 	}
 	level := slices.MinFunc(v.WeakestBroken, func(a, b Level) int { return cmp.Compare(rankInReason(a), rankInReason(b)) })
 	if v.Class == ClassOrderedLag && rankInReason(level) >= rankStrongForm {
-		return lagSentence(v) // isolation levels are broken only by real time
+		// No plain isolation level is among the weakest broken ones, so the lag says more than the name of a level.
+		return lagSentence(v)
 	}
 	kind, _ := v.kindThatBreaks(level)
 	if level == RepeatableRead {
-		level = Serializable // both are broken, and what databases call repeatable read is weaker
+		// Serializability is broken too. Name that, because many databases mean something weaker by "repeatable read".
+		level = Serializable
 	}
 	return fmt.Sprintf("%s is broken: %s (%s)", level, titleInSentence(kind), kind)
 }
@@ -181,7 +187,7 @@ func isolationSentence(v *draft, whyUndecided string) string {
 // The ranks of broken levels. A reason names the level with the lowest rank, which says most about the anomaly.
 const (
 	rankPlainIsolation = iota
-	rankRepeatableRead // any cycle breaks it
+	rankRepeatableRead // any cycle of dependencies breaks it, so it says little about the anomaly
 	rankStrongForm     // an isolation level that also keeps the order of clients or real time
 	rankNoIsolation    // any level that is not an isolation level
 )

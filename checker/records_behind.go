@@ -9,8 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// setRecordsBehind sets v.RecordsBehind for each node and path whose responses have offsets. lag is
-// nil if no response has one.
+// setRecordsBehind measures how far each node lagged behind Kafka's metadata log. For each node and read path, it adds
+// to v.RecordsBehind the largest number of records that the node is known to have lacked when it answered a read.
+//
+// Only reads that report their offset in that log can be measured. lag is nil if no read does.
 func (v *draft) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 	if lag == nil {
 		return

@@ -11,7 +11,8 @@ import (
 )
 
 // This file adds hints: warnings that a verdict may be due to the options, or to how the history was recorded.
-// Package hints finds them.
+// For example, a history may fail only because its keys began at 0, while the options say that they began empty.
+// Package hints finds such explanations. A hint changes no answer.
 
 // addHints warns if clients never raced. It then lets package hints check the history again with other initial values
 // or another kind of queue, and adds the resulting suggestions as warnings.
@@ -51,7 +52,8 @@ func hasPhantomValue(v *verdicts.PathResult) bool {
 	return v.AnomalyCounts[verdicts.KindPhantom] > 0 || v.AnomalyCounts[verdicts.KindGarbage] > 0
 }
 
-// warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
+// warnOfChangedType warns if an anomaly may only be due to a recorder that changed the type of a value. For example, a
+// client wrote the number 7, but its read was recorded as the string "7".
 func (v *draft) warnOfChangedType(h *histories.History, o *Options) {
 	if v.Warns(verdicts.CodeChangedType) {
 		return
