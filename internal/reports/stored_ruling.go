@@ -33,7 +33,7 @@ func restoreRuling(v *verdicts.Verdict) *policy.Ruling {
 // restoreFinding is the reverse of policy.Ruling.Requirements, for one requirement of a verdict.
 func restoreFinding(r verdicts.Requirement, v *verdicts.Verdict) policy.Finding {
 	f := policy.Finding{
-		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, From: r.From,
+		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, ByWork: r.ByWork, From: r.From,
 		Answer: r.Answer, Why: r.Why, Assumes: r.Assumes,
 		Basis: policy.WholeOf(v),
 	}
