@@ -53,7 +53,7 @@ func (v *HistoryResult) markAllUndecided(why Note) {
 	if withLog.Kept == Holds {
 		withLog.Kept = Undecided
 		withLog.Reason = why.Text
-		withLog.Class = ClassUndecided
+		withLog.Class = withLog.Class.inDoubt()
 	}
 	if withLog.Judgement != nil {
 		withLog.Judgement.markAllUndecided(why)
@@ -76,15 +76,20 @@ func (v *PathResult) markUndecided(why Note) {
 	if v.Kept == Holds {
 		v.Kept = Undecided
 		v.replaceReason(why.Text)
-		// A divergence, or two leaders at once, stays proven despite the doubt.
-		if v.Class != ClassDivergent && v.Class != ClassTwoLeaders {
-			v.Class = ClassUndecided
-		}
+		v.Class = v.Class.inDoubt()
 	}
 	if v.Kept == Undecided && !slices.Contains(v.Doubts, why) {
 		// Clip first, because a path may share the slice with the result for all reads.
 		v.Doubts = append(slices.Clip(v.Doubts), why)
 	}
+}
+
+// inDoubt returns what is left of a class after a doubt. A divergence, or two leaders at once, stays proven.
+func (c Class) inDoubt() Class {
+	if c == ClassDivergent || c == ClassTwoLeaders {
+		return c
+	}
+	return ClassUndecided
 }
 
 // replaceReason sets v.Reason. If writes are lost, the new reason begins with their count, as the old one did.
