@@ -21,7 +21,7 @@ import (
 //	judgeCommonLimit       every path has a limit on staleness
 //	judgePassingGroups     that entry has no level, but the policy changes what single paths must keep
 //
-// judgeAllPaths calls these functions. It passes the parameter alone, which has the readSets that it
+// judgePathsTogether calls these functions. It passes the parameter alone, which has the readSets that it
 // has judged separately, usually one for each path. If the checker's verdict also covers several paths
 // as one history, the parameter together is the readSet for those paths. Otherwise it is nil.
 
@@ -89,7 +89,7 @@ func (j *judge) judgeTogetherLevel(v *verdicts.Verdict, alone []*readSet, togeth
 		})
 	}
 	// The code above adds no finding if the verdict already shows that the level holds. The entry still
-	// needs one. If together is not nil, judgeAllPaths has added that finding.
+	// needs one. If together is not nil, judgePathsTogether has added that finding.
 	if together == nil && len(j.ruling.Findings) == findingsBefore {
 		j.add(Finding{
 			Path: verdicts.Together, Asked: string(togetherEntry.level), About: verdicts.AboutLevel, From: togetherEntry.source, Answer: verdicts.Holds,

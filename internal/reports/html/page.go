@@ -68,7 +68,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	model, err := checker.ParseModel(v.Model)
 	p := &pageView{
 		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
-		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), in.History.Warnings),
+		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), histories.Texts(in.History.Notes)),
 		Crashes: reports.Crashes(v), Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
 		Pictureless: err != nil || model.Subject() != verdicts.OfObjects || v.Reads == 0 || v.Election != nil,
 		Input:       v.Input, Replay: replay(in.Info),
