@@ -158,7 +158,7 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 // decideSplit limits ordered lag, without a proof, if two nodes seem to have gone separate ways. missed.Split has an
 // example.
 //
-// Unlike the other steps, it does not consult o.Allowed. That lists kinds of anomalies, and a split is not an anomaly:
+// It does not consult o.Allowed. That lists kinds of anomalies, and a split is not an anomaly:
 // one order still explains its reads, so a split brain is only suspected.
 func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options) {
 	write := split.First.Write()

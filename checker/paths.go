@@ -72,8 +72,8 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 	return context.WithCancel(ctx)
 }
 
-// worstOfPaths returns the verdict over several paths, with the sums of their numbers. allPaths is the verdict on all
-// their reads as one history.
+// worstOfPaths returns the verdict over several paths, with their counts added up and their worst staleness. allPaths
+// is the verdict on all their reads as one history.
 func worstOfPaths(c *prepare.Input, paths map[string]*draft, allPaths *draft) *draft {
 	out := newDraft(verdicts.PathResult{
 		Model: c.Model.Name, Levels: map[Level]Answer{None: Holds}, Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{},

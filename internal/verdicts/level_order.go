@@ -94,8 +94,8 @@ func (l Level) IsAboutSessions() bool {
 }
 
 // NeedsClients reports whether a level can be checked only if the history names its clients. That
-// is true of the levels that keep each client's order but not real time. A level that keeps real
-// time needs no names, since real time includes each client's order.
+// is true of the session guarantees, and of the other levels that keep each client's order but not real time. A level
+// that keeps real time needs no names, since real time includes each client's order.
 func (l Level) NeedsClients() bool {
 	// StrongSessionReadUncommitted is the weakest level that keeps each client's order, and
 	// StrongReadUncommitted the weakest that keeps real time.
@@ -103,8 +103,8 @@ func (l Level) NeedsClients() bool {
 		(l.Implies(StrongSessionReadUncommitted) && !l.Implies(StrongReadUncommitted))
 }
 
-// NeedsRealTime reports whether a level depends on the real-time order. Sequential is the strongest
-// level that does not.
+// NeedsRealTime reports whether the check of a level depends on the real-time order. Sequential is the strongest
+// level whose check does not. The session guarantees count as depending on it, since Sequential does not imply them here.
 func (l Level) NeedsRealTime() bool { return !Sequential.Implies(l) }
 
 // OrdersWritesByRealTime reports whether, under l, a write replaces every write that was acknowledged before it began.

@@ -15,8 +15,8 @@ import (
 //
 // An answer is late if its node had been replaced, had not resigned, and did not answer as a follower. The verifier finds
 // the late answers itself. One that would break a claim is tolerated only under an assumption, such as "a leader that was
-// killed comes back as a follower". The verdict must name the assumption to the user, unless the history guarantees it,
-// and the assumption must fit what happened to the node.
+// killed comes back as a follower". The verdict must name the assumption to the user, unless the history guarantees it.
+// For a stale read, the assumption must also fit what happened to the node.
 //
 // A tenure is a time in which a node took itself for the leader. An overlap runs from the first write under a later
 // leader to an answer of the old leader: from the write of 2 to the read of 1 above.
@@ -81,6 +81,9 @@ func (l *OldLeaders) OverlapsWithin(claim OverlapClaim) error {
 // maxOverlapClearedByAssumption returns the longest overlap that an assumption may excuse. For longer limits the verdict
 // names no assumption, so it must be true without one. An assumption that the history guarantees need not be named, and
 // so may excuse an overlap of any length.
+//
+// It takes the maximum over all three assumptions, since mayHaveSteppedDown does not say which one an answer needs. So the
+// verifier confirms that the verdict names some assumption, and not that it names the right one.
 func (l *OldLeaders) maxOverlapClearedByAssumption(claim OverlapClaim) time.Duration {
 	longest := time.Duration(0)
 	for _, name := range []string{returnsFollowing, upToDateFollows, rightfulWrites} {
@@ -128,7 +131,8 @@ func (l *Leaders) isLate(old *oldLeader, op *histories.Operation) bool {
 	if !op.IsAnswered() || op.Return == histories.OpenTime {
 		return false
 	}
-	// "n1 resigns; n1 claims; n1 leads": the claim seems to resume the old role, but may be an early sign of the new term.
+	// In "n1 resigns; n1 claims; n1 leads", the claim begins a tenure that ends with an election, and not with a second
+	// resignation. That whole tenure may belong to the new term, whose election was recorded late.
 	isEarlyClaim := old.isResumed() && old.resignation == nil && old.reelection != nil
 	return !isEarlyClaim && l.isLedBy(op, old.term) && l.h.RoleAnswerOf(op).Role != histories.FollowerRole
 }
@@ -169,7 +173,9 @@ func (l *OldLeaders) mayHaveSteppedDown(old *oldLeader, answer int32) bool {
 // then have served the operation before the fault, and only the answer came late.
 func (t *term) wasInterrupted(op *histories.Operation) bool {
 	return slices.ContainsFunc(t.faults, func(f histories.FaultSpan) bool {
-		return f.Traits.Any(killingTraits|histories.Pauses) && op.Call <= f.From+f.Beginning && f.Start < op.Completed
+		injectedAt := f.From + f.Beginning // Beginning is how long it took to inject the fault
+		isDuringOperation := op.Call <= injectedAt && f.Start < op.Completed
+		return f.Traits.Any(killingTraits|histories.Pauses) && isDuringOperation
 	})
 }
 

@@ -65,10 +65,8 @@ func isOfTransactionsOrMessages(kind verdicts.Kind) bool {
 // break no level. The last two break OrderedLag, as the general kinds do.
 var otherKindsOfMessages = []verdicts.Kind{verdicts.KindOvertaken, verdicts.KindUnseen, verdicts.KindUnsent, verdicts.KindInconsistentOffsets}
 
-// levelsOnRequest are checked only if they are required. The proof that one is broken has the level's name as its kind.
-var levelsOnRequest = []verdicts.Level{verdicts.Sequential, verdicts.CausalConvergent, verdicts.Causal, verdicts.StrongSessionReadAtomic}
-
-// isCheckedOnRequest reports whether a kind is the proof for one of levelsOnRequest.
+// isCheckedOnRequest reports whether a kind proves a violation of a level about sessions, such as Causal. Those levels are
+// checked only if they are required, and the proof has the level's name as its kind.
 func isCheckedOnRequest(kind verdicts.Kind) bool {
-	return slices.Contains(levelsOnRequest, verdicts.Level(kind))
+	return verdicts.Level(kind).IsAboutSessions()
 }
