@@ -57,7 +57,7 @@ func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from
 	// The checker did not know the policy, so it may have left this level open. It computes some levels only on request,
 	// and gives a session guarantee only a short search unless that is the promise.
 	isMissing := level.IsOnRequest() && reads.Levels[level] == ""
-	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && level != reads.Promise
+	wasSearchedBriefly := slices.Contains(verdicts.SessionGuarantees, level) && level != reads.Promise
 	if isMissing || (wasSearchedBriefly && f.Answer == verdicts.Undecided) {
 		switch rechecked, err := j.recheckWithLevel(set, level); {
 		case err == nil && set.usesLog(basis):
@@ -78,9 +78,6 @@ func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from
 	j.applyAllowancesToLevel(&f, set)
 	return f
 }
-
-// sessionGuarantees are the levels about the order of one client's own operations.
-var sessionGuarantees = []verdicts.Level{verdicts.MonotonicReads, verdicts.ReadYourWrites, verdicts.MonotonicWrites, verdicts.WritesFollowReads}
 
 // levelFinding turns the verdict's answer for a level into a finding.
 func levelFinding(path string, level verdicts.Level, from string, basis Basis) Finding {
