@@ -78,8 +78,8 @@ func load(t *testing.T, mode packages.LoadMode, patterns ...string) []*packages.
 	return loaded
 }
 
-// exportedNames returns what a package exports, with the fields and methods of its types. Those of an alias count too,
-// since users can call them.
+// exportedNames returns what a package exports, with the fields and methods of its types. The fields and methods
+// of an alias count too, since users can call them.
 func exportedNames(p *types.Package) (names []string) {
 	for _, name := range p.Scope().Names() {
 		object := p.Scope().Lookup(name)

@@ -34,7 +34,11 @@ func (v *draft) addDeadEnds(ctx context.Context, h *histories.History, d *catalo
 		return
 	}
 	explainAnomaly := func(a *Anomaly, promise Level) {
-		if a == nil || (promise != Linearizable && a.Kind != verdicts.KindStale && a.Kind != verdicts.KindNotLinearizable) {
+		if a == nil {
+			return
+		}
+		isAboutLinearizability := a.Kind == verdicts.KindStale || a.Kind == verdicts.KindNotLinearizable
+		if promise != Linearizable && !isAboutLinearizability {
 			return
 		}
 		proof := xslices.ConvertAll(a.Witness, func(w Witness) int32 { return int32(w.Index) })

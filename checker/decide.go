@@ -31,7 +31,7 @@ import (
 // up in the end. To limit ordered lag on a read path (limitOrderedLag) means that the level no longer holds there: it is
 // violated if there is a proof, and otherwise undecided.
 
-// analysis has the facts about a whole history. Its lists are complete, unlike those of a verdict, which are cut short.
+// analysis has the facts about a whole history. Its lists are complete, whereas a verdict's lists are cut short.
 type analysis struct {
 	loss.Found
 	// silentReads is indexed like History.Paths. For a silent path, on which no read succeeded, it counts the reads that

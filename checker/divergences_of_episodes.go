@@ -163,7 +163,8 @@ func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
 	return slices.DeleteFunc(s.History.FaultSpans(), func(span histories.FaultSpan) bool {
 		candidate := faultOf(&span)
 		return !slices.ContainsFunc(e.Faults(), func(f verdicts.Fault) bool {
-			return f.Label() == candidate.Label() && f.FromMS != nil && candidate.FromMS != nil && *f.FromMS == *candidate.FromMS
+			hasSameStart := f.FromMS != nil && candidate.FromMS != nil && *f.FromMS == *candidate.FromMS
+			return hasSameStart && f.Label() == candidate.Label()
 		})
 	})
 }

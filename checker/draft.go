@@ -49,7 +49,7 @@ func draftOf(f *findings.Path, model string) *draft {
 		}
 		if found.Story != nil {
 			e.Divergence = new(*found.Story)
-			e.Tell(e.KnownStory()) // regenerates the text, this time including that of the divergence
+			e.Tell(e.KnownStory()) // regenerates the episode's text, which now includes the divergence
 		}
 		v.Episodes = append(v.Episodes, e)
 	}

@@ -54,8 +54,8 @@ func gatherEpisodes(h *histories.History, v *draft) {
 	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(&a, &b) })
 }
 
-// takeEpisodesOfPaths removes the episodes from all of v.paths. It adds those of single paths to v, and returns those
-// of the check of several paths together.
+// takeEpisodesOfPaths removes the episodes from all of v.paths. It moves each single path's episodes to v, and
+// returns the episodes that were found by checking several paths together.
 func (v *draft) takeEpisodesOfPaths() (together []Episode) {
 	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
 		p := v.paths[name]
@@ -77,7 +77,7 @@ func (v *draft) takeEpisodesOfPaths() (together []Episode) {
 	return together
 }
 
-// addEpisodesOfTogether adds episodes of the check of several paths together to those of the single paths. That check
+// addEpisodesOfTogether adds to v the episodes that were found by checking several paths together. That check
 // mostly finds the same reads again, so an episode is added only in three cases:
 //
 //   - No single path has any episode.

@@ -195,7 +195,8 @@ type lossCertificate struct {
 func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
 	status := v.JudgeLoss().Status
 	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil // its linearization has been replayed
-	if hasCertificate || status == verdicts.LossProven || status == verdicts.LossSuspected || v.Facts.UnexplainedMisses > 0 {
+	admitsLoss := status == verdicts.LossProven || status == verdicts.LossSuspected || v.Facts.UnexplainedMisses > 0
+	if hasCertificate || admitsLoss {
 		return
 	}
 	_, isLagCovered := v.Verification(verdicts.AboutLevel)

@@ -103,7 +103,8 @@ func (v *HistoryResult) WorstFailover() (worst *Failover) {
 
 // NamesLeaders reports whether the history says who led the cluster, or any key.
 func (v *HistoryResult) NamesLeaders() bool {
-	return len(v.Leaders) > 0 || v.KeysHaveLeaders || (v.Tested != nil && v.Tested.LeaderChanges != nil)
+	hasLeaderChanges := v.Tested != nil && v.Tested.LeaderChanges != nil
+	return len(v.Leaders) > 0 || v.KeysHaveLeaders || hasLeaderChanges
 }
 
 // WhyUntested says why a history could not have shown a stale read at a deposed leader, for example

@@ -52,8 +52,8 @@ type proofSearch struct {
 	tried        map[string]bool    // the states of the search that were visited
 }
 
-// canComplete reports whether the operations that are left can follow those that are placed. revision is that of the
-// last placed write that has one. Operations of unknown outcome may be left out.
+// canComplete reports whether the operations that are left can follow the placed operations. revision comes from the
+// last placed write that has a revision. Operations of unknown outcome may be left out.
 func (s *proofSearch) canComplete(left []histories.Operation, revision int64) bool {
 	state := fmt.Sprint(s.registers, revision)
 	for _, op := range left {

@@ -112,7 +112,7 @@ func (s *holderSearch) admitCandidates(read *op) {
 }
 
 // chooseHolder makes the possible candidate that must end first the holder, and reports whether there is one. The
-// arguments are those of findHolder.
+// arguments mean the same as in findHolder.
 func (s *holderSearch) chooseHolder(read, end *op) bool {
 	s.ready = slices.DeleteFunc(s.ready, func(o *op) bool { return s.used[o.session] || s.hasEndedBy(o, read) })
 	livesTooLong := func(o *op) bool { return end != nil && s.sessionLivedAt(s.sessionByID(o.session), end) }

@@ -200,7 +200,7 @@ func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed 
 }
 
 // electBeforeHistory adds an election of n at the very start of the history. It is for a node that answers with a lower
-// epoch than that of the first election so far, and so must have led before that election.
+// epoch than the first election so far had, and so must have led before that election.
 func (t *termTracer) electBeforeHistory(n *tracedNode, s sighting) {
 	first := t.event(histories.Leads(n.name, s.Epoch, histories.UnknownTime), 0, t.h.Operations[0].Call)
 	t.events = slices.Insert(t.events, 0, first)

@@ -3,7 +3,7 @@ package model
 import "slices"
 
 // This file lists the moves for the search in sum_search.go, which orders the operations of a bank or a counter. A move
-// is a set of updates that leads from the balances of one read to those of another:
+// is a set of updates that leads from one read's balances to another read's balances:
 //
 //	read {a: 5, b: 0}
 //	transfer 2 from a to b    still pending
@@ -74,7 +74,7 @@ type moveLister struct {
 	missing    []int64 // by account: the balance that the read returned, minus the balance after the move so far
 	marks      []uint8 // by index into from.waiting
 	chosen     []int32 // the updates of unknown outcome in the move
-	unknownSum int64   // the amounts of chosen, plus those of such updates in the earlier moves
+	unknownSum int64   // the total amount of the updates of unknown outcome, in this move and the earlier moves
 
 	// The limits of the listing.
 	minCost, maxCost int  // the costs of the moves to list
@@ -249,7 +249,7 @@ func (s *sumSearch) listMoves(due, cost int) {
 	s.tryUpdatesOn(side, due, cost)
 }
 
-// tryUpdatesOn extends the move by each update on a side in turn: first the waiting ones, then those of unknown outcome.
+// tryUpdatesOn extends the move by each update on a side in turn: first the waiting updates, then the updates of unknown outcome.
 // With noSide, it tries all waiting updates and no others. Each update stays barred until all have been tried.
 func (s *sumSearch) tryUpdatesOn(side, due, cost int) {
 	var tried []int // indexes into waiting, followed by indexes into classes

@@ -36,7 +36,10 @@ import (
 // among leaders, including epochs that decrease.
 func allowsFlaw(c *prepare.Input, f *order.Flaw) bool {
 	kind := kindOf(c, f)
-	return c.Allows(kind) || (kind == verdicts.KindConflict && c.Allows(verdicts.KindDualLeader) && namesLeaders(c, f.Ops))
+	if c.Allows(kind) {
+		return true
+	}
+	return kind == verdicts.KindConflict && c.Allows(verdicts.KindDualLeader) && namesLeaders(c, f.Ops)
 }
 
 // mayHideOtherKinds reports whether the anomalies found on a read path may hide anomalies of other

@@ -217,7 +217,8 @@ func historyFile(c *cobra.Command, name string, o convert.Options) (string, erro
 func (s *source) suggestFolder(r *judge.Result) {
 	wasNamed := !s.foundInFolder && len(s.Files) == 1 && s.Name != "-"
 	userChoseLevel := r.Options.Check.Promise != ""
-	if !wasNamed || userChoseLevel || r.Err != nil || r.Answer() == verdicts.Holds {
+	failedOrUndecided := r.Err == nil && r.Answer() != verdicts.Holds
+	if !wasNamed || userChoseLevel || !failedOrUndecided {
 		return
 	}
 	dir := filepath.Dir(s.Name)

@@ -63,7 +63,8 @@ func (f *Finding) isAbout(index int, value histories.Value) bool {
 	if story := f.Story(); story != nil {
 		return slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return fact.Index == index && fact.Value == value })
 	}
-	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, func(op verdicts.Witness) bool { return op.Index == index && (op.Value == value || op.F == "txn") })
+	isThatOperation := func(op verdicts.Witness) bool { return op.Index == index && (op.Value == value || op.F == "txn") }
+	return f.Proof != nil && slices.ContainsFunc(f.Proof.Witness, isThatOperation)
 }
 
 // A topic is what two findings have in common if one line can stand for both.
