@@ -1,0 +1,133 @@
+package checker
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/loss"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// This file passes the findings of each read path to the verifier, and collects its answers for the whole history.
+
+// checkedReads is what the checks of the levels pass on to the later steps.
+type checkedReads struct {
+	stale []loss.StaleReads
+	pathCertificate
+}
+
+// pathCertificate is what the verifier has confirmed about one check, and what it can still be asked.
+type pathCertificate struct {
+	claims []claim
+	// history is the one that was checked. It has the operations of the recorded one, but no versions that the check ignored.
+	history *histories.History
+	// replay returns the verifier's replay of an order of each key, in which few reads are stale. It is nil if the check
+	// found no such orders. orders is nil unless each operation has one key.
+	replay func() (orders [][]int32, _ *verify.Replay, refusal error)
+}
+
+// claim is something that one check would pass on. isCovered is false if the verifier could not be asked.
+type claim struct {
+	about     verdicts.About
+	isCovered bool
+	refusal   error
+}
+
+// verifyPath has the claims of one check verified, and takes back those that are refused.
+func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads {
+	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}}
+	switch c.Model.Subject {
+	case verdicts.OfObjects:
+		checked.pathCertificate = verifyObjects(c, path, found)
+	case verdicts.OfTransactions:
+		checked.pathCertificate = verifyTransactions(c, found)
+	default:
+		checked.pathCertificate = verifyMessagesOrCoordination(c, found)
+	}
+	if path != order.EveryPath { // only an order of all reads says what happened to a write
+		checked.replay = nil
+	}
+	return checked
+}
+
+// withdrawOrderedLag makes ordered lag undecided, with every level that implies it, since the verifier has refused it.
+func withdrawOrderedLag(found *findings.Path, refusal error) {
+	for l := range found.Levels {
+		if l.Implies(verdicts.OrderedLag) && found.Levels[l] == verdicts.Holds {
+			found.Levels[l] = verdicts.Undecided
+		}
+	}
+	found.Order = nil
+	found.WhyUndecided = refusalText(refusal)
+	found.Warn(verdicts.CodeInternalError, found.WhyUndecided)
+}
+
+// takeCheckedReads removes what the checks have passed on from v and its paths, and returns it.
+func (v *draft) takeCheckedReads() checkedReads {
+	all := v.checked
+	v.checked = checkedReads{}
+	for _, name := range slices.Sorted(maps.Keys(v.paths)) {
+		part := v.paths[name].takeCheckedReads()
+		all.stale = append(all.stale, part.stale...)
+		all.claims = append(all.claims, part.claims...)
+	}
+	return all
+}
+
+// replayKeys returns an order of each key in which few reads are stale, and the verifier's replay of these orders.
+// Both are nil unless the checks have found an order of all operations of h.
+func (c *checkedReads) replayKeys(h *histories.History, finder loss.Finder) (orders [][]int32, _ *verify.Replay, refusal error) {
+	if c.replay == nil || len(c.history.Operations) != len(h.Operations) || !finder.UsesOrders() {
+		return nil, nil, nil
+	}
+	orders, replay, refusal := c.replay()
+	if refusal != nil {
+		return nil, nil, refusal
+	}
+	return orders, replay, nil
+}
+
+// staleOnlyInOrder returns the positions of the reads that are stale in the order of a replay, although the check of
+// their own path has not proved that. replay may be nil.
+func (c *checkedReads) staleOnlyInOrder(replay *verify.Replay) map[int32]bool {
+	if replay == nil {
+		return nil
+	}
+	isProven := make([]bool, recorded.EndOfInvocations(c.history))
+	for _, list := range c.stale[min(1, len(c.stale)-1):] { // if there are several paths, the first list is of all together
+		for i := range list.Reads {
+			isProven[list.History.Operations[list.Reads[i].Op].Invoked] = true
+		}
+	}
+	positions := map[int32]bool{}
+	for stale := range replay.StaleReads {
+		if position := c.history.Operations[stale.Read].Invoked; !isProven[position] {
+			positions[position] = true
+		}
+	}
+	return positions
+}
+
+// addClaimsOfPaths records the verifier's answers about the paths. An answer counts for the whole
+// verdict only if it was given for every path.
+func (v *draft) addClaimsOfPaths(claims []claim) {
+	for _, about := range []verdicts.About{verdicts.AboutLevel, verdicts.AboutStaleness, verdicts.AboutLostWrites, verdicts.AboutDivergence} {
+		all := claim{isCovered: slices.ContainsFunc(claims, func(c claim) bool { return c.about == about })}
+		for _, c := range claims {
+			if c.about == about {
+				all.isCovered = all.isCovered && c.isCovered
+				all.refusal = cmp.Or(all.refusal, c.refusal)
+			}
+		}
+		if all.isCovered {
+			v.addVerification(about, all.refusal)
+		}
+	}
+}
