@@ -16,18 +16,22 @@ const (
 	sets                  dataType = "sets"
 	counters              dataType = "counters"
 	lists                 dataType = "lists"
+	appendedTexts         dataType = "appended texts"
+	registersInTxns       dataType = "registers in transactions"
 )
 
 func (d dataType) holdsOneValue() bool {
-	return d == registers || d == registersWithVersions || d == registersWithDeletes
+	return slices.Contains([]dataType{registers, registersWithVersions, registersWithDeletes, registersInTxns}, d)
 }
+
+func (d dataType) isInTransactions() bool { return d == lists || d == registersInTxns }
 
 // change is one write. Its number is unique, and is also the value that it writes or adds.
 type change struct {
 	key      string
 	number   int
 	isDelete bool
-	// acknowledgedAt is in milliseconds.
+	// acknowledgedAt is in milliseconds. If the write timed out, it is when a read returned the write.
 	acknowledgedAt int
 }
 
@@ -55,6 +59,10 @@ func (d dataType) writeText(r replica) string {
 		return fmt.Sprintf("add %s 1", last.key)
 	case d == lists:
 		return fmt.Sprintf("txn [[:append %s %d]]", last.key, last.number)
+	case d == appendedTexts:
+		return fmt.Sprintf("append %s \"%d.\"", last.key, last.number)
+	case d == registersInTxns:
+		return fmt.Sprintf("txn [[:w %s %d]]", last.key, last.number)
 	}
 	return fmt.Sprintf("write %s %d", last.key, last.number)
 }
@@ -78,6 +86,10 @@ func (d dataType) readText(r replica, key string) string {
 		return fmt.Sprintf("read %s %d", key, len(changes))
 	case d == lists:
 		return fmt.Sprintf("txn [[:r %s nil]] -> [[:r %s [%s]]]", key, key, strings.Join(numbers, " "))
+	case d == appendedTexts:
+		return fmt.Sprintf("read %s \"%s.\"", key, strings.Join(numbers, "."))
+	case d == registersInTxns:
+		return fmt.Sprintf("txn [[:r %s nil]] -> [[:r %s %d]]", key, key, last.number)
 	}
 	return fmt.Sprintf("read %s %d", key, last.number)
 }

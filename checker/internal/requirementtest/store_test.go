@@ -57,12 +57,19 @@ type storeSettings struct {
 	End int
 
 	RecordsLeaders, RecordsResignations, RecordsFaults, HasFinalReads bool
+
+	// AnswersHaveTerms is set if each answer has the role and the term of its node.
+	AnswersHaveTerms bool
+	// ForwardsWrites is set if clients send their writes to the follower c whenever it can reach the leader.
+	ForwardsWrites bool
+	// HasTimeouts is set if some writes time out. Half of them take effect.
+	HasTimeouts bool
 }
 
 func drawStoreSettings(random *rand.Rand) storeSettings {
 	s := storeSettings{
 		Defect:              oneOf(random, healthyStore, leaderNeverGivesUp, splitBrain, losesWrite, stuckReplica),
-		Data:                oneOf(random, registers, registersWithVersions, registersWithDeletes, sets, counters, lists),
+		Data:                oneOf(random, registers, registersWithVersions, registersWithDeletes, sets, counters, lists, appendedTexts, registersInTxns),
 		Keys:                oneOf(random, []string{"x"}, []string{"x", "y"}),
 		Cut:                 firstTick + 2 + random.IntN(3),
 		CutSide:             oneOf(random, "a", "a", "b c"),
@@ -82,6 +89,12 @@ func drawStoreSettings(random *rand.Rand) storeSettings {
 		s.End = lastHeal + random.IntN(ticksUntilStuck+8)
 	}
 	s.HasFinalReads = s.End > lastHeal && chance(random, 50)
+	s.AnswersHaveTerms = chance(random, 40)
+	if s.AnswersHaveTerms && chance(random, 70) {
+		s.RecordsLeaders = false
+	}
+	s.ForwardsWrites = !s.OnlyLeadersRead && chance(random, 30)
+	s.HasTimeouts = chance(random, 30)
 	return s
 }
 
@@ -126,7 +139,9 @@ func simulateStore(seed uint64) *recording {
 func (s *store) at(offset int) int { return s.tick*tickLength + offset }
 
 func (s *store) start() {
-	s.record(0, "members a b c")
+	if s.RecordsLeaders || !s.AnswersHaveTerms {
+		s.record(0, "members a b c")
+	}
 	if s.RecordsLeaders {
 		s.record(0, "a leads epoch=1 earliest=0s")
 	}
@@ -136,7 +151,7 @@ func (s *store) start() {
 	// What counts as the last moment of a short history depends on its length, which irrelevant operations must not change.
 	s.recordRefusal(50, "c", "x")
 	for i, key := range s.Keys {
-		s.apply("a", change{key: key}, firstTick*tickLength-100+10*i)
+		s.apply("a", "a", change{key: key}, firstTick*tickLength-100+10*i)
 	}
 	s.replicas["b"] = s.replicas["a"]
 	s.replicas["c"] = s.replicas["a"]
@@ -197,12 +212,16 @@ func (s *store) recordRoles() {
 
 func (s *store) write() {
 	isLastBeforeLoss := s.Defect == losesWrite && s.tick == s.Cut-1
-	if leader := s.leader(); leader != "" && (isLastBeforeLoss || chance(s.random, 60)) {
-		s.apply(leader, s.drawChange(), s.at(100))
+	switch leader := s.leader(); {
+	case leader == "":
+	case !isLastBeforeLoss && s.HasTimeouts && chance(s.random, 30):
+		s.timeOut(leader, s.drawChange())
+	case isLastBeforeLoss || chance(s.random, 60):
+		s.apply(leader, s.nodeForWrites(leader), s.drawChange(), s.at(100))
 	}
 	writesWhileCutOff := s.Defect == splitBrain && s.isCutOff("a") && chance(s.random, 50)
 	if writesWhileCutOff {
-		s.apply("a", s.drawChange(), s.at(150))
+		s.apply("a", "a", s.drawChange(), s.at(150))
 	}
 	if isLastBeforeLoss || writesWhileCutOff {
 		s.lost = append(s.lost, s.replicas["a"])
@@ -213,12 +232,60 @@ func (s *store) drawChange() change {
 	return change{key: oneOf(s.random, s.Keys...), isDelete: s.Data == registersWithDeletes && chance(s.random, 25)}
 }
 
-func (s *store) apply(node string, c change, at int) {
+// nodeForWrites returns the node to which clients send a write that a leader will commit.
+func (s *store) nodeForWrites(leader string) string {
+	if s.ForwardsWrites && !s.isCutOff("c") && !s.isStuck("c") {
+		return "c"
+	}
+	return leader
+}
+
+// withChange returns the replica that a node would have after one more change.
+func (s *store) withChange(node string, c change, at int) replica {
 	s.changes++
 	c.number = s.changes
 	c.acknowledgedAt = at
-	s.replicas[node] = append(slices.Clip(s.replicas[node]), c)
-	s.record(at, "%s %s", node, s.Data.writeText(s.replicas[node]))
+	return append(slices.Clip(s.replicas[node]), c)
+}
+
+// apply commits a change at a leader. The node named asked acknowledges it.
+func (s *store) apply(leader, asked string, c change, at int) {
+	s.replicas[leader] = s.withChange(leader, c, at)
+	s.record(at, "%s %s%s", asked, s.Data.writeText(s.replicas[leader]), s.roleFields(asked))
+}
+
+// timeOut records a write without an answer. If it takes effect, a read at the leader shows that at once.
+func (s *store) timeOut(leader string, c change) {
+	changed := s.withChange(leader, c, s.at(120))
+	data := s.Data
+	if data == registersWithVersions { // only an answer has a version
+		data = registers
+	}
+	s.record(s.at(100), "%s %s info", leader, data.writeText(changed))
+	if chance(s.random, 50) {
+		s.replicas[leader] = changed
+		s.recordRead(s.at(120), leader, c.key)
+	}
+}
+
+// roleFields returns what an answer of a node says about its role and its term.
+func (s *store) roleFields(node string) string {
+	if !s.AnswersHaveTerms {
+		return ""
+	}
+	role := "follower"
+	if s.actsAsLeader(node) {
+		role = "leader"
+	}
+	term := 1
+	if s.tick >= s.Election && (node != "a" || s.tick >= s.Heal) {
+		term = 2
+	}
+	return fmt.Sprintf(" said-role=%s said-epoch=%d", role, term)
+}
+
+func (s *store) actsAsLeader(node string) bool {
+	return node == s.leader() || (node == "a" && s.tick < s.resignation())
 }
 
 // replicate copies the leader's changes to its followers. The successor b never lags, except for the write that is to be lost.
@@ -243,7 +310,7 @@ func (s *store) read() {
 	for i, node := range []string{"a", "b", "c"} {
 		key := oneOf(s.random, s.Keys...)
 		at := s.at(200 + 20*i)
-		actsAsLeader := node == s.leader() || (node == "a" && s.tick < s.resignation())
+		actsAsLeader := s.actsAsLeader(node)
 		switch {
 		case node != "a" && chance(s.random, 30):
 		case actsAsLeader || (!s.OnlyLeadersRead && !s.isCutOff(node) && s.leader() != ""):
@@ -256,7 +323,7 @@ func (s *store) read() {
 }
 
 func (s *store) recordRefusal(at int, node, key string) {
-	if s.Data == lists {
+	if s.Data.isInTransactions() {
 		s.record(at, "%s txn [[:r %s nil]] fail path=main", node, key)
 	} else {
 		s.record(at, "%s read %s nil fail path=main", node, key)
@@ -264,8 +331,10 @@ func (s *store) recordRefusal(at int, node, key string) {
 }
 
 func (s *store) recordRead(at int, node, key string) {
-	s.record(at, "%s %s path=main", node, s.Data.readText(s.replicas[node], key))
+	s.record(at, "%s %s path=main%s", node, s.Data.readText(s.replicas[node], key), s.roleFields(node))
 }
+
+func (s *store) showsLeaders() bool { return s.RecordsLeaders || s.AnswersHaveTerms }
 
 // noteWhatReadShows decides, from the true state of the store, which defect a read reveals.
 func (s *store) noteWhatReadShows(node, key string, actsAsLeader bool) {
@@ -276,7 +345,7 @@ func (s *store) noteWhatReadShows(node, key string, actsAsLeader bool) {
 		if s.RecordsFaults || s.End < s.Heal {
 			s.noteEvidence(s.maxOverlap)
 		}
-	case node == "b" && actsAsLeader && s.RecordsLeaders && s.lacksLostWrite("b", key):
+	case node == "b" && actsAsLeader && s.showsLeaders() && s.lacksLostWrite("b", key):
 		s.noteEvidence(lostWrites)
 	case s.isStuck(node) && s.tick >= max(s.Heal, s.SecondHeal)+ticksUntilStuck && s.lacksWriteOfSuccessor(node, key, s.at(-ticksUntilStuck*tickLength)):
 		s.noteEvidence(divergence)
