@@ -50,6 +50,7 @@ func Check(ctx context.Context, h *histories.History, o Options) (*Verdict, erro
 func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
 	ctx, cancel := withTimeLimit(ctx, o)
 	defer cancel()
+	asRecorded := h.Fork()             // the verifier must not see what the checks infer
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
 	state := prepare.NewState(h)
 	if log == nil {
@@ -86,6 +87,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	orders, replay, refusal := checked.replayKeys(h, finder)
 	facts := analyze(h, d, finder.Find(ctx, v.orderFacts(h.Paths), loss.Checked{Orders: orders, Stale: checked.stale}, log))
 	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
+		rest.Faults = asRecorded.Faults
 		return checkInSteps(ctx, rest, log, o) // which may prove further losses
 	}
 
@@ -108,9 +110,9 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	// 6. Have the verifier confirm what could give a pass.
 	if !recorded.LacksRealTime(h) {
 		v.addClaimsOfPaths(checked.claims)
-		v.verifyLosses(h, lossCertificate{replay: replay, refusal: refusal, log: log, found: facts.Found}, &o)
-		v.verifyOutages(h, d)
-		v.verifyLeaders(h, d, &o, state, replay)
+		v.verifyLosses(asRecorded, lossCertificate{replay: replay, refusal: refusal, log: log, found: facts.Found}, &o)
+		v.verifyOutages(asRecorded, d)
+		v.verifyLeaders(asRecorded, h, d, &o, state, replay)
 	}
 
 	// 7. Ask whether the history could have failed, and whether all of it was checked.

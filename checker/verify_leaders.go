@@ -36,7 +36,7 @@ func (v *draft) verifyOutages(h *histories.History, d *catalog.Descriptor) {
 
 // verifyLeaders confirms the conditions on leaders that hold, or would hold with some limit. stale-leader is
 // confirmed only if the verifier knows all stale reads, and each names its node. replay may be nil.
-func (v *draft) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, replay *verify.Replay) {
+func (v *draft) verifyLeaders(_, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, replay *verify.Replay) {
 	if !v.NamesLeaders() || v.LongestOutage == nil || v.Facts.HasInternalError || !hasUsualFunctions(d) {
 		return
 	}

@@ -20,6 +20,7 @@ type lossCertificate struct {
 
 // verifyLosses has the claims verified that no write was lost, and that no node has diverged.
 func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
+	h = WithInferredTerms(h, *o)
 	status := v.JudgeLoss().Status
 	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil // its linearization has been replayed
 	admitsLoss := status == verdicts.LossProven || status == verdicts.LossSuspected || v.Facts.UnexplainedMisses > 0

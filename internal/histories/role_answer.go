@@ -78,13 +78,15 @@ func (t *roleTable) recordEvent(e *Event, position int32) {
 	}
 	role, _ := e.extraField(fieldSaidRole).Name()
 	leader, _ := e.extraField(fieldSaidLeader).Name()
-	if e.Type == Invoke || (role == "" && leader == "") {
+	epoch := e.numberField(fieldSaidEpoch)
+	saysNothing := role == "" && leader == "" && epoch == Version{}
+	if e.Type == Invoke || saysNothing {
 		return
 	}
 	a := RoleAnswer{
 		Role:    Role(max(0, slices.Index(roleNames, role))),
 		Leader:  leader,
-		Epoch:   e.numberField(fieldSaidEpoch),
+		Epoch:   epoch,
 		IsOfKey: e.extraField(fieldSaidOfKey) == Bool(true),
 	}
 	if t.index == nil {
@@ -106,7 +108,7 @@ func (t *roleTable) setAnswer(position, number int32) {
 	t.byPosition[position] = number
 }
 
-// HasRoleAnswers reports whether any answer says who leads.
+// HasRoleAnswers reports whether any answer says who leads, or in which epoch.
 func (h *History) HasRoleAnswers() bool { return len(h.roles.answers) > 0 }
 
 // RoleAnswerOf returns what the node of an operation said about who leads. If the node only named a
@@ -114,7 +116,7 @@ func (h *History) HasRoleAnswers() bool { return len(h.roles.answers) > 0 }
 //
 // The result is the zero value if the operation names no node, or got no answer: after a timeout, a
 // client can only log what it believed before. A node that refuses a request as a follower did answer.
-// A refusal as leader does not count, since it may be such a belief too, unless the operation was Declined.
+// Any other refusal does not count, since it may be such a belief too, unless the operation was Declined.
 func (h *History) RoleAnswerOf(op *Operation) RoleAnswer {
 	t := &h.roles
 	if op.Node == 0 || op.Completed < 0 || int(op.Completed) >= len(t.byPosition) || t.byPosition[op.Completed] == 0 {
@@ -128,7 +130,7 @@ func (h *History) RoleAnswerOf(op *Operation) RoleAnswer {
 	default:
 		a.Role = FollowerRole
 	}
-	if a.Role == LeaderRole && !op.IsAnswered() {
+	if a.Role != FollowerRole && !op.IsAnswered() {
 		return RoleAnswer{}
 	}
 	return a
