@@ -56,6 +56,11 @@ func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options) 
 	if len(h.Operations) > maxOperations || recorded.LacksRealTime(h) {
 		return nil
 	}
+	// The name of a model does not say all: the additions of a counter may return the sum.
+	d, err := catalog.Choose(h, d)
+	if err != nil {
+		return nil
+	}
 	h = h.Fork()
 	f := &Finder{isUserDefined: d.IsUserDefined}
 	switch d.Subject {
