@@ -46,6 +46,7 @@ func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (
 // the fault behind the split its only cause.
 func blameSplit(e *Episode, builder *narrate.StoryBuilder) {
 	e.Node = builder.Story.Blamed
+	e.ClientCache = false
 	e.Candidates = nil
 	e.Fault = new(faultOf(&builder.Split.Fault.FaultSpan))
 	setStory(e, builder, nil)

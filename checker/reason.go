@@ -149,7 +149,7 @@ func describeWorstStaleEpisode(v *draft) string {
 		return ""
 	}
 	e := &v.Episodes[i]
-	text := words.Node(e.Node)
+	text := e.Subject()
 	if e.DeposedLeader {
 		text += ", a deposed leader,"
 	} else if e.Open != nil {

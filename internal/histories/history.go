@@ -47,6 +47,8 @@ type History struct {
 
 	// waits says how long clients waited before they recorded an unknown outcome, by Invoked.
 	waits map[int32]int64
+	// clientCaches are the read paths that WithClientCaches has named.
+	clientCaches []string
 	// shards is nil unless HasShards.
 	shards  *shardTable
 	offsets offsetTable

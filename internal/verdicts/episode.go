@@ -48,6 +48,8 @@ type Episode struct {
 	Kind EpisodeKind `json:"kind"`
 	// DeposedLeader is true if Kind is EpisodeDeposedLeader or EpisodeTwoLeaders.
 	DeposedLeader bool `json:"deposed_leader"`
+	// ClientCache is true if a cache in the client served the reads. Node then only fed that cache, and may have been up to date.
+	ClientCache bool `json:"client_cache,omitempty"`
 	// Evidence is set for a deposed leader. It says what shows that the node still acted as leader.
 	Evidence Evidence `json:"evidence,omitempty"`
 	// Open is set if the history does not show whether the node was a deposed leader. It describes

@@ -111,13 +111,21 @@ func (e *Episode) KnownStory() words.Story { return *e.known }
 // FitsNoOrder describes a node whose contradictory reads have no more specific explanation.
 const FitsNoOrder = "gave answers that no single order explains"
 
+// Subject names what an episode is about in a sentence: its node, or the client's cache that this node fed.
+func (e *Episode) Subject() string {
+	if e.ClientCache {
+		return words.ClientCache(e.Node)
+	}
+	return words.Node(e.Node)
+}
+
 // Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads
 // of t-4".
 func (e *Episode) Summary() string {
 	if e.Takeover != nil {
 		return e.Takeover.Summary()
 	}
-	node := words.Node(e.Node)
+	node := e.Subject()
 	key := cmp.Or(e.KeyName, e.Key)
 	switch e.Kind {
 	case EpisodeDeposedLeader:
@@ -125,7 +133,11 @@ func (e *Episode) Summary() string {
 		if e.StaleReads == 0 {
 			reads = "contradictory reads"
 		}
-		return "the deposed leader " + node + " served " + reads + words.Prefixed(" of ", key)
+		served := " served " + reads + words.Prefixed(" of ", key)
+		if e.ClientCache {
+			return words.ClientCache("the deposed leader "+words.Node(e.Node)) + served
+		}
+		return "the deposed leader " + node + served
 	case EpisodeRolledBack:
 		return node + " showed writes" + words.Prefixed(" to ", key) + " that appear to have been rolled back"
 	case EpisodeContradiction:
@@ -135,6 +147,9 @@ func (e *Episode) Summary() string {
 		return node + " " + FitsNoOrder
 	case EpisodeFormerLeader:
 		return node + " named former leaders"
+	}
+	if e.Open != nil && e.ClientCache {
+		return node + " served stale reads, and " + words.Node(e.Node) + " may have been a deposed leader"
 	}
 	if e.Open != nil {
 		return node + " served stale reads, and may have been a deposed leader"

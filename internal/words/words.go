@@ -65,6 +65,22 @@ func Node(node string) string {
 	return node
 }
 
+// ClientCache names a cache in a client, which gets its updates from a node. The node may be "".
+func ClientCache(node string) string {
+	if node == "" {
+		return "a client's cache"
+	}
+	return "the client cache fed by " + Node(node)
+}
+
+// Reader names what answered the reads at a node on a path. That is the node, unless the path is a cache in the client.
+func Reader(h *histories.History, node, path string) string {
+	if histories.IsClientCache(h, path) {
+		return ClientCache(node)
+	}
+	return Node(node)
+}
+
 // Nodes lists nodes in sorted order: "a", or "a, b and c".
 func Nodes(nodes []string) string {
 	names := slices.Sorted(slices.Values(nodes))

@@ -88,6 +88,8 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 		for _, p := range periods[:listed] {
 			// If staleness was not measured exactly, the true numbers may be higher.
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
+			// The node of rolled-back writes is the leader that lost them, and not the one that fed the reads.
+			p.ClientCache = histories.IsClientCache(c.History, p.Path) && p.Kind != verdicts.EpisodeRolledBack
 			total := totals[p.Path]
 			total.SharesPeriod = slices.ContainsFunc(periods[:listed], p.SharesPeriodWith)
 			description := cluster.Describe(p, total)
@@ -136,7 +138,7 @@ func totalsByPath(periods []*incident.Period, v *Path) map[string]incident.Total
 func placeholderStory(h *histories.History, read *histories.Operation) *divergence.Story {
 	node := h.Nodes[read.Node]
 	return &divergence.Story{
-		Kind: divergence.Other, Summary: words.Node(node) + " " + verdicts.FitsNoOrder, Outcome: divergence.Unknown,
+		Kind: divergence.Other, Summary: words.Reader(h, node, h.Paths[read.Path]) + " " + verdicts.FitsNoOrder, Outcome: divergence.Unknown,
 		Facts: []divergence.Fact{{Role: divergence.Conflicting, Index: int(read.Invoked), Node: node, AtMS: words.KnownMS(read.Return)}},
 	}
 }

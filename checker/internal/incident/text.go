@@ -63,7 +63,7 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 	first := words.Instant{Time: p.from, Position: int32(p.FirstEvent)}
 	last := words.Instant{Time: p.to, Position: int32(p.LastEvent)}
 	behaviour := p.behaviourText(cmp.Or(c.KeyNames[p.Key], p.Key)) + ": " + p.readsText(totals)
-	d.Steps = append(d.Steps, words.NewStep(words.Behaviour, first, words.Node(p.Node), behaviour).Spanning(words.During, last))
+	d.Steps = append(d.Steps, words.NewStep(words.Behaviour, first, p.Subject(), behaviour).Spanning(words.During, last))
 	if p.Open != nil { // the history cannot decide whether the node was a deposed leader
 		at := words.CompletionOf(p.lastUndecidedRead)
 		d.Steps = append(d.Steps, words.NewStep(words.Detail, at, words.Node(cmp.Or(p.Node, "the node that answered")), "may have been a deposed leader: "+p.Open.Why))
@@ -129,6 +129,8 @@ func (p *Period) behaviourText(key string) string {
 	switch {
 	case p.Kind == verdicts.EpisodeRolledBack:
 		return "showed writes" + words.Prefixed(" to ", key) + " that appear to have been rolled back, since the other nodes never returned them"
+	case p.ClientCache && p.Kind == verdicts.EpisodeDeposedLeader:
+		return "was behind, and still followed the old leader"
 	case p.Kind == verdicts.EpisodeDeposedLeader && p.Evidence == verdicts.EvidenceCutOff: // it is not known to have claimed the lead
 		return "still answered" + words.Prefixed(" for ", key)
 	case p.Kind == verdicts.EpisodeDeposedLeader:
@@ -137,7 +139,7 @@ func (p *Period) behaviourText(key string) string {
 		return verdicts.FitsNoOrder
 	case p.Kind == verdicts.EpisodeFormerLeader:
 		return "named former leaders"
-	case p.wasJustElected && p.Open == nil:
+	case p.wasJustElected && p.Open == nil && !p.ClientCache:
 		return "had just been elected, and was behind"
 	}
 	return "was behind"

@@ -60,7 +60,7 @@ func (s Finder) describeApparentLoss(e *missed.Entry, writes int) string {
 	if !e.WentBack() || !s.model.HasRegistersAsKeys() {
 		write := e.Write()
 		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged %s. At %s, %s lacked it, and never returned it", count,
-			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), which, words.Moment(e.Read.Call, e.Read.Invoked), words.Node(h.Nodes[e.Read.Node]))
+			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), which, words.Moment(e.Read.Call, e.Read.Invoked), words.Reader(h, h.Nodes[e.Read.Node], h.Paths[e.Read.Path]))
 	}
 	subject := "the value"
 	if key := h.Keys[e.Read.Key]; !key.IsNil() {

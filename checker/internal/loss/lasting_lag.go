@@ -129,7 +129,7 @@ func (f lagFinder) lagOfRead(last missed.LastRead, isLeaderOnly func() []bool) (
 func (f lagFinder) describeLag(last missed.LastRead, p period) string {
 	subject := "the node behind " + f.h.DescribeClient(last.Read.Process)
 	if node := f.h.Nodes[last.Read.Node]; node != "" {
-		subject = words.Node(node)
+		subject = words.Reader(f.h, node, f.h.Paths[last.Read.Path])
 	}
 	read := "its last read" + words.Prefixed(" of ", f.keyName(last.Key)) + words.Prefixed(" on path ", f.h.Paths[last.Read.Path])
 	return fmt.Sprintf("%s had been behind for %s%s when it answered %s, at %s",

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Observer identifies who reads move forward for: the node that answered if the history
@@ -22,11 +23,14 @@ func ObserverOf(h *histories.History, op *histories.Operation) Observer {
 	return path | Observer(int64(len(h.Nodes))+int64(op.Process))
 }
 
-// Name returns the name of the node, or of the client.
+// Name returns the name of the node, of the client's cache that the node feeds, or of the client.
 func (o Observer) Name(h *histories.History) string {
 	id := int(o & math.MaxUint32)
-	if id < len(h.Nodes) {
-		return h.Nodes[id]
+	switch {
+	case id >= len(h.Nodes):
+		return h.DescribeClient(int32(id - len(h.Nodes)))
+	case histories.IsClientCache(h, h.Paths[o>>32]):
+		return words.ClientCache(h.Nodes[id])
 	}
-	return h.DescribeClient(int32(id - len(h.Nodes)))
+	return h.Nodes[id]
 }
