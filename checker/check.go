@@ -99,6 +99,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		if len(facts.Proven.Writes) > 0 {
 			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
+		lost.AtNextLeader = lossesAtNextLeader(facts.Misses)
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
 		v.describeHistory(ctx, h, d, &o, state, lost, checked.staleOnlyInOrder(replay))
 	}

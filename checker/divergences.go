@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -55,6 +56,16 @@ func (v *draft) addDivergenceStories(h *histories.History, d *catalog.Descriptor
 		v.setRecordsBehind(h, n.LogLag)
 	}
 	storyWriter{Narrator: n, v: v, allowsAnomalies: len(o.Allowed) > 0}.addAllStories()
+}
+
+// lossesAtNextLeader returns the losses that a later leader shows, in the form that package narrate takes.
+func lossesAtNextLeader(misses *missed.Account) (losses []narrate.LossAtNextLeader) {
+	for _, e := range misses.Lost {
+		if e.OwnWrite != nil {
+			losses = append(losses, narrate.LossAtNextLeader{Write: e.Lost[0].Invoked, OwnWrite: e.OwnWrite.Invoked, Read: e.Read.Invoked})
+		}
+	}
+	return losses
 }
 
 // narratedData returns what kind of data the keys of a history hold, such as sets or registers. hasStories is false if

@@ -18,24 +18,31 @@ import (
 // lost write, a conflict between writes, and the anomalies of sets, counters and messages. This file adds their stories
 // to Verdict.OtherDivergences. The entries of that list have the type Episode too.
 
-// addStoryOfFirstLoss adds a story about the first lost write, unless the worst episode of some
+// maxLossesTried limits the lost writes for which addStoryOfFirstLoss seeks a story.
+const maxLossesTried = 20
+
+// addStoryOfFirstLoss adds a story about the first lost write whose loss can be shown, unless the worst episode of some
 // path is already about a loss.
 func (s storyWriter) addStoryOfFirstLoss() {
 	isAboutLoss := func(e Episode) bool {
 		return e.Copies != nil && e.Divergence.IsTold() && e.Divergence.Kind == divergence.Lost
 	}
-	if len(s.Losses.Writes) == 0 || slices.ContainsFunc(s.v.Episodes, isAboutLoss) {
+	if slices.ContainsFunc(s.v.Episodes, isAboutLoss) {
 		return
 	}
-	write := &s.History.Operations[s.Losses.Writes[0]]
-	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: allPaths}
-	// If the write was rolled back, that anomaly has the read which shows it.
-	rollback := s.rollbackOf(write)
-	if rollback != nil {
-		proof = s.proofForNarrator("", rollback)
-		proof.Path = allPaths
-	}
-	if builder := s.FindStory(proof); builder != nil && builder.Story.Kind == divergence.Lost {
+	for _, lost := range s.Losses.Writes[:min(len(s.Losses.Writes), maxLossesTried)] {
+		write := &s.History.Operations[lost]
+		proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: allPaths}
+		// If the write was rolled back, that anomaly has the read which shows it.
+		rollback := s.rollbackOf(write)
+		if rollback != nil {
+			proof = s.proofForNarrator("", rollback)
+			proof.Path = allPaths
+		}
+		builder := s.FindStory(proof)
+		if builder == nil || builder.Story.Kind != divergence.Lost {
+			continue
+		}
 		// A loss concerns all paths. Give it the path of the worst episode, so that reports show
 		// the two together.
 		path := s.History.Paths[builder.ViolatingOp().Path]
@@ -43,6 +50,7 @@ func (s storyWriter) addStoryOfFirstLoss() {
 			path = ranked[0].Path
 		}
 		s.addOtherDivergence(path, builder, rollback)
+		return
 	}
 }
 
@@ -185,6 +193,7 @@ func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuilder, proof *Anomaly) {
 	end := recorded.EndOf(builder.ViolatingOp())
 	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: verdicts.EpisodeContradiction, Proof: s.proofOfStory(builder, proof, nil)}
+	e.ClientCache = e.Node != "" && histories.IsClientCache(s.History, s.History.Paths[builder.ViolatingOp().Path])
 	e.FirstEvent = int(end.Position)
 	e.LastEvent = e.FirstEvent
 	e.FromMS = words.KnownMS(end.Time)

@@ -96,6 +96,8 @@ func (s storyWriter) newProof(builder *narrate.StoryBuilder) *Anomaly {
 		proof.Kind = verdicts.KindLostCommit
 	case story.Kind == divergence.Lost && builder.RestsOnLog:
 		proof.Kind = verdicts.KindLogLost
+	case builder.RestsOnNextLeader:
+		proof.Kind = verdicts.KindRolledBack
 	case builder.RestsOnFinalReads:
 		proof.Kind = verdicts.KindUnconverged
 	default:

@@ -85,4 +85,7 @@ type Names struct {
 	Store string
 	// Paths maps each read path to the copy that it reads, such as "broker's cache".
 	Paths map[string]string
+	// RegistersAreLogs is set if a register stands for the last message of a log, as of a Kafka partition. Its values are
+	// then called messages, and its versions offsets.
+	RegistersAreLogs bool
 }

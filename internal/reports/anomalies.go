@@ -59,7 +59,7 @@ func (p *printer) anomaly(f *finding.Finding) {
 }
 
 func (p *printer) anomalyTitle(f *finding.Finding) {
-	p.title(bold, strings.TrimSuffix(Wrap(heading(f), p.TextOptions), "\n"))
+	p.title(bold, strings.TrimSuffix(Wrap(heading(f, p.named), p.TextOptions), "\n"))
 }
 
 func (p *printer) causeAndProof(a *verdicts.Anomaly) {
@@ -70,18 +70,27 @@ func (p *printer) causeAndProof(a *verdicts.Anomaly) {
 }
 
 // titleInSentence returns the title of a kind, beginning in lower case.
-func titleInSentence(kind verdicts.Kind) string {
-	title := kind.Title()
-	return strings.ToLower(title[:1]) + title[1:]
+func titleInSentence(kind verdicts.Kind) string { return lowerFirst(kind.Title()) }
+
+func lowerFirst(title string) string { return strings.ToLower(title[:1]) + title[1:] }
+
+// titleOf returns the title of a finding's proof. An element that vanished at one node is not called gone, since other
+// nodes may have it. v may be nil.
+func titleOf(f *finding.Finding, v *verdicts.Verdict) string {
+	isUnprovenLoss := f.Proof.Kind == verdicts.KindLost && f.Kind != finding.Loss
+	if isUnprovenLoss && v != nil && subjectOf(v) == verdicts.OfObjects {
+		return "A read lacked a write that was there before"
+	}
+	return f.Proof.Kind.Title()
 }
 
 // heading names the path and the kind of an anomaly, in words and, if that differs, as in
 // verdict.json.
-func heading(f *finding.Finding) string {
+func heading(f *finding.Finding, v *verdicts.Verdict) string {
 	a := f.Proof
-	head := a.Kind.Title()
+	head := titleOf(f, v)
 	if f.Path != "" && f.Kind != finding.Loss && !isAboutWrites(a) { // every path has the same writes
-		head = f.Path + ": " + titleInSentence(a.Kind)
+		head = f.Path + ": " + lowerFirst(head)
 	}
 	var more []string
 	if !strings.Contains(strings.ToLower(head), strings.ReplaceAll(string(a.Kind), "-", " ")) {

@@ -56,7 +56,7 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 	headings := func(kinds ...string) []string { // each after its path
 		for i, x := range kinds {
 			path, kind, _ := strings.Cut(x, " ")
-			kinds[i] = heading(&finding.Finding{Path: path, Proof: &verdicts.Anomaly{Kind: verdicts.Kind(kind)}})
+			kinds[i] = heading(&finding.Finding{Path: path, Proof: &verdicts.Anomaly{Kind: verdicts.Kind(kind)}}, nil)
 		}
 		return kinds
 	}

@@ -62,7 +62,8 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 // nodeCell names the node of an episode, or the two that contradict each other if neither is to blame.
 func nodeCell(e *verdicts.Episode) string {
 	var nodes []string
-	if e.Kind == verdicts.EpisodeContradiction && e.Divergence.IsTold() && e.Divergence.Blamed == "" {
+	blamesNobody := e.Divergence.IsTold() && e.Divergence.Blamed == ""
+	if e.Kind == verdicts.EpisodeContradiction && blamesNobody && e.Divergence.Kind != divergence.Lost {
 		for _, fact := range e.Divergence.Facts {
 			if fact.Role == divergence.Conflicting {
 				nodes = append(nodes, fact.Node)

@@ -54,16 +54,15 @@ func (j *Judged) adviceOn(f *finding.Finding) advice {
 // adviceOnPass names the one condition that fails on the finding. A healthy Kafka, for example, never loses writes but
 // does have stale leaders, so naming all conditions would be bad advice.
 func (j *Judged) adviceOnPass(f *finding.Finding) advice {
-	const allowed = ", which is allowed"
 	switch {
 	case j.Ruling.HasExcuses(): // the table of requirements has the allowance
-		return advice{recognition: allowed}
+		return advice{recognition: whichIsAllowed}
 	case f.Kind == finding.Loss && j.Verdict.JudgeLoss().Status == verdicts.LossProven:
-		return advice{recognition: allowed, nextStep: j.howToFailOn(verdicts.AboutLostWrites), fix: j.fixFor(f)}
+		return advice{recognition: whichIsAllowed, nextStep: j.howToFailOn(verdicts.AboutLostWrites), fix: j.fixFor(f)}
 	case j.PassesDivergent():
-		return advice{recognition: allowed, nextStep: j.howToFailOn(verdicts.AboutDivergence), fix: j.fixFor(f)}
+		return advice{recognition: whichIsAllowed, nextStep: j.howToFailOn(verdicts.AboutDivergence), fix: j.fixFor(f)}
 	case HadDeposedLeader(j.Verdict):
-		return advice{recognition: allowed, nextStep: j.howToFailOn(verdicts.AboutStaleLeader), fix: j.fixFor(f)}
+		return advice{recognition: whichIsAllowed, nextStep: j.howToFailOn(verdicts.AboutStaleLeader), fix: j.fixFor(f)}
 	case f.Kind == finding.Lag && f.Incident != nil && !breaksStrongerLevel(j.Verdict): // most healthy systems show it
 		return advice{fix: "To fail on stale reads, add " + j.requireSetting(verdicts.Linearizable) + "."}
 	}
@@ -77,7 +76,7 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 	hasAdvice := func(p PathVerdict) bool { return p.Name != "" && len(p.Verdict.Advice) > 0 }
 	switch path := v.Paths[f.Path]; {
 	case isAboutLoss(f):
-		return known.BySystem[j.System].LossFix
+		return j.lossAdvice()
 	case f.Kind == finding.None, f.Kind >= finding.Conflict, hasTwoWriters(f.Story()):
 	case path != nil && len(path.Advice) > 0:
 		return path.Advice[0]
@@ -85,6 +84,11 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 		return v.Advice[0]
 	}
 	return ""
+}
+
+// lossAdvice returns what a built-in system says about the writes that this run has lost, or "".
+func (j *Judged) lossAdvice() string {
+	return known.BySystem[j.System].LossAdvice(j.Run.SettingsInForce(), j.Verdict.Tested)
 }
 
 func hasTwoWriters(story *divergence.Story) bool {
@@ -111,6 +115,8 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 		return cmp.Or(known.BySystem[j.System].StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
 	case isAbout(f, verdicts.AboutStaleness, verdicts.AboutP99Staleness):
 		return "Let a node refuse reads while it is further behind than the limit, or read from the leader."
+	case f.Kind >= finding.Divergence && f.Incident != nil && f.Incident.ClientCache:
+		return "The history does not show whether the server or the client's cache is at fault. Compare with a path on which the server answers."
 	case story != nil:
 		return fixForStory(f)
 	case f.Kind == finding.Anomaly && subjectOf(v) == verdicts.OfTransactions:

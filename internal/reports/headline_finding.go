@@ -10,8 +10,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file puts a finding into one clause, for the headline or for a line of its own.
@@ -75,13 +77,26 @@ func (j *Judged) passClause(f *finding.Finding) string {
 		return j.findingClause(f)
 	case breaksStrongerLevel(v) && keptOneLevel && !j.ToleratedFinding():
 		return fmt.Sprintf("%s held, but %s", j.Paths()[0].Required, final.Reason)
-	case f.Kind == finding.Lag && f.Incident != nil && keptOrderedLag:
-		return j.findingClause(f) + ", but one order of the writes explains all reads"
-	case f.Kind != finding.None:
+	case f.Kind == finding.Unexplained && keptOrderedLag && !namesMissedWrite(f.Proof): // its clause would deny that there is an order
+		return "the history is not linearizable" + butOneOrder
+	case (f.Kind == finding.Lag || f.Kind == finding.Unexplained) && keptOrderedLag:
+		return j.findingClause(f) + butOneOrder
+	case f.Kind != finding.None && j.Excused(): // adviceOnPass says that it is allowed
 		return j.findingClause(f)
+	case f.Kind != finding.None:
+		return j.findingClause(f) + whichIsAllowed
 	}
 	return final.Reason
 }
+
+// The endings that keep the finding of a pass from reading like a failure.
+const (
+	butOneOrder    = ", but one order of the writes explains all reads"
+	whichIsAllowed = ", which is allowed"
+)
+
+// namesMissedWrite reports whether a proof knows which write its stale read missed.
+func namesMissedWrite(a *verdicts.Anomaly) bool { return a != nil && a.DeadEnd != nil && a.DeadEnd.Missed != nil }
 
 // findingClause says what happened.
 func (j *Judged) findingClause(f *finding.Finding) string {
@@ -108,12 +123,21 @@ func (j *Judged) findingClause(f *finding.Finding) string {
 // lossClause counts the lost writes, and names the one that the story or the proof is about.
 func (j *Judged) lossClause(f *finding.Finding) string {
 	v := j.Verdict
-	switch story := f.Story(); {
-	case story == nil:
+	story := f.Story()
+	if story == nil {
 		return v.LostText() + j.whereAndWhen(f)
+	}
+	isOnlyLoss := v.Lost.Writes == 1 && !v.LostAtLeast
+	// If another value took the place of the lost one, the summary has the whole proof.
+	wasReplaced := slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return fact.Role == divergence.Conflicting })
+	switch {
 	case story.LostChange == "":
 		return v.LostText() + ", since " + story.Summary
-	case v.Lost.Writes == 1 && !v.LostAtLeast:
+	case wasReplaced && isOnlyLoss:
+		return v.LostText() + ": " + story.Summary
+	case wasReplaced:
+		return v.LostText() + "; for example, " + story.Summary
+	case isOnlyLoss:
 		return v.LostText() + ", namely " + story.LostChange
 	default:
 		return v.LostText() + ", such as " + story.LostChange
@@ -129,9 +153,9 @@ func (j *Judged) proofClause(f *finding.Finding) string {
 	case proof.Kind == verdicts.KindNotLinearizable:
 		return "no order of the operations explains their results" + j.whereAndWhen(f)
 	case j.Ruling.DecidedOn(j.Verdict) != &j.Verdict.HistoryResult:
-		return titleInSentence(proof.Kind) + j.whereAndWhen(f) + ", according to the system's own log"
+		return lowerFirst(titleOf(f, j.Verdict)) + j.whereAndWhen(f) + ", according to the system's own log"
 	}
-	return titleInSentence(proof.Kind) + j.whereAndWhen(f)
+	return lowerFirst(titleOf(f, j.Verdict)) + j.whereAndWhen(f)
 }
 
 // whereAndWhen locates the last operation of a finding's proof, in brackets. It is empty without a proof.
@@ -150,7 +174,19 @@ func (j *Judged) whereAndWhen(f *finding.Finding) string {
 	if at := cmp.Or(op.ReturnMS, op.CallMS); at != nil && op.Line == 0 {
 		when = "at " + timetext.Time(timetext.FromMS(*at))
 	}
-	return inBrackets(strings.Join(withoutEmpty(what, prefixed("node ", proof.Node), when), ", "))
+	where := prefixed("node ", proof.Node)
+	if slices.Contains(known.BySystem[j.System].ClientCachePaths, j.pathOf(f)) {
+		where = words.ClientCache(proof.Node)
+	}
+	return inBrackets(strings.Join(withoutEmpty(what, where, when), ", "))
+}
+
+// pathOf returns the read path of a finding, also if the history has only that one.
+func (j *Judged) pathOf(f *finding.Finding) string {
+	if paths := j.Verdict.ReadPaths; f.Path == "" && len(paths) == 1 {
+		return paths[0]
+	}
+	return f.Path
 }
 
 // keysOfCycle names the keys of a cycle of transactions, unless they are many.

@@ -29,7 +29,7 @@ func (j *Judged) adviceOnKnownCause(f *finding.Finding) (_ advice, isKnown bool)
 		a.nextStep = system.StaleLeaderFix
 		return a, j.answer() != verdicts.Undecided && j.showsOnlyStaleLeader(system.StaleLeaderPaths)
 	}
-	a.nextStep = system.LossFix
+	a.nextStep = j.lossAdvice()
 	return a, f.Kind == finding.Loss && system.LosesInFailover && j.failsOnlyByLossInFailover()
 }
 

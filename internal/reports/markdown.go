@@ -278,7 +278,7 @@ func (m *markdown) anomalies(j *Judged, found *finding.Result) {
 		if !breaks && !isExcused && f.Kind < finding.Divergence && finding.ProofID(f.Proof) != finding.ProofID(found.Proof) {
 			continue
 		}
-		head := heading(&f)
+		head := heading(&f, j.Verdict)
 		if !breaks && j.answer() != verdicts.Undecided {
 			head += ", allowed"
 		}

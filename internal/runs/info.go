@@ -2,6 +2,7 @@ package runs
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,7 +27,9 @@ type Info struct {
 	Deployment string `json:"deployment"`
 	// Settings are all settings, by the name of their flag.
 	Settings map[string]string `json:"settings,omitempty"`
-	Seed     int64             `json:"seed"`
+	// Inherited has the values that the user's cluster gave to settings which no flag has set, by the name of their flag.
+	Inherited map[string]string `json:"inherited,omitempty"`
+	Seed      int64             `json:"seed"`
 	// Versions of stalemate, of Go and of the system.
 	Versions map[string]string `json:"versions,omitempty"`
 	// Command is the command line.
@@ -84,6 +87,17 @@ type Info struct {
 	WritesInAnswers bool `json:"writes_in_answers,omitempty"`
 	// VerdictOutdated is set if the verdict in the run's folder must not be reused without a new check.
 	VerdictOutdated bool `json:"verdict_outdated,omitempty"`
+}
+
+// SettingsInForce returns the settings of a run, with the values that it inherited. It returns nil if i is nil.
+func (i *Info) SettingsInForce() map[string]string {
+	if i == nil {
+		return nil
+	}
+	all := map[string]string{}
+	maps.Copy(all, i.Settings)
+	maps.Copy(all, i.Inherited)
+	return all
 }
 
 // Trouble says whether a run has brought about the trouble that it played, such as write-then-crash.

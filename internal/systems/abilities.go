@@ -122,6 +122,8 @@ type ClusterAbilities struct {
 	CaughtUp func(context.Context) error
 	// TopicRemarks is like DataAbilities.Remarks for the topic. It is also called before the clients start.
 	TopicRemarks func() []string
+	// InheritedSettings returns the values that the user's cluster gives to settings which no flag has set, by the name of their flag.
+	InheritedSettings func() map[string]string
 	// RemoveTopic removes what Topic has created in a cluster that outlives the run.
 	RemoveTopic func(context.Context) error
 	// TopicAdmin changes topics while clients work, as operators do. It may be called once the topic of the

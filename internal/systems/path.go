@@ -17,6 +17,8 @@ type Path struct {
 	// Text describes in a few words what the path does, Advice what to do about a broken
 	// promise.
 	Text, Advice string
+	// AdviceNeeds has the values of settings, by the names of their flags, without which Advice does not apply.
+	AdviceNeeds map[string]string
 	// Cached is a path whose answers come from a cache. The cache is read at the end as
 	// well, since it can stay behind on its own.
 	Cached bool
@@ -28,6 +30,17 @@ type Path struct {
 	KnownStale bool
 	// Writes is a path on which each read sends a write first.
 	Writes bool
+}
+
+// HasAdviceFor reports whether the path has advice that applies to a run with these settings. A setting that the run lacks
+// may have any value.
+func (p Path) HasAdviceFor(settings map[string]string) bool {
+	for name, needed := range p.AdviceNeeds {
+		if value, isSet := settings[name]; isSet && value != needed {
+			return false
+		}
+	}
+	return p.Advice != ""
 }
 
 // Promises returns the promise of each path to clients of this many keys.

@@ -132,9 +132,8 @@ type Workload struct {
 	Writers   []string
 	WritePath string
 	// Together says what to do if read paths contradict each other although each of them
-	// may keep its promise, and Lost what to do if acknowledged writes are gone. Each
-	// Path has its own advice.
-	Together, Lost string
+	// may keep its promise. Each Path has its own advice.
+	Together string
 	// Choices are what a hunt varies besides those of the system, if it or its user names this workload.
 	Choices []Choice
 	// Unsynced are the nodes that acknowledge writes before they sync them, and rely on each other's

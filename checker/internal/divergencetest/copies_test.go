@@ -157,7 +157,7 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 		return s.isFinal(a) && some(s.writes, func(w *access) bool { return w.key == a.key && s.lacks(a, w) })
 	case "still lacks it":
 		return some(s.changes, func(w *access) bool { return s.lacks(a, w) })
-	case "in place of the lost message":
+	case "in place of the lost message", "in place of the lost write":
 		return a.version == s.missed.version
 	case "past the lost message":
 		return a.version > s.missed.version

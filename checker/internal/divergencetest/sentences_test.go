@@ -78,7 +78,16 @@ var sentences = map[divergence.Kind][]sentence{
 		says(`{r.key} ended at {r.value} instead of {n}`, binding.isTotal),
 		writes(`, but that write was lost`, func(b binding) bool { return b.a == b.missed }),
 		writes(`, but that write was lost: the system's own log lacks it`, func(b binding) bool { return b.a == b.missed && b.isUnlogged(b.a) }),
-		reads("p", `lacked that write`, func(b binding) bool { return b.lacks(b.p, b.missed) }),
+		says(`{w.change} was acknowledged as version {w.number}, which now has the value {r.value}`, binding.isReplaced),
+		says(`message {n} was acknowledged at offset {w.number} of {w.key}, which now has message {n}`, func(b binding) bool {
+			return b.numbers[0] == b.w.value && b.numbers[1] == b.wrong.value && b.isReplaced()
+		}),
+		writes(`, as version {a.number}, in place of the lost write`, func(b binding) bool { return b.a == b.wrong && b.isReplaced() }),
+		says(`At {r.at} {r.who} {r.had}, as version {r.number}, in place of the lost write`, binding.isReplaced),
+		reads("r", `no longer had that write`, func(b binding) bool {
+			return follows(b.earlier, b.r) && b.shows(b.earlier, b.missed) && b.lacks(b.r, b.missed)
+		}),
+		reads("p", `lacked that write`, func(b binding) bool { return b.isFinal(b.p) && b.lacks(b.p, b.missed) }),
 		reads("p", `lacked that write, which no final read had`, func(b binding) bool {
 			return b.lacks(b.p, b.missed) && len(b.finals()) > 0 && b.isInNoFinalRead()
 		}),
@@ -172,6 +181,11 @@ func (s *story) replacesExpected(w *access) bool {
 
 func (b binding) areTwo() bool  { return b.a != b.b && (b.r == nil || b.r != b.p) }
 func (b binding) isTotal() bool { return number(b.numbers[0]) == b.sumBy(b.r.key, b.r.invoked) }
+
+// isReplaced reports whether the wrong access has the version of the lost write, and another value.
+func (b binding) isReplaced() bool {
+	return b.wrong.key == b.missed.key && b.wrong.version == b.missed.version && b.wrong.value != b.missed.value
+}
 
 func (b binding) isDropped() bool {
 	return slices.Contains(b.earlier.elements, b.numbers[0]) && !slices.Contains(b.r.elements, b.numbers[0])

@@ -87,6 +87,15 @@ func (a *access) isListedAsLost() bool {
 
 func (a *access) isDeletion() bool { return a.key.isDelete(a.Operation) }
 
+// isMessage reports whether the value of an access is a message of a log, and its version the offset.
+func (a *access) isMessage() bool {
+	if a.key.Data == Logs {
+		return true
+	}
+	_, _, namesLeader := a.leaderAndEpoch()
+	return a.key.Names.RegistersAreLogs && !namesLeader && !a.value().IsNil()
+}
+
 func (a *access) hasVersion() bool { return a.version != histories.UnknownVersion }
 
 // value returns what was read or written.

@@ -27,8 +27,12 @@ type StoryBuilder struct {
 	// RestsOnLog is set if the system's own log shows a loss. RestsOnFinalReads is set if copies merely
 	// differ, which is a contradiction only since the system had settled.
 	RestsOnLog, RestsOnFinalReads bool
+	// RestsOnNextLeader is set if the story shows a loss by a leader that went on without the write.
+	RestsOnNextLeader bool
 
 	*storyFinder
+	// restsOnEarlierRead is set if the story shows a loss by a copy that had returned the write.
+	restsOnEarlierRead bool
 	// mainAccesses are the accesses on whose order the story rests.
 	mainAccesses []*access
 	cited        []citation
@@ -215,8 +219,8 @@ func (sb *StoryBuilder) Evidence() (ops []int32) {
 	return ops
 }
 
-// IsShownBy reports whether a proof has the operations that the story is about. For a loss, that is the
-// lost write. Otherwise it is the operation that showed the contradiction, and what that lacked: the
+// IsShownBy reports whether a proof has the operations that the story is about. For a loss, that is the lost write
+// and all that rules out lag. Otherwise it is the operation that showed the contradiction, and what that lacked: the
 // earlier read from which a copy went back, or the missed write.
 func (sb *StoryBuilder) IsShownBy(p Proof) bool {
 	lacked := divergence.MissedWrite
@@ -224,7 +228,8 @@ func (sb *StoryBuilder) IsShownBy(p Proof) bool {
 		lacked = divergence.EarlierRead
 	}
 	return !slices.ContainsFunc(sb.cited, func(c citation) bool {
-		isNeeded := c.role == lacked || (sb.Story.LostChange == "" && c.Operation == sb.ViolatingOp())
+		showsLoss := sb.Story.LostChange != "" && (c.role != divergence.EarlierRead || sb.restsOnEarlierRead)
+		isNeeded := showsLoss || c.role == lacked || c.Operation == sb.ViolatingOp()
 		return isNeeded && !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == int(c.Invoked) })
 	})
 }

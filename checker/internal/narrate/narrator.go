@@ -144,7 +144,13 @@ type Losses struct {
 	Writes []int32
 	// ByLog is set if the losses were found by comparing the history with the system's own log.
 	ByLog bool
+	// AtNextLeader has the losses that a later leader shows.
+	AtNextLeader []LossAtNextLeader
 }
+
+// LossAtNextLeader is a leader that acknowledged OwnWrite, and then lacked an earlier leader's Write in Read. All three are
+// the positions of invocations.
+type LossAtNextLeader struct{ Write, OwnWrite, Read int32 }
 
 // Proof is the operations that show a divergence.
 type Proof struct {

@@ -1,10 +1,10 @@
 package narrate
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/words"
@@ -13,27 +13,37 @@ import (
 // This file explains to the user how an acknowledged write, or message, was lost. It changes no verdict.
 // A check has already found a witness, which is a few operations that show a violation. s.reads and
 // s.writes are its reads and writes. Narrator.FindStory tries findLostWrite and findLostMessage on them,
-// and each returns nil if it finds no loss to explain.
+// and each returns nil if it finds no loss to explain. loss_proof.go finds the operations that rule out lag.
 //
 // The explanation is called a story, and consists of steps and a table of evidence. sb.cite puts an
 // access (one read or write of one key) into that table, with a note for its cell.
 
 // findLostWrite looks for a lost write that a read of the witness returned or missed, or that is itself
-// part of the witness. It looks only if the checks have found some loss.
+// part of the witness. It looks only if the checks have found some loss, and takes only a write whose loss it can show.
 func (s *storyFinder) findLostWrite() *StoryBuilder {
 	if !s.Losses.Any {
 		return nil
 	}
+	var candidates []*access
 	for _, read := range slices.Backward(s.reads) {
-		if write := read.key.newestWriteIn(read); s.isLost(write) {
-			return s.buildLostWrite(write)
-		}
-		if write := s.writeMissedBy(read); s.isLost(write) {
-			return s.buildLostWrite(write)
-		}
+		candidates = append(candidates, read.key.newestWriteIn(read), s.writeMissedBy(read))
 	}
-	if n := slices.IndexFunc(s.writes, s.isLost); n >= 0 {
-		return s.buildLostWrite(s.writes[n])
+	for _, write := range append(candidates, s.writes...) {
+		if !s.isLost(write) {
+			continue
+		}
+		// Prefer the first write of a series of lost writes, provided that some read returned it.
+		first := firstLostInSeries(write)
+		proofOfFirst := s.findLossProof(first)
+		if proofOfFirst != nil && proofOfFirst.earlierRead != nil {
+			return s.buildLostWrite(first, proofOfFirst)
+		}
+		if proof := s.findLossProof(write); proof != nil {
+			return s.buildLostWrite(write, proof)
+		}
+		if proofOfFirst != nil {
+			return s.buildLostWrite(first, proofOfFirst)
+		}
 	}
 	return nil
 }
@@ -86,79 +96,67 @@ func firstLostInSeries(write *access) *access {
 	return write
 }
 
-// buildLostWrite builds the story of a lost write: who acknowledged it, who returned it, and who lacked it.
-func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
-	// Prefer the first write of a series of lost writes, provided that some read returned it.
-	firstLost := firstLostInSeries(write)
-	if readWith, _ := s.readsShowingLoss(firstLost); readWith != nil {
-		write = firstLost
-	}
-	readWith, readWithout := s.readsShowingLoss(write)
-	sb := s.newStoryBuilder(divergence.Lost, write, readWith, readWithout)
-	sb.RestsOnLog = s.Losses.ByLog && write.isListedAsLost()
+// buildLostWrite builds the story of a lost write: who acknowledged it, who returned it, and what shows that it is gone.
+func (s *storyFinder) buildLostWrite(write *access, p *lossProof) *StoryBuilder {
+	sb := s.newStoryBuilder(divergence.Lost, write, p.earlierRead, p.replacement, p.finalRead, p.leaderWrite, p.leaderRead, p.laterRead)
+	sb.RestsOnLog = s.isLostByLog(write)
+	sb.RestsOnNextLeader = p.leaderRead != nil
+	sb.restsOnEarlierRead = p.laterRead != nil
 	sb.describeLoss(write)
-	if readWith != nil {
-		sb.cite(divergence.EarlierRead, readWith, "has the lost write")
-		sb.addReadStep(words.Detail, readWith, "")
-	}
-	if readWithout == nil {
-		// No read certainly lacks the write. Unless the log shows the loss, show at least what survived.
-		survivors := slices.DeleteFunc(slices.Concat(s.reads, write.key.finalReads()), func(read *access) bool {
-			return read.key != write.key || !write.Precedes(read.Operation) || sb.isCited(read)
-		})
-		if !sb.RestsOnLog && len(survivors) > 0 {
-			sb.cite(divergence.PeerRead, survivors[0], "")
-			sb.addReadStep(words.Ending, survivors[0], "")
+	if p.earlierRead != nil {
+		rank := words.Detail
+		if sb.restsOnEarlierRead {
+			rank = words.Essential
 		}
-		return sb
+		sb.cite(divergence.EarlierRead, p.earlierRead, "has the lost write")
+		sb.addReadStep(rank, p.earlierRead, "")
 	}
-	role := divergence.PeerRead // before the final reads, the node may only be lagging
-	if readWithout.isFinal() {
-		role = divergence.WrongRead
+	const lacksNote = "lacks the lost write"
+	switch {
+	case p.replacement != nil:
+		sb.describeReplacement(write, p.replacement)
+	case p.finalRead != nil:
+		finding := "lacked that write"
+		if write.isInNoFinalRead() {
+			finding += ", which no final read had"
+		}
+		sb.cite(divergence.WrongRead, p.finalRead, lacksNote)
+		sb.addReadStep(words.Essential, p.finalRead, finding)
+	case p.leaderRead != nil:
+		sb.cite(divergence.OtherWrite, p.leaderWrite, "")
+		sb.addWriteStep(words.Essential, p.leaderWrite, ", as the new leader")
+		sb.cite(divergence.WrongRead, p.leaderRead, lacksNote)
+		sb.addReadStep(words.Essential, p.leaderRead, "had gone on without the lost write")
+	case p.laterRead != nil:
+		sb.cite(divergence.WrongRead, p.laterRead, lacksNote)
+		sb.addReadStep(words.Essential, p.laterRead, "no longer had that write")
 	}
-	sb.cite(role, readWithout, "lacks the lost write")
-	finding := "lacked that write"
-	if write.isInNoFinalRead() {
-		finding += ", which no final read had"
-	}
-	sb.addReadStep(words.Essential, readWithout, finding)
 	return sb
 }
 
-// readsShowingLoss returns a read that returned a lost write, and a late read that lacked it. Either may
-// be nil. It looks at the reads soon after the write, the final reads and the reads of the witness.
-func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *access) {
-	k := write.key
-	later := written.InvokedBetween(k.reads, write.Completed, histories.Open)
-	// The limit only bounds the cost. It is lower for sets, whose reads are costly to examine, and
-	// whose final reads show the loss anyway.
-	maxReads := 10
-	if s.holdsOneValue() {
-		maxReads = 1000
+// describeReplacement tells that the version of a lost write, or the offset of a lost message, went to another value.
+func (sb *StoryBuilder) describeReplacement(lost, replacement *access) {
+	note := "in place of the lost message"
+	remark := "" // a message is told with its offset anyway
+	if lost.isMessage() {
+		sb.Story.Summary = sb.replacedMessageText(lost, replacement)
+	} else {
+		note = "in place of the lost write"
+		remark = fmt.Sprintf(", as version %d", lost.version)
+		sb.Story.Summary = fmt.Sprintf("%s was acknowledged as version %d, which now has the value %s", sb.changeName(lost), lost.version, sb.valueText(replacement))
 	}
-	reads := xslices.ConvertAll(later[:min(len(later), maxReads)], k.readAccess)
-	for _, read := range slices.Concat(reads, k.finalReads(), s.reads) {
-		if read.key != k || !s.isOnPath(read) {
-			continue
-		}
-		if k.returnsWrite(read, write) {
-			readWith = read
-			continue
-		}
-		// A read of another lost value does not show what the system went on with.
-		showsLoss := write.Precedes(read.Operation) && read.lacks(write) && !s.holdsLostValue(read)
-		// The later the read, the less lag can explain it.
-		isBetter := readWithout == nil || read.isFinal() || read.Invoked > readWithout.Invoked
-		if showsLoss && isBetter {
-			readWithout = read
-		}
+	sb.cite(divergence.Conflicting, replacement, note)
+	if replacement.isWrite {
+		sb.addWriteStep(words.Essential, replacement, remark+", "+note)
+		return
 	}
-	return readWith, readWithout
+	sb.addStepOfCopy(words.Essential, replacement, sb.readPhrase(replacement)+remark+", "+note)
 }
 
-// holdsLostValue reports whether a read of a register returned the value of a lost write.
-func (s *storyFinder) holdsLostValue(read *access) bool {
-	return s.holdsOneValue() && s.isLost(read.key.newestWriteIn(read))
+// replacedMessageText says in one clause that the offset of an acknowledged message has another message.
+func (sb *StoryBuilder) replacedMessageText(lost, replacement *access) string {
+	return fmt.Sprintf("message %s was acknowledged at offset %d of %s, which now has message %s",
+		sb.History.Label(lost.value()), lost.version, lost.key.name(), sb.History.Label(replacement.value()))
 }
 
 // describeLoss sets the summary and the outcome of a loss, and adds the step of the lost write.
@@ -195,6 +193,7 @@ func (s *storyFinder) findLostMessage() *StoryBuilder {
 			note := "past the lost message"
 			if poll.version == send.version {
 				note = "in place of the lost message"
+				sb.Story.Summary = sb.replacedMessageText(send, poll)
 			}
 			sb.cite(divergence.WrongRead, poll, note)
 			sb.addStepOfCopy(words.Essential, poll, sb.readPhrase(poll)+", and no consumer ever got message "+sb.History.Label(send.value()))

@@ -281,7 +281,7 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	textOfB := sb.History.Label(b.value())
 	leaderOfA, _, _ := a.leaderAndEpoch()
 	leaderOfB, _, _ := b.leaderAndEpoch()
-	if s.Data == Logs {
+	if a.isMessage() {
 		unit = "offset"
 		pluralNoun = "messages"
 	} else if leaderOfA != leaderOfB && leaderOfA != "" && leaderOfB != "" {
@@ -292,7 +292,7 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	}
 	sb.Story.Summary = fmt.Sprintf("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), pluralNoun, textOfA, textOfB)
 	remark := "" // leaders and messages are told with their epoch or offset anyway
-	if s.Data == Registers {
+	if s.Data == Registers && !a.isMessage() {
 		remark = ", as version " + number
 	}
 	for _, side := range []*access{a, b} {

@@ -84,7 +84,7 @@ func (sb *StoryBuilder) valueText(a *access) string {
 		return hasSameValue && b.hasVersion() && b.version != a.version
 	}
 	switch {
-	case a.key.Data == Logs && a.hasVersion():
+	case a.isMessage() && a.hasVersion():
 		return fmt.Sprintf("%s at offset %d", text, a.version)
 	case a.hasVersion() && slices.ContainsFunc(sb.mainAccesses, differsOnlyInVersion):
 		return fmt.Sprintf("%s (version %d)", text, a.version)
@@ -147,8 +147,10 @@ func (sb *StoryBuilder) stateText(a *access) string {
 		return leader + " leads " + a.key.name() + epochSuffix(epoch)
 	}
 	switch {
-	case a.key.Data == Logs:
+	case a.isMessage():
 		return "message " + sb.valueText(a) + " of " + a.key.name()
+	case a.key.Names.RegistersAreLogs && a.key.Data == Registers:
+		return "no message in " + a.key.name()
 	case a.key.value.IsNil():
 		return sb.valueText(a)
 	}
@@ -181,13 +183,14 @@ func (sb *StoryBuilder) changeName(write *access) string {
 	if write.isDeletion() {
 		return "the deletion of " + name
 	}
+	if write.isMessage() {
+		return sb.stateText(write)
+	}
 	switch write.key.Data {
 	case Sets, Counters:
 		return "the addition of " + sb.valueText(write) + " to " + name
 	case Lists:
 		return "the append of " + sb.valueText(write) + " to " + name
-	case Logs:
-		return sb.stateText(write)
 	default:
 		return "the change of " + name + " to " + sb.valueText(write)
 	}

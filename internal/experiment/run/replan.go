@@ -48,6 +48,9 @@ func (r *activeRun) fitToCluster(ctx context.Context) error {
 	now := r.job.Info(r.Plan)
 	info := r.run.Info
 	info.Settings = now.Settings
+	if inherited := r.cluster.Can.InheritedSettings; inherited != nil {
+		info.Inherited = inherited()
+	}
 	info.Promises = now.Promises
 	info.SessionTimeout = r.Usual(r.Site.System).Session
 	info.Tmpfs = r.cluster.Tmpfs

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -29,7 +30,7 @@ var copyNames = map[string]string{
 // displayNames returns the names that the explanation of a divergence uses for the run's keys, read
 // paths and metadata store.
 func displayNames(info *runs.Info, h *histories.History) divergence.Names {
-	names := divergence.Names{Keys: partitionNames(info.Topic, h)}
+	names := divergence.Names{Keys: partitionNames(info.Topic, h), RegistersAreLogs: known.BySystem[info.System].RegistersAreLogs}
 	s := Named(info.System)
 	if s == nil || info.Model != checker.Leadership.String() {
 		return names

@@ -25,6 +25,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -98,6 +99,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		return nil, err
 	}
 	h, droppedVersions := withoutVersions(WithNodeNames(info, h), o.Model)
+	h = histories.WithClientCaches(h, known.BySystem[info.System].ClientCachePaths)
 	o.Names = displayNames(info, h)
 	// Run the checker. If a fault erased a node's data as a side effect, wipe describes that, since
 	// it may explain any failure.
@@ -262,17 +264,17 @@ func adviceForViolations(info *runs.Info, v *verdicts.Verdict) (advice []string)
 		return nil
 	}
 	var lost, divergent, others []string
+	if v.Lost != nil && v.Lost.Writes > 0 {
+		lost = append(lost, known.BySystem[info.System].LossAdvice(info.SettingsInForce(), v.Tested))
+	}
 	for _, w := range s.Describe().Workloads {
 		if w.Model != info.Model {
 			continue
 		}
-		if v.Lost != nil && v.Lost.Writes > 0 {
-			lost = append(lost, w.Lost)
-		}
 		// verdicts.Together stands for the check of all read paths together.
 		for _, path := range append(w.Paths, systems.Path{Name: verdicts.Together, Advice: w.Together}) {
 			p := v.Paths[path.Name]
-			if p == nil || p.Kept != verdicts.Violated || path.Advice == "" {
+			if p == nil || p.Kept != verdicts.Violated || !path.HasAdviceFor(info.Settings) {
 				continue
 			}
 			p.Advice = []string{path.Advice}

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places/packages"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
-	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
@@ -85,7 +84,7 @@ By default, three members run as processes on this machine.
   stalemate run etcd --on connect --addr etcd1:2379 --tls-ca ca.pem --user alice`,
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
-			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths), Lost: known.Etcd.LossFix},
+			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths)},
 			{Name: "log", Model: "log", Paths: slices.Clone(events), Choices: []systems.Choice{systems.OneOf("compact", "", "true", "true")}},
 		},
 		Choices: []systems.Choice{

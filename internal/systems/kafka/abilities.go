@@ -73,6 +73,8 @@ func (e *existing) Abilities() systems.ClusterAbilities {
 		RemoveData:   e.RemoveData,
 		TopicRemarks: e.Remarks,
 		RemoveTopic:  e.Remove,
+
+		InheritedSettings: e.InheritedSettings,
 	}
 }
 

@@ -75,7 +75,7 @@ func inheritAndRemove(ctx context.Context, t *testing.T, c *Cluster) {
 	given.MinInSync, given.UncleanElection = 1, "false"
 	for k, want := range map[*Existing]string{
 		NewExisting(): "replicas=2 (from the cluster) and unclean.leader.election.enable=true (from the cluster) " + uncleanAdvice + "] ordered-lag",
-		given:         "replicas=1 (from a flag) and unclean.leader.election.enable=false (from a flag)] exactly-once",
+		given:         "replicas=1 (set by this run) and unclean.leader.election.enable=false (set by this run)] exactly-once",
 	} {
 		k.bootstrap = []string{c.ClientAddr("b1")}
 		must(t, systems.Await(ctx, c, "all nodes to know the defaults", func() error {

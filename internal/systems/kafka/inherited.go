@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 )
 
 // A topic that a run creates in the user's cluster inherits the cluster's defaults for any setting
@@ -59,6 +60,15 @@ func (e *existing) queryUncleanElection(ctx context.Context) string {
 	return e.options.UncleanElection
 }
 
+// InheritedSettings implements systems.ClusterAbilities.InheritedSettings. It leaves out a setting that the cluster ignores.
+func (e *existing) InheritedSettings() map[string]string {
+	isInherited := e.options.UncleanElection == "" && e.unclean != ""
+	if !isInherited || e.ignoresUnclean {
+		return nil
+	}
+	return map[string]string{known.UncleanElectionFlag: e.unclean}
+}
+
 // queryMinInSync returns the topic's min.insync.replicas, or "" if it cannot be read. It queries a
 // broker, since brokers enforce this setting and may have another default than the controller.
 func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
@@ -82,7 +92,7 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 // from, and any clients that were left out.
 func (t *ownTopic) Remarks() []string {
 	describe := func(setting, value string, isInherited bool) string {
-		origin := "from a flag"
+		origin := "set by this run" // by a flag, or by the trouble
 		if isInherited {
 			origin = "from the cluster"
 		}

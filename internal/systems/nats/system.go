@@ -61,7 +61,7 @@ const (
 
 // paths describes the promise of each way to read.
 var paths = []systems.Path{
-	{Name: pathGet, Promise: "monotonic-reads", Text: "the default: any copy answers", Advice: adviceForGet},
+	{Name: pathGet, Promise: "monotonic-reads", Text: "the default: any copy answers", Advice: adviceForGet, AdviceNeeds: map[string]string{"direct-reads": "on"}},
 	{Name: pathLeader, Promise: "linearizable", Text: "the leader of the bucket's stream answers (assumed)", Advice: known.NATS.StaleLeaderFix},
 	{Name: pathWatch, Promise: "ordered-lag", Text: "a cache in the client, updated by a watch", Cached: true},
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/roster"
-	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
@@ -72,8 +71,8 @@ func (s *System) listPaths() []systems.Path {
 }
 
 const (
-	adviceForPrimary = "A client read data on the old primary that was lost with it. With synchronous_commit = local, the " +
-		"primary shows commits at once; with on, only after the standbys have them."
+	adviceForPrimary = "An old primary goes on answering after a standby was promoted, and may show commits that the " +
+		"standby never got. If there was a failover, stop the old primary before you promote a standby."
 	adviceForStandby = "A standby shows a commit once it has replayed it. With synchronous_commit = remote_apply, this " +
 		"happens before the client gets its answer. Reads of the primary are stale instead, because it shows " +
 		"the commit last. That a single such standby is linearizable is an assumption: the documentation promises less."
@@ -108,8 +107,8 @@ failover faults promote a standby while clients can still reach the old primary.
   stalemate run postgres --on connect --addr db1:5432 --tls-ca ca.pem --user alice`,
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
-			{Name: "list-append", Model: "list-append", Paths: s.listPaths(), WritePath: PathPrimary, Together: adviceForAny, Lost: known.Postgres.LossFix},
-			{Name: "register", Model: "versioned-register", Paths: s.paths(), Lost: known.Postgres.LossFix},
+			{Name: "list-append", Model: "list-append", Paths: s.listPaths(), WritePath: PathPrimary, Together: adviceForAny},
+			{Name: "register", Model: "versioned-register", Paths: s.paths()},
 		},
 		Faults: map[string]string{
 			"failover-cut":   "partitions the primary from its standbys, and promotes one",

@@ -102,7 +102,7 @@ still reach the old master keep using it until it is demoted.`,
   # The same with TLS and a user.
   stalemate run redis --on connect --addr redis1:6379 --tls-ca ca.pem --user alice`,
 		Places:     []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads:  []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: known.Redis.LossFix, LeaderOnly: histories.LeaderOnly{Writes: true}}},
+		Workloads:  []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, LeaderOnly: histories.LeaderOnly{Writes: true}}},
 		Choices:    []systems.Choice{systems.OneOf("keys", "3", "20", "100")},
 		Failover:   deposedLeader,
 		Guarantees: lexicon.OfReplication(),

@@ -84,7 +84,7 @@ By default, three servers run as processes on this machine.
   # Repeat a run with the same operations, keys, fault times and targets.
   stalemate run zookeeper --faults kill-leader --seed 42`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: known.ZooKeeper.LossFix}, coordinationWorkload()},
+		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths()}, coordinationWorkload()},
 		Choices: []systems.Choice{
 			systems.OneOf("workload", "", "", "coordination"),
 			systems.OneOf("size", "3", "5"),

@@ -11,14 +11,18 @@ type Behaviour struct {
 	// StaleLeaderPaths are the read paths on which a deposed leader serves stale reads.
 	StaleLeaderPaths []string
 	StaleLeaderFix   string
-	// LossFix says how to keep acknowledged writes.
-	LossFix string
+	// ClientCachePaths are the read paths on which a cache in the client answers, and no server.
+	ClientCachePaths []string
+	// RegistersAreLogs is set if a register of a run stands for the last message of a partition.
+	RegistersAreLogs bool
 	// PathNeedingNewLeader is a path on which no read succeeds until the leader of a key has changed, or "".
 	PathNeedingNewLeader string
 	// LosesInFailover is set if a failover can lose acknowledged writes, whatever the system's settings are.
 	LosesInFailover bool
 	// Weaknesses are allowed in every run, unless the user requires that there be no divergence.
 	Weaknesses []Weakness
+
+	lossAdvice func(lossyRun) string // see LossAdvice
 }
 
 // Weakness is a kind of divergence that a system's makers document for a read path.
@@ -37,7 +41,8 @@ var (
 		Product:          "ZooKeeper",
 		StaleLeaderPaths: []string{"sync", "get", "watch"},
 		StaleLeaderFix:   "For a fresh read, do a write or a version check before the get, since sync asks no quorum. Test that with --read check.",
-		LossFix:          "ZooKeeper keeps acknowledged writes as long as a majority keeps its disks and syncs them. Do not set forceSync=no.",
+		lossAdvice:       adviceOnSyncing("ZooKeeper", "forceSync=no"),
+		ClientCachePaths: []string{"watch"},
 		Weaknesses: []Weakness{
 			{verdicts.KindFork, "watch", "a ZooKeeper watch fires once and carries no data, so a cache gets the changes of different keys in no particular order"},
 		},
@@ -46,26 +51,27 @@ var (
 		Product:          "etcd",
 		StaleLeaderPaths: []string{"serializable", "any", "watch"},
 		StaleLeaderFix:   "For a fresh read, use linearizable reads instead of serializable ones. Test that with --read linearizable.",
-		LossFix:          "etcd keeps acknowledged writes as long as a majority keeps its disks and syncs them. Do not set unsafe-no-fsync.",
+		lossAdvice:       adviceOnSyncing("etcd", "unsafe-no-fsync=true"),
+		ClientCachePaths: []string{"watch"},
 	}
 	Redis = Behaviour{
 		Product:          "Redis",
 		StaleLeaderPaths: []string{"master", "any"},
 		StaleLeaderFix:   "No setting prevents it. Let clients follow the master that the Sentinels name, or keep such data in a store with a quorum.",
-		LossFix:          "Redis replicates asynchronously. To lose fewer writes in a failover, send WAIT after each (--wait 1), and treat unconfirmed ones as unknown.",
+		lossAdvice:       redisLossAdvice,
 		LosesInFailover:  true,
 	}
 	Postgres = Behaviour{
 		Product:          "PostgreSQL",
 		StaleLeaderPaths: []string{"primary", "any"},
 		StaleLeaderFix:   "To prevent it, fence the old primary: stop it before a standby is promoted.",
-		LossFix: "Set synchronous_commit = on, so that the standbys have a commit before its client is told, and stop " +
-			"the old primary before a standby is promoted.",
+		lossAdvice:       postgresLossAdvice,
 	}
 	NATS = Behaviour{
 		Product:          "NATS",
 		StaleLeaderPaths: []string{"leader", "get", "watch"},
 		StaleLeaderFix:   "Let clients remember the highest revision and refuse older ones, and write with the revision that was read (Update).",
+		ClientCachePaths: []string{"watch"},
 		Weaknesses: []Weakness{
 			{verdicts.KindFork, "get", anyCopyAnswers},
 			{verdicts.KindRegress, "get", anyCopyAnswers},
@@ -76,7 +82,8 @@ var (
 		StaleLeaderPaths:     []string{"fetch", "broker", "role"},
 		PathNeedingNewLeader: "role",
 		StaleLeaderFix:       "No setting prevents it. Let clients ask several brokers who leads, and trust the highest leader epoch.",
-		LossFix:              "Check that producers use acks=all, that min.insync.replicas is at least 2, and that unclean.leader.election.enable is false.",
+		lossAdvice:           kafkaLossAdvice,
+		RegistersAreLogs:     true,
 	}
 )
 

@@ -1,0 +1,94 @@
+package reports_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/text/known"
+)
+
+// reportsOfRun returns the terminal's text, without its line breaks, and the job summary of a run with some steps.
+func reportsOfRun(t *testing.T, info runs.Info, steps ...string) (text, summary string) {
+	t.Helper()
+	info.Outcome = runs.Finished
+	v, err := runcheck.JudgeHistory(t.Context(), &info, script.History(t, steps...), nil, checker.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := reports.ByPromises("run", v)
+	j.System = info.System
+	j.Run = &info
+	var terminal, markdown strings.Builder
+	if err := j.Text(&terminal, reports.TextOptions{Width: 100, Brief: true}); err != nil {
+		t.Fatal(err)
+	}
+	if err := reports.Markdown(&markdown, []reports.Judged{*j}); err != nil {
+		t.Fatal(err)
+	}
+	t.Log(terminal.String())
+	return strings.Join(strings.Fields(terminal.String()), " "), markdown.String()
+}
+
+// In uncleanElection, k1 is cut off and lags. It then becomes leader without message 173, and uses its offset again.
+var uncleanElection = []string{
+	"default every=1s key=t-1",
+	"k1 leads; 0: k1 write 100 version=9; start-isolate k1; k2 leads",
+	"1: k2 write 173 version=10; 2: k2 read 173 version=10 path=fetch; 3: k1 read 100 version=9 path=fetch",
+	"start-isolate k2; stop-isolate k1; k1 leads; 3: k1 read 100 version=9 path=fetch",
+	"0: k1 write 245 version=10; 3: k1 read 245 version=10 path=fetch; stop-isolate k2",
+}
+
+func TestKafkasLostMessageIsShownByTheOtherMessageAtItsOffset(t *testing.T) {
+	text, summary := reportsOfRun(t, runs.Info{
+		System: "kafka", Model: "register", Topic: "t", Promises: map[string]string{"fetch": "ordered-lag"},
+		Settings:  map[string]string{"workload": "data", "acks": "all", "min-insync-replicas": "1", known.UncleanElectionFlag: ""},
+		Inherited: map[string]string{known.UncleanElectionFlag: "true"},
+	}, uncleanElection...)
+	for _, report := range []string{text, summary} {
+		for _, want := range []string{
+			"message 173 was acknowledged at offset 10 of partition 1, which now has message 245",
+			"Set unclean.leader.election.enable", "write partition 1 173", "write partition 1 245",
+		} {
+			if !strings.Contains(report, want) {
+				t.Errorf("no %q in:\n%s", want, report)
+			}
+		}
+		if strings.Contains(report, "acks") || strings.Contains(report, "min.insync") {
+			t.Errorf("the advice names a setting of our own:\n%s", report)
+		}
+	}
+	if strings.Contains(text, "read partition 1 -> 100") {
+		t.Errorf("the proof has a read that lag allows:\n%s", text)
+	}
+}
+
+func TestNoServerIsBlamedForAClientsCache(t *testing.T) {
+	const writes = "default every=1s; s2 leads; 0: s2 write x 1 version=1; 0: s2 write x 2 version=2"
+	blamesServer := regexp.MustCompile(`(fed by (the deposed leader )?)?\bs2 (served|was behind|went back|had |still |never |skipped|lacked|gave)|logs of s2|node s2`)
+	for name, steps := range map[string]string{
+		"lag":            "1: s2 read x 1 version=1 path=watch; 1: s2 read x 2 version=2 path=watch",
+		"going back":     "1: s2 read x 2 version=2 path=watch; 1: s2 read x 1 version=1 path=watch; 1: s2 read x 2 version=2 path=watch",
+		"being stuck":    "final-reads; 1: s2 read x 1 version=1 path=watch; 2: s1 read x 2 version=2 path=watch",
+		"an old leader":  "start-isolate s2; s1 leads; 2: s1 write x 3 version=3; 1: s2 read x 2 version=2 path=watch; s2 claims; stop-isolate s2; 1: s2 read x 3 version=3 path=watch",
+		"an unknown one": "1: s2 read x 7 version=3 path=watch",
+	} {
+		for _, system := range []string{"zookeeper", "etcd", "nats"} {
+			info := runs.Info{System: system, Model: "cas-register", Promises: map[string]string{"watch": "linearizable"}}
+			text, summary := reportsOfRun(t, info, writes, steps)
+			if !strings.Contains(text, "the client cache fed by") {
+				t.Errorf("%s, %s: the cache is not named:\n%s", system, name, text)
+			}
+			for _, found := range blamesServer.FindAllStringSubmatch(text+summary, -1) {
+				if found[1] == "" {
+					t.Errorf("%s, %s: the server is blamed with %q:\n%s", system, name, found[0], text)
+				}
+			}
+		}
+	}
+}
