@@ -20,7 +20,6 @@ type lossCertificate struct {
 
 // verifyLosses has the claims verified that no write was lost, and that no node has diverged.
 func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
-	h = WithInferredTerms(h, *o)
 	status := v.JudgeLoss().Status
 	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil // its linearization has been replayed
 	admitsLoss := status == verdicts.LossProven || status == verdicts.LossSuspected || v.Facts.UnexplainedMisses > 0
@@ -34,7 +33,7 @@ func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options
 	case c.found.Evidence.RestsOnLog:
 		refusal = verify.LogHasAllWrites(h, c.log)
 	case c.replay != nil:
-		refusal = c.replay.NoLostWrites(h, c.log, c.found.Misses.Excuses)
+		refusal = c.replay.NoLostWrites(h, c.log)
 	case refusal == nil || !showsOrderedLag || len(o.Allowed) > 0: // no order was claimed
 		return
 	}
@@ -45,7 +44,7 @@ func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options
 		return
 	}
 	if refusal == nil && !slices.Contains(o.Allowed, verdicts.KindStuck) {
-		refusal = c.replay.NoStuckNode(c.found.Misses.IsLeaderOnly)
+		refusal = c.replay.NoStuckNode(h)
 	}
 	v.addVerification(verdicts.AboutDivergence, refusal)
 }

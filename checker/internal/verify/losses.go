@@ -1,21 +1,80 @@
 package verify
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// A read that lacks an acknowledged write is a miss. It may show lag, or that the write was lost:
+//
+//	write 1 at n1; write 2 at n1; read 1 at n2
+//
+// This file finds the misses in a replayed order, and applies the definitions of docs/reference/verifier-losses.md to each.
+// The reader is the node of the read, n2 above. The holder is the node on which the write depends until it is replicated, n1.
+//
+//	loss_succession.go    who led when, and which node is the holder?
+//	loss_lag.go           the misses that say nothing about the write
+//	loss_witness.go       the reads that show that the write was kept
+//	loss_versions.go      the versions that show it
+//	loss_record.go        the system's own record
+//	loss_part.go          histories of which only a part has an order
+
+// The reasons to refuse the claim that no write was lost.
+var (
+	ErrFinalReadsLackWrite = errors.New("all final reads lack an acknowledged write")
+	ErrLeaderLacksWrite    = errors.New("a leader lacks an acknowledged write, and nothing shows that it was kept")
+	ErrWriteMayBeLost      = errors.New("a read lacks a write whose node failed or was replaced, and nothing shows that it was kept")
+)
+
 // longLag is for how long a node may lack a write, and still count as only slow.
 const longLag = 5 * time.Second
 
-// keyOnPath is a key as one read path shows it.
-type keyOnPath struct {
-	key  int32
-	path int16
+// NoLostWrites confirms that no miss shows a loss. recorded is the history as it was recorded, which supplies the faults
+// and the leaders. The operations are those of the replay. log is the system's own log, or nil.
+func (r *Replay) NoLostWrites(recorded *histories.History, log *histories.Log) error {
+	facts := newLossFacts(r, recorded, log)
+	return r.eachRead(func(read, next int32) error {
+		op := &r.h.Operations[read]
+		if next == none {
+			facts.lastReads[op.Key] = append(facts.lastReads[op.Key], read)
+		}
+		lacked := r.states[r.stateOf[read]].newerAck
+		if lacked.position > op.Invoked {
+			return nil
+		}
+		if next != none && r.stateOf[next] < r.stateOf[lacked.op] { // the next read lacks the write too, and stands for both
+			return nil
+		}
+		m := facts.newMiss(read, lacked.op, next)
+		if err := m.errIfMayShowLoss(); err != nil && !m.isOnRecord() {
+			return fmt.Errorf("%w: the read of event %d, and the write of event %d", err, op.Invoked, m.write.Invoked)
+		}
+		return nil
+	})
+}
+
+// errIfMayShowLoss has the definitions that do without the system's own record.
+func (m *miss) errIfMayShowLoss() error {
+	if m.isLackedByAllFinalReads() {
+		return ErrFinalReadsLackWrite
+	}
+	if m.readerHasLed() {
+		saysNothing := m.leaderAppliesLate() || m.readerWasDeposedUnnoticed()
+		if saysNothing || m.hasWitness(m.clearsLeader) || m.nextVersionFollows() {
+			return nil
+		}
+		return ErrLeaderLacksWrite
+	}
+	saysNothing := m.holderWasUndisturbed() || m.readerHadOwnFault() || m.readerWasDeposedUnnoticed()
+	if saysNothing || m.hasWitness(m.clearsFollower) || m.nextVersionFollows() {
+		return nil
+	}
+	return ErrWriteMayBeLost
 }
 
 // eachRead visits the reads from the last to the first, each with the next read of the same copy, or with none.
@@ -44,109 +103,106 @@ func (r *Replay) eachRead(visit func(read, next int32) error) error {
 	return nil
 }
 
-// NoLostWrites confirms that each read which lacks an acknowledged write is cleared: the node's next read has the
-// write or lacks it too, or an excuse shows that the write was kept. The excuses must be sorted by their reads. h is
-// the history as it was recorded, and log is the system's own log, or nil.
-func (r *Replay) NoLostWrites(h *histories.History, log *histories.Log, excuses []Excuse) error {
-	j := newExcuseJudge(r, h, log)
-	return r.eachRead(func(read, next int32) error {
-		lacked := r.states[r.stateOf[read]].newerAck
-		if lacked.position > h.Operations[read].Invoked { // it lacks nothing that was acknowledged
-			return nil
-		}
-		if next != none && r.stateOf[next] < r.stateOf[lacked.op] { // the next read lacks the write too, and must be cleared
-			return nil
-		}
-		catchesUp := next != none && r.contains(next, lacked.op) && !r.mayBeOfLaterWrite(next)
-		if catchesUp && !j.mayShowDeposedCopy(&h.Operations[next], &h.Operations[lacked.op], &h.Operations[read]) {
-			return nil
-		}
-		n, _ := slices.BinarySearchFunc(excuses, read, func(e Excuse, read int32) int { return cmp.Compare(e.Read, read) })
-		for ; n < len(excuses) && excuses[n].Read == read; n++ {
-			if j.accepts(excuses[n], lacked) {
-				return nil
-			}
-		}
-		return fmt.Errorf("the read of event %d lacks the write of event %d, and nothing shows that the write was kept",
-			h.Operations[read].Invoked, h.Operations[lacked.op].Invoked)
-	})
+// lossFacts has what the definitions need to know about a history. The functions compute their results on first use, since
+// most misses need few of them.
+type lossFacts struct {
+	*Replay
+	recorded *histories.History
+	faults   faultList
+	// final is the position after which reads are final, or histories.Open.
+	final int32
+	// lastReads has, by key, the last read of each copy that eachRead has reached.
+	lastReads [][]int32
+
+	record        func() systemRecord
+	successions   func() []*succession // by key
+	readsOfStates func() readsByState
+	newestFinal   func() map[int32]int32
+	spareAddition func() []int32
+	laggingPaths  func() []bool
+	versionCounts func() versionCounts
 }
 
-// LogHasAllWrites confirms that the system's own log has every acknowledged write.
-func LogHasAllWrites(h *histories.History, log *histories.Log) error {
-	isLogged := loggedWrites(h, log)
-	for i := range h.Operations {
-		if op := &h.Operations[i]; isAcknowledgedWrite(op) && !isLogged(op) {
-			return fmt.Errorf("the log may lack the write of event %d", op.Invoked)
-		}
+func newLossFacts(r *Replay, recorded *histories.History, log *histories.Log) *lossFacts {
+	f := &lossFacts{
+		Replay: r, recorded: recorded, faults: newFaultList(recorded), final: finalReadsBegin(recorded),
+		lastReads: make([][]int32, len(r.h.Keys)),
 	}
-	return nil
+	f.record = sync.OnceValue(func() systemRecord { return newSystemRecord(r.h, recorded.StoreHas(), log) })
+	f.successions = sync.OnceValue(func() []*succession { return successionsOfKeys(r.h, recorded) })
+	f.readsOfStates = sync.OnceValue(r.groupReadsByState)
+	f.newestFinal = sync.OnceValue(f.findNewestFinalStates)
+	f.spareAddition = sync.OnceValue(r.findSpareAdditions)
+	f.laggingPaths = sync.OnceValue(f.findLaggingPaths)
+	f.versionCounts = sync.OnceValue(func() versionCounts { return countVersions(r.h) })
+	return f
 }
 
-// loggedWrites returns a function that reports whether a complete log certainly has an acknowledged write. If a value
-// was acknowledged twice, the log must have it twice. Nor may the log have given the write's version to another value.
-func loggedWrites(h *histories.History, log *histories.Log) func(*histories.Operation) bool {
-	pairOf := func(op *histories.Operation) histories.Pair {
-		return histories.Pair{Key: h.Keys[op.Key], Value: h.Data.Unpack(valueLeftBy(op))}
-	}
-	missing := map[histories.Pair]int{}
-	for i := range h.Operations {
-		if op := &h.Operations[i]; isAcknowledgedWrite(op) {
-			missing[pairOf(op)]++
+// miss is a read together with the first acknowledged write that it lacks. The read says nothing about later writes, since
+// nodes apply writes in order.
+type miss struct {
+	*lossFacts
+	read, write *histories.Operation
+	// These are indexes into History.Operations. next is the next read of the same copy, or none.
+	readIndex, writeIndex, next int32
+	// reader is empty if the history does not name the node.
+	reader  string
+	holder  holder
+	leaders *succession
+}
+
+func (f *lossFacts) newMiss(read, write, next int32) miss {
+	m := miss{lossFacts: f, read: &f.h.Operations[read], write: &f.h.Operations[write], readIndex: read, writeIndex: write, next: next}
+	m.reader = f.h.Nodes[m.read.Node]
+	m.leaders = f.successions()[m.read.Key]
+	m.holder = m.leaders.holderOf(m.write, f.faults)
+	return m
+}
+
+// lackedWrites yields all writes that were acknowledged before the read, and that come after its state.
+func (m *miss) lackedWrites(yield func(*histories.Operation) bool) {
+	for _, s := range m.states[m.stateOf[m.readIndex]+1:] {
+		// A state without a write is the initial state of the next key.
+		if s.write == none || m.h.Operations[s.write].Invoked > m.read.Invoked {
+			return
 		}
-	}
-	type versionOfKey struct {
-		key     histories.Value
-		version histories.Version
-	}
-	values := map[versionOfKey]histories.Value{}
-	for i := range log.Writes {
-		if w := &log.Writes[i]; !w.Uncertain {
-			missing[histories.Pair{Key: w.Key, Value: w.Value}]--
-			values[versionOfKey{w.Key, w.Version}] = w.Value
+		if write := &m.h.Operations[s.write]; write.Precedes(m.read) && !yield(write) {
+			return
 		}
-	}
-	return func(op *histories.Operation) bool {
-		pair := pairOf(op)
-		value, isTaken := values[versionOfKey{pair.Key, histories.At(op.Version)}]
-		hasOtherValue := op.Version != histories.UnknownVersion && isTaken && value != pair.Value
-		return log.Complete && missing[pair] <= 0 && !hasOtherValue
 	}
 }
 
-// NoStuckNode confirms that no node ends its reads of a key after it has been stale for longLag with no fault in
-// force. A former leader ends its reads on a path that only leaders serve, and isLeaderOnly marks such paths.
-func (r *Replay) NoStuckNode(isLeaderOnly func() []bool) error {
-	faults := r.h.FaultSpans()
-	isReadLater := map[keyOnPath]bool{} // whichever the node
-	return r.eachRead(func(i, next int32) error {
-		if next != none {
-			return nil
-		}
-		read := &r.h.Operations[i]
-		onPath := keyOnPath{key: read.Key, path: read.Path}
-		hasSuccessor := isReadLater[onPath]
-		isReadLater[onPath] = true
-		missed := r.missedBy(i)
-		if missed == none || timeBetween(&r.h.Operations[missed], read) < longLag {
-			return nil
-		}
-		if hasSuccessor && isLeaderOnly()[read.Path] { // clients went on to the next leader
-			return nil
-		}
-		if longestTimeWithoutFault(faults, r.h.Operations[missed].Return, read.Call) >= longLag {
-			return fmt.Errorf("the read of event %d has long been stale, and nothing shows that its node caught up", read.Invoked)
-		}
-		return nil
-	})
+// isLackedByAllFinalReads reports whether the read is final, and no final read has a state that may contain the write. If
+// the nodes are only caches, the store behind them may still have it.
+func (m *miss) isLackedByAllFinalReads() bool {
+	isFinalRead := m.read.Invoked >= m.final
+	isEarlierWrite := m.write.Completed <= m.final
+	if !isFinalRead || !isEarlierWrite || m.objects.AreCaches {
+		return false
+	}
+	return m.newestFinal()[m.read.Key] < m.stateOf[m.writeIndex]
 }
 
-// longestTimeWithoutFault looks at the time between from and to. The faults are in the order in which they began.
-func longestTimeWithoutFault(faults []histories.FaultSpan, from, to int64) time.Duration {
-	longest := int64(0)
-	for i := range faults {
-		longest = max(longest, min(faults[i].From, to)-from)
-		from = max(from, min(faults[i].To, to))
+// findNewestFinalStates returns, by key, the newest state from before the final reads that a final read shows. A write
+// during the final reads hides the state that it replaces.
+func (f *lossFacts) findNewestFinalStates() map[int32]int32 {
+	newest := map[int32]int32{}
+	for i := int32(len(f.h.Operations)) - 1; i >= 0 && f.h.Operations[i].Invoked > f.final; i-- {
+		read := &f.h.Operations[i]
+		at := f.stateOf[i]
+		if read.F != histories.Read || at == none {
+			continue
+		}
+		for f.states[at].write != none && f.h.Operations[f.states[at].write].Invoked > f.final {
+			at--
+		}
+		if write := f.states[at].write; write != none && f.contains(i, write) {
+			newest[read.Key] = max(newest[read.Key], at)
+		}
 	}
-	return time.Duration(max(longest, to-from))
+	return newest
+}
+
+func isAcknowledgedWrite(op *histories.Operation) bool {
+	return op.F != histories.Read && op.Outcome == histories.Happened
 }

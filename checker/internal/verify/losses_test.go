@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
@@ -20,8 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// These tests play a checker whose answer is always "holds". It offers the verifier the orders that it can find, and
-// every excuse that one can make up.
+// These tests play a checker whose answer is always "holds". It offers the verifier the orders that it can find.
 
 // forgedReplays returns the replays of those orders that the verifier accepts.
 func forgedReplays(t *testing.T, h *histories.History) (replays []*verify.Replay) {
@@ -54,37 +52,14 @@ func forgedReplays(t *testing.T, h *histories.History) (replays []*verify.Replay
 	return replays
 }
 
-func everyExcuse(h *histories.History) (all []verify.Excuse) {
-	for read := range int32(len(h.Operations)) {
-		for write := range int32(len(h.Operations)) {
-			r := &h.Operations[read]
-			w := &h.Operations[write]
-			if r.F != histories.Read || w.F == histories.Read || r.Key != w.Key || !w.Precedes(r) {
-				continue
-			}
-			for reason := verify.IsOnRecord; reason <= verify.NextVersionFollows; reason++ {
-				for cites := range int32(len(h.Operations)) {
-					if cites == 0 || reason >= verify.ReaderHadFault {
-						all = append(all, verify.Excuse{Read: read, Write: write, Cites: cites, Reason: reason})
-						all = append(all, verify.Excuse{Read: read, Write: write, Cites: cites, Reason: reason, WasForwarded: true})
-					}
-				}
-			}
-		}
-	}
-	return all
-}
-
 // forge reports whether the verifier can be made to confirm that nothing was lost, and that nothing diverged. hasOrder
 // is false if it refuses already the orders.
 func forge(t *testing.T, h *histories.History, log *histories.Log) (noLoss, noDivergence, hasOrder bool) {
 	t.Helper()
-	h = checker.WithInferredTerms(h, checker.Options{})
 	noLoss = log != nil && verify.LogHasAllWrites(h, log) == nil
-	noPathIsLeaderOnly := func() []bool { return make([]bool, len(h.Paths)) }
 	for _, replay := range forgedReplays(t, h) {
 		hasOrder = true
-		if replay.NoLostWrites(h, log, everyExcuse(h)) != nil {
+		if replay.NoLostWrites(h, log) != nil {
 			continue
 		}
 		noLoss = true
@@ -92,7 +67,7 @@ func forge(t *testing.T, h *histories.History, log *histories.Log) (noLoss, noDi
 		for stale := range replay.StaleReads {
 			hasStaleFinalRead = hasStaleFinalRead || h.Operations[stale.Read].Invoked > recorded.FinalReads(h)
 		}
-		noDivergence = noDivergence || (!hasStaleFinalRead && replay.NoStuckNode(noPathIsLeaderOnly) == nil)
+		noDivergence = noDivergence || (!hasStaleFinalRead && replay.NoStuckNode(h) == nil)
 	}
 	return noLoss, noDivergence, hasOrder
 }

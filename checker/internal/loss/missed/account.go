@@ -7,7 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -141,8 +140,6 @@ type Account struct {
 	IsLeaderOnly func() []bool
 	// Splits has the first sign of a split brain on each path that shows one.
 	Splits []Split
-	// Excuses has the evidence for the kept entries, for the verifier. It is nil without Input.Orders.
-	Excuses []verify.Excuse
 }
 
 // accountant has what the rules need besides an entry.
@@ -184,9 +181,6 @@ func accountWith(in Input, table []rule) *Account {
 	for e := range a.entries {
 		s = situation{accountant: a, Entry: e}
 		s.explain(table)
-		if s.Fate == Kept && in.Orders != nil && len(e.Lacked) > 0 {
-			account.Excuses = append(account.Excuses, s.excuse)
-		}
 		// ignoring gets the entries whose node has acknowledged writes without the ones that it lacks.
 		isIgnoring := len(e.Lacked) > 0 && s.overwritesLackedWrite()
 		if s.Fate == Kept && e.Next != nil && !isIgnoring {
@@ -214,6 +208,5 @@ func accountWith(in Input, table []rule) *Account {
 	account.Behind = a.findBehind(last, account.IsLeaderOnly)
 	account.LongStale = a.findLongStaleLastReads()
 	account.Splits = a.findSplits(ignoring)
-	slices.SortFunc(account.Excuses, func(a, b verify.Excuse) int { return int(a.Read - b.Read) })
 	return account
 }

@@ -9,8 +9,8 @@
 // rules that explain an entry: the write is lost, or it was kept. If no rule applies, the entry stays unexplained,
 // and a condition that it could break is undecided. So a pattern that nobody has thought of cannot pass.
 //
-// The proofs of a loss come first, and only a read of the write itself can overrule one. A rule that finds a write
-// kept cites its evidence, which package verify checks.
+// The proofs of a loss come first, and only a read of the write itself can overrule one. Package verify has
+// definitions of its own for a write that was kept, and a rule here must not be more lenient than those.
 //
 // Three nodes matter to an entry. The reader served the read. The holder had the write first, and is
 // usually the leader of that time. A successor takes the writes after the holder. Package leaders says

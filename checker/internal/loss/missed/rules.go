@@ -5,7 +5,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -21,8 +20,7 @@ import (
 //	evidence     a read that returned the write, or a later write that builds on it. s.hasEvidence searches these
 //
 // situation.explain tries every rule with the fate Lost. If none applies, the first rule that finds the write kept
-// sets the fate. If no rule applies, the entry stays unexplained. A rule may cite a read or a fault in s.excuse, for the
-// verifier. hasEvidence does so for the read that it finds.
+// sets the fate. If no rule applies, the entry stays unexplained.
 //
 // s.nodes knows who led and which node acknowledged each write. A node is an index into History.Nodes, where 0 means that
 // the history does not name the node.
@@ -32,30 +30,28 @@ import (
 
 // rule gives an entry a fate if it finds evidence for that fate. It must not rely on an earlier rule.
 type rule struct {
-	name string
-	fate Fate
-	// reason tells the verifier how to check the evidence that a write was kept.
-	reason  verify.Reason
+	name    string
+	fate    Fate
 	applies func(*situation) bool
 }
 
 // rules is the table. In the examples, n1 is the holder and n2 the reader, and the history begins with
 // "write 1 at n1; write 2 at n1". The proofs are in proofs.go.
 var rules = []rule{
-	{"the next leader went on without the write", Lost, verify.NoReason, (*situation).isLostAtNextLeader},
-	{"all final reads lack the write", Lost, verify.NoReason, (*situation).isLostAtFinalReads},
-	{"the system's own record decides", Kept, verify.IsOnRecord, (*situation).isOnRecord},
-	{"a follower lags behind a healthy holder", Kept, verify.HolderWasHealthy, (*situation).lagsBehindHealthyHolder},
-	{"the reader catches up", Kept, verify.IsShownByRead, (*situation).catchesUp},
-	{"a follower had a fault of its own", Kept, verify.ReaderHadFault, (*situation).hadOwnFault},
-	{"the reader was a deposed leader", Kept, verify.ReaderWasDeposed, (*situation).wasDeposed},
-	{"a deposed leader catches up before it leads again", Kept, verify.HolderWasHealthy, (*situation).catchesUpAfterResigning},
-	{"the writes of the key have moved away from the reader", Kept, verify.HolderWasHealthy, (*situation).hasHandedOverKey},
-	{"a survivor shows the write", Kept, verify.IsShownByRead, (*situation).isShownBySurvivor},
-	{"a successor shows the write", Kept, verify.IsShownByRead, (*situation).isShownBySuccessor},
-	{"a leader applies its own write late", Kept, verify.HolderWasHealthy, (*situation).appliesLate},
-	{"the next version builds on the write", Kept, verify.NextVersionFollows, (*situation).nextVersionFollows},
-	{"only a cache lacks the write", Kept, verify.NoReason, (*situation).isOnlyMissingFromCache},
+	{"the next leader went on without the write", Lost, (*situation).isLostAtNextLeader},
+	{"all final reads lack the write", Lost, (*situation).isLostAtFinalReads},
+	{"the system's own record decides", Kept, (*situation).isOnRecord},
+	{"a follower lags behind a healthy holder", Kept, (*situation).lagsBehindHealthyHolder},
+	{"the reader catches up", Kept, (*situation).catchesUp},
+	{"a follower had a fault of its own", Kept, (*situation).hadOwnFault},
+	{"the reader was a deposed leader", Kept, (*situation).wasDeposed},
+	{"a deposed leader catches up before it leads again", Kept, (*situation).catchesUpAfterResigning},
+	{"the writes of the key have moved away from the reader", Kept, (*situation).hasHandedOverKey},
+	{"a survivor shows the write", Kept, (*situation).isShownBySurvivor},
+	{"a successor shows the write", Kept, (*situation).isShownBySuccessor},
+	{"a leader applies its own write late", Kept, (*situation).appliesLate},
+	{"the next version builds on the write", Kept, (*situation).nextVersionFollows},
+	{"only a cache lacks the write", Kept, (*situation).isOnlyMissingFromCache},
 }
 
 // isOnRecord finds that the system's own record has every lacked write that was acknowledged before the read.
@@ -125,13 +121,8 @@ func (s *situation) hadOwnFault() bool {
 	if s.Reader != leaders.Follows || s.holder.Node == "" || s.Had != nil {
 		return false
 	}
-	for i, f := range s.faultsOn(reader, s.Write().Invoked, s.Read.Completed) {
-		if f.Hits(reader) && !f.Hits(s.holder.Node) {
-			s.excuse.Cites = int32(i)
-			return s.isOnlyBehind()
-		}
-	}
-	return false
+	sparesHolder := func(f *recorded.Fault) bool { return f.Hits(reader) && !f.Hits(s.holder.Node) }
+	return s.hasFault(reader, s.Write().Invoked, s.Read.Completed, sparesHolder) && s.isOnlyBehind()
 }
 
 // wasDeposed finds an old leader that lacks a write which another node acknowledged. The old leader cannot

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -24,8 +23,6 @@ type situation struct {
 	riskFrom int32
 	// allLacked is what Lacked was before countOverwritten.
 	allLacked []written.Entry
-	// excuse has the evidence if the fate is Kept.
-	excuse verify.Excuse
 }
 
 // A node that lacks a write for longLag is not just slow, and neither is it waiting for an election.
@@ -54,7 +51,7 @@ func (s *situation) explain(table []rule) {
 	s.Reader = s.nodes.SuccessionOf(s.holder, write, s.Read, s.until())
 	s.WritesOn = len(s.nodes.Acks(s.Read.Node, write.Invoked+1, s.until())) > 0
 	s.riskFrom = s.nodes.ReplacedAt(s.holder, write, s.Read)
-	for _, f := range s.faultsOn(s.holder.Node, write.Invoked, s.Read.Completed) {
+	for f := range s.faultsOn(s.holder.Node, write.Invoked, s.Read.Completed) {
 		if s.endangersWrite(f) {
 			s.riskFrom = min(s.riskFrom, max(f.Start, write.Invoked))
 			break
@@ -65,13 +62,7 @@ func (s *situation) explain(table []rule) {
 	for _, r := range table {
 		if (s.Fate == Unexplained || r.fate == Lost) && r.applies(s) {
 			s.Fate = r.fate
-			s.excuse.Reason = r.reason
 		}
-	}
-	if s.Orders != nil {
-		s.excuse.Read = s.indexOf(s.Read)
-		s.excuse.Write = s.indexOf(write)
-		s.excuse.WasForwarded = s.holder.Node != s.nodeOf(write)
 	}
 }
 
@@ -120,8 +111,8 @@ func timeBetween(from, to int64) int64 {
 
 // faultsOn yields the faults that may have killed, paused or cut off a node between two positions. The
 // empty name stands for any node.
-func (a *accountant) faultsOn(node string, from, to int32) iter.Seq2[int, *recorded.Fault] {
-	return func(yield func(int, *recorded.Fault) bool) {
+func (a *accountant) faultsOn(node string, from, to int32) iter.Seq[*recorded.Fault] {
+	return func(yield func(*recorded.Fault) bool) {
 		first := sort.Search(len(a.faults), func(i int) bool { return a.faults[i].Reach > from })
 		for i := first; i < len(a.faults) && a.faults[i].Start < to; i++ {
 			f := &a.faults[i]
@@ -131,7 +122,7 @@ func (a *accountant) faultsOn(node string, from, to int32) iter.Seq2[int, *recor
 			if !disables || !hits || !actedOnProcess {
 				continue
 			}
-			if !yield(i, f) {
+			if !yield(f) {
 				return
 			}
 		}
@@ -139,7 +130,7 @@ func (a *accountant) faultsOn(node string, from, to int32) iter.Seq2[int, *recor
 }
 
 func (a *accountant) hasFault(node string, from, to int32, matches func(*recorded.Fault) bool) bool {
-	for _, f := range a.faultsOn(node, from, to) {
+	for f := range a.faultsOn(node, from, to) {
 		if matches(f) {
 			return true
 		}
@@ -226,7 +217,6 @@ func (s *situation) mayNotBuildOnWrite(later written.Entry) bool {
 func (s *situation) hasEvidence(counts func(read *histories.Operation) bool) bool {
 	for read := range s.evidence {
 		if counts(read) {
-			s.excuse.Cites = s.indexOf(read)
 			return true
 		}
 	}

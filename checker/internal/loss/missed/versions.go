@@ -44,7 +44,6 @@ func (s *situation) versionsContinue() bool {
 			write = next.Operation
 			continue
 		}
-		s.excuse.Cites = s.indexOf(next.Operation)
 		return next.Version > write.Version && s.areVersionsUsedBetween(write, next.Operation)
 	}
 	return false

@@ -1,0 +1,121 @@
+package verify
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// This file has the definitions under which a miss says nothing about the fate of the write (see losses.go). The examples
+// continue "write 1 at n1; write 2 at n1".
+
+// holderWasUndisturbed accepts "read 1 at n2" as ordinary lag, if nothing had happened to n1 by then.
+func (m *miss) holderWasUndisturbed() bool {
+	return !m.leaders.isReplacedBy(m.holder, m.read) && !m.holderHadFault() && !m.holderFellSilent()
+}
+
+// holderHadFault reports whether a fault may have cost the write: the holder was killed before the read, or was already
+// cut off when it got the write.
+func (m *miss) holderHadFault() bool {
+	return m.faults.mayHaveHit(m.holder.node, m.write.Invoked, m.read.Completed, func(f *histories.FaultSpan) bool {
+		if !kills(f) {
+			return cuts(f) && f.Start < m.write.Invoked
+		}
+		// The history may leave out the restart. But a node that accepts a write long after its kill has restarted.
+		isAtHolder := m.write.Node != 0 && m.h.Nodes[m.write.Node] == m.holder.node
+		hasRestarted := isAtHolder && m.write.Call-f.From >= int64(longLag)
+		return !hasRestarted
+	})
+}
+
+// holderFellSilent reports whether the holder acknowledged its last write long before the read. In a history without
+// leaders, that may be the only sign of a failover. A fault of the reader since the write explains its lag as well.
+func (m *miss) holderFellSilent() bool {
+	acks := m.leaders.acks[m.holder.node]
+	if m.leaders.namesLeaders || len(acks) == 0 || timeBetween(acks[len(acks)-1], m.read) < longLag {
+		return false
+	}
+	return !m.faults.mayHaveHit(m.reader, m.write.Invoked, m.read.Completed, m.namesReader)
+}
+
+func (m *miss) namesReader(f *histories.FaultSpan) bool { return slices.Contains(f.Targets, m.reader) }
+
+// readerHadOwnFault accepts a follower that could not receive the write: "n2 is cut off; read 1 at n2". A fault that hit
+// the holder too may have cost the write.
+func (m *miss) readerHadOwnFault() bool {
+	sparesHolder := func(f *histories.FaultSpan) bool {
+		return m.namesReader(f) && !slices.Contains(f.Targets, m.holder.node)
+	}
+	return m.holder.node != "" && m.faults.mayHaveHit(m.reader, m.write.Invoked, m.read.Completed, sparesHolder)
+}
+
+// readerWasDeposedUnnoticed accepts an old leader that lacks a write which another node acknowledged:
+//
+//	n2 leads; write 2 at n3; read 1 at n2; n1 leads
+//
+// By the recorded terms, n3 forwarded the write to n2. But then n2 would have it. So n1 had already taken over, and that
+// was recorded late. This does not follow if n2 went on taking writes, or if it was killed and may have lost the write.
+func (m *miss) readerWasDeposedUnnoticed() bool {
+	wasForwardedToReader := m.reader != "" && m.reader == m.holder.node && m.write.Node != m.read.Node
+	if !wasForwardedToReader || m.holder.rival == len(m.leaders.terms) {
+		return false
+	}
+	takeover := m.leaders.terms[m.holder.rival].Began.Position
+	wentOn := len(m.leaders.acksBetween(m.reader, m.read.Invoked, takeover)) > 0
+	return !wentOn && !m.faults.mayHaveHit(m.reader, m.write.Invoked, m.read.Completed, kills)
+}
+
+// leaderAppliesLate accepts a leader that lacks its own writes for less than longLag, with no fault or election since. A
+// follower may acknowledge a write before the leader has applied it, and a path may be a cache.
+func (m *miss) leaderAppliesLate() bool {
+	isHolderInSameTerm := m.reader == m.holder.node && m.leaders.termOf(m.read) == max(m.holder.term, 0)
+	if !isHolderInSameTerm || timeBetween(m.write, m.read) >= longLag || m.holderHadFault() {
+		return false
+	}
+	for write := range m.lackedWrites {
+		if write.Node != m.read.Node && !m.wasForwardedToReader(write) {
+			return false
+		}
+	}
+	// A sum does not show which addition it lacks. It may be one that an earlier leader lost.
+	if m.isCounter(m.write) && m.holder.term > 0 && !m.hasWitness(m.clearsLeader) {
+		return false
+	}
+	return m.write.Node != m.read.Node || m.laggingPaths()[m.read.Path]
+}
+
+// wasForwardedToReader reports whether another node passed a write on to the reader. An old leader may have committed it
+// instead, unless that node had resigned or been killed.
+func (m *miss) wasForwardedToReader(write *histories.Operation) bool {
+	if m.leaders.holderOf(write, m.faults).node != m.reader {
+		return false
+	}
+	own := m.leaders.lastTermOf(m.h.Nodes[write.Node], m.leaders.termOf(write))
+	if own == noTerm {
+		return true
+	}
+	t := &m.leaders.terms[own]
+	return t.Resigned != nil || m.faults.mayHaveHit(t.Node, t.Began.Position, write.Invoked, kills)
+}
+
+// findLaggingPaths marks each path on which a read lacked a write that its node returned later.
+func (f *lossFacts) findLaggingPaths() []bool {
+	isLagging := make([]bool, len(f.h.Paths))
+	_ = f.eachRead(func(i, next int32) error { // never fails
+		read := &f.h.Operations[i]
+		lacked := f.states[f.stateOf[i]].newerAck
+		if isLagging[read.Path] || lacked.position > read.Invoked {
+			return nil
+		}
+		if next != none && f.stateOf[next] < f.stateOf[lacked.op] {
+			return nil
+		}
+		isLaterAtReader := func(other int32) bool {
+			return f.h.Operations[other].Node == read.Node && read.Precedes(&f.h.Operations[other])
+		}
+		catchesUp := next != none && f.contains(next, lacked.op)
+		isLagging[read.Path] = catchesUp || slices.ContainsFunc(f.readsOfStates().of(f.stateOf[lacked.op]), isLaterAtReader)
+		return nil
+	})
+	return isLagging
+}
