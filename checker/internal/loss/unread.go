@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
@@ -16,8 +17,8 @@ import (
 // describeUnreadFailover returns "" unless one of two things happened after an acknowledged write. Either no read at all
 // succeeded after a kill or a takeover, or none of a key did although final reads of that key were tried.
 func (s Finder) describeUnreadFailover() string {
-	failovers := s.failoverPositions()
-	if len(failovers) == 0 {
+	failovers := s.findFailovers()
+	if len(failovers.all) == 0 {
 		return ""
 	}
 	// These are positions. firstAck is 0 for a key without an acknowledged write.
@@ -42,33 +43,48 @@ func (s Finder) describeUnreadFailover() string {
 			}
 		}
 	}
-	first, _ := slices.BinarySearch(failovers, whole.firstAck)
-	if whole.firstAck > 0 && first < len(failovers) && whole.lastAnswer < failovers[first] {
+	first, _ := slices.BinarySearch(failovers.all, whole.firstAck)
+	if whole.firstAck > 0 && first < len(failovers.all) && whole.lastAnswer < failovers.all[first] {
 		return "no read succeeded after a node was killed or replaced, so no loss could have shown"
 	}
 	x := explain.Explainer{History: s.h}
 	for n, key := range keys {
-		if key.hasFinalRead && key.firstAck > 0 && max(key.firstAck, key.lastAnswer) < failovers[len(failovers)-1] {
+		if !key.hasFinalRead || key.firstAck == 0 {
+			continue
+		}
+		lastFailover := max(failovers.lastKill, failovers.lastTakeover[s.timeline().Scopes.LedKeyFor(written.Key(n))])
+		if max(key.firstAck, key.lastAnswer) < lastFailover {
 			return "no read" + words.Prefixed(" of ", x.Key(int32(n))) + " succeeded after a node was killed or replaced, so no loss could have shown"
 		}
 	}
 	return ""
 }
 
-// failoverPositions returns the sorted positions of all kills and changes of leader.
-func (s Finder) failoverPositions() (positions []int32) {
+// failovers has the positions of kills and changes of leader. A position is 0 if there is none.
+type failovers struct {
+	// all is sorted.
+	all      []int32
+	lastKill int32
+	// lastTakeover is by Term.Key, since a new leader of one key or shard loses no write of another.
+	lastTakeover map[histories.Value]int32
+}
+
+func (s Finder) findFailovers() failovers {
+	found := failovers{lastTakeover: map[histories.Value]int32{}}
 	for _, f := range recorded.Faults(s.h) {
 		if f.Kills() && f.Acted() {
-			positions = append(positions, f.Start)
+			found.all = append(found.all, f.Start)
+			found.lastKill = f.Start
 		}
 	}
 	leaders := map[histories.Value]string{}
 	for _, term := range s.terms {
 		if previous, exists := leaders[term.Key]; exists && previous != term.Node {
-			positions = append(positions, term.Began.Position)
+			found.all = append(found.all, term.Began.Position)
+			found.lastTakeover[term.Key] = term.Began.Position
 		}
 		leaders[term.Key] = term.Node
 	}
-	slices.Sort(positions)
-	return positions
+	slices.Sort(found.all)
+	return found
 }

@@ -32,7 +32,7 @@ func (m *miss) holderHadFault() bool {
 // leaders, that may be the only sign of a failover. A fault of the reader since the write explains its lag as well.
 func (m *miss) holderFellSilent() bool {
 	acks := m.leaders.acks[m.holder.node]
-	if m.leaders.namesLeaders || len(acks) == 0 || timeBetween(acks[len(acks)-1], m.read) < longLag {
+	if m.leaders.namesLeaders || m.holder.node == "" || timeBetween(acks[len(acks)-1], m.read) < longLag {
 		return false
 	}
 	return !m.faults.mayHaveHit(m.reader, m.write.Invoked, m.read.Completed, m.namesReader)

@@ -42,7 +42,7 @@ func successionsOfKeys(h, recorded *histories.History) []*succession {
 		ofKey[key] = all[led]
 	}
 	for i := range h.Operations {
-		if op := &h.Operations[i]; isAcknowledgedWrite(op) && op.Node != 0 {
+		if op := &h.Operations[i]; isAcknowledgedWrite(op) {
 			acks := ofKey[op.Key].acks
 			acks[h.Nodes[op.Node]] = append(acks[h.Nodes[op.Node]], op)
 		}
@@ -95,6 +95,9 @@ func (s *succession) addElectedTerms(terms []Term) {
 // addTermsOfWriters is for a history that names no leader. Each node's time of acknowledging writes is then a term, unless
 // nodes take turns with writes. Those forward them, so that a change of the node means nothing.
 func (s *succession) addTermsOfWriters() {
+	if len(s.acks[""]) > 0 { // the node of some write is not known
+		return
+	}
 	var periods [][]*histories.Operation
 	for _, acks := range s.acks {
 		periods = append(periods, acks)

@@ -88,7 +88,7 @@ func (m *miss) areVersionsUsedOnceUpTo(later *histories.Operation) bool {
 		case op.Completed == m.write.Completed: // the write itself, or another step of its transaction
 		case op.Outcome == histories.Happened && op.Version == m.write.Version:
 			isRepeatedByHolder := op.Key == m.write.Key && op.Node == m.write.Node
-			if !isRepeatedByHolder { // a write of the same value may keep the version
+			if !isRepeatedByHolder && !op.Precedes(m.write) { // a write of the same value may keep the version
 				return false
 			}
 		case op.Outcome == histories.Happened:

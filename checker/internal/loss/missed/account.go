@@ -149,8 +149,8 @@ type accountant struct {
 	writers func(written.Key) *leaders.Writers
 	// isCache says for each path whether it is seen to lag behind the state of its own node.
 	isCache func() []bool
-	// hasGlobalVersions reports whether all keys share one counter of versions, as in etcd.
-	hasGlobalVersions func() bool
+	// versionUse tells whether all keys share one counter of versions, as in etcd.
+	versionUse func() versionUse
 	// final is the position after which reads are final. isSettled is false if the system had not settled by then.
 	final     int32
 	isSettled bool
@@ -174,7 +174,7 @@ func accountWith(in Input, table []rule) *Account {
 		a.places = make([]int32, recorded.EndOfInvocations(in.History))
 	}
 	a.isCache = sync.OnceValue(a.findCaches)
-	a.hasGlobalVersions = sync.OnceValue(func() bool { return !keysShareVersion(in.History) })
+	a.versionUse = sync.OnceValue(func() versionUse { return findVersionUse(in.History) })
 	account := &Account{}
 	var last, ignoring []*Entry
 	var s situation // reused, since most entries are explained at once and not kept

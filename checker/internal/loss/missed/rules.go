@@ -208,7 +208,7 @@ func (s *situation) hasHandedOverKey() bool {
 }
 
 // isShownBySurvivor finds a follower that lacks a write which has survived the trouble of its holder, usually because it
-// was replicated: "n1 is killed; read 1 at n2; read 2 at n3".
+// was replicated: "n1 is killed; n4 leads; read 1 at n2; read 2 at n3".
 func (s *situation) isShownBySurvivor() bool {
 	return s.Reader == leaders.Follows && s.hasEvidence(s.isAtSurvivor)
 }
@@ -224,7 +224,34 @@ func (s *situation) isAtSurvivor(read *histories.Operation) bool {
 	case s.nodeOf(read) == s.holder.Node:
 		return s.holderSurvivedAsLeader(read)
 	}
-	return true
+	return s.outlastedTakeover(read)
+}
+
+// outlastedTakeover reports whether a read at a third node, the witness, shows that the write outlasted a takeover before
+// s.Read. It is true if there was none. A follower that had the write earlier drops it if the next leader lacks it:
+//
+//	n1 leads; write 2 at n1; read 2 at n3; n4 leads; read 1 at n2
+//
+// So the witness must come after the takeover, or from the node that took over.
+func (s *situation) outlastedTakeover(witness *histories.Operation) bool {
+	takeover := s.nodes.ReplacedAt(s.holder, s.Write(), s.Read)
+	if takeover >= s.Read.Invoked {
+		return true
+	}
+	atWitnessNode := *s.Read
+	atWitnessNode.Node = witness.Node
+	hasTakenOver := s.nodes.IsInCharge(s.Write(), &atWitnessNode)
+	if !s.nodes.NamesLeaders() {
+		hasTakenOver = len(s.nodes.Acks(witness.Node, takeover, s.Read.Invoked)) > 0
+	}
+	return hasTakenOver || (witness.Invoked > takeover && !s.isInEpochOfWrite(witness))
+}
+
+// isInEpochOfWrite reports whether the node of a read says that it knows no later epoch than that of the write.
+func (s *situation) isInEpochOfWrite(read *histories.Operation) bool {
+	epoch, hasEpoch := s.History.RoleAnswerOf(read).Epoch.Get()
+	ofWrite, writeHasEpoch := s.History.RoleAnswerOf(s.Write()).Epoch.Get()
+	return hasEpoch && writeHasEpoch && epoch <= ofWrite
 }
 
 // holderSurvivedAsLeader reports whether a read at the holder that shows the write, the witness, counts as evidence. The

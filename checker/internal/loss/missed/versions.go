@@ -1,6 +1,9 @@
 package missed
 
 import (
+	"math"
+	"slices"
+
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -61,27 +64,29 @@ const maxConcurrentOperations = 100
 // two writes. A write of unknown outcome may have used any one of them. If it went to another node than the
 // holder, it may also have taken the version of a lost write, so there must be no such write to spare.
 func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) bool {
+	lacked := s.Write()
+	hasOwnCounter := s.versionUse().countsPerKey(lacked.Version)
 	unused := next.Version - write.Version - 1
 	var unknown, unknownElsewhere int64
 	isUsed := map[int64]bool{}
 	operations := s.History.Operations
-	for i := max(0, int(s.indexOf(s.Write()))-maxConcurrentOperations); i < len(operations) && operations[i].Invoked < next.Completed; i++ {
+	for i := max(0, int(s.indexOf(lacked))-maxConcurrentOperations); i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
-		if op.F == histories.Read || op.Outcome == histories.Failed {
+		if op.F == histories.Read || op.Outcome == histories.Failed || op.Invoked == lacked.Invoked {
 			continue
 		}
-		if op.Key != write.Key && !s.hasGlobalVersions() { // its key has a counter of its own
+		if hasOwnCounter && op.Key != write.Key {
 			continue
 		}
 		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
 		switch {
-		case op.Key == write.Key && op.Version == s.Write().Version && op.Node != s.Write().Node: // the version was given again
+		case gotVersionAgain(op, lacked):
 			return false
 		case isInGap && !isUsed[op.Version]:
 			unused--
 			isUsed[op.Version] = true
-		case op.Outcome != histories.Unknown:
-		case s.History.WaitedUntil(op) >= s.Write().Call && (s.holder.Node == "" || s.nodeOf(op) != s.holder.Node):
+		case op.Outcome != histories.Unknown, s.History.WaitedUntil(op) < lacked.Call:
+		case s.holder.Node == "" || s.nodeOf(op) != s.holder.Node:
 			unknownElsewhere++
 		default:
 			unknown++
@@ -90,18 +95,57 @@ func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) boo
 	return unknownElsewhere <= unused && unused <= unknown+unknownElsewhere
 }
 
-// keysShareVersion reports whether acknowledged writes to two different keys got the same version.
-func keysShareVersion(h *histories.History) bool {
-	keys := map[int64]int32{}
+// gotVersionAgain reports whether a write got the version of a lacked write from the same counter. A node may keep the
+// version if a key is given the same value again.
+func gotVersionAgain(write, lacked *histories.Operation) bool {
+	isRepeat := write.Key == lacked.Key && write.Node == lacked.Node
+	return write.Version == lacked.Version && !isRepeat && !write.Precedes(lacked)
+}
+
+// versionUse says how the keys of a history use their versions. Each key may have its own counter, as in ZooKeeper, or all
+// may share one, as in etcd. Keys with their own counters get the same versions. Keys with one counter skip each other's.
+type versionUse struct {
+	// repeated counts the acknowledged writes whose version another key had got before, and firstRepeated is the lowest of
+	// these versions.
+	repeated      int
+	firstRepeated int64
+	// skipped counts the versions that a key left out, and that none of its writes of unknown outcome can have got.
+	skipped int
+}
+
+// countsPerKey reports whether the keys are seen to have their own counters, without the evidence of a given version. A
+// single counter also gives a version to a second key, once the first write with that version is lost.
+func (u versionUse) countsPerKey(version int64) bool {
+	return u.repeated > u.skipped && u.firstRepeated < version
+}
+
+func findVersionUse(h *histories.History) versionUse {
+	use := versionUse{firstRepeated: math.MaxInt64}
+	keyOfVersion := map[int64]int32{}
+	versions := make([][]int64, len(h.Keys))
+	writes := make([]int64, len(h.Keys))
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F == histories.Read || op.Outcome != histories.Happened || op.Version == histories.UnknownVersion {
+		if op.F == histories.Read || op.Outcome == histories.Failed {
 			continue
 		}
-		if key, isUsed := keys[op.Version]; isUsed && key != op.Key {
-			return true
+		writes[op.Key]++
+		if op.Outcome != histories.Happened || op.Version == histories.UnknownVersion {
+			continue
 		}
-		keys[op.Version] = op.Key
+		versions[op.Key] = append(versions[op.Key], op.Version)
+		if key, isUsed := keyOfVersion[op.Version]; !isUsed {
+			keyOfVersion[op.Version] = op.Key
+		} else if key != op.Key {
+			use.repeated++
+			use.firstRepeated = min(use.firstRepeated, op.Version)
+		}
 	}
-	return false
+	for key, own := range versions {
+		if len(own) > 0 {
+			skipped := slices.Max(own) - slices.Min(own) + 1 - writes[key]
+			use.skipped += int(min(max(0, skipped), int64(len(h.Operations)))) // timestamps would overflow the sum
+		}
+	}
+	return use
 }
