@@ -13,10 +13,9 @@ type DiskLoss struct {
 	Torn FileCount `json:"torn,omitzero"`
 	// Reverted counts the file names whose creation, renaming or deletion was undone.
 	Reverted FileCount `json:"reverted,omitzero"`
-	// Ext4Keeps counts the dropped files that ext4 would probably have kept: a file that replaced
-	// another by a rename, or that was truncated to zero and written again. POSIX allows such a
-	// file to lose its content. But by default (auto_da_alloc), ext4 starts writing it at the
-	// rename, or when the file is closed.
+	// Ext4Keeps counts the dropped files that were truncated to zero and written again, and are now
+	// empty. By default (auto_da_alloc), ext4 starts writing such a file when it is closed. So it
+	// leaves it empty only if the journal was committed before that.
 	Ext4Keeps FileCount `json:"ext4_keeps,omitzero"`
 	// LeftEmpty counts the dropped files that lost their first content, and still exist as empty
 	// files. On ext4 a new file would lose its name too, unless the journal was committed in
@@ -49,7 +48,8 @@ const (
 	SparedMsync       SpareReason = "msync"       // a call of msync has synced another part of the file
 	SparedSyncWrite   SpareReason = "o-sync"      // a write with O_SYNC or O_DSYNC has synced another part, or was in progress
 	SparedSyncfs      SpareReason = "syncfs"      // the node called syncfs on what may be the same file system
-	SparedOrder       SpareReason = "order"       // a later sync of something else has kept a name, as on ext4
+	SparedOrder       SpareReason = "order"       // a later sync or change of size has kept a name, as on ext4
+	SparedReplace     SpareReason = "replace"     // the file replaced other content, so ext4 writes it without a sync
 	SparedAge         SpareReason = "age"         // a kernel would have written the data back by now
 	SparedLimit       SpareReason = "limit"       // there was too much unsynced data to undo
 	SparedUnreadable  SpareReason = "unreadable"  // the node's memory or the file could not be read

@@ -16,8 +16,8 @@ import (
 // trusted.
 //
 // A power loss spares data if it leaves that data on disk although it was not synced. It tears a
-// write if it keeps only a part of it. Ext4Keeps counts the files whose content it dropped although
-// ext4 would have kept it, and LeftEmpty the files that kept their name but lost all their content.
+// write if it keeps only a part of it. Ext4Keeps counts the files whose new content it dropped after a
+// truncation, and LeftEmpty the new files that kept their name but lost all their content.
 
 // spareExplanations has the user's text for each reason why a power loss left unsynced data in
 // place.
@@ -26,7 +26,8 @@ var spareExplanations = map[histories.SpareReason]string{
 	histories.SparedMsync:       "msync synced another part of the file",
 	histories.SparedSyncWrite:   "the file also has writes with O_SYNC or O_DSYNC",
 	histories.SparedSyncfs:      "syncfs may have synced it",
-	histories.SparedOrder:       "its folder was not synced, but a later sync of another file keeps the name on ext4",
+	histories.SparedOrder:       "its folder was not synced, but a later sync or change of size of another file keeps the name on ext4",
+	histories.SparedReplace:     "it replaced other content, and ext4 then writes it without a sync, although POSIX does not promise that",
 	histories.SparedAge:         "old enough for the kernel to have written it",
 	histories.SparedLimit:       "too much was unsynced",
 	histories.SparedUnreadable:  "the node's memory or the file could not be read",
@@ -35,8 +36,8 @@ var spareExplanations = map[histories.SpareReason]string{
 }
 
 // diskWarnings returns warnings about the power losses among a run's faults. If one was milder than
-// it could have been, the run has tested less than it seems. If one was harsher than ext4 would be,
-// it may be the reason for a failure, so that warning is given only if the run has not passed.
+// it could have been, the run has tested less than it seems. If one left a state that is rare on ext4,
+// that may be the reason for a failure, so that warning is given only if the run has not passed.
 func diskWarnings(t *verdicts.Tested, passed bool) (warnings []verdicts.Note) {
 	var (
 		reasons                           []histories.SpareReason
@@ -70,8 +71,8 @@ func diskWarnings(t *verdicts.Tested, passed bool) (warnings []verdicts.Note) {
 	}
 	if replacedExample != "" && !passed {
 		warnings = append(warnings, newNote(verdicts.CodePowerLossHarsh, "a power loss dropped the content of "+replacedExample+
-			", which was renamed over another file, or truncated and written again, without a sync; "+
-			"POSIX allows that, but by default ext4 writes such a file early, at the rename or when it is closed (auto_da_alloc)"))
+			", which was truncated and written again without a sync; "+
+			"ext4 leaves such a file empty only if the power fails before it is closed, or just after that (auto_da_alloc)"))
 	}
 	if leftEmptyExample != "" && !passed {
 		warnings = append(warnings, newNote(verdicts.CodePowerLossHarsh, "a power loss left "+leftEmptyExample+" empty; "+

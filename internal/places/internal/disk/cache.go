@@ -28,14 +28,17 @@ type pageCacheModel struct {
 func newCache(c *Config) pageCacheModel {
 	return pageCacheModel{
 		config: c, now: time.Now, through: writesThrough{}, mapped: mappings{},
-		log:   undoLog{files: map[inode]*dirtyFile{}, spared: sparedFiles{}, filled: birthTimes{}},
+		log:   undoLog{files: map[inode]*dirtyFile{}, spared: sparedFiles{}, emptied: map[inode]bool{}, rewrites: map[inode]rewrite{}},
 		names: nameLog{entries: map[nameInFolder]*nameEntry{}, spared: map[nameInFolder]sparedName{}},
 	}
 }
 
 // trackCall is told of a call on the disk that is about to continue.
 func (k *pageCacheModel) trackCall(c *heldCall) {
+	k.log.spareClosedRewrites(k.now())
 	switch {
+	case c.kind == truncates || c.number == unix.SYS_FALLOCATE:
+		k.followResize(c)
 	case c.durable:
 		k.followSync(c)
 	case c.kind == writes && k.through.underWay(c.inode):
@@ -44,8 +47,10 @@ func (k *pageCacheModel) trackCall(c *heldCall) {
 		k.log.saveOldContent(c, k.now())
 	case c.kind == mapsFile:
 		k.mapped.add(c, k.log.spared)
-	case c.kind == truncates: // the undo log notices the new size by itself
 	default:
+		if c.empties && c.names != nil {
+			k.followResize(c)
+		}
 		k.followRename(c)
 		if k.config.Names {
 			k.names.saveNames(c, k.config, k.now())
@@ -113,7 +118,8 @@ func (k *pageCacheModel) followMsync(r region) {
 	}
 }
 
-// followRename keeps the names in reports up to date, and leaves deleted files out of them.
+// followRename keeps the names in reports up to date, and leaves deleted files out of them. Like ext4, it writes back a
+// file that replaces another.
 func (k *pageCacheModel) followRename(c *heldCall) {
 	if c.kind == creates || c.reachUnknown {
 		return
@@ -126,10 +132,13 @@ func (k *pageCacheModel) followRename(c *heldCall) {
 	}
 	if victim.Nlink == 1 {
 		delete(k.log.spared, inodeOf(victim))
-		delete(k.log.filled, inodeOf(victim))
+		delete(k.log.emptied, inodeOf(victim))
 	}
 	if c.kind == renames {
-		k.log.recordRename(inodeOf(file), name, victim.Nlink > 0)
+		k.log.recordRename(inodeOf(file), name)
+		if victim.Nlink > 0 {
+			k.log.spareFile(inodeOf(file), histories.SparedReplace)
+		}
 		if k.mapped[inodeOf(file)] != nil {
 			k.mapped[inodeOf(file)].name = name
 		}
@@ -166,16 +175,19 @@ func (k *pageCacheModel) endAllWritesThrough() {
 func (k *pageCacheModel) undoUnsynced(how systems.PowerCut) (histories.DiskLoss, error) {
 	defer k.flush()
 	defer k.mapped.forgetAll()
+	defer clear(k.log.emptied)
+	defer clear(k.log.rewrites)
 	var tearing *rand.Rand
 	if how.Tear {
 		tearing = rand.New(rand.NewPCG(how.Seed, 0))
 	}
 	k.names.commitIfOld(k.now())
+	k.log.spareOldRewrites(k.now())
 	if how.Names {
 		k.log.settleNames()
-		for _, e := range k.names.entries { // ext4 may lose the content if it loses the rename
-			if d := k.log.files[e.currentInode()]; d != nil {
-				d.replaces = false
+		for _, e := range k.names.entries { // a file that loses its rename replaces nothing
+			if f := k.log.spared[e.currentInode()]; f != nil && e.hasChanged() {
+				delete(f.bytes, histories.SparedReplace)
 			}
 		}
 	}

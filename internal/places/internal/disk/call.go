@@ -140,27 +140,30 @@ func (c *heldCall) readInfo() (flags int64, err error) {
 	return strconv.ParseInt(words[3], 8, 64)
 }
 
-// shiftsFileContent reports whether a write moves the rest of its file.
-func (c *heldCall) shiftsFileContent() bool {
-	return c.number == unix.SYS_FALLOCATE && c.args[1]&(unix.FALLOC_FL_COLLAPSE_RANGE|unix.FALLOC_FL_INSERT_RANGE) != 0
+// discardsContent reports whether a call is an fallocate that clears or moves a part of its file.
+func (c *heldCall) discardsContent() bool {
+	const modes = unix.FALLOC_FL_PUNCH_HOLE | unix.FALLOC_FL_ZERO_RANGE | unix.FALLOC_FL_COLLAPSE_RANGE | unix.FALLOC_FL_INSERT_RANGE
+	return c.number == unix.SYS_FALLOCATE && c.args[1]&modes != 0
+}
+
+// farthest is an offset beyond any file, and is safe to add.
+const farthest = 1 << 61
+
+// allocatedRange returns the range that an fallocate names.
+func (c *heldCall) allocatedRange() byteRange {
+	from := int64(min(c.args[2], farthest))
+	return byteRange{from, from + int64(min(c.args[3], farthest))}
 }
 
 // writtenRange returns what a write may change. If the caller's memory cannot be read, known is false and
 // the range is wide enough for any content of it.
 func (c *heldCall) writtenRange() (s byteRange, known bool) {
 	const maxWrite, maxBuffers, iovec = 1 << 31, 1024, 16 // the kernel's
-	const farthest = 1 << 61                              // beyond any file, and safe to add
 	from, length := c.offset, min(c.args[2], maxWrite)
 	if from < 0 {
 		from = c.size
 	}
 	switch {
-	case c.number == unix.SYS_FALLOCATE:
-		s = byteRange{int64(min(c.args[2], farthest)), int64(min(c.args[2], farthest) + min(c.args[3], farthest))}
-		if c.args[1]&(unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_ZERO_RANGE) == 0 { // it overwrites nothing
-			s = byteRange{c.size, max(c.size, s.to)}
-		}
-		return s, true
 	case c.number == unix.SYS_SENDFILE:
 		length = min(c.args[3], maxWrite)
 	case c.copies:

@@ -22,10 +22,8 @@ type dirtyFile struct {
 
 	tearable byteRange // the last write that a disk would not do at once
 	unit     int64     // what it does at once
-	replaces bool      // it was renamed over another file
 
-	rewritten bool // it was truncated to nothing and written again
-	fresh     bool // it got its first content since the last sync on the disk
+	fresh bool // it got its first content since the last sync on the disk
 }
 
 // sectorSize is the least that a disk writes at once.

@@ -19,8 +19,10 @@
 // changes of names in their order, and servers such as ZooKeeper rely on both. So any sync on the
 // disk keeps all names so far. Names whose folder and file were not synced are reported as spared.
 //
-// A truncation is durable at once, and so is a name unless the power loss is to restore names. Both
-// can leave an empty file where ext4 rarely would, and a power loss reports such files.
+// A change of size by truncate or fallocate is durable at once, and so keeps the names before it (resize.go). A file
+// that replaces other content is written back as by ext4's auto_da_alloc (ext4.go). A name is durable at once unless
+// the power loss is to restore names. A new or truncated file can still be left empty, which ext4 does only if its
+// journal commits at the wrong moment, and a power loss reports such files. A chmod is not seen, and always lasts.
 //
 // Unsynced writes stay unsynced when the program is killed. A failed sync drops no pages. Syncs by
 // other programs are not seen, nor are mappings that only mprotect makes writable. A write counts as

@@ -6,35 +6,58 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file finds where ext4 would probably differ. That changes only the report of a power loss.
+// By default (auto_da_alloc), ext4 writes a file back without a sync if it replaces other content: when it is renamed
+// over another file, or when it is closed after a truncation to nothing. The journal's next commit waits for that data.
+// This file follows the second case, and finds the states that ext4 can have but rarely does.
 
-// birthTimes has the files that were given content. The filter does not hold truncations, so one shows
-// only in that such a file is empty. The time of birth tells a file from a later one with its inode.
-type birthTimes map[inode]unix.StatxTimestamp
+// rewrite is a file that was truncated to nothing, and has been written since.
+type rewrite struct {
+	descriptor string // the path in /proc through which it was last written
+	seenOpen   time.Time
+}
 
-// birthTime returns zero if the file system does not record it.
-func (p pin) birthTime() unix.StatxTimestamp {
-	var stat unix.Statx_t
-	_ = unix.Statx(int(p), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &stat)
-	return stat.Btime
+// noteEmptied is for a file that is about to be truncated to nothing.
+func (u *undoLog) noteEmptied(i inode) {
+	if len(u.emptied) < maxLedger {
+		u.emptied[i] = true
+	}
 }
 
 // noteContent is for a write that is about to give content to a file.
-func (u *undoLog) noteContent(i inode, empty bool) {
-	before, known := u.filled[i]
-	if known && !empty {
-		return
+func (u *undoLog) noteContent(c *heldCall, isEmpty bool, now time.Time) {
+	_, isRewritten := u.rewrites[c.inode]
+	if isRewritten || u.emptied[c.inode] {
+		delete(u.emptied, c.inode)
+		u.rewrites[c.inode] = rewrite{c.procPath("fd/" + c.descriptorName(c.fd)), now}
+	} else if isEmpty {
+		u.files[c.inode].fresh = true
 	}
-	d := u.files[i]
-	born := d.birthTime()
-	if empty {
-		d.rewritten = known && before == born
-		d.fresh = !d.rewritten
+}
+
+// spareClosedRewrites writes back the rewritten files that have been closed. The filter does not hold a close, so
+// this is called before each later call on the disk. Until then, ext4 may still have only the truncation.
+func (u *undoLog) spareClosedRewrites(now time.Time) {
+	for i, r := range u.rewrites {
+		var stat unix.Stat_t
+		if unix.Stat(r.descriptor, &stat) == nil && inodeOf(&stat) == i {
+			u.rewrites[i] = rewrite{r.descriptor, now}
+			continue
+		}
+		u.spareFile(i, histories.SparedReplace)
+		delete(u.rewrites, i)
 	}
-	if known || len(u.filled) < maxLedger {
-		u.filled[i] = born
+}
+
+// spareOldRewrites writes back the rewritten files that may have been closed before the journal's last commit.
+func (u *undoLog) spareOldRewrites(now time.Time) {
+	for i, r := range u.rewrites {
+		if now.Sub(r.seenOpen) > maxNameAge {
+			u.spareFile(i, histories.SparedReplace)
+		}
 	}
 }
 
@@ -45,17 +68,15 @@ func (u *undoLog) settleNames() {
 	}
 }
 
-// compareWithExt4 is for a file that has just lost some bytes.
-func (u *undoLog) compareWithExt4(o *powerLossOutcome, i inode, dropped int64, now time.Time) {
+// reportIfLeftEmpty is for a file that has just lost some bytes.
+func (u *undoLog) reportIfLeftEmpty(o *powerLossOutcome, i inode, dropped int64, now time.Time) {
 	d := u.files[i]
-	empty := d.stat().Size == 0
-	if empty {
-		delete(u.filled, i)
-	}
+	_, isRewritten := u.rewrites[i]
 	switch {
-	case d.replaces, d.rewritten:
+	case d.stat().Size > 0:
+	case isRewritten:
 		o.ext4Keeps[d.name] += dropped
-	case empty && d.fresh && now.Sub(d.since) <= maxNameAge:
+	case d.fresh && now.Sub(d.since) <= maxNameAge:
 		o.leftEmpty[d.name] += dropped
 	}
 }

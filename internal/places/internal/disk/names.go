@@ -15,7 +15,7 @@ import (
 // maxNameAge is ext4's default for the time between commits of its journal.
 const maxNameAge = 5 * time.Second
 
-// nameLog has what is needed to take all folders back to the last sync of anything on the disk.
+// nameLog has what is needed to take all folders back to the last commit, such as a sync of anything on the disk.
 // It has what each name stood for before it was first touched, so it need not know which calls
 // have succeeded.
 type nameLog struct {
@@ -154,6 +154,16 @@ func (l *nameLog) hasChangedName(i inode) bool {
 		}
 	}
 	return false
+}
+
+// isNew reports whether a file has only a name that is not durable yet, and had none before.
+func (l *nameLog) isNew(file *unix.Stat_t) bool {
+	for _, e := range l.entries {
+		if inodeOf(e.before.stat()) == inodeOf(file) {
+			return false
+		}
+	}
+	return file.Nlink == 1 && l.hasChangedName(inodeOf(file))
 }
 
 func (l *nameLog) syncedAll() {

@@ -44,7 +44,7 @@ func TestWhatAPowerLossReports(t *testing.T) {
 		{plain, "write=a sync", ""},
 		{plain, "write=abc sync reopen write=axc write=de", "dropped f 3"},
 		{plain, "write=a remove=f", ""},
-		{plain, "open=g write=ab rename=g", "dropped f 2; ext4 f 2"},
+		{plain, "open=g write=ab rename=g", "replace f 2"},
 		{plain, "remove=f open=g write=ab rename=g", "dropped f 2"},
 		{plain, "open=g rename=g write=ab", "dropped f 2"},
 		{plain, "write=a sync reopen=empty write=b write=c", "dropped f 2; ext4 f 2"},
@@ -81,7 +81,7 @@ func TestWhatAPowerLossReports(t *testing.T) {
 
 		{plain, "write=ab mode=400", "dropped f 2"},
 		{plain, "write=ab sync mode=0 pwrite=c", "dropped f 1"},
-		{plain, "write=abc sync punch", "dropped f 3"},
+		{plain, "write=abc sync write=d punch", "unsupported f 1"},
 		{plain, "open=g write=xy sync reopen write=abc sync copy=g", "dropped f 2"},
 
 		{torn, "write=a", "dropped f 1"},
@@ -92,7 +92,7 @@ func TestWhatAPowerLossReports(t *testing.T) {
 		{names, "", "reverted f 0"},
 		{names, "write=a sync", ""},
 		{names, "sync open=g sync rename=g", "reverted f,g 0"},
-		{names, "sync open=g write=a rename=g", "dropped f 1; reverted f 0"},
+		{names, "sync open=g write=a rename=g", "reverted f 0"},
 		{names, "sync open=g sync rename=g syncdir", ""},
 		{names, "sync open=g sync rename=g open=h sync", "order f 0"},
 		{names, "sync open=g sync rename=g open=h sync syncdir", ""},

@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -31,16 +29,13 @@ type undoLog struct {
 	files  map[inode]*dirtyFile
 	pages  int
 	spared sparedFiles
-	filled birthTimes
+	// emptied has the files that were truncated to nothing. The next write moves such a file to rewrites.
+	emptied  map[inode]bool
+	rewrites map[inode]rewrite
 }
 
 // saveOldContent records what a write is about to change, or that it is spared.
 func (u *undoLog) saveOldContent(c *heldCall, now time.Time) {
-	if c.shiftsFileContent() {
-		u.spareFile(c.inode, histories.SparedUnsupported)
-		u.markWriteSpared(c, histories.SparedUnsupported)
-		return
-	}
 	// The saved pages stay right if others are missing.
 	if err := u.savePages(c, now); err != nil && !errors.Is(err, errClosed) && c.from.isCallWaiting(c.id) {
 		u.markWriteSpared(c, reasonFor(err))
@@ -64,8 +59,8 @@ func (u *undoLog) savePages(c *heldCall, now time.Time) error {
 	}
 	d.written = byteRange{min(d.written.from, s.from), max(d.written.to, s.to)}
 	size := d.refreshSize()
-	if s.to > s.from && c.number != unix.SYS_FALLOCATE { // which may leave the file empty
-		u.noteContent(c.inode, size == 0)
+	if s.to > s.from {
+		u.noteContent(c, size == 0, now)
 	}
 	if known && !c.copies {
 		d.noteTearable(s)
@@ -168,10 +163,10 @@ func (u *undoLog) syncedAll() {
 	clear(u.spared)
 }
 
-// recordRename notes that a file is about to get another name. replaces is set if another file has that name now.
-func (u *undoLog) recordRename(i inode, name string, replaces bool) {
+// recordRename notes that a file is about to get another name.
+func (u *undoLog) recordRename(i inode, name string) {
 	if d := u.files[i]; d != nil {
-		d.name, d.replaces = name, d.replaces || replaces
+		d.name = name
 	}
 	if f := u.spared[i]; f != nil {
 		f.path = name
@@ -206,7 +201,7 @@ func (u *undoLog) undoWrites(o *powerLossOutcome, tearing *rand.Rand, now time.T
 			if from > 0 {
 				o.torn[d.name] += all - dropped
 			}
-			u.compareWithExt4(o, i, dropped, now)
+			u.reportIfLeftEmpty(o, i, dropped, now)
 		}
 	}
 	for _, f := range u.spared {

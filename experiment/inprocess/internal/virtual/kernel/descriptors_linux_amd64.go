@@ -179,7 +179,11 @@ func (c call) close() (int, error) {
 	if c.isStandard(fd) {
 		return 0, nil
 	}
-	c.beforeUse(c.fileArg(0))
+	f := c.fileArg(0)
+	c.beforeUse(f)
+	if f.mirror != nil {
+		f.mirror.NoteClose()
+	}
 	delete(c.kernel.files, fd)
 	return c.PassOn()
 }

@@ -18,10 +18,6 @@ type fileContent struct {
 }
 
 func (c *fileContent) applyChange(ch fileChange) {
-	if ch.data == nil {
-		c.setSize(ch.offset)
-		return
-	}
 	if c.pages == nil {
 		c.pages = map[int][]byte{}
 	}

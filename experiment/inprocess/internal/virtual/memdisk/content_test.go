@@ -24,6 +24,7 @@ func TestContentIsLikeASliceOfBytes(t *testing.T) {
 				ch.data = bytes.Repeat([]byte{step + 1}, 1+rng.IntN(1<<rng.IntN(15)))
 			} else {
 				want = want[:min(len(want), ch.offset)]
+				c.setSize(ch.offset)
 			}
 			want = append(want, make([]byte, max(0, ch.offset+len(ch.data)-len(want)))...)
 			copy(want[ch.offset:], ch.data)

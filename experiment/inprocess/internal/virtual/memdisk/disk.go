@@ -8,7 +8,7 @@
 //
 //   - Data stays unsynced for ever. Linux writes it back by itself after about 30 s.
 //   - O_SYNC and msync sync the whole file, and not only a range.
-//   - A power loss never undoes a truncation or a chmod, and leaves no zeros within an append.
+//   - A power loss never undoes a change of size or a chmod. It leaves zeros within an append only if the size was set later.
 //   - A full disk refuses an append, or takes only a part, even if it would fit into the file's last page.
 package memdisk
 
@@ -53,6 +53,7 @@ type Disk struct {
 	names, syncedNames tree
 	commits            int
 	renamedAt          time.Time // of the first change of a name since then, or zero
+	closedSince        time.Time // when the first rewritten file that still waits for a commit was closed, or zero
 	// keepsNames is set if a spared file is among the name changes since the last commit. They then
 	// stay, since it could not be put back.
 	keepsNames bool
@@ -83,6 +84,9 @@ func (d *Disk) Mount() *Volume {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.mounted = &Volume{disk: d, names: d.names, detached: make(chan struct{})}
+	for _, n := range d.names { // the end of the last process has closed them
+		d.mounted.noteClose(n)
+	}
 	return d.mounted
 }
 
@@ -115,14 +119,14 @@ func (v *Volume) Install(write func()) {
 	before := map[*inode]int{}
 	d.mu.Lock()
 	for _, n := range v.names {
-		before[n] = n.changes
+		before[n] = n.changes + n.resizes
 	}
 	d.mu.Unlock()
 	write()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for name, n := range v.names {
-		if changes, existed := before[n]; d.mounted != v || (existed && changes == n.changes) {
+		if changes, existed := before[n]; d.mounted != v || (existed && changes == n.changes+n.resizes) {
 			continue
 		}
 		n.syncChanges(n.changes)
@@ -178,15 +182,26 @@ func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.Dis
 	}
 	before := d.names
 	changed := map[*inode]bool{}
+	d.commitIfOld()
 	if cut.Names && !d.keepsNames {
 		d.revertNames(&loss.Reverted)
 	}
+	d.closedSince = time.Time{} // no commit has waited for these files
 	d.commitNames()
+	replacing := histories.Spared{Reason: histories.SparedReplace}
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
-		if n := d.names[name]; !n.spared && (len(n.unsynced) > 0 || n.forgotten > 0) {
+		n := d.names[name]
+		if !n.spared && n.writtenBack > 0 {
+			countFile(&replacing.FileCount, name, n.writtenBack)
+		}
+		if !n.spared && (len(n.unsynced) > 0 || n.forgotten > 0) {
 			changed[n] = true
 			n.losePower(name, cut, &loss)
 		}
+		n.emptied, n.closedAt, n.writtenBack = false, 0, 0
+	}
+	if replacing.Files > 0 {
+		loss.Spared = append(loss.Spared, replacing)
 	}
 	return loss, d.restoreDir(before, changed)
 }
@@ -215,7 +230,7 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 	switch {
 	case torn > 0:
 		countFile(&loss.Torn, name, torn)
-	case n.replaces:
+	case n.synced.size == 0 && (n.emptied || n.closedAt > 0):
 		countFile(&loss.Ext4Keeps, name, dropped)
 	case n.synced.size == 0 && !cut.Names:
 		countFile(&loss.LeftEmpty, name, dropped)
@@ -223,7 +238,6 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 	n.data = n.synced.clone()
 	n.unsynced = nil
 	n.forgotten = 0
-	n.replaces = false
 }
 
 func countFile(c *histories.FileCount, name string, bytes int) {

@@ -42,6 +42,7 @@ func (f *File) withLock(op string, step func() error) error {
 func (f *File) Close() error {
 	return f.withLock("close", func() error {
 		f.closed = true
+		f.volume.noteClose(f.inode)
 		return nil
 	})
 }
@@ -143,8 +144,7 @@ func (f *File) Truncate(size int64) error {
 		if !f.isWritable() || size < 0 {
 			return syscall.EINVAL
 		}
-		f.inode.truncate(int(size))
-		f.volume.disk.noteChange(f.inode, true)
+		f.volume.resize(f.inode, int(size))
 		return nil
 	})
 }

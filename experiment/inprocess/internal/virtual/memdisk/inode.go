@@ -18,8 +18,12 @@ type inode struct {
 	changes int
 	// failed is the value of changes when a sync last failed, and forgotten counts the bytes that this has cost.
 	failed, forgotten int
-	// replaces is set if the unsynced content has taken the place of other content, by a rename or a truncation.
-	replaces bool
+	// resizes counts the calls that have set the size. They are durable at once, and so are not among the changes.
+	resizes int
+	// emptied is set from a truncation to nothing until the file is closed, and closedAt is the value of changes then.
+	// writtenBack counts the bytes that are durable without a sync. See replace.go.
+	emptied               bool
+	closedAt, writtenBack int
 	// spared is set by Volume.Spare.
 	spared bool
 	// pageStates has one byte for each page.
@@ -28,7 +32,7 @@ type inode struct {
 	commitForSync, commitForData int
 }
 
-// fileChange writes data at an offset. Without data, it sets the size of the file to the offset.
+// fileChange writes data at an offset.
 type fileChange struct {
 	offset int
 	data   []byte
@@ -41,18 +45,24 @@ func (n *inode) applyChange(c fileChange) {
 	n.modified = time.Now()
 }
 
-// truncate sets the size. What it cuts off is gone at once, also from the changes that are not synced.
+// truncate sets the size, which is durable at once if it differs. What it cuts off is gone, also from the changes that
+// are not synced.
 func (n *inode) truncate(size int) {
 	if size <= n.data.size {
 		n.pageStates.setSize(pagesFor(size))
 	}
-	n.synced.setSize(min(size, n.synced.size))
+	if size == n.data.size {
+		return
+	}
+	n.synced.setSize(size)
 	for i := range n.unsynced {
 		c := &n.unsynced[i]
 		c.offset = min(c.offset, size)
 		c.data = c.data[:min(len(c.data), size-c.offset)]
 	}
-	n.applyChange(fileChange{offset: size})
+	n.data.setSize(size)
+	n.resizes++
+	n.modified = time.Now()
 }
 
 // unsyncedAmong returns how many of the first so many changes are not synced.
@@ -76,7 +86,7 @@ func (n *inode) syncChanges(changes int) {
 		n.synced.applyChange(c)
 	}
 	n.unsynced = slices.Delete(n.unsynced, 0, count)
-	n.replaces = n.replaces && len(n.unsynced) > 0
+	n.writtenBack = 0
 }
 
 // tree has the files and directories of a disk by their clean, absolute paths.

@@ -2,6 +2,7 @@ package memdisk
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
@@ -11,7 +12,7 @@ import (
 // causes a commit only if its own file has a part in the transaction. So an fsync after any write also saves the
 // rename of another file, but an fdatasync after an overwrite does not.
 
-// commitInterval is after how long ext4 commits by itself. Here the next sync does that.
+// commitInterval is after how long ext4 commits by itself. Here the next sync or a power loss does that.
 const commitInterval = 5 * time.Second
 
 // noteChange makes a file a part of the open transaction. forData says that its data cannot be read back without
@@ -35,12 +36,38 @@ func (d *Disk) commitFor(n *inode, dataOnly bool) {
 	if dataOnly {
 		needed = n.commitForData
 	}
-	if needed > d.commits || n.mode.IsDir() || (!d.renamedAt.IsZero() && seeded.Now().Sub(d.renamedAt) >= commitInterval) {
+	if needed > d.commits || n.mode.IsDir() {
+		d.commitNames()
+	}
+	d.commitIfOld()
+}
+
+// commitIfOld commits the transaction if ext4 would have done so by itself.
+func (d *Disk) commitIfOld() {
+	isOld := func(since time.Time) bool { return !since.IsZero() && seeded.Now().Sub(since) >= commitInterval }
+	if isOld(d.renamedAt) || isOld(d.closedSince) {
 		d.commitNames()
 	}
 }
 
+// resize sets the size of a file. A power loss never undoes that, and so must keep the earlier changes of names too.
+// Otherwise "rename the snapshot, truncate the log" could lose both copies of the data. A new file needs no commit,
+// since undoing the names removes it.
+func (v *Volume) resize(n *inode, size int) {
+	d := v.disk
+	if d.mounted == v && size != n.data.size {
+		d.writeBackClosed()
+		if !d.renamedAt.IsZero() && slices.Contains(slices.Collect(maps.Values(d.syncedNames)), n) {
+			d.commitNames()
+		}
+	}
+	n.truncate(size)
+	n.emptied = n.emptied || size == 0
+	d.noteChange(n, true)
+}
+
 func (d *Disk) commitNames() {
+	d.writeBackClosed()
 	d.commits++
 	d.keepsNames = false
 	if !d.renamedAt.IsZero() {

@@ -55,9 +55,6 @@ func (n *inode) keepSomePages(rng *rand.Rand) (kept int) {
 		return index < moments[pageNumber]
 	}
 	for i, c := range n.unsynced {
-		if c.data == nil && isKept(i, firstAppended) {
-			n.synced.applyChange(c)
-		}
 		for len(c.data) > 0 {
 			size := min(len(c.data), page-c.offset%page)
 			if isKept(i, c.offset/page) {

@@ -55,6 +55,9 @@ func (v *Volume) doOn(op, name string, f func(key string, n *inode) error) error
 
 // setName gives an inode a name, or with nil removes the name.
 func (v *Volume) setName(key string, n *inode) {
+	if v.disk.mounted == v {
+		v.disk.writeBackClosed()
+	}
 	if old := v.names[key]; (old != nil && old.spared) || (n != nil && n.spared) {
 		v.disk.keepsNames = true
 	}
@@ -114,7 +117,8 @@ func (v *Volume) Open(name string) (afero.File, error) { return v.OpenFile(name,
 func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, error) {
 	f := &File{volume: v, name: name, flag: flag}
 	err := v.withLockAndKey("open", name, func(key string) error {
-		if flag&os.O_CREATE != 0 && (v.names[key] == nil || flag&os.O_EXCL != 0) {
+		existed := v.names[key] != nil
+		if flag&os.O_CREATE != 0 && (!existed || flag&os.O_EXCL != 0) {
 			if err := v.createInode(key, perm.Perm()); err != nil {
 				return err
 			}
@@ -126,10 +130,8 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 			return cmp.Or[error](v.checkParent(key), syscall.ENOENT)
 		case f.inode.mode.IsDir() && f.isWritable():
 			return syscall.EISDIR
-		case flag&os.O_TRUNC != 0 && f.isWritable() && (f.inode.data.size > 0 || f.inode.pageStates.size > 0):
-			f.inode.truncate(0)
-			f.inode.replaces = true
-			v.disk.noteChange(f.inode, true)
+		case flag&os.O_TRUNC != 0 && f.isWritable() && existed:
+			v.resize(f.inode, 0)
 		}
 		return nil
 	})
@@ -198,7 +200,7 @@ func (v *Volume) Rename(oldName, newName string) error {
 		case old != nil && n.mode.IsDir() && !old.mode.IsDir():
 			return syscall.ENOTDIR
 		case old != nil:
-			n.replaces = len(n.unsynced) > 0
+			n.writeBack(n.changes)
 		}
 		for _, key := range append(v.keysBelow(from), from) {
 			v.setName(to+key[len(from):], v.names[key])
