@@ -167,7 +167,8 @@ func epochRestarts(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 // dumps, belong to the last cluster.
 func (a *analysis) splitByCluster(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 	for {
-		found := epochRestarts(facts)
+		ofOneNode := epochRestarts(facts)
+		found := slices.Concat(ofOneNode, lateFirstElections(facts))
 		if len(found) == 0 {
 			return append(parts, facts)
 		}
@@ -189,6 +190,9 @@ func (a *analysis) splitByCluster(facts []kafkalogs.Fact) (parts [][]kafkalogs.F
 		if !slices.ContainsFunc(found, func(f *kafkalogs.Fact) bool { return !obeysController(f) && f.Kind != kafkalogs.Role }) {
 			a.doubt("%s went back to controller epoch 1 and got another topic id (%s:%d); that is no zombie if the cluster was created again, which its server.log shows",
 				nodeName(first.Node), first.File, first.Line)
+		}
+		if !slices.Contains(ofOneNode, first) {
+			a.doubtIfOldClusterWentOn(facts, first)
 		}
 		parts = append(parts, old)
 		facts = rest

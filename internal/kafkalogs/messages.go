@@ -271,6 +271,7 @@ var rules = []rule{
 		return fillElected(number(v[0]), v[1], f)
 	}},
 	{"epoch incremented to *", func(s speaker, v []string, f *Fact) bool { return fillElected(s.id, v[0], f) }}, // 1.1 and 2.0
+	{"incremented epoch to *", func(s speaker, v []string, f *Fact) bool { return fillElected(s.id, v[0], f) }}, // 1.0
 	{"controller * incremented epoch to *", func(s speaker, v []string, f *Fact) bool {
 		return fillElected(number(v[0]), v[1], f)
 	}},
