@@ -98,7 +98,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	for i := range t.Seen {
 		t.Seen[i] = Sighting{Place: NoPlace, Missed: NoPlace, Lag: -1}
 	}
-	for _, f := range recorded.Faults(h) {
+	for _, f := range recorded.WithUnfamiliarFaults(h) {
 		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String(), f.Effect()})
 	}
 	if !s.Model.Register {

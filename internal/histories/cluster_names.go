@@ -26,6 +26,15 @@ func (h *History) FaultSpans() []FaultSpan {
 	return spans
 }
 
+// TargetsOf returns the nodes that an event of the nemesis names, spelled as in FaultSpans.
+func (h *History) TargetsOf(e *Event) []string {
+	targets := parseFault("", e, traitGuessCache{"": 0}).Targets
+	if len(targets) == 0 {
+		return nil
+	}
+	return newNodeSpellings(h).resolveAll(targets)
+}
+
 // Groups returns the members of the cluster by role, as the function [Groups] does for h.Faults.
 func (h *History) Groups() []Group {
 	groups := Groups(h.Faults)

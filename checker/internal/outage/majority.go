@@ -65,7 +65,7 @@ func (f *faultInForce) takesOut(at int64) bool {
 func newMembership(h *histories.History, hasBrokers bool) *membership {
 	c := &membership{alike: map[string]bool{}, settled: histories.OpenTime}
 	c.findGroups(h, hasBrokers)
-	for _, s := range recorded.Faults(h) {
+	for _, s := range recorded.WithUnfamiliarFaults(h) {
 		if s.From == histories.UnknownTime || s.To == histories.UnknownTime {
 			c.groups = nil // it may have been in force at any time
 			continue

@@ -266,7 +266,7 @@ func (m *serviceMeter) extendFailureTo(at int64) {
 
 // longestWriteGapUnderFaults returns the longest time without a successful write in which a fault was in force.
 func (a *attemptLog) longestWriteGapUnderFaults() int64 {
-	faults := slices.DeleteFunc(recorded.Faults(a.h), func(f recorded.Fault) bool { return !f.Acted() })
+	faults := slices.DeleteFunc(recorded.WithUnfamiliarFaults(a.h), func(f recorded.Fault) bool { return !f.Acted() })
 	if len(faults) == 0 {
 		return 0
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
@@ -24,7 +23,8 @@ type idlePart struct {
 	// likely is the name that may be meant. If the name is right, expected says what is wrong instead.
 	likely, expected string
 	file             string
-	line             int // of the first one; 0 if package histories has read the file
+	isFault          bool // the whole event is an unfamiliar one of the nemesis
+	line             int  // of the first one; 0 if package histories has read the file
 }
 
 func (p idlePart) String() string {
@@ -81,12 +81,12 @@ func (r *reading) findIdleParts(it *timeline.Item) {
 	}
 }
 
-// idlePartsOf sets only field and expected.
+// idlePartsOf sets only field, expected and isFault.
 func idlePartsOf(e *histories.Event) (parts []idlePart) {
 	known := vocab.FieldsOfEvent(e.F)
 	switch {
 	case known == nil:
-		return []idlePart{{}}
+		return []idlePart{{isFault: e.Process == histories.Nemesis && lexicon.IsUnfamiliarEvent(e.F)}}
 	case vocab.ReportsRole(e.F) && e.Node == "":
 		return []idlePart{{expected: "the field node"}}
 	case e.F == vocab.MembersEvent && histories.Groups([]histories.Event{*e}) == nil:
@@ -107,12 +107,22 @@ func idlePartsOf(e *histories.Event) (parts []idlePart) {
 }
 
 func (r *reading) noteIdleParts() {
-	texts := xslices.ConvertAll(r.idleParts, idlePart.String)
-	if len(texts) > maxIdleParts {
-		texts[maxIdleParts] = "and more"
+	var ignored, faults []string
+	for i, p := range r.idleParts {
+		switch {
+		case i == maxIdleParts:
+			ignored = append(ignored, "and more")
+		case p.isFault:
+			faults = append(faults, p.String())
+		default:
+			ignored = append(ignored, p.String())
+		}
 	}
-	if len(texts) > 0 {
-		r.addNote("ignored: %s", strings.Join(texts, ", "))
+	if len(ignored) > 0 {
+		r.addNote("ignored: %s", strings.Join(ignored, ", "))
+	}
+	if len(faults) > 0 {
+		r.addNote("taken as a fault of unknown effect, which excuses nothing: %s; --function NAME=kill and the like say what it does", strings.Join(faults, ", "))
 	}
 }
 

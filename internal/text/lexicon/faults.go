@@ -26,6 +26,19 @@ func FaultMoment(f string) (name string, ends bool) {
 	return "", false
 }
 
+// namedEvents are the events with a meaning of their own, which are neither operations nor faults.
+var namedEvents = []string{
+	"leads", "claims", "resigns", "works", FoundDown, "members", "leader-only", "guarantees", "ordered-per-key", OneTopic,
+	"store-has", "final-reads",
+}
+
+// IsUnfamiliarEvent reports whether a function is neither a named event, nor the beginning or end of a fault.
+func IsUnfamiliarEvent(f string) bool {
+	name, _ := FaultMoment(f)
+	isOfFault := name != "" || HealsAny(f)
+	return f != "" && !isOfFault && !slices.Contains(namedEvents, f)
+}
+
 // HealsAny reports whether a function undoes faults, whatever their names are.
 func HealsAny(f string) bool {
 	verb, _, _ := strings.Cut(f, "-")
