@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // counter finds the stale reads of a key to which numbers are added. A sum does not say which
@@ -66,20 +67,68 @@ func (c *counter) trackMovement(sign int64, succeeded []Entry) (m counterMovemen
 			m.begun = append(m.begun, runningTotal{add.Operation, lastSum(m.begun) + amount})
 		}
 	}
-	var acknowledged int64
+	bounds := lowerBounds{gaps: []lowerBound{{since: -1}}}
 	for _, e := range succeeded {
-		// A read proves that the counter has moved at least to its value. An acknowledgement proves
-		// the sum of all acknowledged additions in this direction.
-		shown := sign * (c.intOf(e.Datum) - c.start)
 		if e.F != histories.Read {
-			acknowledged += max(0, sign*c.intOf(e.Datum))
-			shown = acknowledged
+			bounds.addAcknowledged(e.Invoked, max(0, sign*c.intOf(e.Datum)))
 		}
-		if shown > lastSum(m.known) {
-			m.known = append(m.known, runningTotal{e.Operation, shown})
+		if sum, isShown := c.sumShownBy(e); isShown {
+			bounds.addShown(e.Completed, sign*(sum-c.start))
+		}
+		if bounds.highest > lastSum(m.known) {
+			m.known = append(m.known, runningTotal{e.Operation, bounds.highest})
 		}
 	}
 	return m
+}
+
+// sumShownBy returns the result of a read, or of an addition that returned the new sum.
+func (c *counter) sumShownBy(e Entry) (sum int64, isShown bool) {
+	if e.F == histories.Read {
+		return c.intOf(e.Datum), true
+	}
+	sum, isInteger := c.h.Data.Unpack(e.Result).AsInt()
+	return sum, isInteger && c.h.Functions[e.F] == functions.AddAndGet.Name()
+}
+
+// lowerBounds finds how far a counter has moved at least in one direction. Each read gives a bound: the distance that it
+// showed, plus the acknowledged additions that began after it. So an addition that timed out counts once it was seen:
+//
+//	add 1, which times out; read 1; add 1    the sum is at least 2, although only 1 was acknowledged
+//
+// A bound gets every addition that a later one gets, so it makes a later one useless unless that is higher.
+type lowerBounds struct {
+	// gaps has the useful bounds, which rise with their positions. The first stands for the start of the history.
+	gaps    []lowerBound
+	highest int64
+}
+
+// lowerBound counts the additions that began after a position. gap is how much higher it is than the bound before it.
+type lowerBound struct {
+	since int32
+	gap   int64
+}
+
+func (b *lowerBounds) addShown(position int32, distance int64) {
+	if distance > b.highest {
+		b.gaps = append(b.gaps, lowerBound{since: position, gap: distance - b.highest})
+		b.highest = distance
+	}
+}
+
+// addAcknowledged raises the bounds from before an invocation, and drops the later ones that these overtake.
+func (b *lowerBounds) addAcknowledged(invoked int32, amount int64) {
+	later := sort.Search(len(b.gaps), func(n int) bool { return b.gaps[n].since > invoked })
+	end := later
+	for ; end < len(b.gaps) && b.gaps[end].gap <= amount; end++ {
+		amount -= b.gaps[end].gap
+	}
+	if end < len(b.gaps) {
+		b.gaps[end].gap -= amount
+	} else {
+		b.highest += amount
+	}
+	b.gaps = slices.Delete(b.gaps, later, end)
 }
 
 func lastSum(totals []runningTotal) int64 {
