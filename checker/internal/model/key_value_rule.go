@@ -25,17 +25,23 @@ import (
 // that was seen from its parts, with nothing in between.
 //
 // A value that cannot be made at all is a violation. So is an append that two values need after
-// different beginnings, or one value twice, since it takes effect only once. A compare-and-set of
-// unknown outcome may have met any value, so it proves neither. If it alone needs an append, the
-// key is left to a search, as it is if a value can be made in several ways.
+// different beginnings, or one value twice, since it takes effect only once.
 //
 //	write "a"
 //	append "b"
 //	read "ab"
 //	write "c"
 //	read "cb"  a violation: the only append of "b" was seen after "a"
+//
+// A compare-and-set of unknown outcome has seen the value that it expects if it alone can have
+// written the beginning of a value that was seen. If no such value begins with what it writes, it
+// can be left out of every legal order. Otherwise it is open whether it took effect. If it then
+// needs a further append, the key is left to a search, as it is if a value can be made in several
+// ways.
 
 const violationAppendedTwice = "one append was seen in two places"
+
+const errAmbiguousValue = BeyondError("the fast engine needs only one way to make each value")
 
 // Rewritten is the history of a key in the form of a history of a register with compare-and-set. One is
 // linearizable iff the other is.
@@ -93,9 +99,8 @@ func (l *textIndex) eachPrefixOf(text string, found func(length int, entries []i
 // made, it returns a violation instead, and if that is ambiguous, a BeyondError.
 func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewritten, Ruling, error) {
 	sp := valueParser{keyHistory: &keyHistory{h, calls, s, s.Start(key)}}
-	ambiguous := BeyondError("the fast engine needs only one way to make each value")
 	if !sp.collectParts() {
-		return nil, Ruling{}, ambiguous
+		return nil, Ruling{}, errAmbiguousValue
 	}
 	r := &Rewritten{
 		History: &histories.History{Functions: h.Functions, Operations: make([]histories.Operation, len(calls))},
@@ -118,53 +123,12 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 		ops[i] = op
 		r.Source[i] = c.Op
 	}
-
-	var err error
-	made := map[histories.Datum]histories.Datum{}
-	for _, known := range []bool{true, false} { // an unknown cas shows nothing about the appends
-		for i, c := range calls {
-			saw, sees := seenBy(&h.Operations[c.Op])
-			if !sees || c.Known != known {
-				continue
-			}
-			value, ok := made[saw]
-			if !ok {
-				ways, start, appends := sp.countWays(h.Data.Unpack(saw))
-				switch value = start; {
-				case ways == 0 && known:
-					v := sp.violationOf(violationPhantom, c)
-					v.Invented = true
-					return nil, v, nil
-				case ways == 0:
-					value = numberedValue(len(sp.numbers) + len(calls))
-				case ways > 1:
-					err = ambiguous
-				}
-				for _, a := range appends {
-					switch op := &ops[a]; {
-					case op.F == histories.CAS && op.Argument == value:
-					case !known:
-						return nil, Ruling{}, ambiguous
-					case op.F == histories.CAS:
-						other := slices.IndexFunc(calls, func(c Call) bool { return c.Op == r.Seen[a] })
-						v := sp.violationOf(violationAppendedTwice, calls[a], calls[other], c)
-						v.Final.Machine, v.Invented = nil, true // without the other parts, any read is illegal
-						return nil, v, nil
-					default:
-						op.F, op.Argument, op.Result, r.Seen[a] = histories.CAS, value, op.Argument, c.Op
-					}
-					value = ops[a].Result
-				}
-				made[saw] = value
-			}
-			if ops[i].F == histories.Read {
-				ops[i].Result = value
-			} else {
-				ops[i].Argument = value
-			}
-		}
+	chains := newAppendChains(&sp, r)
+	violation, err := chains.linkAll()
+	if violation.Kind != "" || err != nil {
+		return nil, violation, err
 	}
-	return r, Ruling{}, err
+	return r, Ruling{}, nil
 }
 
 // numberedValue returns a value of the register: an integer, which needs no table.
