@@ -19,12 +19,16 @@ type Path struct {
 	// The checks fill in the promise, the levels, the counts, the anomalies, the staleness and the warnings. They leave the
 	// class, the answer and the reason to package checker.
 	verdicts.PathResult
-	// Order is the certificate of ordered lag for registers, appends and sets: all reads, and the writes that took
+	// Order is the certificate of ordered lag for objects: all reads, and the writes that took
 	// effect, in one order. Registers also have it if only stale final reads break that level. It is nil if the
 	// reads are linearizable in the order of each client.
 	Order []int32
 	// OrdersOfKeys, unless it is nil, returns the certificate of Bounds.AtMost: an order of each key.
 	OrdersOfKeys func() [][]int32
+	// FindFreshOrders, unless it is nil, searches for an order of each key in which few reads are stale. It is set for the
+	// objects whose Order is nil, or cannot be improved without a search. FindOrdersWithinLimit searches for an order of
+	// each key that keeps MaxStaleness. Both return nil if they find none.
+	FindFreshOrders, FindOrdersWithinLimit func() [][]int32
 	// MaxStaleness, if positive, is the limit that Bounds has to keep. FindsOrderWithinLimit searches for an order
 	// in which no read exceeds it. It is nil if the model has no such search.
 	MaxStaleness          time.Duration
@@ -62,6 +66,8 @@ type IgnoringAllowed struct {
 	Promise verdicts.Answer
 	// Reason replaces the reason of the verdict, unless it is "".
 	Reason string
+	// History is the copy without the accepted anomalies, if the check of objects has made one. Order is about that copy.
+	History *histories.History
 }
 
 // New returns the findings of a check that has found nothing yet.

@@ -26,6 +26,7 @@ type keyCheck struct {
 	zones  *model.Zones
 	// skipsProofs is set if earlier keys have given enoughProofs.
 	skipsProofs bool
+	keepsOrder  bool // see Options.KeepsOrders
 	// original, if not nil, is the key from which this one was rewritten, and source holds the
 	// index that each operation has there.
 	original *keyCheck
@@ -73,7 +74,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 		out.keyResult = search.walkHistory(k.ctx)
 		out.engine, out.starved = verdicts.EngineWindowed, b.wasExceeded()
 		if out.answer == Holds {
-			if err := k.confirmOrder(verdicts.EngineWindowed, search.finalOrder()); err != nil {
+			if err := k.confirmOrder(&out, search.finalOrder()); err != nil {
 				return k.uncheckedOutcome(err)
 			}
 		}
@@ -131,7 +132,7 @@ func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 		return out, false
 	}
 	if err == nil && violation == nil {
-		err = k.confirmOrder(verdicts.EngineFast, k.zones.Order())
+		err = k.confirmOrder(&out, k.zones.Order())
 	}
 	if err != nil {
 		return k.uncheckedOutcome(err), true
@@ -202,10 +203,10 @@ func (k *keyCheck) outcomeOfRule(r *model.Ruling) keyOutcome {
 		k.proveRuling(&out, r)
 		return out
 	}
-	if k.spec.Model.Uncertified {
+	if k.spec.Model.Uncertified && !k.keepsOrder {
 		return out
 	}
-	if err := k.confirmOrder(verdicts.EngineFast, r.Order); err != nil {
+	if err := k.confirmOrder(&out, r.Order); err != nil {
 		return k.uncheckedOutcome(err)
 	}
 	return out
@@ -234,14 +235,18 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 	}
 }
 
-// confirmOrder checks the order by which an engine proves that a key is linearizable. An error
-// means a bug in the engine.
-func (k *keyCheck) confirmOrder(engine verdicts.Engine, order []int32) error {
+// confirmOrder checks the order by which out.engine proves that a key is linearizable, and stores it in out if the caller
+// has asked for that. An error means a bug in the engine.
+func (k *keyCheck) confirmOrder(out *keyOutcome, order []int32) error {
 	if k.original != nil {
-		return k.original.confirmOrder(engine, xslices.LookUpAll(order, k.source))
+		return k.original.confirmOrder(out, xslices.LookUpAll(order, k.source))
 	}
 	if err := model.Certify(k.h, k.ops, k.spec, k.key, order); err != nil {
-		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, k.spec.Model, err)
+		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", out.engine, k.spec.Model, err)
+	}
+	if k.keepsOrder {
+		out.order = slices.Clone(order) // the zones reuse their memory
+		out.hasOrder = true
 	}
 	return nil
 }

@@ -33,6 +33,8 @@ type Options struct {
 	Memory  int64
 	// Workers is how many keys are checked in parallel; zero means one per processor.
 	Workers int
+	// KeepsOrders makes Result.Orders available.
+	KeepsOrders bool
 }
 
 const (
@@ -61,6 +63,20 @@ type Result struct {
 	Err error
 	// Outcomes are the answers for each key, summarized by the fields above.
 	Outcomes []keyOutcome
+}
+
+// Orders returns a linearization of each key, as indexes into History.Operations. It returns nil unless Answer holds and
+// Options.KeepsOrders was set, and also if an engine that gives no order has decided a key.
+func (r *Result) Orders() [][]int32 {
+	orders := make([][]int32, len(r.Outcomes))
+	for key := range r.Outcomes {
+		outcome := &r.Outcomes[key]
+		if hasOperations := outcome.answer != ""; hasOperations && !outcome.hasOrder {
+			return nil
+		}
+		orders[key] = outcome.order
+	}
+	return orders
 }
 
 // Failure is the proof that one key is not linearizable.
@@ -131,7 +147,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 		for batch := range slices.Chunk(keys, keysPerBatch) {
 			template := keyCheck{
 				ctx: ctx, h: h, spec: &spec, engine: o.Engine, memory: o.Memory, share: int64(share),
-				skipsProofs: violations >= enoughProofs,
+				skipsProofs: violations >= enoughProofs, keepsOrder: o.KeepsOrders,
 			}
 			template.decideKeys(batch, byKey, min(o.Workers, share), outcomes)
 			violations += xslices.Count(batch, isViolated)
@@ -220,6 +236,9 @@ type keyOutcome struct {
 	confirmed bool
 	// proofSkipped is set if the witness was left as the zones found it; see enoughProofs.
 	proofSkipped bool
+	// order is the linearization if hasOrder is set. See Options.KeepsOrders.
+	order    []int32
+	hasOrder bool
 }
 
 // Answer returns whether the key is linearizable.

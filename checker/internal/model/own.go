@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -65,6 +66,27 @@ type Own interface {
 	// Functions returns the names of the functions that change nothing, and the names of all other functions.
 	Functions() (reads, updates []string)
 	validateOp(h *histories.History, op *histories.Operation) error
+	// PlainStart returns the first state, for the verifier. The initial value must be one that Start accepts.
+	PlainStart(initial histories.Value) verify.UserState
+}
+
+// plainState passes each step on to a Definition, without any of the code that the searches use.
+type plainState[S comparable] struct {
+	d     *Definition[S]
+	state S
+}
+
+func (d *Definition[S]) PlainStart(initial histories.Value) verify.UserState {
+	first := plainState[S]{d: d}
+	if d.Start != nil {
+		first.state, _ = d.Start(initial)
+	}
+	return first
+}
+
+func (s plainState[S]) Step(function string, input, output histories.Value, isKnown bool) (verify.UserState, bool) {
+	next, fits := s.d.Step(s.state, Op{F: function, Input: input, Output: output, Known: isKnown})
+	return plainState[S]{s.d, next}, fits
 }
 
 func (d *Definition[S]) Starts() bool { return d.Start != nil }

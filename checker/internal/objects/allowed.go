@@ -80,7 +80,7 @@ func checkPathWithoutAllowedAnomalies(ctx context.Context, c *prepare.Input, pat
 		return nil, err
 	}
 	f := j.findings(ctx, promise)
-	f.IgnoringAllowed = &findings.IgnoringAllowed{}
+	f.IgnoringAllowed = &findings.IgnoringAllowed{History: rest.History}
 	f.IgnoringAllowed.Promise, f.IgnoringAllowed.Reason = j.judgePromiseIgnoringAllowed(f)
 	return f, nil
 }

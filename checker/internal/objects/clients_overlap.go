@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/algorithms/implication"
@@ -34,26 +35,18 @@ import (
 //  1. The strict search (searchInClientOrder) shortens the operations anyway. That is stricter than the
 //     truth, so a pass counts, but a failure does not.
 //  2. If the strict search does not pass, the caller runs the lenient search, on the history as it was
-//     recorded. That search ignores the turns, so a failure counts, but a pass may be wrong.
+//     recorded. That search ignores the turns, so a failure counts, but a pass does not.
 //  3. The exact search (searchAllKeysInClientOrder) takes the turns as they are, so both of its answers count. It comes
-//     third because it is slower, and may give up.
+//     third because it is slower, and may give up. The history is then undecided.
 //  4. Unless the exact search has passed, addClientOrderViolations and addSequentialOrder look for the violations that
 //     were missed. They need no exact answer, and their proofs are often simpler.
 //
-// Two flags of the judgement say what has happened. valuesFitTurns means that the strict or the exact search passed.
-// lacksClientOrder means that the next step must run. After the first two steps they are:
-//
-//	the strict search                    valuesFitTurns   lacksClientOrder
-//	did not pass                         false            true
-//	passed, on registers with versions   true             true
-//	passed, on anything else             true             false
-//
-// The second row needs further steps because the strict search normally compares only values, and the versions may
-// still contradict a client's order.
+// Two flags of the judgement say what has happened. fitsTurns means that the strict or the exact search passed, with
+// the versions if there are any. lacksClientOrder means that the last step must run.
 
 // searchInClientOrder is the strict search. Its result counts only if it has found a linearization.
-func (j *judgement) searchInClientOrder(ctx context.Context) (result linear.Result, found bool) {
-	result = linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, j.SearchedSpec(), j.SearchOptions())
+func (j *judgement) searchInClientOrder(ctx context.Context, spec model.Spec) (result linear.Result, found bool) {
+	result = linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, spec, j.SearchOptions())
 	return result, result.Err == nil && result.Answer == linear.Holds
 }
 
@@ -61,10 +54,25 @@ func (j *judgement) searchInClientOrder(ctx context.Context) (result linear.Resu
 func (j *judgement) searchAllKeysInClientOrder(ctx context.Context) {
 	j.exact = order.FindLinearization(j.view, &j.Spec, j.exceedsLimits(ctx))
 	if j.exact.Answer == linear.Holds {
-		j.valuesFitTurns = true
+		j.fitsTurns = true
 		j.lacksClientOrder = j.History.Revisions // only addSequentialOrder compares the versions of different keys
 	}
 }
+
+// provenLinearizability returns the answer of j.linear, unless that is only a pass of the lenient search.
+func (j *judgement) provenLinearizability() verdicts.Answer {
+	if j.linear.Answer == linear.Holds && j.lacksClientOrder && !j.fitsTurns {
+		return verdicts.Undecided
+	}
+	return verdicts.Answer(j.linear.Answer)
+}
+
+// isLinearizable reports whether a linearization was found that keeps the order of each client.
+func (j *judgement) isLinearizable() bool { return j.answers[verdicts.Linearizable] == verdicts.Holds }
+
+// gaveUpOnClientOrder is why linearizability is undecided if only the lenient search has passed.
+const gaveUpOnClientOrder = "some operations of one client are closer than the clocks can tell, and the search for an order that also " +
+	"keeps each client's order gave up; record more precise times, or check fewer clients or operations at once"
 
 // withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends
 // before the later one begins. Positions are renumbered to make room for the moved completions.
@@ -168,7 +176,7 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	// Third, test a pass of the lenient search: search once more, with the turns that can safely be
 	// enforced. If that finds nothing, the exact search decides.
 	const noOrder = "no order of the operations keeps both real time and the order of each client"
-	if turns := j.undisturbedTurns(); len(turns) > 0 && j.answers[verdicts.Linearizable] == verdicts.Holds && !j.valuesFitTurns {
+	if turns := j.undisturbedTurns(); len(turns) > 0 && j.linear.Answer == linear.Holds && !j.fitsTurns {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.History, turns), j.view.Keys, j.SearchedSpec(), j.SearchOptions()).Failures {
 			if len(f.Witness) > 0 {
 				j.addFlaw(verdicts.KindNotLinearizable, noOrder+", up to", f.Witness...)
@@ -184,11 +192,12 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	case j.exact.Bug != "":
 		j.answers[verdicts.Linearizable] = verdicts.Undecided
 		j.reason = j.exact.Bug
+	case j.linear.Answer == linear.Holds && !j.fitsTurns:
+		j.reason = gaveUpOnClientOrder
 	}
-	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
-	// violation, so ordered lag no longer counts as holding.
-	if j.answers[verdicts.Linearizable] == verdicts.Violated && !j.HasReads() {
-		j.answers[verdicts.OrderedLag] = verdicts.Undecided
+	// Only reads can lag. In a model without any, such as a queue, lag cannot explain the new violation.
+	if j.answers[verdicts.Linearizable] == verdicts.Violated && !j.HasReads() && !j.Spec.Model.HiddenReads {
+		j.answers[verdicts.OrderedLag] = verdicts.Violated
 	}
 }
 
@@ -204,10 +213,10 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 // returns "".
 func (j *judgement) addSequentialOrder(ctx context.Context, v *findings.Path) (reason string) {
 	isUndecided := func(l verdicts.Level) bool { return v.Levels[l] == verdicts.Undecided }
-	// Search only if the result can change an answer. A pass of linearizability may still be wrong if it
-	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
-	// (History.Revisions), since the strict search ignores the order that this gives across keys.
-	mayRefutePass := v.Levels[verdicts.Linearizable] == verdicts.Holds && (!j.valuesFitTurns || j.History.Revisions)
+	// Search only if the result can change an answer. It may refute a history that only the lenient search has passed.
+	// A pass also needs it if all keys share one sequence of versions (History.Revisions), since the other searches
+	// ignore the order that this gives across keys.
+	mayRefutePass := v.Levels[verdicts.Linearizable] != verdicts.Violated && j.linear.Answer == linear.Holds && (!j.fitsTurns || j.History.Revisions)
 	mayDecideGuarantee := slices.ContainsFunc(verdicts.SessionGuarantees, isUndecided) && v.Levels[verdicts.OrderedLag] == verdicts.Holds
 	if !j.Spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
 		return ""
@@ -224,8 +233,12 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *findings.Path) (r
 			}
 		}
 	}
-	if v.Levels[verdicts.Linearizable] != verdicts.Holds {
+	if !mayRefutePass {
 		return ""
+	}
+	if hasGivenUp := result.Flaw == nil && result.Held != causal.Sequential; hasGivenUp && j.fitsTurns {
+		v.Levels[verdicts.Linearizable] = verdicts.Undecided
+		j.reason = gaveUpOnClientOrder
 	}
 	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
 	return findings.AddFlawOfOtherLevel(j.Input, v, result.Flaw, j.applyImplications)

@@ -26,7 +26,6 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 	v := findings.New(promise, j.linear.Engine)
 	v.Levels = j.answers
 	v.ConfirmedBy = j.linear.ConfirmedBy
-	v.Order = j.findSequence(ctx)
 	v.Measured = j.stale.Measured
 	v.MayHide = j.mayHideOtherKinds()
 	v.CountOperations(j.view)
@@ -50,12 +49,14 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 	if failed := findings.Safely(func() { j.explain(v, x) }); failed != "" {
 		v.ReportInternalError("some anomalies are not shown: " + failed)
 	}
-	limited := j.linear.Answer == linear.Undecided
+	limited := j.linear.Answer == linear.Undecided || j.answers[verdicts.Linearizable] == verdicts.Undecided
 	if promise.IsAboutSessions() {
 		reason, limited = findings.AddCausalLevels(ctx, j.Input, v, j.decideCausal, j.applyImplications)
 	} else if j.lacksClientOrder {
 		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
 	}
+	v.Order = j.findSequence(ctx)
+	v.FindFreshOrders = j.finderOfFreshOrders(ctx, promise, v.Order)
 	findings.SetEpisodes(j.Input, v, x)
 	j.warn(v)
 	v.GivenReason = reason

@@ -12,5 +12,6 @@
 //	eventual*.go           eventual consistency
 //	clients_overlap.go     histories with coarse clocks
 //	allowed.go             anomalies that the user accepts
+//	fresh_orders.go        the orders from which losses and stale leaders are verified
 //	compose.go             from these results to the findings
 package objects

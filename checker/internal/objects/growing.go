@@ -112,8 +112,12 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []verdicts.An
 	// Check condition 2.
 	o := j.SearchOptions()
 	o.Engine = verdicts.EngineFast
+	o.KeepsOrders = !j.needsCommonSearch()
 	h, keys := early.buildHistory(j.History)
 	found := linear.Check(ctx, h, keys, j.Spec, o)
+	if onlyOrder := slices.Concat(found.Orders()...); len(onlyOrder) > 0 {
+		j.commonOrder = j.withEqualReadsInOrder(xslices.LookUpAll(onlyOrder, early.source))
+	}
 	for key := range found.Outcomes {
 		if a := found.Outcomes[key].Answer(); a == linear.Holds || a == linear.Violated {
 			answers[key] = verdicts.Answer(a)
@@ -125,6 +129,29 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []verdicts.An
 		j.growth.recordDivergence(j, early.inOriginalHistory(found.Failures[0]))
 	}
 	return answers
+}
+
+// withEqualReadsInOrder turns a linearization of one key of the early history into an order that shows ordered lag. In
+// the early history an observer's reads overlap, so those of one size may have come out in any order. Nothing between two
+// such reads changes the object, so all of it can be sorted by invocation.
+func (j *judgement) withEqualReadsInOrder(sequence []int32) []int32 {
+	ops := j.History.Operations
+	sizeOf := j.growth.sizes(j, j.view.Keys[ops[sequence[0]].Key])
+	var from, to int // the reads of the present size are in sequence[from:to]
+	var size int64
+	for n, i := range sequence {
+		if ops[i].F != histories.Read {
+			continue
+		}
+		if next := sizeOf(i); to == 0 || next != size {
+			slices.Sort(sequence[from:to])
+			from = n
+			size = next
+		}
+		to = n + 1
+	}
+	slices.Sort(sequence[from:to])
+	return sequence
 }
 
 // grows reports whether no operation of a key makes it smaller.

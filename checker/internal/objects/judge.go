@@ -49,13 +49,13 @@ type judgement struct {
 	pathIndex *written.Index // finds the writes that each read of the path saw or missed
 
 	// The results of searchLinearization. All but linear matter only if some operations of one client seem to
-	// overlap, because the clocks are coarse. clients_overlap.go has a table of the two flags.
+	// overlap, because the clocks are coarse. clients_overlap.go explains the two flags.
 	linear linear.Result
 	// lacksClientOrder is set if a pass in linear may still hide a violation of the order of some client's operations.
 	lacksClientOrder bool
-	// valuesFitTurns is set if a linearization of the values was found that keeps every turn. A turn is a pair of
+	// fitsTurns is set if a linearization of the values and versions was found that keeps every turn. A turn is a pair of
 	// consecutive operations of one client.
-	valuesFitTurns bool
+	fitsTurns bool
 	// exact is the result of searchAllKeysInClientOrder, if that search ran.
 	exact order.CommonOrder
 
@@ -69,7 +69,7 @@ type judgement struct {
 	// certainlyStale has the reads that are stale in every order of the writes. Only these can prove that a limit on
 	// staleness was exceeded. See staleness_limit.go.
 	certainlyStale []order.StaleRead
-	// commonOrder is the order of the operations on all keys that the last call of searchCommonOrder found.
+	// commonOrder is the order of the operations on all keys that the last call of lagOfObjects found.
 	commonOrder []int32
 
 	// The conclusion.
@@ -92,7 +92,7 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 		return nil, err
 	}
 	// The search compares only values. The checks below have further evidence, and may correct its answer.
-	j.answers[verdicts.Linearizable] = verdicts.Answer(j.linear.Answer)
+	j.answers[verdicts.Linearizable] = j.provenLinearizability()
 	if c.Spec.Model.Register {
 		j.judgeRegister(ctx)
 	} else {
@@ -121,15 +121,17 @@ func (j *judgement) searchLinearization(ctx context.Context) error {
 	// clients_overlap.go explains. The first forces each turn into its order. That may add false constraints, so only a
 	// pass counts.
 	hasOverlappingTurns := len(j.Clients.Overlaps) > 0
+	valuesFitTurns := false
 	if hasOverlappingTurns {
-		j.linear, j.valuesFitTurns = j.searchInClientOrder(ctx)
+		j.linear, valuesFitTurns = j.searchInClientOrder(ctx, j.SearchedSpec())
 	}
 	// The ordinary search uses the times as they were recorded. If turns overlap, only a violation is certain.
-	if !j.valuesFitTurns {
+	if !valuesFitTurns {
 		j.linear = linear.Check(ctx, j.History, j.view.Keys, j.SearchedSpec(), j.SearchOptions())
 	}
 	// Even if the values fit the order of each client, the versions may not.
-	j.lacksClientOrder = hasOverlappingTurns && (!j.valuesFitTurns || hasVersionedRegisters)
+	j.fitsTurns = valuesFitTurns && !hasVersionedRegisters
+	j.lacksClientOrder = hasOverlappingTurns && !j.fitsTurns
 	ordering.Wait()
 	if j.linear.Err != nil {
 		return j.linear.Err
@@ -137,6 +139,9 @@ func (j *judgement) searchLinearization(ctx context.Context) error {
 	// If neither search was conclusive, run the third, which is exact but slower.
 	if j.lacksClientOrder && j.linear.Answer != linear.Violated {
 		j.searchAllKeysInClientOrder(ctx)
+	}
+	if valuesFitTurns && j.exact.Answer == linear.Undecided { // only the versions are in doubt
+		_, j.fitsTurns = j.searchInClientOrder(ctx, j.SpecWithVersions())
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	if j.linear.Answer == linear.Violated {
 		j.reason = fmt.Sprintf(NoOrderInRealTime+"; whether reads of the %s were only old is not decided", j.Spec.Model)
 		j.judgeOrderedLag(ctx)
-	} else if j.linear.Answer == linear.Holds && j.lacksClientOrder && j.HasReads() {
+	} else if j.linear.Answer == linear.Holds && !j.isLinearizable() && j.HasReads() {
 		j.judgeOrderedLag(ctx)
 	}
 	if j.Model.HasStaleValues {

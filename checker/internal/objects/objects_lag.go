@@ -34,6 +34,7 @@ import (
 // histories.Open, a position after every event, so that every read may be old. stuck.go may then call
 // it again with the position at which the system had settled, to find nodes that never caught up.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answer {
+	j.commonOrder = nil
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
 	if slices.Contains(answers, verdicts.Violated) {
 		return verdicts.Violated
@@ -48,11 +49,15 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answ
 	}
 	// Keys that each have an order may still have no common one. The same search also gives an
 	// undecided key a second chance, and only it knows the order of clients.
-	if j.linear.Keys > 1 || j.lacksClientOrder || slices.Contains(answers, verdicts.Undecided) {
+	if j.needsCommonSearch() || slices.Contains(answers, verdicts.Undecided) {
 		return j.searchCommonOrder(ctx, final)
 	}
 	return verdicts.Holds
 }
+
+// needsCommonSearch reports whether an order of each key is not enough for ordered lag. If it is, the history has one
+// key, whose order is the common one.
+func (j *judgement) needsCommonSearch() bool { return j.linear.Keys > 1 || j.lacksClientOrder }
 
 func (j *judgement) findCommonOrder(ctx context.Context, final int32) order.CommonOrder {
 	return order.FindCommonOrder(j.view, &j.Spec, final, j.exceedsLimits(ctx))
@@ -68,14 +73,17 @@ func (j *judgement) exceedsLimits(ctx context.Context) func(memory int64) bool {
 func (j *judgement) findSequence(ctx context.Context) []int32 {
 	final := recorded.FinalReads(j.History)
 	switch {
-	case j.isLinearizableInClientOrder():
+	case j.isLinearizable():
 		return nil
 	case j.order != nil:
 		return j.order.Sequence(final)
-	case j.answers[verdicts.OrderedLag] != verdicts.Holds, j.Spec.Model != model.Set && j.Spec.Model != model.KeyValue:
+	case j.answers[verdicts.OrderedLag] != verdicts.Holds:
 		return nil
 	case j.commonOrder != nil:
 		return j.commonOrder
+	}
+	if j.Allows(verdicts.KindStuck) {
+		final = histories.Open
 	}
 	return j.findCommonOrder(ctx, final).Sequence
 }
@@ -128,6 +136,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.An
 	s := newSearch(program.Calls)
 	s.Final = final
 	answer := verdicts.Answer(s.Run(order.Steps))
+	if answer == verdicts.Holds && !j.needsCommonSearch() {
+		j.commonOrder = s.FoundOrder()
+	}
 	blocker, hasBlocker := s.StuckAt() // the first call that no order got past
 	allReadsMayBeOld := final == histories.Open
 	if answer == verdicts.Holds || !allReadsMayBeOld || !hasBlocker {

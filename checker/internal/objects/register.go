@@ -35,7 +35,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	// A pass of the search is not final if there are versions, since they may contradict the values. Nor is it final if
 	// the search may have reordered the operations of one client, which coarse clocks allow (see clients_overlap.go).
 	isPassFinal := !j.HasVersions && !j.lacksClientOrder
-	if j.linear.Answer == linear.Holds && isPassFinal {
+	if j.answers[verdicts.Linearizable] == verdicts.Holds && isPassFinal {
 		// A linearizable history keeps every weaker level, and has no stale read.
 		for _, l := range verdicts.ObjectLevels {
 			j.answers[l] = verdicts.Holds
@@ -68,7 +68,7 @@ func (j *judgement) orderWrites(ctx context.Context) {
 func (j *judgement) addStaleReadsByValue() {
 	// A key that the search has passed normally has no stale read. The exception is a search that ignored the order of
 	// each client, if no other search has shown that the values fit that order.
-	mustCheckEveryKey := j.lacksClientOrder && !j.valuesFitTurns
+	mustCheckEveryKey := j.lacksClientOrder && !j.fitsTurns
 	foundAny := false
 	for key := range j.linear.Outcomes {
 		mayHaveStaleReads := mustCheckEveryKey || j.linear.Outcomes[key].Answer() == linear.Violated
@@ -104,7 +104,7 @@ func (j *judgement) reviseLinearizability(ctx context.Context) {
 	if valuesViolate || versionsViolate || hasStaleReads {
 		j.answers[verdicts.Linearizable] = verdicts.Violated
 	} else {
-		j.answers[verdicts.Linearizable] = verdicts.Answer(revised.Answer)
+		j.answers[verdicts.Linearizable] = j.provenLinearizability()
 	}
 	// All of the above judges each key alone. Versions may also order the writes of different keys.
 	j.checkRevisions()

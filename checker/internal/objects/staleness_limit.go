@@ -8,9 +8,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -24,7 +26,7 @@ import (
 func (j *judgement) measureStalenessByValue() (stale order.Staleness) {
 	// A linearizable history has no stale reads. If linearizability is undecided, nothing is measured.
 	if j.linear.Answer != linear.Violated {
-		return order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
+		return order.Staleness{Measured: j.answers[verdicts.Linearizable] == verdicts.Holds, Exact: true}
 	}
 	for _, f := range j.linear.Failures {
 		stale.Stale = append(stale.Stale, order.StaleByValue(j.History, j.pathIndex, f.Key)...)
@@ -36,7 +38,7 @@ func (j *judgement) measureStalenessByValue() (stale order.Staleness) {
 // findCertainlyStale returns reads that are stale in every order. For objects other than registers that takes another
 // pass over all results, which only a limit needs.
 func (j *judgement) findCertainlyStale() (stale []order.StaleRead) {
-	if j.Spec.Model.Register || j.Options.MaxStaleness <= 0 || j.isLinearizableInClientOrder() {
+	if j.Spec.Model.Register || j.Options.MaxStaleness <= 0 || j.isLinearizable() {
 		return j.stale.Stale
 	}
 	for key, ops := range j.view.Keys {
@@ -56,7 +58,7 @@ func (j *judgement) findCertainlyStale() (stale []order.StaleRead) {
 
 // boundStaleness adds the bounds to the findings, which must have their levels.
 func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
-	if j.isLinearizableInClientOrder() && j.HasReads() {
+	if j.isLinearizable() && j.HasReads() {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.certainlyStale, true)
 	} else {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.stale.StaleInFoundOrder, j.stale.HasOrder)
@@ -64,16 +66,15 @@ func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
 	if j.order != nil && v.Bounds.HasAtMost {
 		v.OrdersOfKeys = j.order.OrdersOfKeys()
 	}
-	v.FindsOrderWithinLimit = func() bool { return j.findsOrderWithinLimit(ctx) }
+	v.FindOrdersWithinLimit = func() [][]int32 { return j.findOrdersWithinLimit(ctx) }
 }
 
-// isLinearizableInClientOrder reports whether a linearization was found that keeps the order of each client.
-func (j *judgement) isLinearizableInClientOrder() bool {
-	return j.answers[verdicts.Linearizable] == verdicts.Holds && (!j.lacksClientOrder || j.valuesFitTurns)
-}
-
-// findsOrderWithinLimit searches for an order in which no read is staler than the limit. A failed search proves nothing.
-func (j *judgement) findsOrderWithinLimit(ctx context.Context) bool {
+// findOrdersWithinLimit searches for an order of each key in which no read is staler than the limit. It returns nil if it
+// finds none, which proves nothing.
+func (j *judgement) findOrdersWithinLimit(ctx context.Context) [][]int32 {
+	if !j.mayHaveOldReads() {
+		return nil
+	}
 	// If the system returned versions, the order must agree with them too.
 	spec := j.SearchedSpec()
 	if j.HasVersions {
@@ -83,8 +84,23 @@ func (j *judgement) findsOrderWithinLimit(ctx context.Context) bool {
 	if len(j.Clients.Overlaps) > 0 {
 		h = withClientOrderEnforced(h, recorded.ClientOrderOf(h).Overlaps)
 	}
-	early := withEarlierReads(h, j.Options.MaxStaleness)
-	return linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, j.SearchOptions()).Answer == linear.Holds
+	actions := spec.Actions(h)
+	isRead := func(op *histories.Operation) bool {
+		return actions[op.F] == model.ActRead || (op.F == histories.Read && !j.Model.IsUserDefined) // a bank lists no reads
+	}
+	early, source := withEarlierReads(h, isRead, j.Options.MaxStaleness)
+	options := j.SearchOptions()
+	options.KeepsOrders = true
+	if options.Engine == verdicts.EnginePorcupine { // which gives no order
+		options.Engine = verdicts.EngineAuto
+	}
+	found := linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, options)
+	orders := found.Orders()
+	for key := range orders {
+		isUnansweredRead := func(i int32) bool { return isRead(&h.Operations[i]) && h.Operations[i].Outcome != histories.Happened }
+		orders[key] = slices.DeleteFunc(xslices.LookUpAll(orders[key], source), isUnansweredRead)
+	}
+	return orders
 }
 
 // withEarlierReads returns a copy of h in which each read begins earlier by shift. If shift is 3 s, a
@@ -93,8 +109,8 @@ func (j *judgement) findsOrderWithinLimit(ctx context.Context) bool {
 // unknown or goes backwards.
 //
 // The checks order events by their positions in the history, and not by their times. So the copy keeps
-// the times, and gives the events new positions.
-func withEarlierReads(h *histories.History, shift time.Duration) *histories.History {
+// the times, and gives the events new positions. source has, for each of its operations, the index in h.
+func withEarlierReads(h *histories.History, isRead func(*histories.Operation) bool, shift time.Duration) (_ *histories.History, source []int32) {
 	type event struct {
 		position *int32
 		time     int64
@@ -107,7 +123,7 @@ func withEarlierReads(h *histories.History, shift time.Duration) *histories.Hist
 	var events []event
 	for i := range early.Operations {
 		op := &early.Operations[i]
-		events = append(events, event{position: &op.Invoked, time: op.Call, isRead: op.F == histories.Read})
+		events = append(events, event{position: &op.Invoked, time: op.Call, isRead: isRead(op)})
 		if op.Completed != histories.Open {
 			events = append(events, event{position: &op.Completed, time: op.Return})
 		}
@@ -134,6 +150,11 @@ func withEarlierReads(h *histories.History, shift time.Duration) *histories.Hist
 	for n, e := range events {
 		*e.position = int32(n)
 	}
-	slices.SortFunc(early.Operations, func(a, b histories.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
-	return early
+	source = make([]int32, len(h.Operations))
+	for i := range source {
+		source[i] = int32(i)
+	}
+	slices.SortFunc(source, func(a, b int32) int { return cmp.Compare(early.Operations[a].Invoked, early.Operations[b].Invoked) })
+	early.Operations = xslices.LookUpAll(source, early.Operations)
+	return early, source
 }

@@ -40,6 +40,8 @@ type commonFinder struct {
 	isFull func(held int64) bool
 	// steps is what remains of the limit on the work of all searches for a proof.
 	steps int
+	// patience is for how many steps a search may get no further.
+	patience int
 }
 
 // The limit on the work of a search, and of all searches for its proof together.
@@ -48,9 +50,9 @@ const (
 	commonStepsPerCall = 500
 	// setupStepsPerCall is what the preparation of a search counts for.
 	setupStepsPerCall = 10
-	// linearizationStepsWithoutRules is the limit for objects such as queues. Nothing tells the search early that it has
-	// chosen a wrong order of their updates, so more steps would rarely help.
-	linearizationStepsWithoutRules = 100_000
+	// patienceWithoutRules is for the linearization of objects such as locks. Their steps are costly, and nothing tells
+	// the search early that it has chosen a wrong order of their updates, so more steps would rarely help.
+	patienceWithoutRules = 200_000
 )
 
 // FindCommonOrder looks for one order of all keys in which no read after the position final is old. It gives up once isFull
@@ -76,10 +78,10 @@ func FindLinearization(v *View, spec *model.Spec, isFull func(held int64) bool) 
 		c.seesState = c.Action != model.ActWrite
 	}
 	if slices.ContainsFunc(f.keys, func(k preparedKey) bool { return k.machine != nil }) {
-		f.steps = linearizationStepsWithoutRules
+		f.patience = patienceWithoutRules
 	}
-	if len(f.calls) > f.steps {
-		return CommonOrder{Answer: linear.Undecided}
+	if overtaking := f.findOvertaking(); overtaking != nil {
+		return CommonOrder{Answer: linear.Violated, Proof: overtaking}
 	}
 	return f.findOrder(beforeAllCalls)
 }
@@ -100,13 +102,21 @@ func (f *commonFinder) findOrder(final int32) CommonOrder {
 		if err := f.verifyOrder(s); err != nil {
 			return CommonOrder{Answer: linear.Undecided, Bug: fmt.Sprintf("internal error: the order of all keys is wrong: %v; please report this history", err)}
 		}
-		sequence := make([]int32, len(s.placements))
-		for n, p := range s.placements {
-			sequence[n] = f.calls[p.call].Op
-		}
-		return CommonOrder{Answer: linear.Holds, Sequence: sequence}
+		return CommonOrder{Answer: linear.Holds, Sequence: s.sequence()}
+	}
+	if f.patience == patienceWithoutRules {
+		f.steps = patienceWithoutRules
 	}
 	return f.findProof(s, answer)
+}
+
+// sequence returns the calls that are placed, as indexes into History.Operations.
+func (s *commonSearch) sequence() []int32 {
+	sequence := make([]int32, len(s.placements))
+	for n, p := range s.placements {
+		sequence[n] = s.calls[p.call].Op
+	}
+	return sequence
 }
 
 // searchWithShorterCalls returns a search that has found an order, or nil. An error of the clocks makes every call longer,
@@ -137,7 +147,7 @@ const maxShortenings = 4
 
 func newCommonFinder(v *View, spec *model.Spec, isFull func(held int64) bool) (*commonFinder, error) {
 	h := v.History
-	f := &commonFinder{view: v, spec: spec, keys: make([]preparedKey, len(v.Keys))}
+	f := &commonFinder{view: v, spec: spec, keys: make([]preparedKey, len(v.Keys)), patience: maxStepsWithoutProgress}
 	isPerKey := h.OrderedPerKey()
 	type observerOfKey struct {
 		Observer
@@ -203,7 +213,7 @@ func (f *commonFinder) verifyOrder(s *commonSearch) error {
 		if c.IsRead() {
 			latestRead[c.observer] = max(latestRead[c.observer], op.Invoked)
 		}
-		if !c.IsRead() || op.Invoked > s.final {
+		if !c.mayBeOld(s.final) {
 			latestBound = max(latestBound, op.Invoked)
 			latestOfClient[op.Process] = max(latestOfClient[op.Process], op.Invoked)
 		}

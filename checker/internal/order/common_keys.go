@@ -37,6 +37,10 @@ func prepareKey(v *View, spec *model.Spec, key int32) (preparedKey, []model.Call
 			return preparedKey{}, nil, err
 		}
 		return prepareCounter(h, calls, spec.Start(key), spec.Model == model.CounterWithSums), calls, nil
+	case spec.Model == model.Queue, spec.Model == model.Stack, spec.Model == model.UnorderedQueue:
+		if queue := newSearchedQueue(h, calls, spec, key); queue != nil {
+			return preparedKey{newRules: queue.newRules}, calls, nil
+		}
 	case spec.Model.Rewrite != nil:
 		if register, _, err := spec.Model.Rewrite(h, calls, spec, key); register != nil && err == nil {
 			shownBy := map[int32]int32{}
@@ -52,9 +56,41 @@ func prepareKey(v *View, spec *model.Spec, key int32) (preparedKey, []model.Call
 			return prepared, calls, nil
 		}
 	}
-	program, err := model.NewProgram(h, calls, spec, key)
+	program, err := compileWithReads(h, calls, spec, key)
 	newRules := func(s *commonSearch, _ []int32, _ *ruleLists) keyRules { return machineRules{s, program.Machine} }
 	return preparedKey{newRules: newRules, machine: program.Machine}, program.Calls, err
+}
+
+// compileWithReads is model.NewProgram, except that the reads of a bank get the action of a read, and so may be old.
+func compileWithReads(h *histories.History, calls []model.Call, spec *model.Spec, key int32) (model.Program, error) {
+	if spec.Model != model.Bank {
+		return model.NewProgram(h, calls, spec, key)
+	}
+	isRead := func(c model.Call) bool { return h.Operations[c.Op].F == histories.Read }
+	calls = slices.DeleteFunc(calls, func(c model.Call) bool { return isRead(c) && !c.Known })
+	program, err := model.NewProgram(h, calls, spec, key)
+	for i := range calls {
+		if isRead(calls[i]) {
+			calls[i].Action = model.ActRead
+		}
+	}
+	program.Machine = bankMachine{program.Machine, spec.Actions(h)[histories.Read]}
+	return program, err
+}
+
+// bankMachine gives the reads of a bank their own action back. The model lists them as updates, since the first one may
+// reveal the balances.
+type bankMachine struct {
+	model.Machine
+	read model.Action
+}
+
+func (m bankMachine) Step(state uint64, c *model.Call) (uint64, bool) {
+	call := *c
+	if call.IsRead() {
+		call.Action = m.read
+	}
+	return m.Machine.Step(state, &call)
 }
 
 func prepareRegister(calls []model.Call, initial histories.Datum) preparedKey {

@@ -13,7 +13,7 @@ import (
 // findProof returns the result of a search that found no order. answer says whether it has tried all orders.
 func (f *commonFinder) findProof(failed *commonSearch, answer linear.Answer) CommonOrder {
 	calls := f.calls
-	for _, distance := range []int{8, 128} {
+	for _, distance := range []int{8, 0, 128} {
 		if near := f.tryRefute(failed.callsNearDeadEnd(distance), failed.final); near != nil {
 			calls = near
 			answer = linear.Violated

@@ -25,6 +25,8 @@ type commonSearch struct {
 	calls []keyedCall // in order of invocation
 	keys  []searchedKey
 	final int32 // reads invoked after this position must not be old
+	// hasFreshReads is set if some call has isFresh.
+	hasFreshReads bool
 	// earlier and later have the order of clients, by call.
 	earlier, later clientOrder
 
@@ -42,10 +44,13 @@ type commonSearch struct {
 	// position identifies the placed calls and the states of all keys. What can follow depends on nothing else.
 	position fingerprint
 	failed   map[fingerprint]bool
+	// bytesOfRules is the memory of the states that the rules have numbered.
+	bytesOfRules int64
 
-	// steps is what remains of the limit on work. The search also gives up at giveUpAt, which it lowers with every
-	// order that is longer than all before.
+	// steps is what remains of the limit on work. The search also gives up at giveUpAt, which is patience steps
+	// after it last found an order that is longer than all before.
 	steps, giveUpAt int
+	patience        int
 	maxPlaced       int
 	isFull          func(held int64) bool
 	nextLimitCheck  int
@@ -64,7 +69,12 @@ type keyedCall struct {
 	observer Observer
 	// seesState is set if a proof may rest on what the call returned, so that it needs the updates of the call's key.
 	seesState bool
+	// isFresh is set for a read that must not be old, although it is no final read.
+	isFresh bool
 }
+
+// mayBeOld reports whether a call is a read that real time does not bind. Reads after the position final are bound.
+func (c *keyedCall) mayBeOld(final int32) bool { return c.IsRead() && c.Invoked <= final && !c.isFresh }
 
 type searchedKey struct {
 	rules keyRules
@@ -99,20 +109,20 @@ func (f *fingerprint) toggle(a, b uint64) {
 	f[1] ^= model.Mix(model.Mix(b+0xd1b54a32d192ed03) ^ a*0x2545f4914f6cdd1d)
 }
 
-// maxStepsWithoutProgress is how long the search backtracks before it gives up.
+// maxStepsWithoutProgress is the usual patience of a search: how long it backtracks before it gives up.
 const maxStepsWithoutProgress = 2_000_000
 
 func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 	s := &commonSearch{
 		calls: calls, keys: make([]searchedKey, len(f.keys)), final: final, isFull: f.isFull,
 		observerOf: make([]int32, len(calls)), isPlaced: make([]bool, len(calls)), isUseless: make([]bool, len(calls)),
-		shapes: map[int32]unknownShape{}, failed: map[fingerprint]bool{}, blockedAt: -1,
+		shapes: map[int32]unknownShape{}, failed: map[fingerprint]bool{}, blockedAt: -1, patience: f.patience,
+		hasFreshReads: slices.ContainsFunc(calls, func(c keyedCall) bool { return c.isFresh }),
 	}
 	turns := findTurns(f.view.History, func(yield func(clientStep) bool) {
 		for i := range calls {
 			c := &calls[i]
-			mayBeOld := c.IsRead() && c.Invoked < final
-			if !yield(clientStep{int32(i), &f.view.History.Operations[c.Op], mayBeOld, c.Known, c.observer}) {
+			if !yield(clientStep{int32(i), &f.view.History.Operations[c.Op], c.mayBeOld(final), c.Known, c.observer}) {
 				return
 			}
 		}
@@ -224,7 +234,7 @@ func (s *commonSearch) sortByCompletion(calls []int32) {
 func (s *commonSearch) run(steps int) linear.Answer {
 	s.steps = steps
 	s.nextLimitCheck = steps
-	s.giveUpAt = max(0, steps-maxStepsWithoutProgress)
+	s.giveUpAt = max(0, steps-s.patience)
 	s.placeAllFittingReads()
 	switch {
 	case s.extendOrder():
@@ -278,11 +288,11 @@ func (s *commonSearch) isOverLimit() bool {
 	const stepsBetweenChecks, bytesPerPosition = 1 << 12, 48
 	if len(s.placements) > s.maxPlaced && s.steps >= s.giveUpAt {
 		s.maxPlaced = len(s.placements)
-		s.giveUpAt = max(0, s.steps-maxStepsWithoutProgress)
+		s.giveUpAt = max(0, s.steps-s.patience)
 	}
 	if s.steps <= s.nextLimitCheck {
 		s.nextLimitCheck = s.steps - stepsBetweenChecks
-		if s.isFull(int64(len(s.failed)) * bytesPerPosition) {
+		if s.isFull(int64(len(s.failed))*bytesPerPosition + s.bytesOfRules) {
 			s.steps = -1
 		}
 	}
@@ -319,7 +329,7 @@ func (s *commonSearch) isReady(call int32) bool {
 	if s.waitsForClient(call) {
 		return false
 	}
-	if !c.IsRead() || c.Invoked > s.final {
+	if !c.mayBeOld(s.final) {
 		return c.Invoked < s.firstUnplacedCompletion()
 	}
 	for i := range s.firstCalls(s.observers[s.observerOf[call]]) {
@@ -379,7 +389,7 @@ func (s *commonSearch) readyCalls(yield func(int32) bool) {
 	}
 	for _, reads := range s.observers {
 		for i := range s.firstCalls(reads) {
-			if (s.calls[i].Invoked < s.final || s.isReady(i)) && !yield(i) {
+			if (s.calls[i].mayBeOld(s.final) || s.isReady(i)) && !yield(i) {
 				return
 			}
 		}
@@ -491,19 +501,19 @@ func (s *commonSearch) placeWithReads(call int32) {
 			s.placeFittingReads(s.observers[s.observerOf[first]])
 		}
 	}
-	s.placeFinalReads()
+	s.placeFreshReads()
 }
 
 func (s *commonSearch) placeAllFittingReads() {
 	for _, reads := range s.observers {
 		s.placeFittingReads(reads)
 	}
-	s.placeFinalReads()
+	s.placeFreshReads()
 }
 
-// placeFinalReads places the final reads that fit. Only they wait for the calls of other keys and observers.
-func (s *commonSearch) placeFinalReads() {
-	for count := -1; count < len(s.placements) && s.firstUnplacedCompletion() > s.final; {
+// placeFreshReads places the reads that fit and must not be old. Only they wait for the calls of other keys and observers.
+func (s *commonSearch) placeFreshReads() {
+	for count := -1; count < len(s.placements) && (s.hasFreshReads || s.firstUnplacedCompletion() > s.final); {
 		count = len(s.placements)
 		for _, reads := range s.observers {
 			s.placeFittingReads(reads)
@@ -517,6 +527,9 @@ func (s *commonSearch) placeFittingReads(reads callList) {
 		c := &s.calls[i]
 		if c.Invoked > max(s.final, s.firstUnplacedCompletion()) {
 			return
+		}
+		if c.isFresh && c.Invoked > s.firstUnplacedCompletion() {
+			continue
 		}
 		k := &s.keys[c.key]
 		if after, fits := k.rules.step(k.state, i); fits && after == k.state && !s.waitsForClient(i) {

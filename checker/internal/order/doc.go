@@ -21,5 +21,6 @@
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.
 //   - final.go chooses an order in which the final reads are not stale.
 //   - sequence.go hands out the order that was found, and freshest.go improves it for each key alone.
+//     fresh_search.go and fresh_reads.go do that for the objects whose states freshest.go cannot tell from their writes.
 //   - stale.go and stale_values.go measure staleness, and session.go checks the session guarantees.
 package order

@@ -336,11 +336,11 @@ func (r *resolver) searchOrder(reg *registerOrder) *registerOrder {
 	s := r.orderSearch(reg, r.callsOf(reg))
 	switch s.Run(Steps) {
 	case linear.Holds:
-		if !r.keepsClientOrder(s.foundOrder()) {
+		if !r.keepsClientOrder(s.FoundOrder()) {
 			return reg // only FindCommonOrder knows the order of clients
 		}
 		r.forgetStates(reg.key)
-		r.adoptFound(found, s.foundOrder())
+		r.adoptFound(found, s.FoundOrder())
 	case linear.Violated:
 		found.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.view.History, reg.key)
 		found.Flaws = []Flaw{r.noOrder(reg, s)}
@@ -437,8 +437,8 @@ func (r *resolver) forgetStates(key int32) {
 	}
 }
 
-// foundOrder returns the order that the search found, as indexes into History.Operations.
-func (s *Search) foundOrder() []int32 {
+// FoundOrder returns the order that the search found, as indexes into History.Operations.
+func (s *Search) FoundOrder() []int32 {
 	order := make([]int32, len(s.order))
 	for place, n := range s.order {
 		order[place] = s.calls[n].Op

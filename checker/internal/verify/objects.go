@@ -10,8 +10,9 @@ import (
 
 // Objects says what the keys of a history hold, and which reads count.
 type Objects struct {
-	// AreSets is set if clients add elements. Otherwise they write, compare and set, delete and append.
-	AreSets bool
+	// At most one of these four is set. Without any, clients write, compare and set, delete and append.
+	AreSets, AreCounters, AreBanks bool
+	UserModel                      *UserModel
 	// AreCaches is set if nodes only cache what a store has, as Kafka's brokers do. Even a leader may then lag.
 	AreCaches bool
 	Initial   func(key int32) histories.Datum
@@ -19,6 +20,8 @@ type Objects struct {
 	Path int16
 	// IgnoresNilReads is set if a read of nil stands for an unknown result, as in the histories of Knossos.
 	IgnoresNilReads bool
+	// AllowsStuckNodes is set if the user accepts stale final reads.
+	AllowsStuckNodes bool
 }
 
 // AllPaths is the Path with which all reads count.
@@ -27,12 +30,26 @@ const AllPaths int16 = -1
 // nilDatum is nil in every history.
 const nilDatum histories.Datum = 0
 
+// isRead reports whether an operation only looks at its key, and so may be stale.
+func (o *Objects) isRead(op *histories.Operation) bool {
+	if o.UserModel != nil {
+		return o.UserModel.IsRead[op.F]
+	}
+	return op.F == histories.Read
+}
+
+// keepsAllChanges reports whether no change overwrites an earlier one.
+func (o *Objects) keepsAllChanges() bool { return o.AreSets || o.AreCounters || o.AreBanks }
+
+// areRegisters reports whether a write leaves the value that valueLeftBy returns, unless it is an append.
+func (o *Objects) areRegisters() bool { return !o.keepsAllChanges() && o.UserModel == nil }
+
 // counts reports whether an operation may have a place in an order.
 func (o *Objects) counts(op *histories.Operation) bool {
-	if op.F != histories.Read {
+	if !o.isRead(op) {
 		return op.Outcome != histories.Failed
 	}
-	isOnPath := o.Path == AllPaths || op.Path == o.Path
+	isOnPath := o.Path == AllPaths || op.Path == o.Path || op.F != histories.Read // only the function "read" has paths
 	isUnknownResult := o.IgnoresNilReads && op.Result == nilDatum
 	return isOnPath && op.Outcome == histories.Happened && !isUnknownResult
 }
@@ -40,7 +57,7 @@ func (o *Objects) counts(op *histories.Operation) bool {
 // object is the content of a key. It executes one operation at a time.
 type object interface {
 	// execute returns an error if the operation cannot have returned what it did. isChange is false for a read, and
-	// for the addition of an element that is already there.
+	// for an update without effect, such as the addition of an element that is already there.
 	execute(op *histories.Operation) (isChange bool, err error)
 }
 
@@ -51,15 +68,24 @@ func (o *Objects) newObject(h *histories.History, key int32) object {
 		s := &set{h: h, lastRead: map[histories.Value]*histories.Operation{}}
 		h.Data.Unpack(initial).EachElement(func(element histories.Value) { s.lastRead[element] = nil })
 		return s
+	case o.AreCounters:
+		sum, _ := h.Data.Unpack(initial).AsInt()
+		return &counter{h: h, sum: sum, returnsSums: slices.Contains(h.Functions, "add-and-get")}
+	case o.AreBanks:
+		return newBank(h, h.Data.Unpack(initial))
+	case o.UserModel != nil:
+		return &userObject{h: h, model: o.UserModel, state: o.UserModel.Start(h.Data.Unpack(initial))}
 	case slices.Contains(h.Functions, "append"):
 		return &appendable{h: h, value: h.Data.Unpack(initial)}
 	}
 	return &register{value: initial, lowest: lowestVersion}
 }
 
+// The ways in which an operation does not fit the state of its key.
 var (
-	errWrongValue   = errors.New("finds another value there")
-	errWrongVersion = errors.New("has a version that does not fit there")
+	ErrWrongValue   = errors.New("finds another value there")
+	ErrWrongVersion = errors.New("has a version that does not fit there")
+	ErrOverdrawn    = errors.New("needs a negative balance there")
 )
 
 // register holds one value. Each change of the value gets a higher version. A write of the same value may keep the version.
@@ -77,7 +103,7 @@ func (r *register) execute(op *histories.Operation) (isChange bool, err error) {
 	readsOtherValue := op.F == histories.Read && op.Result != r.value
 	expectsOtherValue := op.F == histories.CAS && op.Argument != r.value
 	if readsOtherValue || expectsOtherValue {
-		return false, errWrongValue
+		return false, ErrWrongValue
 	}
 	isChange = op.F != histories.Read
 	if isChange && valueLeftBy(op) != r.value {
@@ -89,7 +115,7 @@ func (r *register) execute(op *histories.Operation) (isChange bool, err error) {
 		return isChange, nil
 	}
 	if op.Version < r.lowest || (r.isExact && op.Version != r.lowest) {
-		return false, errWrongVersion
+		return false, ErrWrongVersion
 	}
 	r.lowest = op.Version
 	r.isExact = true
@@ -123,7 +149,7 @@ func (a *appendable) execute(op *histories.Operation) (isChange bool, err error)
 	case op.F == histories.Read && a.holds(data.Unpack(op.Result)):
 		return false, nil
 	case op.F == histories.Read, op.F == histories.CAS && !a.holds(data.Unpack(op.Argument)):
-		return false, errWrongValue
+		return false, ErrWrongValue
 	case isAppend(a.h, op):
 		a.appended = append(a.appended, data.Unpack(op.Argument))
 	default:
@@ -181,14 +207,14 @@ func (s *set) execute(op *histories.Operation) (isChange bool, err error) {
 	s.h.Data.Unpack(op.Result).EachElement(func(element histories.Value) {
 		last, isThere := s.lastRead[element]
 		if !isThere {
-			err = errWrongValue
+			err = ErrWrongValue
 		} else if last != op {
 			s.lastRead[element] = op
 			returned++
 		}
 	})
 	if returned != len(s.lastRead) {
-		return false, errWrongValue
+		return false, ErrWrongValue
 	}
 	return false, err
 }

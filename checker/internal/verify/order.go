@@ -10,12 +10,30 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// The ways in which an order breaks the definition of ordered lag. objects.go has those about values.
+var (
+	ErrNotInHistory     = errors.New("is in the order twice, or cannot have happened")
+	ErrNotInOrder       = errors.New("is missing")
+	ErrOfAnotherKey     = errors.New("is among the operations of another key")
+	ErrAgainstRealTime  = errors.New("follows a write that began after it had ended")
+	ErrReadGoesBack     = errors.New("follows a later read of its observer")
+	ErrAgainstClient    = errors.New("follows a later operation of its client")
+	ErrFinalReadIsStale = errors.New("shows a newer state than a later final read")
+)
+
+// refuseInOrder adds the number of an operation's event to the reason why it does not fit.
+func refuseInOrder(op *histories.Operation, reason error) error {
+	return fmt.Errorf("in the order, the operation of event %d %w", op.Invoked, reason)
+}
+
 // OrderedLag confirms that one order of all writes agrees with real time, that every observer moves forward through
 // it, and that no final read is stale. order has all reads, and the writes that took effect. The result is the
 // greatest staleness in that order, or UnknownStaleness.
 func OrderedLag(h *histories.History, objects Objects, order []int32) (staleness time.Duration, _ error) {
 	w := newWalk(h, objects)
-	w.final = finalReadsBegin(h)
+	if !objects.AllowsStuckNodes {
+		w.final = finalReadsBegin(h)
+	}
 	for _, i := range order {
 		if _, err := w.place(i); err != nil {
 			return UnknownStaleness, err
@@ -100,7 +118,7 @@ func (w *walk) restart() {
 func (w *walk) place(i int32) (isChange bool, err error) {
 	isOperation := i >= 0 && int(i) < len(w.isPlaced)
 	if !isOperation || w.isPlaced[i] || !w.objects.counts(&w.h.Operations[i]) {
-		return false, fmt.Errorf("the order has operation %d twice, or that operation cannot have happened", i)
+		return false, fmt.Errorf("operation %d %w", i, ErrNotInHistory)
 	}
 	w.isPlaced[i] = true
 	op := &w.h.Operations[i]
@@ -110,18 +128,20 @@ func (w *walk) place(i int32) (isChange bool, err error) {
 	}
 	isChange, err = key.execute(op)
 	switch {
+	case err != nil && op.Outcome == histories.Unknown: // such as a compare-and-set that met another value
+		return false, nil
 	case err != nil:
 	case !w.agreesWithRealTime(op):
-		err = errors.New("follows a write that began after it had ended")
-	case op.F == histories.Read && !w.mayGoBack && !w.movesForward(op):
-		err = errors.New("follows a later read of its observer")
+		err = ErrAgainstRealTime
+	case w.objects.isRead(op) && !w.mayGoBack && !w.movesForward(op):
+		err = ErrReadGoesBack
 	case w.h.ClientsOverlap && !w.keepsOrderOfClient(op):
-		err = errors.New("follows a later operation of its client")
+		err = ErrAgainstClient
 	case w.measureStaleness(op, isChange) > w.final:
-		err = errors.New("shows a newer state than a later final read")
+		err = ErrFinalReadIsStale
 	}
 	if err != nil {
-		return false, fmt.Errorf("in the order, the operation of event %d %w", op.Invoked, err)
+		return false, refuseInOrder(op, err)
 	}
 	return isChange, nil
 }
@@ -149,14 +169,14 @@ func (w *walk) preloading(order []int32) iter.Seq[int32] {
 func (w *walk) placeOnKey(i, key int32) (isChange bool, err error) {
 	isChange, err = w.place(i)
 	if err == nil && w.h.Operations[i].Key != key {
-		return false, fmt.Errorf("the operation of event %d is in the order of another key", w.h.Operations[i].Invoked)
+		return false, refuseInOrder(&w.h.Operations[i], ErrOfAnotherKey)
 	}
 	return isChange, err
 }
 
 // agreesWithRealTime reports whether no write so far began after an operation had ended.
 func (w *walk) agreesWithRealTime(op *histories.Operation) bool {
-	if op.F != histories.Read {
+	if !w.objects.isRead(op) {
 		w.latestWrite = max(w.latestWrite, op.Invoked)
 	}
 	return op.Completed >= w.latestWrite
@@ -190,10 +210,10 @@ func (w *walk) observerOf(read *histories.Operation) observer {
 func (w *walk) keepsOrderOfClient(op *histories.Operation) bool {
 	writes := observer{node: -1, path: -1, client: op.Process, key: -1}
 	own := writes
-	if op.F == histories.Read && w.mayGoBack {
+	if w.objects.isRead(op) && w.mayGoBack {
 		return op.Invoked >= w.latestOfClient[writes]
 	}
-	if op.F == histories.Read {
+	if w.objects.isRead(op) {
 		own = w.observerOf(op)
 		own.client = op.Process
 	}
@@ -205,7 +225,7 @@ func (w *walk) keepsOrderOfClient(op *histories.Operation) bool {
 func (w *walk) errIfIncomplete() error {
 	for i, isPlaced := range w.isPlaced {
 		if op := &w.h.Operations[i]; !isPlaced && op.Outcome == histories.Happened && w.objects.counts(op) {
-			return fmt.Errorf("the order lacks the operation of event %d", op.Invoked)
+			return refuseInOrder(op, ErrNotInOrder)
 		}
 	}
 	return nil

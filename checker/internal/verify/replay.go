@@ -13,6 +13,11 @@ type Replay struct {
 	// addedAgain has, for some states of sets, the position at which their element was next added after it had been
 	// acknowledged.
 	addedAgain map[int32]int32
+	// spareAdds has, for each state of a counter, the first invocation of an addition of unknown outcome that the state
+	// does not include. It is nil for other objects.
+	spareAdds []int32
+	// user is nil unless the objects have a UserModel.
+	user *userReplay
 }
 
 // none stands for no operation, and for no state.
@@ -47,7 +52,7 @@ func ReplayKeys(h *histories.History, objects Objects, orders [][]int32) (*Repla
 	writes := 0
 	for i := range h.Operations {
 		r.stateOf[i] = none
-		if h.Operations[i].F != histories.Read {
+		if !objects.isRead(&h.Operations[i]) {
 			writes++
 		}
 	}
@@ -58,6 +63,12 @@ func ReplayKeys(h *histories.History, objects Objects, orders [][]int32) (*Repla
 		if err := r.addKey(w, int32(key), order); err != nil {
 			return nil, err
 		}
+	}
+	if objects.AreCounters {
+		r.spareAdds = r.findSpareAdds()
+	}
+	if objects.UserModel != nil {
+		r.user = newUserReplay(h, objects, orders)
 	}
 	return r, w.errIfIncomplete()
 }
@@ -76,13 +87,13 @@ func (r *Replay) addKey(w *walk, key int32, order []int32) error {
 			r.states = append(r.states, state{write: i, ack: never, shown: never})
 		}
 		at := int32(len(r.states) - 1)
-		if r.objects.AreSets && op.F != histories.Read {
+		if r.objects.AreSets && !r.objects.isRead(op) {
 			at = r.stateOfAddition(op, stateOfElement, isChange, int32(first))
 		}
 		r.stateOf[i] = at
 		s := &r.states[at]
 		s.shown = s.shown.orEarlier(completion{i, op.Completed})
-		if op.F != histories.Read {
+		if !r.objects.isRead(op) {
 			s.ack = s.ack.orEarlier(completion{i, op.Completed})
 		}
 	}
@@ -111,7 +122,8 @@ func (r *Replay) stateOfAddition(add *histories.Operation, stateOfElement map[hi
 }
 
 // contains reports whether a read returned a write: the write itself, or a state that further appends or additions
-// have built on it. An element that was added again shows nothing about its first addition.
+// have built on it. An element that was added again shows nothing about its first addition. For the model of
+// a user, see userReplay.needs.
 func (r *Replay) contains(read, write int32) bool {
 	from := r.stateOf[write]
 	to := r.stateOf[read]
@@ -121,6 +133,12 @@ func (r *Replay) contains(read, write int32) bool {
 	if r.objects.AreSets {
 		again, exists := r.addedAgain[from]
 		return !exists || r.h.Operations[read].Completed < again
+	}
+	if r.objects.keepsAllChanges() {
+		return true
+	}
+	if r.user != nil {
+		return from == to || r.user.needs(read, write)
 	}
 	for _, s := range r.states[from+1 : to+1] {
 		if !isAppend(r.h, &r.h.Operations[s.write]) {
@@ -133,7 +151,7 @@ func (r *Replay) contains(read, write int32) bool {
 // mayBeOfLaterWrite reports whether a later write of a register than the one in the order would also explain a read.
 func (r *Replay) mayBeOfLaterWrite(i int32) bool {
 	read := &r.h.Operations[i]
-	if r.objects.AreSets || read.Version != histories.UnknownVersion {
+	if !r.objects.areRegisters() || read.Version != histories.UnknownVersion {
 		return false
 	}
 	later := r.states[r.stateOf[i]+1:]

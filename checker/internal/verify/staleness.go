@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -26,7 +27,7 @@ func (r *Replay) StaleReads(yield func(StaleRead) bool) {
 // missedBy returns StaleRead.Missed, or none if the operation is no stale read.
 func (r *Replay) missedBy(i int32) int32 {
 	op := &r.h.Operations[i]
-	if op.F != histories.Read || r.stateOf[i] == none {
+	if !r.objects.isRead(op) || r.stateOf[i] == none {
 		return none
 	}
 	if newer := r.states[r.stateOf[i]].newerShown; newer.position < op.Invoked {
@@ -46,6 +47,9 @@ func timeBetween(earlier, later *histories.Operation) time.Duration {
 // UnknownStaleness is above every limit. It stands for the staleness of a read without a time.
 const UnknownStaleness = time.Duration(math.MaxInt64)
 
+// ErrTooStale is the refusal of orders that explain all reads, but do not keep a limit on staleness.
+var ErrTooStale = errors.New("a read is staler than the limit")
+
 // StalenessWithin confirms an order of each key, in which no read began later than the limit after a newer state was
 // known. Observers may go back in these orders. orders has an element for each of History.Keys.
 func StalenessWithin(h *histories.History, objects Objects, orders [][]int32, limit time.Duration) error {
@@ -60,7 +64,7 @@ func StalenessWithin(h *histories.History, objects Objects, orders [][]int32, li
 		}
 	}
 	if w.maxStaleness() > limit {
-		return fmt.Errorf("a read is staler than %s", limit)
+		return fmt.Errorf("%w of %s", ErrTooStale, limit)
 	}
 	return w.errIfIncomplete()
 }
@@ -73,7 +77,7 @@ func (w *walk) measureStaleness(op *histories.Operation, isChange bool) int32 {
 		key.latestOlderRead = key.latestRead
 		key.firstTimed = nil
 	}
-	if op.F == histories.Read && (key.latestRead == nil || op.Invoked > key.latestRead.Invoked) {
+	if w.objects.isRead(op) && (key.latestRead == nil || op.Invoked > key.latestRead.Invoked) {
 		key.latestRead = op
 	}
 	stale := key.latestOlderRead
