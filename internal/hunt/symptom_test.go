@@ -67,7 +67,7 @@ func TestAKnownStaleReadIsNoNewFindingOfThePathsTogether(t *testing.T) {
 func diverged(causes ...string) []Symptom {
 	v := verdicttest.OfReads(verdicts.PathResult{
 		Class:     verdicts.ClassDivergent,
-		Anomalies: []verdicts.Anomaly{{Kind: verdicts.KindStale, Cause: toys.CauseIgnored}},
+		Anomalies: []verdicts.Anomaly{{Kind: verdicts.KindStale, Cause: toys.CauseRejected}},
 	})
 	for _, cause := range causes {
 		v.Anomalies = append(v.Anomalies, verdicts.Anomaly{Kind: verdicts.KindFork, Cause: cause})

@@ -22,7 +22,8 @@ func TestKillsOfRealNodesComeFromTheFaults(t *testing.T) {
 		{"queued while it was being killed", 21, 30, true},
 		{"queued after its restart", 45, 60, false},
 	} {
-		if got := killedSince(&sim.Entry{Node: "c1", At: durationFromMS(tt.queued)}, durationFromMS(tt.read), kills); got != tt.want {
+		j := journey{killed: firstKillSince(&sim.Entry{Node: "c1", At: durationFromMS(tt.queued)}, kills)}
+		if got := j.wasKilledBefore(durationFromMS(tt.read)); got != tt.want {
 			t.Errorf("%s: killed is %v", tt.name, got)
 		}
 	}

@@ -3,25 +3,16 @@ package toys
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/divergence"
-	"github.com/stalemate-io/stalemate/internal/systems/protocol"
-	"github.com/stalemate-io/stalemate/internal/toys/node"
 	"github.com/stalemate-io/stalemate/internal/toys/push"
 	"github.com/stalemate-io/stalemate/internal/toys/sim"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// storyExplainer adds what the trace shows to the stories of divergences. It starts from the read and
-// the change that a story tells, so that the cause is about the same broker, partition and epochs.
-type storyExplainer struct {
-	system string
-	trace  []sim.Entry
-	truth  []protocol.Change
-	kills  []kill
-}
+// This file adds what the trace shows to episodes. It starts from the read and the change that a story tells, so that
+// the cause is about the same broker, partition and epochs.
 
 // witnessOf returns the first operation that has a role in the story of an episode, if that is in its
 // proof with an epoch and a time. Otherwise it returns nil.
@@ -39,51 +30,62 @@ func witnessOf(e *verdicts.Episode, role divergence.Role) *verdicts.Witness {
 	return nil
 }
 
-// explain sets the cause of an episode's proof, and adds it to the steps.
-func (x storyExplainer) explain(e *verdicts.Episode) {
+// explainEpisode sets the cause of an episode's proof. If the episode has a story, it adds the cause to the steps.
+func (x *explainer) explainEpisode(e *verdicts.Episode) {
+	if e.Proof == nil {
+		return
+	}
 	read := witnessOf(e, divergence.WrongRead)
 	if read == nil {
+		// A stale read does not explain an episode of contradictory reads.
+		if e.Proof.Kind.Divergent() || !e.Diverges() {
+			e.Proof.Cause = x.explainAnomaly(e.Proof, e.Node).String()
+		}
 		return
 	}
-	if late := findLatePush(e.Proof, read, x.trace); late != nil {
-		e.Proof.Cause = late.cause()
-		x.tellLatePush(e, late)
+	newer := witnessOf(e, divergence.MissedWrite)
+	if newer == nil || e.Divergence.Kind == divergence.WentBack {
+		newer = newerInProof(e.Proof, read)
+	}
+	m, ok := x.missOf(read, newer)
+	if !ok {
+		return
+	}
+	cause := x.explainMiss(m)
+	e.Proof.Cause = cause.String()
+	if cause.setback != nil {
+		x.tellSetback(e, cause)
 		correctStory(e, read)
-		return
+	} else if cause.name != "" {
+		tellMiss(e, m, cause)
 	}
-	write := witnessOf(e, divergence.MissedWrite)
-	if write == nil {
-		return
-	}
-	n := slices.IndexFunc(x.truth, func(c protocol.Change) bool {
-		return c.Partition.String() == write.Key && int64(c.Epoch) == *write.Version
-	})
-	if n < 0 {
-		return
-	}
-	readAt := durationFromMS(*read.CallMS)
-	e.Proof.Cause = explainRead(x.system, node.ID(read.Node), read.Key, x.truth[n], readAt, x.trace, x.kills)
-	details := strings.TrimPrefix(e.Proof.Cause, CauseOf(e.Proof)+": ")
-	// The new step must come after the fault, and after the change, which the story dates by its acknowledgement.
-	at := durationFromMS(*write.ReturnMS)
-	if e.Fault != nil && e.Fault.FromMS != nil {
-		at = max(at, durationFromMS(*e.Fault.FromMS))
-	}
-	at = min(at+time.Microsecond, readAt)
-	e.AddStep(at, read.Node, fmt.Sprintf("missed epoch %d of %s: %s", *write.Version, read.Key, details))
 }
 
-// tellLatePush adds when a late push was applied, and when it was queued unless the story has the fault that delayed it.
-func (x storyExplainer) tellLatePush(e *verdicts.Episode, late *latePush) {
-	broker := late.applied.Node
-	t := late.applied.Trace
-	n := slices.IndexFunc(x.trace, func(queued sim.Entry) bool {
-		return queued.Node == t.Peer && queued.Trace.What == push.TracePushQueued && queued.Trace.ID == t.ID && queued.Trace.Peer == broker
-	})
-	if n >= 0 && e.Fault == nil {
-		e.AddStep(x.trace[n].At, string(t.Peer), fmt.Sprintf("queued a push of epoch %d of %s for %s", t.Epoch, t.Key, broker))
+// tellMiss adds a step with the cause, at a time when all that it says had happened.
+func tellMiss(e *verdicts.Episode, m miss, cause explanation) {
+	at := cause.since
+	// The step must follow the change, which the story dates by its acknowledgement.
+	if write := witnessOf(e, divergence.MissedWrite); write != nil {
+		at = max(at, durationFromMS(*write.ReturnMS))
 	}
-	e.AddStep(late.applied.At, string(broker), fmt.Sprintf("applied a late push of epoch %d of %s from %s, although it had had epoch %d", t.Epoch, t.Key, t.Peer, late.newer.Epoch))
+	at = min(at+time.Microsecond, m.began)
+	e.AddStep(at, string(m.node), fmt.Sprintf("missed epoch %d of %s: %s", m.change.Epoch, m.key, cause.details))
+}
+
+// tellSetback adds when an outdated push was applied, and when it was queued unless the story has the fault that delayed it.
+func (x *explainer) tellSetback(e *verdicts.Episode, cause explanation) {
+	applied := cause.setback.outdated
+	t := applied.Trace
+	queued := x.firstNote(func(note *sim.Entry) bool { return note.Trace.What == push.TracePushQueued && note.Trace.ID == t.ID })
+	if queued != nil && e.Fault == nil {
+		e.AddStep(queued.At, string(t.Peer), fmt.Sprintf("queued a push of epoch %d of %s for %s", t.Epoch, t.Key, applied.Node))
+	}
+	what := "an outdated push"
+	if cause.name == CauseOutOfOrder || cause.name == CauseSuperseded {
+		what = "a late push"
+	}
+	e.AddStep(applied.At, string(applied.Node),
+		fmt.Sprintf("applied %s of epoch %d of %s from %s, although it had had epoch %d", what, t.Epoch, t.Key, t.Peer, cause.setback.newer.Trace.Epoch))
 }
 
 // correctStory revises the story of a broker that seems never to have caught up, although it did, and a late push

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
@@ -259,10 +260,17 @@ func (t *System) left(dir string) processes.Remains {
 // folder.
 func (t *System) Explain(dir string, began clock.Moment, v *verdicts.Verdict) error {
 	changes, trace, err := t.left(dir).Truth(began)
-	if err == nil {
-		Explain(t.Cluster.System, v, Notes(trace, began.Mono), protocol.Since(changes, began.Mono))
+	if err != nil {
+		return err
 	}
-	return err
+	// In the other workloads, the version of a read is an offset, and no leader epoch.
+	switch truth := protocol.Since(changes, began.Mono); v.Model {
+	case checker.Leadership.String():
+		Explain(t.Cluster.System, v, Notes(trace, began.Mono), truth)
+	case checker.Register.String():
+		ExplainData(v, truth)
+	}
+	return nil
 }
 
 // Notes converts the trace of real nodes into that of a simulated cluster. Times are

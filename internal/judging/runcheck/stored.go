@@ -27,6 +27,10 @@ func addCauses(ctx context.Context, run *runs.Run, v *verdicts.Verdict) {
 		return
 	}
 	err := builtIn.ExplainAnomalies(ctx, run, v)
+	// If the traces could be read, an anomaly without a cause is one that they do not explain. It gets no stored cause.
+	if err == nil && slices.ContainsFunc(allAnomalies(v), func(a *verdicts.Anomaly) bool { return a.Cause != "" }) {
+		return
+	}
 	if inherited := inheritCauses(run, v); err != nil && inherited {
 		v.Warn(verdicts.CodeCausesUnchecked, "the causes of anomalies are those of the stored verdict: "+err.Error())
 	} else if err != nil {
@@ -78,15 +82,20 @@ func readStoredVerdict(run *runs.Run, file string) (*verdicts.Verdict, []byte) {
 }
 
 // inheritCauses copies stored causes to the anomalies that have none, and reports whether it copied
-// any.
+// any. A verdict with a divergence gets no cause of lag.
 func inheritCauses(run *runs.Run, v *verdicts.Verdict) (inherited bool) {
+	diverges := v.HasDivergence()
 	for _, file := range []string{runs.VerdictFile, formerVerdictFile} {
 		stored, _ := readStoredVerdict(run, file)
 		for _, a := range allAnomalies(v) {
-			if a.Cause == "" {
-				a.Cause = findCause(stored, a)
-				inherited = inherited || a.Cause != ""
+			if a.Cause != "" {
+				continue
 			}
+			a.Cause = findCause(stored, a)
+			if diverges && CauseOfDivergence(a) == "" {
+				a.Cause = ""
+			}
+			inherited = inherited || a.Cause != ""
 		}
 	}
 	return inherited

@@ -117,13 +117,19 @@ func (c *Controller) header(broker int32) Header {
 	c.pushes++
 	h := Header{
 		Controller: c.id, ControllerEpoch: c.epoch, BrokerEpoch: c.cluster.epochs[broker],
-		ID: uint64(uint32(c.epoch))<<40 | uint64(uint8(c.id-protocol.ControllerBase))<<32 | uint64(c.pushes),
+		ID: uint64(uint32(c.epoch))<<epochShift | uint64(uint8(c.id-protocol.ControllerBase))<<32 | uint64(c.pushes),
 	}
 	if !c.cfg.Guards.BrokerEpoch {
 		h.BrokerEpoch = noBrokerEpoch
 	}
 	return h
 }
+
+// epochShift is where the controller epoch begins in the ID of a push.
+const epochShift = 40
+
+// ControllerEpochOf returns the epoch of the controller that made the push with an ID.
+func ControllerEpochOf(id uint64) int32 { return int32(id >> epochShift) }
 
 // noBrokerEpoch in a push means that the broker does not check the broker epoch.
 const noBrokerEpoch int64 = -1

@@ -43,7 +43,11 @@ func (p *player) checkExpectation(ctx context.Context, s Step) error {
 	}
 	fmt.Fprintln(p.out)
 	if a := selectAnomaly(v, found); a != nil {
-		wrap(p.out, "    ", fmt.Sprintf("%s (%s): %s. Cause: %s.", a.Kind.Title(), a.Kind, a.Text, a.Cause))
+		text := fmt.Sprintf("%s (%s): %s.", a.Kind.Title(), a.Kind, a.Text)
+		if a.Cause != "" {
+			text += " Cause: " + a.Cause + "."
+		}
+		wrap(p.out, "    ", text)
 	}
 	if string(v.Class) != s.Words[1] {
 		return fmt.Errorf("path %s is %s, expected %s", s.Words[0], v.Class, s.Words[1])
