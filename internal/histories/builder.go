@@ -61,6 +61,7 @@ type Builder struct {
 	pairs                              pairs
 	final                              finalReads
 	shards                             shardTable
+	groups                             consumerGroupTable
 	offsets                            offsetTable
 	roles                              roleTable
 }
@@ -167,6 +168,7 @@ func (b *Builder) add(e *Event, line int, d *draft) error {
 		b.offsets.recordEvent(e, int32(position))
 		b.roles.recordEvent(e, int32(position))
 	}
+	b.groups.recordEvent(e, int32(position))
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
 	case Invoke:
@@ -511,6 +513,7 @@ func (b *Builder) History() (*History, error) {
 		return nil, err
 	}
 	h.shards = b.shards.withTermKeys(h)
+	h.consumerGroups = b.groups.forHistory(h)
 	h.offsets = b.offsets
 	h.roles = b.roles
 	h.Notes = append(b.warnings(), b.final.insertMarkerEvent(h)...)

@@ -53,6 +53,8 @@ type History struct {
 	shards  *shardTable
 	offsets offsetTable
 	roles   roleTable
+	// consumerGroups is nil unless HasConsumerGroups.
+	consumerGroups *consumerGroupTable
 	// spans is shared by all forks of a fork, and nil in any other history.
 	spans *spanCache
 	// labels is shared in the same way, so that all parts of a verdict show a value alike.

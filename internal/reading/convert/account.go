@@ -9,9 +9,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // The notes of this file account for the fields and the records that do not count.
@@ -30,6 +32,25 @@ func (r *reading) noteIdleFields() {
 	if text := r.idleFieldsNote(); text != "" {
 		r.addNote("%s", text)
 	}
+}
+
+// forgetIdleFields removes fields that have turned out to count from the list of those without a role.
+func (r *reading) forgetIdleFields(counts func(name string) bool) {
+	outdated := r.idleFieldsNote()
+	r.notes = slices.DeleteFunc(r.notes, func(note string) bool { return note == outdated })
+	r.Idle = slices.DeleteFunc(r.Idle, func(idle *suspects.IdleField) bool { return counts(idle.Name) })
+	r.noteIdleFields()
+}
+
+// acceptConsumerGroups removes the field with the consumer group from the list of fields without a role.
+func (r *reading) acceptConsumerGroups(h *histories.History) {
+	if !h.HasConsumerGroups() {
+		return
+	}
+	patterns, _ := r.PatternsForRole(vocab.GroupField)
+	r.forgetIdleFields(func(name string) bool {
+		return lexicon.NamesConsumerGroup(name) || mapping.HasRelation(patterns, name, mapping.Same)
+	})
 }
 
 func (r *reading) idleFieldsNote() string {

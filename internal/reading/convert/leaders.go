@@ -9,7 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -27,10 +26,7 @@ func (r *reading) acceptShards(h *histories.History) {
 	if !h.HasShards() || (h.Keys[0].IsNil() && len(h.Data.StepKeys()) == 0) {
 		return
 	}
-	outdated := r.idleFieldsNote()
-	r.notes = slices.DeleteFunc(r.notes, func(note string) bool { return note == outdated })
-	r.Idle = slices.DeleteFunc(r.Idle, func(idle *suspects.IdleField) bool { return idle.Name == vocab.ShardField })
-	r.noteIdleFields()
+	r.forgetIdleFields(func(name string) bool { return name == vocab.ShardField })
 }
 
 // convertEarliest converts the field earliest of an event as its time was converted. A value that does not fit

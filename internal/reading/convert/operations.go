@@ -97,6 +97,9 @@ func (f *file) beginOperation() (isWanted bool, err error) {
 		return false, err
 	}
 	done.F = call.F
+	if histories.MayNameConsumerGroup(call.F) {
+		call.Extra = f.cols.Extra
+	}
 	return true, nil
 }
 

@@ -28,6 +28,7 @@ func (r *reading) reviewHistory(h *histories.History) error {
 		ask(suspects.AskAboutRevisions(h, r.Mapping))
 	}
 	r.acceptShards(h)
+	r.acceptConsumerGroups(h)
 	r.noteIdleParts()
 	r.AskAboutIdleFields(h, &r.questions)
 	if r.hostField != "" && r.hasParallelClients {

@@ -13,7 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// The model of logs knows neither consumer groups nor rebalances. This file arranges messages so that it needs none.
+// The model of logs uses consumer groups only to find duplicates, and needs to be told of rebalances. This file arranges
+// messages so that it also finds what a group has missed, and takes no rebalance for a skip.
 
 // dropSendsBeforeReset leaves out the messages that consumers skipped because they began at the latest offset.
 func (g *flatLog) dropSendsBeforeReset(messages []message) []message {
@@ -80,7 +81,7 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 	return withGaps
 }
 
-// separateGroupsWithGaps gives each group with a gap its own copy of the log. The model knows no groups, and would
+// separateGroupsWithGaps gives each group with a gap its own copy of the log. The model would otherwise
 // take it as enough that anybody got the message.
 func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []message) {
 	withGaps := g.findGroupsWithGaps(messages)
@@ -120,29 +121,22 @@ func nameConsumersAfterFiles(messages []message) {
 	}
 }
 
-// noteSharedMessages says if several consumers of one group got a message, which the model allows.
+// noteSharedMessages says if several consumers that name no group got a message, which the model allows.
 func (g *flatLog) noteSharedMessages(messages []message) {
-	type delivery struct {
-		group, log string
-		offset     histories.Value
-	}
-	readers := map[delivery]string{}
+	readers := map[messageID]string{} // by log and offset
 	repeated := 0
 	for _, m := range messages {
-		if m.isSend || m.offset.IsNil() {
+		if m.isSend || m.offset.IsNil() || m.group != "" {
 			continue
 		}
-		d := delivery{m.group, m.log, m.offset}
-		if reader, seen := readers[d]; seen && reader != m.client {
+		place := messageID{m.log, m.offset}
+		if reader, seen := readers[place]; seen && reader != m.client {
 			repeated++
 		}
-		readers[d] = m.client
+		readers[place] = m.client
 	}
-	switch group := g.fieldOf("group"); {
-	case repeated > 0 && group != "":
-		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; to check a whole group as one consumer, set %s", repeated, mapping.FieldFlag("process", group))
-	case repeated > 0:
-		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d", repeated)
+	if repeated > 0 {
+		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; if they are in one consumer group, record it in the field group", repeated)
 	}
 }
 

@@ -215,6 +215,9 @@ func (g *flatLog) addMessageOperation(m message, outcomes []string, unacknowledg
 		textField("process", m.client), textField("f", function),
 		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
 	}
+	if !m.isSend && m.group != "" {
+		fields = append(fields, textField(vocab.GroupField, m.group))
+	}
 	isOpen := m.isSend && !m.isAcknowledged && unacknowledged != "" &&
 		!slices.ContainsFunc(outcomes, func(name string) bool { return cell.Word(m.Get(name)) != "" })
 	switch {

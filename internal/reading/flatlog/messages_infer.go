@@ -113,7 +113,7 @@ func (g *flatLog) inferMessages() error {
 	} else {
 		g.assign("key", g.findFields(logNames...)...)
 	}
-	g.assign("group", g.findField("group", strings.Fields("group groupid groupname consumergroup consumergroupid cg subscription")...))
+	g.assign("group", g.findGroupField())
 	g.assign("process", slices.Concat(g.FindAll("process", g.names), g.findFields(clientNames...))...)
 	if isQueue {
 		g.inferFailures(known)
@@ -129,6 +129,14 @@ func (g *flatLog) inferMessages() error {
 	g.askAboutMessageColumns(messages)
 	g.askAboutOffsetReset(messages)
 	return nil
+}
+
+// findGroupField returns the field with the consumer group, or "".
+func (g *flatLog) findGroupField() string {
+	if field := g.findField("group", lexicon.ConsumerGroupNames...); field != "" || g.IsRoleGiven("group") {
+		return field
+	}
+	return cmp.Or(vocab.FilterNames(g.names, func(name string) bool { return g.isFree(name) && lexicon.NamesConsumerGroup(name) })...)
 }
 
 // errWithoutWords lists the words of the lines that have a message.

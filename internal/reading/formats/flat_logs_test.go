@@ -130,7 +130,7 @@ func TestLogsThatCannotDecide(t *testing.T) {
 func TestAssumptionsAboutLogsOfScripts(t *testing.T) {
 	const sends = "ts_ms,op,client,group,topic,offset,value 1,send,p,,t,0,a 2,send,p,,t,1,b "
 	for text, want := range map[string]string{
-		sends + "5,poll,c,g,t,0,a 6,poll,d,g,t,0,a":                         "went to several consumers",
+		sends + "5,poll,c,,t,0,a 6,poll,d,,t,0,a":                           "went to several consumers",
 		sends + "5,poll,c,g,t,0,a 6,poll,d,h,t,1,b":                         "--offset-reset earliest",
 		"ts_ms,instance,event,lock 0,a,acquired,x 1,b,acquired,y 2,b,work,": "only under its lock",
 	} {

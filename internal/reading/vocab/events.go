@@ -55,6 +55,7 @@ var (
 const (
 	FinalReads      = "final-reads"
 	ShardField      = "shard"
+	GroupField      = "group"
 	EarliestField   = "earliest"
 	lateField       = "late_ns"
 	MembersEvent    = "members"

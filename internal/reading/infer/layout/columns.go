@@ -102,6 +102,7 @@ type Column struct {
 	Opened, Whole bool
 	indexed       bool // the elements of a list are fields
 	extra, marks  bool
+	isGroup       bool // see decideConsumerGroup
 	Idle          bool // it has no role
 	watch         bool // the survey counts it
 	IsResult      bool // it is watched only for what changes return
@@ -143,6 +144,7 @@ func (c *Columns) addColumn(name string) *Column {
 		Whole: mapping.HasRelation(c.Wholes, name, mapping.Same) || mapping.HasRelation(c.Of["each"], name, mapping.Same), extra: c.isExtra(name), marks: mapping.HasRelation(c.excludingFields(), name, mapping.Same),
 	}
 	col.Idle = c.isIdle(name) && !col.marks
+	c.decideConsumerGroup(col)
 	col.watch = col.Idle || (name != "" && (name == c.PlaceOrKey("path") || name == c.PossibleLabel))
 	col.mayHaveRole = !col.Idle || c.mayHaveRole(name)
 	for r := range roleCount {
@@ -153,6 +155,19 @@ func (c *Columns) addColumn(name string) *Column {
 	}
 	c.ByName[name] = col
 	return col
+}
+
+// decideConsumerGroup sets whether a column becomes the field group of its events. An event keeps a field with a usual
+// name for that as it is, since package histories knows these names.
+func (c *Columns) decideConsumerGroup(col *Column) {
+	hasUsualName := lexicon.NamesConsumerGroup(col.Name)
+	patterns, isGiven := c.PatternsForRole(vocab.GroupField)
+	if !isGiven {
+		col.isGroup = col.extra && hasUsualName && c.Intervals
+		return
+	}
+	col.isGroup = mapping.HasRelation(patterns, col.Name, mapping.Same)
+	col.extra = col.extra && !hasUsualName
 }
 
 // holdsArguments reports whether a column has what a change writes or expects. Words for it say what
@@ -267,7 +282,9 @@ func (c *Columns) fillColumns(fields []histories.Field) error {
 		if col.watch {
 			c.Watched = append(c.Watched, col)
 		}
-		if col.extra && !c.Intervals {
+		if col.isGroup {
+			c.Extra = append(c.Extra, histories.Field{Name: vocab.GroupField, Value: f.Value})
+		} else if col.extra && !c.Intervals {
 			c.Extra = append(c.Extra, *f)
 			c.Untried = c.Untried || (col.Tried < 3 && !f.Value.IsNil())
 		}
