@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -32,6 +33,10 @@ type Result struct {
 	Unexplained int32
 	// MaybeStale is such an answer if all reads must be current, although none was found stale, or -1.
 	MaybeStale int32
+	// HiddenSteps is the certificate: what must be added to the answers to give an order. It means nothing if an answer is
+	// Unexplained.
+	HiddenSteps []verify.HiddenStep
+	Missed      []MissedChange
 	// What was tested: acknowledged changes, sessions whose nodes were seen to go, elections
 	// that were won, and watches that were due.
 	Changes, Ended, Elections, Watches int
@@ -108,6 +113,7 @@ func Check(h *histories.History, final int32) (*Result, error) {
 		c.checkUnknownChanges(n)
 	}
 	c.findOrphans(orders)
+	c.Missed = findMissedChanges(orders)
 	c.Unexplained = -1
 	c.MaybeStale = -1
 	ordered, current := c.followReads(orders)

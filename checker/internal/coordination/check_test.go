@@ -21,7 +21,11 @@ func checkLines(t *testing.T, lines ...string) (*Result, error) {
 			final = int32(e.Index)
 		}
 	}
-	return Check(h, final)
+	r, err := Check(h, final)
+	if err == nil {
+		confirm(t, h, r, lines)
+	}
+	return r, err
 }
 
 func read(key string, zxid int, children string, more ...string) string {

@@ -12,7 +12,8 @@
 //
 // A change of unknown outcome explains an answer only if it can have happened in time: after it
 // was requested, while its session lived, and while its epoch was valid. A history passes only if
-// such changes are found that explain all answers together.
+// such changes are found that explain all answers together. With the ends of sessions, they are the
+// certificate that package verify replays.
 //
 // # The history
 //
@@ -33,6 +34,8 @@
 //
 // Reads move forward for each session. Reads that name no session must do so for the node that answered,
 // or else for their client.
+//
+// An acknowledged change that a read lacks counts as kept only if a later read of its folder has it.
 //
 // The levels are linearizable, ordered-lag and none. A proof has only a few operations.
 //

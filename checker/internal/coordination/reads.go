@@ -29,25 +29,42 @@ type folderSnapshot struct {
 	zxid int64
 }
 
-// snapshotLifetimes has the zxid up to which a snapshot must have lasted, where that is higher than its own.
-type snapshotLifetimes map[folderSnapshot]int64
+// snapshotLifetimes says how long the snapshots that reads show must have lasted.
+type snapshotLifetimes struct {
+	// lastZxid has the zxid up to which a snapshot must have lasted, where that is higher than its own.
+	lastZxid map[folderSnapshot]int64
+	// later has, by read, the zxids after its own at which it may take effect.
+	later map[*op][]int64
+}
+
+func newSnapshotLifetimes() snapshotLifetimes {
+	return snapshotLifetimes{map[folderSnapshot]int64{}, map[*op][]int64{}}
+}
 
 // extendTo notes that what a read shows still held at the zxid of an answer, which may be nil.
 func (l snapshotLifetimes) extendTo(read, until *op) {
-	if at := (folderSnapshot{read.Key, read.zxid}); until != nil && until.zxid > max(l[at], read.zxid) {
-		l[at] = until.zxid
+	if until == nil || until.zxid <= read.zxid {
+		return
 	}
+	at := folderSnapshot{read.Key, read.zxid}
+	l.lastZxid[at] = max(l.lastZxid[at], until.zxid)
+	l.later[read] = append(l.later[read], until.zxid)
 }
 
 // atLastZxid returns a read as if it had the last zxid of its lifetime. It leaves other answers and nil
 // as they are.
 func (l snapshotLifetimes) atLastZxid(o *op) *op {
-	if o == nil || o.f != Read || l[folderSnapshot{o.Key, o.zxid}] == 0 {
+	if o == nil || o.f != Read || l.lastZxid[folderSnapshot{o.Key, o.zxid}] == 0 {
 		return o
 	}
-	later := *o
-	later.zxid = l[folderSnapshot{o.Key, o.zxid}]
-	return &later
+	return o.movedTo(l.lastZxid[folderSnapshot{o.Key, o.zxid}])
+}
+
+// movedTo returns a copy of an answer with another zxid.
+func (o *op) movedTo(zxid int64) *op {
+	moved := *o
+	moved.zxid = zxid
+	return &moved
 }
 
 // followReads compares each read with what its session, and anybody, had seen before it began. It
@@ -64,8 +81,8 @@ func (c *historyCheck) followReads(folders []answersByZxid) (ordered, current sn
 	newest := c.seenBefore()
 	watches := map[watch]*op{}
 	unread := map[place]int32{}
-	ordered = snapshotLifetimes{}
-	current = snapshotLifetimes{}
+	ordered = newSnapshotLifetimes()
+	current = newSnapshotLifetimes()
 	for _, o := range c.ops {
 		if o.f == Read && o.Invoked > c.final {
 			unread[place{o.Node, o.Key}] = o.index

@@ -61,12 +61,13 @@ const (
 
 // serviceState is the state of the service during a replay.
 type serviceState struct {
+	zxid             int64    // of the answer whose demand is being satisfied
 	holder           *session // of the node of the election, or nil
 	epoch            int64
 	epochMayBeHigher bool // set after an election of unknown outcome, which does not tell its epoch
 	ended            map[*session]bool
-	waiting          []precondition // possible changes whose epoch has not begun
-	changed          map[*folderEntry]bool
+	waiting          []precondition       // possible changes whose epoch has not begun
+	changed          map[*folderEntry]*op // the change of unknown outcome that was made last
 }
 
 // orderSearch is one search for an order that satisfies all preconditions.
@@ -74,9 +75,10 @@ type orderSearch struct {
 	*historyCheck
 	snapshotLifetimes
 	demands      []precondition
-	hasElections bool // the history has the elections, without which an epoch may begin at any time
-	steps        int  // that are left
-	reached      int  // the furthest demand
+	hasElections bool       // the history has the elections, without which an epoch may begin at any time
+	steps        int        // that are left
+	reached      int        // the furthest demand
+	decisions    []decision // that have led to the present state
 }
 
 // explainAll replays the history with reads that are current, and if that fails with reads that lag
@@ -94,11 +96,13 @@ func (c *historyCheck) explainAll(election *op, ordered, current snapshotLifetim
 	}
 }
 
-// firstUnexplainedAnswer returns the answer beyond which no replay was found, or nil if there is an order.
+// firstUnexplainedAnswer returns the answer beyond which no replay was found. If there is an order, it returns nil and
+// sets c.HiddenSteps.
 func (c *historyCheck) firstUnexplainedAnswer(election *op, l snapshotLifetimes) *op {
 	r := orderSearch{historyCheck: c, snapshotLifetimes: l, hasElections: election != nil, demands: c.collectDemands(election, l)}
 	r.steps = 1_000_000 + 100*len(r.demands)
-	if r.playFrom(&serviceState{ended: map[*session]bool{}, changed: map[*folderEntry]bool{}}, 0) {
+	if r.playFrom(&serviceState{ended: map[*session]bool{}, changed: map[*folderEntry]*op{}}, 0) {
+		c.HiddenSteps = r.hiddenSteps()
 		return nil
 	}
 	return r.demands[r.reached].by
@@ -140,10 +144,12 @@ func (c *historyCheck) collectDemands(election *op, l snapshotLifetimes) (all []
 			if o.listsChild(election.name) {
 				kind = leaderListed
 			}
-			for _, by := range slices.Compact([]*op{o, l.atLastZxid(o)}) {
-				if by.zxid != zxidOf(elected) {
-					all = append(all, precondition{by: by, kind: kind})
-				}
+			if o.zxid != zxidOf(elected) {
+				all = append(all, precondition{by: o, kind: kind})
+			}
+			// Unlike other nodes, this one can go and come back, so the end of the lifetime does not stand for all of it.
+			for _, zxid := range l.later[o] {
+				all = append(all, precondition{by: o.movedTo(zxid), kind: kind})
 			}
 		}
 	}
@@ -160,6 +166,7 @@ func (r *orderSearch) playFrom(s *serviceState, from int) bool {
 		if r.steps--; r.steps < 0 {
 			return false
 		}
+		s.zxid = r.demands[i].by.zxid
 		if satisfied, needsElection := r.satisfyDemand(s, r.demands[i]); !satisfied {
 			return needsElection && r.tryCandidates(s, i)
 		}
@@ -175,7 +182,7 @@ func (r *orderSearch) satisfyDemand(s *serviceState, d precondition) (satisfied,
 		s.waiting = append(s.waiting, d)
 		r.applyWaiting(s)
 	case nodeCreated, nodeGone:
-		isSatisfied := s.changed[d.node]
+		isSatisfied := s.changed[d.node] != nil
 		// An ephemeral node is also gone if its session can end here.
 		if !isSatisfied && d.kind == nodeGone && d.node.create.ephemeral {
 			isSatisfied = r.endSession(s, r.sessionByID(d.node.create.session), d.by)
@@ -185,9 +192,12 @@ func (r *orderSearch) satisfyDemand(s *serviceState, d precondition) (satisfied,
 			if i < 0 {
 				return false, false
 			}
-			if satisfied, needsElection = r.enterEpoch(s, s.waiting[i].change.epoch); !satisfied || !s.changed[d.node] {
+			if satisfied, needsElection = r.enterEpoch(s, s.waiting[i].change.epoch); !satisfied || s.changed[d.node] == nil {
 				return false, needsElection
 			}
+		}
+		if change := s.changed[d.node]; change != nil {
+			r.decide(s, decision{needed: change, node: d.node})
 		}
 		delete(s.changed, d.node)
 	case leaderListed:
@@ -203,6 +213,7 @@ func (r *orderSearch) satisfyDemand(s *serviceState, d precondition) (satisfied,
 		s.holder = r.sessionByID(d.by.session)
 		s.epoch = d.by.epoch
 		s.epochMayBeHigher = false
+		r.decide(s, decision{won: d.by})
 		r.applyWaiting(s)
 	}
 	return true, false
@@ -223,7 +234,7 @@ func (r *orderSearch) applyWaiting(s *serviceState) {
 		case epoch > s.epoch:
 			return false
 		default:
-			s.changed[d.node] = true
+			s.changed[d.node] = d.change
 			s.epochMayBeHigher = s.epochMayBeHigher && epoch == 0
 		}
 		return true
@@ -247,6 +258,7 @@ func (r *orderSearch) enterEpoch(s *serviceState, epoch int64) (entered, needsEl
 			}
 		}
 		s.epoch = next
+		r.decide(s, decision{})
 	}
 	return true, false
 }
@@ -262,6 +274,7 @@ func (r *orderSearch) endSession(s *serviceState, who *session, by *op) bool {
 		return false
 	}
 	s.ended[who] = true
+	r.decide(s, decision{ended: who})
 	if s.holder == who {
 		s.holder = nil
 	}
@@ -276,18 +289,23 @@ func (r *orderSearch) tryCandidates(s *serviceState, at int) bool {
 	if !r.endSession(s, s.holder, by) {
 		return false
 	}
-	var candidates []*session
+	var candidates []*op // one election for each session
 	for _, o := range slices.Backward(r.unknownElections) {
-		if who := r.sessionByID(o.session); !s.ended[who] && r.reachedBeforeRequest(o, by) == nil && !slices.Contains(candidates, who) {
-			candidates = append(candidates, who)
+		isOfSameSession := func(other *op) bool { return other.session == o.session }
+		if !s.ended[r.sessionByID(o.session)] && r.reachedBeforeRequest(o, by) == nil && !slices.ContainsFunc(candidates, isOfSameSession) {
+			candidates = append(candidates, o)
 		}
 	}
-	slices.SortStableFunc(candidates, func(a, b *session) int { return cmp.Compare(zxidOf(a.ended), zxidOf(b.ended)) })
-	for _, who := range candidates {
+	end := func(elect *op) int64 { return zxidOf(r.sessionByID(elect.session).ended) }
+	slices.SortStableFunc(candidates, func(a, b *op) int { return cmp.Compare(end(a), end(b)) })
+	decided := len(r.decisions)
+	for _, elect := range candidates {
 		if r.steps -= 1 + (len(s.ended)+len(r.unknownElections))/16; r.steps < 0 {
 			break
 		}
-		next := serviceState{who, s.epoch + 1, true, maps.Clone(s.ended), slices.Clone(s.waiting), maps.Clone(s.changed)}
+		next := serviceState{s.zxid, r.sessionByID(elect.session), s.epoch + 1, true, maps.Clone(s.ended), slices.Clone(s.waiting), maps.Clone(s.changed)}
+		r.decisions = r.decisions[:decided]
+		r.decide(&next, decision{won: elect})
 		r.applyWaiting(&next)
 		if r.playFrom(&next, at) {
 			return true

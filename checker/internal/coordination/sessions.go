@@ -10,6 +10,7 @@ import (
 
 // session is what a history says about one session.
 type session struct {
+	id     string
 	alive  *op // its acknowledged change with the highest zxid
 	closed *op
 	nodes  []*folderEntry   // the ephemeral ones
@@ -22,7 +23,7 @@ type session struct {
 
 func (c *historyCheck) sessionByID(id string) *session {
 	if c.sessions[id] == nil {
-		c.sessions[id] = &session{}
+		c.sessions[id] = &session{id: id}
 	}
 	return c.sessions[id]
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -29,6 +30,12 @@ type Path struct {
 	// objects whose Order is nil, or cannot be improved without a search. FindOrdersWithinLimit searches for an order of
 	// each key that keeps MaxStaleness. Both return nil if they find none.
 	FindFreshOrders, FindOrdersWithinLimit func() [][]int32
+	// Takings is the certificate for message queues, and HiddenSteps that for coordination.
+	Takings     []verify.Taking
+	HiddenSteps []verify.HiddenStep
+	// MissedChanges has a sentence for each folder of a coordination service in which a read lacks an acknowledged change
+	// that no later read has.
+	MissedChanges []string
 	// MaxStaleness, if positive, is the limit that Bounds has to keep. FindsOrderWithinLimit searches for an order
 	// in which no read exceeds it. It is nil if the model has no such search.
 	MaxStaleness          time.Duration

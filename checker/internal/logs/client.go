@@ -41,6 +41,7 @@ func (p *position) step(at Message, committed []bool) (before Message, inside bo
 // followClients checks the sequence of messages that each client polled and sent.
 func (h *history) followClients() {
 	clients := make(map[int32]*client)
+	deliveries := groupDeliveries{}
 	numbers := make(map[histories.Datum]int32, len(h.logs))
 	for key, x := range h.Data.StepKeys() {
 		numbers[x] = int32(key)
@@ -87,12 +88,16 @@ func (h *history) followClients() {
 			}
 			at := Message{int32(i), s}
 			before, inside := p.step(at, h.committed)
+			isFollowed := before.Op != nobody && !lost[step.Key] && (inside || !c.subscribed)
 			switch {
-			case before.Op == nobody:
-			case step.Kind == histories.StepSend:
+			case step.Kind == histories.StepSend && before.Op != nobody:
 				h.judgeSends(before, at, inside)
-			case !lost[step.Key] && (inside || !c.subscribed):
+			case step.Kind == histories.StepPoll && isFollowed:
 				h.judgePolls(before, at, inside)
+			}
+			// A client that seeks to the beginning has asked for the messages again.
+			if step.Kind == histories.StepPoll && h.HasConsumerGroups() && !c.rewound[step.Key] {
+				h.judgeDelivery(deliveries, at, p, isFollowed)
 			}
 		}
 	}

@@ -27,6 +27,8 @@
 //   - After a subscribe, the system moves logs between consumers. The messages that a consumer
 //     polls are then compared only within one operation, and not for logs that were moved
 //     during it.
+//   - If consumers name their group, the group is to get each message once (groups.go). Otherwise
+//     any number of consumers may get it.
 //   - Equal values in two logs are different messages, unless the event one-topic lists both logs.
 //   - Kafka does not isolate transactions from each other, so their messages may be mixed in
 //     any order.

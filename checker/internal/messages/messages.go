@@ -32,6 +32,8 @@ type account struct {
 	// half is how many messages were delivered to nobody, although their transactions, whose
 	// outcomes are unknown, took effect.
 	half int
+	// advice says what to do about the acknowledged messages that were neither delivered nor lost.
+	advice string
 }
 
 // Judge checks the messages that are sent to and taken from logs or queues.
@@ -51,7 +53,7 @@ func Judge(c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	v.Anomalies, v.AnomalyCounts = append([]verdicts.Anomaly{}, found.anomalies...), found.counts
 	slices.SortStableFunc(v.Anomalies, func(a, b verdicts.Anomaly) int { return a.Kind.Graver(b.Kind) })
 	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a verdicts.Anomaly) bool { return a.Kind.Breaks(verdicts.ExactlyOnce) }) {
-		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; have consumers read up to the end", prepare.ErrNothingChecked)
+		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; %s", prepare.ErrNothingChecked, found.advice)
 	}
 	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a verdicts.Anomaly) bool { return c.Allows(a.Kind) })
 	open := ""
@@ -61,9 +63,9 @@ func Judge(c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	case found.unplaced > 0:
 		open = words.Were(found.unplaced, "message") + " polled without an offset"
 	case unseen > 0:
-		open = words.Were(unseen, "message") + " acknowledged and delivered to nobody before the history ended; have consumers read up to the end"
+		open = words.Were(unseen, "message") + " acknowledged, and not seen to be delivered before the history ended; " + found.advice
 	case found.half > 0:
-		open = words.Were(found.half, "message") + " delivered to nobody before the history ended, unlike others of the same transaction; have consumers read up to the end"
+		open = words.Were(found.half, "message") + " delivered to nobody before the history ended, unlike others of the same transaction; " + adviceToReadOn
 	}
 	for _, l := range verdicts.OfMessages.Levels() {
 		breaks := func(a verdicts.Anomaly) bool { return a.Kind.Breaks(l) }
@@ -101,6 +103,7 @@ func followLogs(c *prepare.Input, v *findings.Path) (*account, error) {
 		return nil, err
 	}
 	a := &account{sent: found.Sent, polled: found.Polled, unplaced: found.Unplaced, half: found.Half, counts: map[verdicts.Kind]int{}}
+	a.advice = adviceForLogs(c.History, found.Anomalies)
 	for kind, n := range found.Counts {
 		a.counts[kind] = n
 	}
@@ -163,6 +166,10 @@ func (x *messenger) anomaly(found *logs.Anomaly) verdicts.Anomaly {
 		if x.History.Data.Step(m[0].Step).Key != x.History.Data.Step(m[1].Step).Key {
 			a.Text = fmt.Sprintf("one message is in two partitions of its topic: %s, and %s", first, second)
 		}
+		if x.isOnePlace(m[0], m[1]) {
+			group := x.History.ConsumerGroupOf(&x.History.Operations[m[1].Op])
+			a.Text = fmt.Sprintf("consumer group %s got one message twice: %s, and %s", x.History.KeyLabel(group), first, second)
+		}
 		if len(m) > 2 {
 			a.Text += "; it was sent once: " + x.sight(m[2]) + x.meanwhile(m[2], m[1])
 		}
@@ -196,6 +203,15 @@ func (x *messenger) anomaly(found *logs.Anomaly) verdicts.Anomaly {
 		a.Text = fmt.Sprintf("%s sent %s and after it %s, which %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.placeOfSecond(all))
 	}
 	return a
+}
+
+// isOnePlace reports whether two steps are about one log, and do not show different offsets.
+func (x *messenger) isOnePlace(a, b logs.Message) bool {
+	data := &x.History.Data
+	offsetA, hasA := data.StepVersion(a.Step).Get()
+	offsetB, hasB := data.StepVersion(b.Step).Get()
+	offsetsDiffer := hasA && hasB && offsetA != offsetB
+	return data.Step(a.Step).Key == data.Step(b.Step).Key && !offsetsDiffer
 }
 
 // wasPolledBefore reports whether the client of a poll had got that message already.

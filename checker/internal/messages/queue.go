@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -17,7 +18,7 @@ import (
 
 // A message queue delivers each message to one consumer, in any order. This file follows
 // each message, while the models of queues only check whether one order of all operations
-// explains them.
+// explains them. If consumers name their groups, each group is to get every message, as if it had a queue of its own.
 
 // queued records the operations that enqueued a message, or tried to, and those that took
 // it. Equal messages count as one.
@@ -57,6 +58,7 @@ func (m *queued) match(h *histories.History) (from, left []int32) {
 
 // queue records what happened to a queue.
 type queue struct {
+	group    histories.Value // of its consumers, or Nil
 	messages map[histories.Datum]*queued
 	order    []histories.Datum // order of first appearance
 	// empty lists the operations that found the queue empty, unknown those that may have
@@ -77,13 +79,11 @@ func (q *queue) message(x histories.Datum) *queued {
 
 // followQueues checks messages in queues.
 func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
-	queues := make([]queue, len(c.History.Keys))
+	a := &account{counts: map[verdicts.Kind]int{}, advice: adviceToReadOn}
+	queues := queuesOfGroups(c.History)
 	for i := range c.History.Operations {
 		op := &c.History.Operations[i]
-		q, name := &queues[op.Key], model.FunctionName(c.History, op.F)
-		if q.messages == nil {
-			q.messages, q.drained = make(map[histories.Datum]*queued), histories.Open
-		}
+		name := model.FunctionName(c.History, op.F)
 		if op.Outcome != histories.Failed {
 			v.Operations++
 			if op.Outcome == histories.Unknown {
@@ -92,16 +92,46 @@ func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
 				v.Reads++
 			}
 		}
-		if err := q.add(c.History, int32(i), name); err != nil {
-			return nil, err
+		for _, q := range queues[op.Key] {
+			if name != "enqueue" && c.History.ConsumerGroupOf(op) != q.group {
+				continue
+			}
+			if err := q.add(c.History, int32(i), name); err != nil {
+				return nil, err
+			}
+		}
+		if name == "enqueue" && op.Outcome == histories.Happened {
+			a.sent++
 		}
 	}
-	a := &account{counts: map[verdicts.Kind]int{}}
 	x := &explain.Explainer{History: c.History, Faults: c.Faults}
-	for key := range queues {
-		queues[key].settle(x, a)
+	for _, q := range slices.Concat(queues...) {
+		v.Takings = append(v.Takings, q.settle(x, a)...)
 	}
 	return a, nil
+}
+
+// queuesOfGroups returns, by key, an empty queue for each consumer group that has had an answer, and at least one.
+func queuesOfGroups(h *histories.History) [][]*queue {
+	queues := make([][]*queue, len(h.Keys))
+	add := func(key int32, group histories.Value) {
+		if !slices.ContainsFunc(queues[key], func(q *queue) bool { return q.group == group }) {
+			queues[key] = append(queues[key], &queue{group: group, messages: map[histories.Datum]*queued{}, drained: histories.Open})
+		}
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		takes := op.F == histories.Dequeue || model.FunctionName(h, op.F) == "drain"
+		if takes && op.Outcome == histories.Happened {
+			add(op.Key, h.ConsumerGroupOf(op))
+		}
+	}
+	for key := range queues {
+		if queues[key] == nil {
+			add(int32(key), histories.Nil)
+		}
+	}
+	return queues
 }
 
 // add records an operation.
@@ -136,9 +166,13 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 	return nil
 }
 
-// settle decides what became of each message.
-func (q *queue) settle(x *explain.Explainer, a *account) {
+// settle decides what became of each message, and returns who took the acknowledged ones.
+func (q *queue) settle(x *explain.Explainer, a *account) (takings []verify.Taking) {
 	h := x.History
+	forGroup := ""
+	if !q.group.IsNil() {
+		forGroup = "for consumer group " + h.KeyLabel(q.group) + ": "
+	}
 	tell := func(kind verdicts.Kind, format string, ops ...int32) {
 		if a.counts[kind]++; a.counts[kind] > explain.MaxAnomalies {
 			return
@@ -146,7 +180,7 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 		texts := xslices.ConvertAll(ops, func(i int32) any { return x.Text(i) })
 		last := &h.Operations[ops[len(ops)-1]]
 		a.anomalies = append(a.anomalies, verdicts.Anomaly{
-			Kind: kind, Key: x.Key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + queueCause(x, kind, ops), Witness: x.Witness(ops...),
+			Kind: kind, Key: x.Key(last.Key), Node: h.Nodes[last.Node], Text: forGroup + fmt.Sprintf(format, texts...) + queueCause(x, kind, ops), Witness: x.Witness(ops...),
 		})
 	}
 	var missing []absent
@@ -154,7 +188,11 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 	for _, value := range q.order {
 		m := q.messages[value]
 		from, left := m.match(h)
-		a.sent += xslices.Count(m.puts, func(i int32) bool { return h.Operations[i].Outcome == histories.Happened })
+		for n, put := range from {
+			if put != model.NoOp && h.Operations[put].Outcome == histories.Happened {
+				takings = append(takings, verify.Taking{Enqueue: put, Taker: m.taken[n]})
+			}
+		}
 		for _, i := range left {
 			missing = append(missing, absent{i, model.NoOp})
 		}
@@ -187,10 +225,15 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 			tell(verdicts.KindLostWrite, "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
 		case n < most:
 			tell(verdicts.KindLostWrite, "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
+		case m.empty != model.NoOp:
+			taker := q.unknownTaker(h, n-most)
+			takings = append(takings, verify.Taking{Enqueue: m.put, Taker: taker})
+			a.advice = adviceOnUnknownTaker
+			tell(verdicts.KindUnseen, "%s, and it may have gone to the %s, since the queue was then found empty: %s", m.put, taker, m.empty)
 		case isRepeated:
 			tell(verdicts.KindUnseen, "%s, and no delivery of that value was left for it when the history ended", m.put)
 		default:
-			tell(verdicts.KindUnseen, "%s, and nobody had taken it when the history ended", m.put)
+			tell(verdicts.KindUnseen, "%s, and no consumer had returned it when the history ended", m.put)
 		}
 	}
 	overtaken(h, passed, func(late, early transit) {
@@ -199,6 +242,14 @@ func (q *queue) settle(x *explain.Explainer, a *account) {
 			a.anomalies[len(a.anomalies)-1].Witness = x.Witness(late.put, early.put, late.took, early.took)
 		}
 	})
+	return takings
+}
+
+// unknownTaker returns the operation of unknown outcome that may have taken the nth of the missing messages that are
+// not lost, in the order that lost gives them. Each dequeue takes one, and the first drain takes all that are left.
+func (q *queue) unknownTaker(h *histories.History, n int) int32 {
+	firstDrain, _ := slices.BinarySearchFunc(q.unknown, q.drained, func(u, at int32) int { return cmp.Compare(h.Operations[u].Invoked, at) })
+	return q.unknown[min(n, firstDrain)]
 }
 
 // queueCause names the faults that may have caused what became of a message. One that nobody took may
