@@ -43,10 +43,10 @@ func (j *Judged) bugThatFits(f *finding.Finding) (known.Bug, bool) {
 	if f.Proof != nil {
 		symptom.Kind = f.Proof.Kind
 		symptom.IsAboutWrites = isAboutWrites(f.Proof)
+		symptom.HasCAS = slices.ContainsFunc(f.Proof.Witness, func(op verdicts.Witness) bool { return op.F == "cas" })
 	}
-	for _, fault := range v.Tested.Faults {
-		symptom.Faults |= fault.Traits
-	}
+	symptom.Faults = v.Tested.Faults
+	symptom.LeaderChanges = v.Tested.LeaderChanges
 	return known.BugThatFits(j.System, j.Run.Versions, symptom)
 }
 

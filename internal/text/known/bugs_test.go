@@ -13,11 +13,24 @@ import (
 
 const killed = histories.Restarts | histories.Kills
 
+// diskError has the traits of fail-disk and fill-disk.
+const diskError histories.Traits = 0
+
+// faults returns a fault that took effect for each of some sets of traits.
+func faults(traits ...histories.Traits) (all []verdicts.TestedFault) {
+	for _, t := range traits {
+		all = append(all, verdicts.TestedFault{Traits: t, TookEffect: true})
+	}
+	return all
+}
+
+var oneFailover, noFailover = make([]verdicts.LeaderChange, 1), []verdicts.LeaderChange{}
+
 func TestBugThatFits(t *testing.T) {
 	type settings = map[string]string
-	conflict := Symptom{Kind: verdicts.KindConflict, IsAboutWrites: true}
-	fork := Symptom{Kind: verdicts.KindFork, Path: "get", Faults: killed}
-	loss := Symptom{Kind: verdicts.KindLogLost, IsLoss: true, Faults: killed | histories.CutsPower, Settings: settings{"size": "1"}}
+	conflict := Symptom{Kind: verdicts.KindConflict, IsAboutWrites: true, HasCAS: true, LeaderChanges: noFailover}
+	fork := Symptom{Kind: verdicts.KindFork, Path: "get", Faults: faults(killed), LeaderChanges: oneFailover}
+	loss := Symptom{Kind: verdicts.KindLogLost, IsLoss: true, Faults: faults(killed | histories.CutsPower), Settings: settings{"size": "1"}}
 	skip := Symptom{Kind: "poll-skip", Settings: settings{"compact": "true"}}
 	for _, c := range []struct {
 		name, system, version string
@@ -27,7 +40,12 @@ func TestBugThatFits(t *testing.T) {
 	}{
 		{"Debian's NATS", "nats", "2.9.10", conflict, nil, "NATS-4320", "2.9.21"},
 		{"last affected version", "nats", "2.9.20", conflict, nil, "NATS-4320", "2.9.21"},
-		{"under a partition", "nats", "2.9.20", conflict, func(s *Symptom) { s.Faults = histories.Cuts }, "NATS-4320", "2.9.21"},
+		{"under a partition", "nats", "2.9.20", conflict, func(s *Symptom) { s.Faults = faults(histories.Cuts) }, "NATS-4320", "2.9.21"},
+		{"change of leader", "nats", "2.9.20", conflict, func(s *Symptom) { s.LeaderChanges = oneFailover }, "", ""},
+		{"unknown leader under a fault", "nats", "2.9.20", conflict, func(s *Symptom) { s.Faults, s.LeaderChanges = faults(killed), nil }, "", ""},
+		{"disk error", "nats", "2.9.20", conflict, func(s *Symptom) { s.Faults = faults(diskError) }, "", ""},
+		{"no conditional write", "nats", "2.9.20", conflict, func(s *Symptom) { s.HasCAS = false }, "", ""},
+		{"single server", "nats", "2.9.20", conflict, func(s *Symptom) { s.Settings = settings{"size": "1"} }, "", ""},
 		{"fixed version", "nats", "2.9.21", conflict, nil, "", ""},
 		{"later version that sorts first as text", "nats", "2.10.0", conflict, nil, "", ""},
 		{"version that nobody tried", "nats", "2.9.9", conflict, nil, "", ""},
@@ -37,7 +55,7 @@ func TestBugThatFits(t *testing.T) {
 		{"conflict of reads", "nats", "2.9.10", conflict, func(s *Symptom) { s.IsAboutWrites = false }, "", ""},
 		{"other kind", "nats", "2.9.10", conflict, func(s *Symptom) { s.Kind = verdicts.KindStale }, "", ""},
 		{"lost write", "nats", "2.9.10", conflict, func(s *Symptom) { s.IsLoss = true }, "", ""},
-		{"power loss", "nats", "2.9.10", conflict, func(s *Symptom) { s.Faults = killed | histories.CutsPower }, "", ""},
+		{"power loss", "nats", "2.9.10", conflict, func(s *Symptom) { s.Faults = faults(killed | histories.CutsPower) }, "", ""},
 		{"crash", "nats", "2.9.10", conflict, func(s *Symptom) { s.Crashed = true }, "", ""},
 
 		{"fork", "zookeeper", "3.9.3", fork, nil, "ZOOKEEPER-4925", "3.9.4"},
@@ -46,8 +64,11 @@ func TestBugThatFits(t *testing.T) {
 		{"fork of a cache", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Path = "watch" }, "", ""},
 		{"unknown path", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Path = "" }, "", ""},
 		{"stale leader", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Kind = verdicts.KindStale }, "", ""},
-		{"nobody caught up", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = 0 }, "", ""},
-		{"wiped disk", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults |= histories.Wipes }, "", ""},
+		{"nobody caught up", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = nil }, "", ""},
+		{"fault without effect", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = []verdicts.TestedFault{{Traits: killed}} }, "", ""},
+		{"same leader", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.LeaderChanges = noFailover }, "", ""},
+		{"disk error", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = faults(killed, diskError) }, "", ""},
+		{"wiped disk", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = faults(killed, histories.Wipes) }, "", ""},
 		{"upgrade", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Settings = settings{"upgrade-to": "3.9.4"} }, "", ""},
 
 		{"single member", "etcd", "3.5.4", loss, nil, "etcd-14370", "3.5.5"},
@@ -56,13 +77,16 @@ func TestBugThatFits(t *testing.T) {
 		{"fixed version", "etcd", "3.5.5", loss, nil, "", ""},
 		{"three members", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"size": "3"} }, "", ""},
 		{"no sync", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"size": "1", "set": "unsafe-no-fsync=true"} }, "", ""},
-		{"wiped disk", "etcd", "3.5.4", loss, func(s *Symptom) { s.Faults |= histories.Wipes }, "", ""},
+		{"wiped disk", "etcd", "3.5.4", loss, func(s *Symptom) { s.Faults = faults(killed, histories.Wipes) }, "", ""},
+		{"disk error", "etcd", "3.5.4", loss, func(s *Symptom) { s.Faults = faults(killed, diskError) }, "", ""},
+		{"kill without effect", "etcd", "3.5.4", loss, func(s *Symptom) { s.Faults = []verdicts.TestedFault{{Traits: killed}} }, "", ""},
 
 		{"compaction", "etcd", "3.5.15", skip, nil, "etcd-18089", "3.5.16"},
 		{"fixed version", "etcd", "3.5.16", skip, nil, "", ""},
 		{"fixed on the older branch", "etcd", "3.4.34", skip, nil, "", ""},
 		{"no compaction", "etcd", "3.5.15", skip, func(s *Symptom) { s.Settings = nil }, "", ""},
-		{"restart", "etcd", "3.5.15", skip, func(s *Symptom) { s.Faults = killed }, "", ""},
+		{"restart", "etcd", "3.5.15", skip, func(s *Symptom) { s.Faults = faults(killed) }, "", ""},
+		{"fault without traits", "etcd", "3.5.15", skip, func(s *Symptom) { s.Faults = faults(diskError) }, "", ""},
 	} {
 		t.Run(c.system+"/"+c.name, func(t *testing.T) {
 			if c.change != nil {
@@ -79,13 +103,14 @@ func TestBugThatFits(t *testing.T) {
 // The files in testdata are extracts of run.json and verdict.json from real servers.
 func TestBugsOfRealRuns(t *testing.T) {
 	for _, c := range []struct {
-		system string
-		faults histories.Traits
-		want   map[verdicts.Kind]string
+		system  string
+		faults  []verdicts.TestedFault
+		changes []verdicts.LeaderChange
+		want    map[verdicts.Kind]string
 	}{
-		{"nats", 0, map[verdicts.Kind]string{"conflict": "NATS-4320"}},
-		{"etcd", 0, map[verdicts.Kind]string{"lost-write": "etcd-18089", "poll-skip": "etcd-18089"}},
-		{"zookeeper", killed, map[verdicts.Kind]string{"fork": "ZOOKEEPER-4925", "stuck": "ZOOKEEPER-4925"}},
+		{"nats", nil, noFailover, map[verdicts.Kind]string{"conflict": "NATS-4320"}},
+		{"etcd", nil, noFailover, map[verdicts.Kind]string{"lost-write": "etcd-18089", "poll-skip": "etcd-18089"}},
+		{"zookeeper", faults(killed), oneFailover, map[verdicts.Kind]string{"fork": "ZOOKEEPER-4925", "stuck": "ZOOKEEPER-4925"}},
 	} {
 		type operation struct{ F string }
 		var run struct {
@@ -106,6 +131,8 @@ func TestBugsOfRealRuns(t *testing.T) {
 		for _, a := range run.Anomalies {
 			hasRead := slices.ContainsFunc(a.Witness, func(o operation) bool { return o.F == "read" || o.F == "poll" })
 			symptom := Symptom{Kind: a.Kind, IsAboutWrites: !hasRead, IsLoss: a.Kind == "lost-write", Faults: c.faults, Settings: run.Settings}
+			symptom.HasCAS = slices.Contains(a.Witness, operation{"cas"})
+			symptom.LeaderChanges = c.changes
 			if bug, fits := BugThatFits(c.system, run.Versions, symptom); fits {
 				got[a.Kind] = bug.ID
 			}
