@@ -50,9 +50,9 @@ const (
 	commonStepsPerCall = 500
 	// setupStepsPerCall is what the preparation of a search counts for.
 	setupStepsPerCall = 10
-	// patienceWithoutRules is for the linearization of objects such as locks. Their steps are costly, and nothing tells
-	// the search early that it has chosen a wrong order of their updates, so more steps would rarely help.
-	patienceWithoutRules = 200_000
+	// shortPatience is for the linearization of objects such as locks and queues. A wrong order of their updates
+	// may show only much later, so more backtracking would rarely help.
+	shortPatience = 200_000
 )
 
 // FindCommonOrder looks for one order of all keys in which no read after the position final is old. It gives up once isFull
@@ -77,13 +77,22 @@ func FindLinearization(v *View, spec *model.Spec, isFull func(held int64) bool) 
 		c.observer = noObserver // real time orders the reads of all observers alike
 		c.seesState = c.Action != model.ActWrite
 	}
-	if slices.ContainsFunc(f.keys, func(k preparedKey) bool { return k.machine != nil }) {
-		f.patience = patienceWithoutRules
+	if f.usesMachines() || f.hasOrderedQueues() {
+		f.patience = shortPatience
 	}
 	if overtaking := f.findOvertaking(); overtaking != nil {
 		return CommonOrder{Answer: linear.Violated, Proof: overtaking}
 	}
 	return f.findOrder(beforeAllCalls)
+}
+
+// usesMachines reports whether some key has no rules but the steps of its model.
+func (f *commonFinder) usesMachines() bool {
+	return slices.ContainsFunc(f.keys, func(k preparedKey) bool { return k.machine != nil })
+}
+
+func (f *commonFinder) hasOrderedQueues() bool {
+	return f.spec.Model == model.Queue || f.spec.Model == model.Stack
 }
 
 // beforeAllCalls is the position of the final reads in a search for a linearization, where every read must be fresh.
@@ -93,8 +102,8 @@ func (f *commonFinder) findOrder(final int32) CommonOrder {
 	s := f.newSearch(f.calls, final)
 	answer := s.run(f.steps)
 	if answer == linear.Undecided && f.view.History.ClientsOverlap {
-		if narrow := f.searchWithShorterCalls(final); narrow != nil {
-			s = narrow
+		if successful := f.searchIncompletely(final); successful != nil {
+			s = successful
 			answer = linear.Holds
 		}
 	}
@@ -104,8 +113,8 @@ func (f *commonFinder) findOrder(final int32) CommonOrder {
 		}
 		return CommonOrder{Answer: linear.Holds, Sequence: s.sequence()}
 	}
-	if f.patience == patienceWithoutRules {
-		f.steps = patienceWithoutRules
+	if f.patience == shortPatience {
+		f.steps = shortPatience
 	}
 	return f.findProof(s, answer)
 }
@@ -117,6 +126,14 @@ func (s *commonSearch) sequence() []int32 {
 		sequence[n] = s.calls[p.call].Op
 	}
 	return sequence
+}
+
+// searchIncompletely tries the searches that may miss an order. It returns one that has found an order, or nil.
+func (f *commonFinder) searchIncompletely(final int32) *commonSearch {
+	if s := f.searchByRepairs(final); s != nil {
+		return s
+	}
+	return f.searchWithShorterCalls(final)
 }
 
 // searchWithShorterCalls returns a search that has found an order, or nil. An error of the clocks makes every call longer,

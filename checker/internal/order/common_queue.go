@@ -52,6 +52,7 @@ type queueRules struct {
 	// unknownDequeues has the invocations of the dequeues of unknown outcome. Only these can take an element that no
 	// dequeue has returned, which is called lost here.
 	unknownDequeues []int32
+	unusedDequeues  callList // those of them that are not placed
 	// byExit has the elements that have not entered, and the dequeues that found nothing, by the completion of their exit.
 	byExit callList
 	// contents has the states by number, and numbers is its inverse.
@@ -67,8 +68,10 @@ type queueCall struct {
 	earlierOfClient int32
 	// neighbour is the element behind this one in a queue, or below it in a stack. It is valid while both are in.
 	neighbour int32
-	// mustLeaveBy is the first completion of the exit of this element, or of one below it in a stack.
-	mustLeaveBy int32
+	// mostUrgent is the element whose exit completes first, among this one and those below it in a stack.
+	mostUrgent int32
+	// learnedEarlier has the calls that a repairSearch has put before this enqueue.
+	learnedEarlier []int32
 }
 
 // queueContent is a state. Its fingerprint has the pairs of neighbours, or the elements of an unordered queue.
@@ -84,7 +87,10 @@ type queueContent struct {
 const bytesPerContent = 112
 
 func (q *searchedQueue) newRules(s *commonSearch, calls []int32, lists *ruleLists) keyRules {
-	r := &queueRules{searchedQueue: q, s: s, calls: make(map[int32]*queueCall, len(calls)), byExit: lists.needs.newList(), numbers: map[queueContent]uint64{}}
+	r := &queueRules{
+		searchedQueue: q, s: s, calls: make(map[int32]*queueCall, len(calls)),
+		byExit: lists.needs.newList(), unusedDequeues: lists.supplies.newList(), numbers: map[queueContent]uint64{},
+	}
 	r.numberOf(queueContent{first: noCall, last: noCall})
 	enqueueOf := map[uint64]int32{}
 	for _, i := range calls {
@@ -102,6 +108,7 @@ func (q *searchedQueue) newRules(s *commonSearch, calls []int32, lists *ruleList
 		}
 		if !c.Known {
 			r.unknownDequeues = append(r.unknownDequeues, c.Invoked)
+			r.unusedDequeues.append(i)
 			continue
 		}
 		entry, exists := enqueueOf[c.Res]
@@ -179,9 +186,9 @@ func (r *queueRules) withElement(content queueContent, element int32) queueConte
 	switch r.kind {
 	case model.Stack:
 		e.neighbour = content.first
-		e.mustLeaveBy = r.exitEnds(element)
-		if content.first != noCall {
-			e.mustLeaveBy = min(e.mustLeaveBy, r.calls[content.first].mustLeaveBy)
+		e.mostUrgent = element
+		if content.first != noCall && r.exitEnds(r.calls[content.first].mostUrgent) < r.exitEnds(element) {
+			e.mostUrgent = r.calls[content.first].mostUrgent
 		}
 		content.fingerprint.toggle(uint64(content.first), uint64(element))
 		content.first = element
@@ -237,6 +244,9 @@ func (r *queueRules) strandedCall(state uint64, update int32) int32 {
 	if !r.isEnqueue(&r.s.calls[update].Call) || r.kind == model.UnorderedQueue {
 		return noCall
 	}
+	if earlier := r.learnedObstacle(update); earlier != noCall {
+		return earlier
+	}
 	earlierElement := noCall // which the same client has taken before this one
 	if exit := r.calls[update].exit; exit != noCall && r.calls[exit].earlierOfClient != noCall {
 		earlierElement = r.calls[r.calls[exit].earlierOfClient].entry
@@ -258,8 +268,8 @@ func (r *queueRules) strandedInStack(content queueContent, push, earlierElement 
 	if top == noCall {
 		return noCall
 	}
-	if r.calls[top].mustLeaveBy < r.exitBegins(push, 0) {
-		return top
+	if urgent := r.calls[top].mostUrgent; r.exitEnds(urgent) < r.exitBegins(push, 0) {
+		return urgent
 	}
 	isIn := earlierElement != noCall && r.s.isPlaced[earlierElement] && !r.s.isPlaced[r.calls[earlierElement].exit]
 	if isIn {

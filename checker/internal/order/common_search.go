@@ -232,9 +232,7 @@ func (s *commonSearch) sortByCompletion(calls []int32) {
 
 // run reports whether there is an order. It gives up after about the given number of steps.
 func (s *commonSearch) run(steps int) linear.Answer {
-	s.steps = steps
-	s.nextLimitCheck = steps
-	s.giveUpAt = max(0, steps-s.patience)
+	s.limitSteps(steps)
 	s.placeAllFittingReads()
 	switch {
 	case s.extendOrder():
@@ -243,6 +241,12 @@ func (s *commonSearch) run(steps int) linear.Answer {
 		return linear.Undecided
 	}
 	return linear.Violated
+}
+
+func (s *commonSearch) limitSteps(steps int) {
+	s.steps = steps
+	s.nextLimitCheck = steps
+	s.giveUpAt = max(0, steps-s.patience)
 }
 
 // extendOrder reports whether the calls that are not placed yet can follow. If not, the caller undoes what it placed.

@@ -16,7 +16,8 @@
 //   - key.go has the rules for one key, and graph.go and cycle.go have the rules across keys. skew.go
 //     is about paths that are ordered only per key.
 //   - ambiguous.go takes up what all these leave undecided. common.go and the files named after it search for an order
-//     of all keys together, for registers and for every other object.
+//     of all keys together, for registers and for every other object. common_queue.go, common_repair.go and
+//     common_overtaking.go are for queues whose clocks do not show the order of each client.
 //   - client_order.go adds the order of each client where the clocks do not show it.
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.
 //   - final.go chooses an order in which the final reads are not stale.
