@@ -209,7 +209,7 @@ func (o *oracle) checkStaleReadsOfStep(step shownStep, counts []string, order ma
 }
 
 var (
-	lostExample       = regexp.MustCompile(`lost, (?:such as|namely) the (?:change of \S+ to|addition of) (\d+)`)
+	lostExample       = regexp.MustCompile(`lost(?:, such as|, namely|; for example,|:) (?:the change of \S+ to|the addition of|message) (\d+)`)
 	countOfLossProofs = regexp.MustCompile(`\((?:log-)?lost, one of (\d+)\)`)
 )
 

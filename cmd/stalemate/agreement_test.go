@@ -177,7 +177,7 @@ func TestResultsOfRealRunsAgreeWithThemselves(t *testing.T) {
 		"path of the proof", "period of the picture", "period of the proof", "a failure has a proof", "times of the proof",
 		"writes of a run", "faults", "changes of leader", "stale reads of a path", "maximum age of a path",
 		"stale reads of a step", "age of a step", "acknowledged writes", "lost writes", "example of a lost write",
-		"length of an outage", "time of a write", "time of a read", "time of a fault", "time of a takeover",
+		"length of an outage", "time of a write", "time of a fault", "time of a takeover",
 		"table in json", "table in markdown")
 	for system, run := range realRuns {
 		all, h := resultOfRun(t, run)

@@ -61,7 +61,7 @@ func TestCheckJudgesLogs(t *testing.T) {
 			want    string
 		}{
 			{"exactly-once", exitViolated, "FAIL: message "},
-			{"exactly-once", exitViolated, "a was acknowledged at offset 0 of log 3, which now has message"},
+			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged and then lost."},
 			{"exactly-once", exitViolated, "An acknowledged message was lost (lost-write)"},
 			{"at-least-once", exitViolated, "b at offset 1 of log 3, and no consumer ever got message"},
 			{"at-most-once", exitViolated, "required and broken: no lost writes"},
