@@ -42,12 +42,9 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *draft) {
 		v.Warn(verdicts.CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
 	// c.Clients.Overlaps lists the consecutive operations of a client that seem to overlap, so that
-	// their order is unknown. Whether that needs a warning here depends on the model:
-	//   - Coordination: always.
-	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.
-	//   - Registers, sets and counters: never, since the check of each read path has already warned.
-	needsOverlapWarning := c.Model.Subject == verdicts.OfCoordination || (lags && c.Model.Subject == verdicts.OfTransactions)
-	if len(c.Clients.Overlaps) > 0 && needsOverlapWarning {
+	// their order is unknown. Only coordination needs a warning here. The checks of transactions keep the order of each
+	// client, and those of registers, sets and counters have already warned if they could not.
+	if len(c.Clients.Overlaps) > 0 && c.Model.Subject == verdicts.OfCoordination {
 		v.Warn(verdicts.CodeClientsOverlap, objects.ClientsOverlapText)
 	}
 	if lags && hasReadWithoutNode(c) {

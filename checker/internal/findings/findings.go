@@ -36,6 +36,11 @@ type Path struct {
 	// MissedChanges has a sentence for each folder of a coordination service in which a read lacks an acknowledged change
 	// that no later read has.
 	MissedChanges []string
+	// Commits and Snapshots replace Order for transactions, as isolation.LagOrder says. WritersOfKeys replaces OrdersOfKeys:
+	// it has the transactions that wrote each key of the steps, in order. WritersForLosses has such orders with few stale
+	// observers. All may be nil.
+	Commits, Snapshots              []int32
+	WritersOfKeys, WritersForLosses [][]int32
 	// MaxStaleness, if positive, is the limit that Bounds has to keep. FindsOrderWithinLimit searches for an order
 	// in which no read exceeds it. It is nil if the model has no such search.
 	MaxStaleness          time.Duration

@@ -19,12 +19,25 @@ type Result struct {
 	// such that every transaction read a prefix of it, and the prefixes seen by an
 	// observer never shrink.
 	Lag verdicts.Answer
+	// LagOrder shows that. It is nil if the history is strict serializable, and may be nil if Lag holds only apart from
+	// allowed anomalies.
+	LagOrder *LagOrder
 	// Anomalies shows a few of each kind, Counts has their total numbers.
 	Anomalies []Anomaly
 	Counts    map[verdicts.Kind]int
 	// Stale lists the transactions that read something old, if Measured.
 	Stale    []Stale
 	Measured bool
+	// Writers has the transactions that wrote each key, in a possible order, and StaleInOrder the transactions that read
+	// something old in that order. Writers is nil if the history is strict serializable, or if no order was found.
+	Writers      [][]int32
+	StaleInOrder []Stale
+	// WritersForLosses is like Writers. If there is a choice, its orders have fewer stale observers.
+	WritersForLosses [][]int32
+	// IsLowerBound is set if there may be other orders. Stale then has only the reads that are stale in all of them.
+	IsLowerBound bool
+	// IsPartial is set for registers whose versions do not give the order of all writes.
+	IsPartial bool
 }
 
 func newResult() *Result {
@@ -63,13 +76,19 @@ func (h *history) result(r *Result) error {
 	h.within(func() {
 		j.graph = h.connect(sorted)
 		j.cycles = j.components(every(), nil)
+		if !h.isPartial() {
+			r.LagOrder = j.lagOrder(sorted)
+		}
 		j.cutAllowed()
 		j.levels()
-		j.lag()
-		j.moreCircles()
+		// Ordered lag also needs fresh final reads, so it must stay undecided if the check ends before the stale reads are known.
 		if !h.isPartial() {
 			r.Stale, r.Measured = h.stale(), true
+			r.StaleInOrder, r.Writers = r.Stale, h.writersByKey()
+			r.WritersForLosses = r.Writers
 		}
+		j.lag()
+		j.moreCircles()
 	})
 	if r.Levels[verdicts.StrictSerializable] == verdicts.Holds && len(h.leave.Allowed) == 0 {
 		return errUnsorted

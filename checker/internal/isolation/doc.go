@@ -22,6 +22,9 @@
 // Registers do not show the order of their writes (registers.go). Unless versions give it,
 // search.go looks for a strict serial order, which is replayed like any other.
 //
+// certificate.go writes down the orders that the verifier replays. stale.go finds the stale reads, and
+// stale_bounds.go bounds their staleness if the order of writes is not known.
+//
 // bounds.go stops a check that is cancelled or needs too much memory; results up to that point
 // remain valid.
 package isolation

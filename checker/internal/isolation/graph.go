@@ -19,6 +19,8 @@ type graph struct {
 	all    [][]link
 	starts []uint32 // of each node's edges in out
 	out    []hop
+	// isPerKey marks the read paths that are ordered only per key.
+	isPerKey []bool
 }
 
 // link is an edge that is being added to the graph.
@@ -39,7 +41,7 @@ func (h hop) edge() edge          { return edge(h & (1<<edgeBits - 1)) }
 // connect builds the graph of the transactions that are not sorted. No edge leads from
 // them to sorted ones.
 func (h *history) connect(sorted []int32) *graph {
-	g := &graph{history: h, node: make([]int32, len(h.Operations))}
+	g := &graph{history: h, node: make([]int32, len(h.Operations)), isPerKey: h.OrderedPerKey()}
 	for _, i := range sorted {
 		g.node[i] = nobody
 	}
@@ -71,6 +73,9 @@ func (h *history) connect(sorted []int32) *graph {
 	}
 	g.clients()
 	g.time()
+	if g.ClientsOverlap {
+		g.timeOfClients()
+	}
 	g.index()
 	return g
 }
@@ -255,13 +260,60 @@ func (g *graph) begin(m *moment, node int32, e edge) {
 type observer struct {
 	path, node int16
 	process    int32 // if there is no node
+	key        int32 // if each key has its own observers, or else allKeys
 }
 
-func observerOf(op *histories.Operation) observer {
+const allKeys int32 = -1
+
+func observerOf(op *histories.Operation, key int32) observer {
 	if op.Node == 0 {
-		return observer{path: op.Path, process: op.Process}
+		return observer{path: op.Path, process: op.Process, key: key}
 	}
-	return observer{path: op.Path, node: op.Node}
+	return observer{path: op.Path, node: op.Node, key: key}
+}
+
+// observerOfReader returns the observer of a transaction that read. On a path that is ordered only per key, that is the
+// observer of its first key. A transaction that read several keys there is still judged as one snapshot.
+func (g *graph) observerOfReader(i int32) observer {
+	op := &g.Operations[i]
+	for s, to, _ := g.steps(i); s < to && g.isPerKey[op.Path]; s++ {
+		if key, changes := g.Data.StepKey(s); !changes {
+			return observerOf(op, key)
+		}
+	}
+	return observerOf(op, allKeys)
+}
+
+// momentOf returns the last moment of an observer.
+func momentOf(moments map[observer]*moment, who observer) *moment {
+	if moments[who] == nil {
+		moments[who] = &moment{node: nobody}
+	}
+	return moments[who]
+}
+
+// timeOfClients adds what time would add within each client, if the clocks showed that it made one transaction after another.
+func (g *graph) timeOfClients() {
+	clients := make(map[observer]*moment)
+	observers := make(map[observer]*moment)
+	for node, i := range g.rest {
+		op := &g.Operations[i]
+		reads, writes := g.does(i)
+		own := momentOf(clients, observer{process: op.Process})
+		if writes {
+			g.begin(own, int32(node), realtime)
+		}
+		if op.Outcome != histories.Happened {
+			continue
+		}
+		g.pass(own, int32(node), realtime)
+		if reads {
+			who := g.observerOfReader(i)
+			who.process = op.Process
+			g.begin(momentOf(observers, who), int32(node), observed)
+			g.pass(momentOf(observers, who), int32(node), observed)
+		}
+	}
 }
 
 // time adds the order in real time: for all transactions, and for the reads of each
@@ -277,15 +329,11 @@ func (g *graph) time() {
 		if i == ^noEvent || g.node[i] == nobody {
 			continue
 		}
-		op, node := &g.Operations[i], g.node[i]
+		node := g.node[i]
 		reads, writes := g.does(i)
 		var seen *moment
 		if reads {
-			who := observerOf(op)
-			if seen = observers[who]; seen == nil {
-				seen = &moment{node: nobody}
-				observers[who] = seen
-			}
+			seen = momentOf(observers, g.observerOfReader(i))
 		}
 		e := timeRead
 		if writes {

@@ -93,6 +93,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	if err != nil {
 		return err
 	}
+	r.IsPartial = true
 	clean := len(certain.found.some) == 0
 	if err := certain.result(r); err != nil {
 		return err
@@ -108,6 +109,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 			r.addNoOrder(certain, witness)
 		}
 	}
+	r.boundStaleness(certain)
 	orders := certain.orders()
 	if err := r.try(of, b, orders); err != nil || r.Lag != verdicts.Undecided || b.leave.Final <= 0 {
 		return err
@@ -176,7 +178,7 @@ func (r *Result) improve(tried *Result) {
 		}
 	}
 	if tried.Lag == verdicts.Holds && r.Lag == verdicts.Undecided {
-		r.Lag = verdicts.Holds
+		r.Lag, r.LagOrder = verdicts.Holds, tried.LagOrder
 	}
 }
 

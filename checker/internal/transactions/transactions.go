@@ -26,7 +26,7 @@ import (
 // transactional is what differs between the objects that transactions change.
 type transactional struct {
 	check func(*histories.History, isolation.Stop) (*isolation.Result, error)
-	// unsettled finds the old final reads if staleness was not measured. It may be nil.
+	// unsettled finds the old final reads if the order of writes is not known. It may be nil.
 	unsettled func(*prepare.Input) []oldFinalRead
 	addLost   func(*prepare.Input, *explain.Explainer, *findings.Path)
 }
@@ -68,6 +68,9 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise verdicts.L
 		v.Levels[l] = a
 	}
 	v.Levels[verdicts.Linearizable], v.Levels[verdicts.OrderedLag] = v.Levels[verdicts.StrictSerializable], found.Lag
+	if found.LagOrder != nil {
+		v.Commits, v.Snapshots = found.LagOrder.Commits, found.LagOrder.Snapshots
+	}
 	x := &explain.Explainer{History: c.History, Faults: c.Faults, LostInvocations: c.State.LostInvocations}
 	var contradictory []int32
 	for _, a := range found.Anomalies {
@@ -82,15 +85,18 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise verdicts.L
 	}
 	var stale []order.StaleRead
 	if found.Measured {
-		stale = measureTransactions(c, x, v, found.Stale)
-	} else if of.unsettled != nil && v.Levels[verdicts.OrderedLag] != verdicts.Violated {
+		stale = measureTransactions(c, v, found)
+	}
+	switch {
+	case found.Measured && !found.IsPartial:
+		addStaleFinalReads(c, x, v, found.Stale)
+	case of.unsettled != nil && v.Levels[verdicts.OrderedLag] != verdicts.Violated:
 		for _, s := range of.unsettled(c) {
 			addStuck(c, x, v, s.Stale)
 			contradictory = append(contradictory, s.Op)
 		}
 	}
-	// Read uncommitted says that the writes of the keys have an order.
-	v.BoundStaleness(c, stale, stale, found.Measured && v.Levels[verdicts.ReadUncommitted] == verdicts.Holds)
+	boundStaleness(c, v, found)
 	measured := stale
 	kinds := slices.Collect(maps.Keys(v.AnomalyCounts))
 	if !found.Measured || !findings.HasAllStaleReads(c.Model, v.Levels[verdicts.Linearizable], v.Levels[verdicts.OrderedLag], v.Measured, kinds) {
@@ -132,20 +138,48 @@ func whyFailed(x *explain.Explainer, ops []int32) (clauses string) {
 	return clauses
 }
 
-// measureTransactions adds how stale the reads were, and returns the stale ones.
-func measureTransactions(c *prepare.Input, x *explain.Explainer, v *findings.Path, found []isolation.Stale) (stale []order.StaleRead) {
+// staleReads adds to each stale transaction how stale it was.
+func staleReads(h *histories.History, found []isolation.Stale) (stale []order.StaleRead) {
 	for _, s := range found {
-		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.History, s.Missed, s.Op), Behind: s.Behind, StepKey: s.Key})
-		if c.History.Operations[s.Op].Invoked > recorded.FinalReads(c.History) {
-			addStuck(c, x, v, s)
-		}
+		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(h, s.Missed, s.Op), Behind: s.Behind, StepKey: s.Key})
 	}
+	return stale
+}
+
+// measureTransactions adds how stale the reads were, and returns the stale ones.
+func measureTransactions(c *prepare.Input, v *findings.Path, found *isolation.Result) []order.StaleRead {
+	stale := staleReads(c.History, found.Stale)
 	all := order.NewView(c.History, order.EveryPath)
 	v.Measured = true
+	v.LowerBounds = found.IsLowerBound && len(stale) > 0
 	v.Nodes = findings.ByNode(&all, stale)
 	v.MeasureStaleness(stale)
 	v.Convergence = findings.ConvergenceAfterFaults(c.History, c.Faults, stale)
 	return stale
+}
+
+// boundStaleness adds the bounds on staleness, after measureTransactions, and the certificate of the upper one.
+func boundStaleness(c *prepare.Input, v *findings.Path, found *isolation.Result) {
+	hasOrder := found.Writers != nil && v.Levels[verdicts.ReadUncommitted] != verdicts.Violated
+	inOrder := staleReads(c.History, found.StaleInOrder)
+	v.BoundStaleness(c, v.Stale, inOrder, hasOrder || v.Levels[verdicts.Linearizable] == verdicts.Holds)
+	if !hasOrder {
+		return
+	}
+	v.WritersOfKeys, v.WritersForLosses = found.Writers, found.WritersForLosses
+	if most, _ := findings.Summary(inOrder); most != v.StalenessMS {
+		v.StalenessMostMS = &most
+	}
+}
+
+// addStaleFinalReads adds an anomaly for each stale transaction that began after the system had settled.
+func addStaleFinalReads(c *prepare.Input, x *explain.Explainer, v *findings.Path, stale []isolation.Stale) {
+	final := recorded.FinalReads(c.History)
+	for _, s := range stale {
+		if c.History.Operations[s.Op].Invoked > final {
+			addStuck(c, x, v, s)
+		}
+	}
 }
 
 // countTransactions fills in how much was checked.
@@ -199,14 +233,14 @@ func addCausalLevelsOfTransactions(ctx context.Context, c *prepare.Input, v *fin
 	propagate := func() { verdicts.ApplyImplications(v.Levels) }
 	decide := func(asked causal.Level, stop causal.Stop) causal.Result {
 		result := causal.CheckTransactions(c.History, &c.Spec, asked, stop)
-		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
+		// Each of these levels makes two demands:
 		//
-		//   - Transactions are read-atomic. Package isolation has already checked that, and its answer is in
-		//     v.Levels[ReadAtomic].
-		//   - The order of each client's transactions is kept. CheckTransactions checks that.
+		//   - Transactions are read-atomic, so that none read an aborted write, for example. Package isolation has already
+		//     checked that, and its answer is in v.Levels[ReadAtomic].
+		//   - The order of each client's transactions is kept, and perhaps causality. CheckTransactions checks that.
 		//
 		// So a pass of CheckTransactions counts only if the first demand is met too.
-		if asked == causal.ReadAtomic && v.Levels[verdicts.ReadAtomic] != verdicts.Holds {
+		if v.Levels[verdicts.ReadAtomic] != verdicts.Holds {
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
 		}

@@ -9,7 +9,9 @@ type Replay struct {
 	states []state
 	// stateOf has, for each operation, the index of the state that it made or returned, or none.
 	stateOf []int32
-	objects Objects
+	// transactionOf is nil unless h has the steps of transactions as plain operations. It then has the transaction of each.
+	transactionOf []int32
+	objects       Objects
 	// addedAgain has, for some states of sets, the position at which their element was next added after it had been
 	// acknowledged.
 	addedAgain map[int32]int32

@@ -18,7 +18,7 @@ type StaleRead struct {
 // StaleReads yields the stale reads in order of invocation.
 func (r *Replay) StaleReads(yield func(StaleRead) bool) {
 	for i := range int32(len(r.stateOf)) {
-		if missed := r.missedBy(i); missed != none && !yield(StaleRead{Read: i, Missed: missed}) {
+		if missed := r.missedBy(i); missed != none && !yield(StaleRead{Read: r.asRecorded(i), Missed: r.asRecorded(missed)}) {
 			return
 		}
 	}
