@@ -90,7 +90,6 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		rest.Faults = asRecorded.Faults
 		return checkInSteps(ctx, rest, log, o) // which may prove further losses
 	}
-	facts.addMissedChanges(checked.missedChanges)
 
 	// 4. Apply the requirements to these facts.
 	v.decide(h, facts, &o)

@@ -39,8 +39,6 @@ type analysis struct {
 	silentReads []int
 	// doubts say why the history shows less than it seems to, whatever is required.
 	doubts []verdicts.Note
-	// missedChanges counts what addMissedChanges has added.
-	missedChanges int
 }
 
 // analyze adds the silent paths and the doubts to what package loss has found.
@@ -62,16 +60,6 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 	return a
 }
 
-// addMissedChanges adds the signs of a loss that the check of a coordination service has found. Package loss cannot
-// tell which changes the read of a folder lacks.
-func (a *analysis) addMissedChanges(signs []string) {
-	a.missedChanges = len(signs)
-	if len(signs) > 0 && a.Evidence.Sign == "" {
-		a.Evidence.Sign = signs[0]
-		a.Evidence.Remedy = "to tell, record the event final-reads, and read every folder after it"
-	}
-}
-
 // decide completes v, which has the levels of each path, from the analysis of the whole history and the
 // requirements in o. A fact changes a level, and not directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does. The exception is a silent path: it has no
@@ -79,7 +67,7 @@ func (a *analysis) addMissedChanges(signs []string) {
 //
 // The order of the steps matters, since later ones read what earlier ones have set. It is also the order of the warnings.
 func (v *draft) decide(h *histories.History, a analysis, o *Options) {
-	v.Facts = verdicts.Facts{UnexplainedMisses: len(a.Misses.Unexplained) + a.missedChanges, HasUncheckedWork: hasUncheckedWork(h)}
+	v.Facts = verdicts.Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
 
 	// 1. The facts that can violate ordered lag.
 	v.decideDualLeader(h, a.DualLeader, o)

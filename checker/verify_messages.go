@@ -60,6 +60,7 @@ func verifyMessages(c *prepare.Input, found *findings.Path, replay replayedMessa
 	return checked
 }
 
+// verifyCoordination has ordered lag and staleness verified. For losses and leaders, it passes the replay on.
 func verifyCoordination(c *prepare.Input, found *findings.Path) pathCertificate {
 	replay, refusal := verify.ReplayCoordination(c.History, found.HiddenSteps)
 	if refusal != nil {
@@ -70,10 +71,7 @@ func verifyCoordination(c *prepare.Input, found *findings.Path) pathCertificate 
 	if refusal := replay.NoStaleRead(); claimsFreshReads && refusal != nil {
 		withdrawLevel(found, verdicts.Linearizable, refusal)
 	}
-	if len(found.MissedChanges) == 0 {
-		refusal = replay.NoLostChanges()
-		checked.claims = append(checked.claims, answeredClaim(verdicts.AboutLostWrites, refusal), answeredClaim(verdicts.AboutDivergence, refusal))
-	}
+	checked.replay = func() ([][]int32, *verify.Replay, error) { return nil, replay.ReplayOfFolders(), nil }
 	if boundStalenessByOrder(c.History, found, replay) {
 		checked.claims = append(checked.claims, answeredClaim(verdicts.AboutStaleness, nil))
 	}

@@ -5,27 +5,41 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-func TestAChangeThatAFolderLacksIsKeptOnlyIfALaterReadHasIt(t *testing.T) {
-	const missed = "a create k {:name :n} -> {:zxid 1}; b read k {:zxid 0}; "
-	for story, want := range map[string]verdicts.LossStatus{
-		missed + "a read j {:zxid 0}":                verdicts.LossUnknown,
-		missed + "a read k {:zxid 1 :children [:n]}": verdicts.LossNone,
+func TestAChangeThatAFolderLacksFollowsTheRulesAboutLostWrites(t *testing.T) {
+	const (
+		created  = "a leads; a create k {:name :n} -> {:zxid 1}; "
+		failover = "start-kill a; 1s b leads; "
+		lacks    = "b read k {:zxid 0}; "
+	)
+	for story, isKept := range map[string]bool{
+		created + lacks:            true,
+		created + failover + lacks: false,
+		created + failover + lacks + "b read k {:zxid 1 :children [:n]}": true,
 	} {
-		v, err := checker.Check(t.Context(), script.History(t, story), checker.Options{})
+		h := script.History(t, story)
+		v, err := checker.Check(t.Context(), h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := v.JudgeLoss(); got.Status != want || v.Levels[checker.OrderedLag] != checker.Holds {
-			t.Errorf("%s: got %+v and %v", story, got, v.Levels)
+		if got := v.JudgeLoss(); (got.Status == verdicts.LossNone) != isKept {
+			t.Errorf("%s: got %+v", story, got)
 		}
 		for _, about := range []verdicts.About{verdicts.AboutLostWrites, verdicts.AboutDivergence} {
-			if answer, wasAsked := v.Verification(about); wasAsked != (want == verdicts.LossNone) || answer.Refusal != "" {
+			if answer, wasAsked := v.Verification(about); wasAsked != isKept || answer.Refusal != "" {
 				t.Errorf("%s: the verifier was asked about %s: %v, and says %q", story, about, wasAsked, answer.Refusal)
 			}
+		}
+		replay, err := verify.ReplayCoordination(h, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if refusal := replay.ReplayOfFolders().NoLostWrites(h, nil); (refusal == nil) != isKept {
+			t.Errorf("%s: the verifier alone says %v", story, refusal)
 		}
 	}
 }

@@ -20,8 +20,6 @@ import (
 // checkedReads is what the checks of the levels pass on to the later steps.
 type checkedReads struct {
 	stale []loss.StaleReads
-	// missedChanges is findings.Path.MissedChanges.
-	missedChanges []string
 	pathCertificate
 }
 
@@ -44,7 +42,7 @@ type claim struct {
 
 // verifyPath has the claims of one check verified, and takes back those that are refused.
 func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads {
-	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}, missedChanges: found.MissedChanges}
+	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}}
 	switch c.Model.Subject {
 	case verdicts.OfObjects:
 		checked.pathCertificate = verifyObjects(c, path, found)

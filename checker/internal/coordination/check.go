@@ -36,7 +36,6 @@ type Result struct {
 	// HiddenSteps is the certificate: what must be added to the answers to give an order. It means nothing if an answer is
 	// Unexplained.
 	HiddenSteps []verify.HiddenStep
-	Missed      []MissedChange
 	// What was tested: acknowledged changes, sessions whose nodes were seen to go, elections
 	// that were won, and watches that were due.
 	Changes, Ended, Elections, Watches int
@@ -113,7 +112,6 @@ func Check(h *histories.History, final int32) (*Result, error) {
 		c.checkUnknownChanges(n)
 	}
 	c.findOrphans(orders)
-	c.Missed = findMissedChanges(orders)
 	c.Unexplained = -1
 	c.MaybeStale = -1
 	ordered, current := c.followReads(orders)

@@ -35,8 +35,6 @@
 // Reads move forward for each session. Reads that name no session must do so for the node that answered,
 // or else for their client.
 //
-// An acknowledged change that a read lacks counts as kept only if a later read of its folder has it.
-//
 // The levels are linearizable, ordered-lag and none. A proof has only a few operations.
 //
 // In the examples in this package, each operation ends before the one on the next line begins. The

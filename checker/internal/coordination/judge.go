@@ -58,9 +58,6 @@ func Judge(c *prepare.Input, promise verdicts.Level) (*findings.Path, error) {
 	v.Summary = fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
 		english.Count(found.Changes, "change"), english.Count(found.Elections, "election"), english.Count(found.Ended, "session"), english.Count(found.Watches, "watch"))
 	v.HiddenSteps = found.HiddenSteps
-	for _, missed := range found.Missed {
-		v.MissedChanges = append(v.MissedChanges, fmt.Sprintf("no read shows that the service kept the %s, which is missing in the %s", x.Text(missed.Change), x.Text(missed.Read)))
-	}
 	// Final reads are made after the system has settled. Without them, a node that is stuck looks like
 	// a node that is only late.
 	if recorded.FinalReads(c.History) == histories.Open {

@@ -54,8 +54,8 @@ func confirm(t *testing.T, h *histories.History, r *Result, lines []string) {
 	if isFresh := len(r.Stale) == 0 && r.MaybeStale < 0; isFresh != (replay.NoStaleRead() == nil) {
 		t.Fatalf("the verifier finds %v stale, and the check %+v, in\n%s", replay.StaleReads, r, strings.Join(lines, "\n"))
 	}
-	if refusal := replay.NoLostChanges(); (refusal == nil) != (len(r.Missed) == 0) {
-		t.Fatalf("the verifier says %v, and the check misses %v, in\n%s", refusal, r.Missed, strings.Join(lines, "\n"))
+	if shared := slices.Collect(replay.ReplayOfFolders().StaleReads); !slices.Equal(shared, replay.StaleReads) {
+		t.Fatalf("the replay of the folders has the stale reads %v, want %v, in\n%s", shared, replay.StaleReads, strings.Join(lines, "\n"))
 	}
 }
 
@@ -118,15 +118,9 @@ func TestTheVerifierNamesItsReason(t *testing.T) {
 		{verify.ErrFolderGoesBack, nil, []string{create, "read j {:zxid 2 :session :w}", "read k {:zxid 0 :session :w}"}},
 		{verify.ErrFolderStaleAtEnd, nil, []string{create, "final-reads", read("k", 0, "")}},
 		{verify.ErrWatchMissed, nil, []string{"read k {:zxid 0 :session :w}", "read k {:zxid 2 :session :w :notified false}"}},
-		{verify.ErrChangeNotKept, nil, []string{create, read("k", 1, ":a", " :session :v"), read("k", 0, "", " :session :w")}},
-		{nil, nil, []string{create, read("k", 0, "", " :session :w"), read("k", 1, ":a", " :session :v")}},
 	} {
 		h, _ := checkedHistory(t, c.lines)
-		replay, refusal := verify.ReplayCoordination(h, c.steps)
-		if refusal == nil {
-			refusal = replay.NoLostChanges()
-		}
-		if !errors.Is(refusal, c.want) {
+		if _, refusal := verify.ReplayCoordination(h, c.steps); !errors.Is(refusal, c.want) {
 			t.Errorf("got %v, want %v, for\n%s", refusal, c.want, strings.Join(c.lines, "\n"))
 		}
 	}

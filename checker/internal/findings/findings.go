@@ -33,9 +33,6 @@ type Path struct {
 	// Takings is the certificate for message queues, and HiddenSteps that for coordination.
 	Takings     []verify.Taking
 	HiddenSteps []verify.HiddenStep
-	// MissedChanges has a sentence for each folder of a coordination service in which a read lacks an acknowledged change
-	// that no later read has.
-	MissedChanges []string
 	// Commits and Snapshots replace Order for transactions, as isolation.LagOrder says. WritersOfKeys replaces OrdersOfKeys:
 	// it has the transactions that wrote each key of the steps, in order. WritersForLosses has such orders with few stale
 	// observers. All may be nil.

@@ -229,7 +229,7 @@ func (q *queue) settle(x *explain.Explainer, a *account) (takings []verify.Takin
 			taker := q.unknownTaker(h, n-most)
 			takings = append(takings, verify.Taking{Enqueue: m.put, Taker: taker})
 			a.advice = adviceOnUnknownTaker
-			tell(verdicts.KindUnseen, "%s, and it may have gone to the %s, since the queue was then found empty: %s", m.put, taker, m.empty)
+			tell(verdicts.KindUnseen, "%s, and it may have gone to the %s, and the queue was found empty: %s", m.put, taker, m.empty)
 		case isRepeated:
 			tell(verdicts.KindUnseen, "%s, and no delivery of that value was left for it when the history ended", m.put)
 		default:

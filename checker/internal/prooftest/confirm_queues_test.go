@@ -21,8 +21,15 @@ var ofMessageQueues = []confirmer{
 			return put.failed() && delivers(take, put) && p.isSurplus(take, put.argument)
 		})
 	}),
-	claim("lost-write unseen", "nobody (took|had taken) it", func(p *proof) bool {
+	claim("lost-write unseen", "nobody took it|no consumer had returned it", func(p *proof) bool {
 		return p.shown[0].function == "enqueue" && p.shown[0].happened() && deliveries(p.all, p.shown[0].argument) == 0
+	}),
+	claim("unseen", "may have gone to", func(p *proof) bool {
+		return p.showsPair(func(put, empty *operation) bool {
+			mayHaveTaken := func(op *operation) bool { return op.function != "enqueue" && op.isUnknown() && !empty.precedes(op) }
+			isEmpty := empty.happened() && (empty.function == "drain" || (empty.function == "dequeue" && empty.result.IsNil()))
+			return put.function == "enqueue" && put.precedes(empty) && isEmpty && some(p.shown, mayHaveTaken)
+		})
 	}),
 	claim("lost-write unseen", "no delivery", func(p *proof) bool {
 		m := p.shown[0].argument

@@ -12,7 +12,8 @@ import (
 
 // The files coordination*.go confirm passes of the model coordination. The zxids put all answers in one order, and the
 // certificate adds the steps that no answer tells. This file replays that order, coordination_service.go says what each
-// step does, and coordination_reads.go compares the reads with real time.
+// step does, and coordination_reads.go compares the reads with real time. coordination_folders.go passes the result on to the
+// definitions that all models share.
 
 // The reasons to refuse an order by zxid.
 var (
@@ -157,15 +158,22 @@ func (c *Coordination) orderByZxid(hidden []HiddenStep) (order []*znodeOp, _ err
 		}
 		order = append(order, &op)
 	}
-	for _, isChange := range []bool{true, false} {
-		for _, op := range c.answers {
-			if op.isChange() == isChange {
-				order = append(order, op)
-			}
-		}
-	}
+	order = append(order, c.changesThenReads()...)
 	slices.SortStableFunc(order, func(a, b *znodeOp) int { return cmp.Compare(a.zxid, b.zxid) })
 	return order, nil
+}
+
+// changesThenReads returns the answers so that a stable sort by zxid puts each change before the reads that show it.
+func (c *Coordination) changesThenReads() []*znodeOp {
+	var changes, reads []*znodeOp
+	for _, op := range c.answers {
+		if op.isChange() {
+			changes = append(changes, op)
+		} else {
+			reads = append(reads, op)
+		}
+	}
+	return append(changes, reads...)
 }
 
 // noZxid is below all zxids.

@@ -2,7 +2,6 @@ package verify
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -14,7 +13,6 @@ var (
 	ErrFolderStaleAtEnd = errors.New("a final read lacks a change")
 	ErrFolderStale      = errors.New("a read lacks a change that was known before it began")
 	ErrWatchMissed      = errors.New("a read shows a change before the watch for it had fired")
-	ErrChangeNotKept    = errors.New("a read lacks an acknowledged change, and no later read has it")
 )
 
 // zxidObserver is the session of an answer. For a read without a session, it is the node, or else the client.
@@ -35,18 +33,18 @@ func (op *znodeOp) observerOfZxid() (_ zxidObserver, exists bool) {
 	return zxidObserver{client: op.Process}, !op.isChange()
 }
 
-// risingZxidsBy groups some of the answers.
-func risingZxidsBy[K comparable](answers []*znodeOp, groupOf func(*znodeOp) (_ K, counts bool)) map[K]risingZxids {
-	groups := map[K]risingZxids{}
-	for _, op := range answers {
-		if key, counts := groupOf(op); counts {
-			groups[key] = append(groups[key], op)
+// zxidsOfObservers returns what each observer has seen.
+func (c *Coordination) zxidsOfObservers() map[zxidObserver]risingZxids {
+	seen := map[zxidObserver]risingZxids{}
+	for _, op := range c.answers {
+		if observer, exists := op.observerOfZxid(); exists {
+			seen[observer] = append(seen[observer], op)
 		}
 	}
-	for key, group := range groups {
-		groups[key] = newRisingZxids(group)
+	for observer, answers := range seen {
+		seen[observer] = newRisingZxids(answers)
 	}
-	return groups
+	return seen
 }
 
 // followReads compares each read with the zxids that its observer, and anybody, had seen before it began. It returns
@@ -57,7 +55,7 @@ func (c *Coordination) followReads(folders []znodeFolder) (stale []StaleRead, _ 
 		key     int32
 	}
 	setBy := map[watch]*znodeOp{}
-	seen := risingZxidsBy(c.answers, (*znodeOp).observerOfZxid)
+	seen := c.zxidsOfObservers()
 	final := finalReadsBegin(c.h)
 	for _, read := range c.answers {
 		if read.isChange() {
@@ -102,21 +100,4 @@ func (c *Coordination) Staleness() (longest time.Duration) {
 		longest = max(longest, time.Duration(read.Call-missed.Return))
 	}
 	return longest
-}
-
-// NoLostChanges confirms that whenever a read lacked an acknowledged change of its folder, a read that began later
-// had that change.
-func (c *Coordination) NoLostChanges() error {
-	acknowledged := risingZxidsBy(c.answers, func(op *znodeOp) (int32, bool) { return op.Key, op.isChange() })
-	highestLater := make([]int64, len(c.h.Keys)) // by folder, among this read and the later ones
-	for _, read := range slices.Backward(c.answers) {
-		if read.isChange() {
-			continue
-		}
-		highestLater[read.Key] = max(highestLater[read.Key], read.zxid)
-		if acknowledged[read.Key].before(read.Operation) > highestLater[read.Key] {
-			return refuseAt(read.Operation, ErrChangeNotKept)
-		}
-	}
-	return nil
 }

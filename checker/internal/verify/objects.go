@@ -22,6 +22,8 @@ type Objects struct {
 	IgnoresNilReads bool
 	// AllowsStuckNodes is set if the user accepts stale final reads.
 	AllowsStuckNodes bool
+	// areFolders is set only by Coordination.ReplayOfFolders.
+	areFolders bool
 }
 
 // AllPaths is the Path with which all reads count.
@@ -39,7 +41,10 @@ func (o *Objects) isRead(op *histories.Operation) bool {
 }
 
 // keepsAllChanges reports whether no change overwrites an earlier one.
-func (o *Objects) keepsAllChanges() bool { return o.AreSets || o.AreCounters || o.AreBanks }
+func (o *Objects) keepsAllChanges() bool {
+	areSums := o.AreCounters || o.AreBanks
+	return areSums || o.AreSets || o.areFolders
+}
 
 // areRegisters reports whether a write leaves the value that valueLeftBy returns, unless it is an append.
 func (o *Objects) areRegisters() bool { return !o.keepsAllChanges() && o.UserModel == nil }

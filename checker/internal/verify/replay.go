@@ -18,6 +18,8 @@ type Replay struct {
 	// spareAdds has, for each state of a counter, the first invocation of an addition of unknown outcome that the state
 	// does not include. It is nil for other objects.
 	spareAdds []int32
+	// missedOf has StaleRead.Missed for each stale read of a folder, which the states do not tell. It is nil for other objects.
+	missedOf map[int32]int32
 	// user is nil unless the objects have a UserModel.
 	user *userReplay
 }
@@ -99,6 +101,12 @@ func (r *Replay) addKey(w *walk, key int32, order []int32) error {
 			s.ack = s.ack.orEarlier(completion{i, op.Completed})
 		}
 	}
+	r.noteNewerStates(first)
+	return nil
+}
+
+// noteNewerStates completes the states of the last key, which begin at the index first.
+func (r *Replay) noteNewerStates(first int) {
 	newerAck := never
 	newerShown := never
 	for n := len(r.states) - 1; n >= first; n-- {
@@ -108,7 +116,6 @@ func (r *Replay) addKey(w *walk, key int32, order []int32) error {
 		newerAck = newerAck.orEarlier(s.ack)
 		newerShown = newerShown.orEarlier(s.shown)
 	}
-	return nil
 }
 
 // stateOfAddition returns the first state of a set that had the element of an addition.

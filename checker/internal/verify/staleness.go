@@ -26,6 +26,9 @@ func (r *Replay) StaleReads(yield func(StaleRead) bool) {
 
 // missedBy returns StaleRead.Missed, or none if the operation is no stale read.
 func (r *Replay) missedBy(i int32) int32 {
+	if missed, isStale := r.missedOf[i]; isStale {
+		return missed
+	}
 	op := &r.h.Operations[i]
 	if !r.objects.isRead(op) || r.stateOf[i] == none {
 		return none

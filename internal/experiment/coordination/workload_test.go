@@ -56,6 +56,11 @@ func TestAnHonestStorePasses(t *testing.T) {
 		if !settled || v.Kept != verdicts.Holds {
 			t.Fatalf("seed %d: settled %v, %s: %+v", seed, settled, v.Reason, v.Anomalies)
 		}
+		for _, about := range []verdicts.About{verdicts.AboutLevel, verdicts.AboutLostWrites, verdicts.AboutDivergence} {
+			if answer, wasAsked := v.Verification(about); !wasAsked || answer.Refusal != "" {
+				t.Errorf("seed %d: the verifier was asked about %s: %v, and says %q", seed, about, wasAsked, answer.Refusal)
+			}
+		}
 		stale, unknown = stale+v.StaleReads, unknown+v.Unknown
 	}
 	if stale == 0 || unknown == 0 {
