@@ -72,7 +72,7 @@ func TestLinearizationOfRegistersAgreesWithEveryOrder(t *testing.T) {
 
 func TestLinearizationOfOtherObjectsAgreesWithEveryOrder(t *testing.T) {
 	generators := map[*model.Model]func(*rand.Rand) (*histories.History, model.Spec){}
-	for _, m := range []*model.Model{model.Counter, model.Set, model.Queue, model.Stack, model.PriorityQueue} {
+	for _, m := range []*model.Model{model.Counter, model.Set, model.Queue, model.UnorderedQueue, model.Stack, model.PriorityQueue} {
 		generators[m] = func(r *rand.Rand) (*histories.History, model.Spec) {
 			h, _, spec := modeltest.ObjectHistory(r, m, 3, 3+r.IntN(5), r.IntN(3))
 			h.Keys = []histories.Value{histories.Nil}
