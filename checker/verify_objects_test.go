@@ -187,8 +187,8 @@ func TestOrderedLagIsVerifiedDespiteAllowedAnomalies(t *testing.T) {
 
 func TestLossesAreVerifiedIfEachKeyHasItsOwnOrder(t *testing.T) {
 	t.Parallel()
-	h := script.History(t, "a leads; a write x 1; a write y 1; b read y 1; b read x nil; final-reads; b read x 1; b read y 1")
-	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
+	h := script.History(t, "a leads; a add x 1; a add y 1; b read y 1; b read x 0; final-reads; b read x 1; b read y 1")
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Counter, Promise: checker.None})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,6 +35,12 @@ import (
 // it again with the position at which the system had settled, to find nodes that never caught up.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answer {
 	j.commonOrder = nil
+	// The search for all keys treats appends as writes of a register, and so is much faster for them than searchLag.
+	if j.Spec.Model == model.KeyValue {
+		if j.commonOrder = j.findCommonOrder(ctx, final).Sequence; j.commonOrder != nil {
+			return verdicts.Holds
+		}
+	}
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
 	if slices.Contains(answers, verdicts.Violated) {
 		return verdicts.Violated
