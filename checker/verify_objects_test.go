@@ -185,6 +185,18 @@ func TestOrderedLagIsVerifiedDespiteAllowedAnomalies(t *testing.T) {
 	}
 }
 
+func TestAKeyThatOnlyAnotherPathReadsLeavesTheOrderOfAPathWhole(t *testing.T) {
+	t.Parallel()
+	h := script.History(t, "default path=local; a add x 2; a add x -1; b read x 2; b read x 1; a read y 0 path=quorum")
+	v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Counter, Promise: checker.OrderedLag})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if verification, exists := v.Verification(verdicts.AboutLevel); !exists || verification.Refusal != "" {
+		t.Errorf("got the verifications %v", v.Facts.Verifications)
+	}
+}
+
 func TestLossesAreVerifiedIfEachKeyHasItsOwnOrder(t *testing.T) {
 	t.Parallel()
 	h := script.History(t, "a leads; a add x 1; a add y 1; b read y 1; b read x 0; final-reads; b read x 1; b read y 1")

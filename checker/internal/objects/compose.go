@@ -52,7 +52,10 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 	limited := j.linear.Answer == linear.Undecided || j.answers[verdicts.Linearizable] == verdicts.Undecided
 	if promise.IsAboutSessions() {
 		reason, limited = findings.AddCausalLevels(ctx, j.Input, v, j.decideCausal, j.applyImplications)
-	} else if j.lacksClientOrder {
+	}
+	// A pass of linearizability needs this search even if the promise is another level, unless that has answered it.
+	isPassUnconfirmed := j.isLinearizable() && j.answers[verdicts.Sequential] != verdicts.Holds
+	if j.lacksClientOrder && (!promise.IsAboutSessions() || isPassUnconfirmed) {
 		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
 	}
 	v.Order = j.findSequence(ctx)
@@ -165,7 +168,7 @@ func (j *judgement) warn(v *findings.Path) {
 	if j.stale.Measured && !j.stale.Exact && !j.unclassified() { // which has its own warning on the order
 		v.Warn(verdicts.CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
 	}
-	if j.lacksClientOrder && v.Levels[verdicts.OrderedLag] != verdicts.Violated && !v.Promise.IsAboutSessions() {
+	if j.lacksClientOrder && v.Levels[verdicts.Linearizable] == verdicts.Undecided && !v.Promise.IsAboutSessions() {
 		v.Warn(verdicts.CodeClientsOverlap, ClientsOverlapText)
 	}
 	if late := j.lateWrite(); late != "" {

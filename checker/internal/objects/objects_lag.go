@@ -35,8 +35,8 @@ import (
 // it again with the position at which the system had settled, to find nodes that never caught up.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answer {
 	j.commonOrder = nil
-	// The search for all keys treats appends as writes of a register, and so is much faster for them than searchLag.
-	if j.Spec.Model == model.KeyValue {
+	// The search for all keys has rules for appends and sums, and so is much faster for them than searchLag.
+	if j.Spec.Model == model.KeyValue || j.Spec.Model == model.CounterWithSums {
 		if j.commonOrder = j.findCommonOrder(ctx, final).Sequence; j.commonOrder != nil {
 			return verdicts.Holds
 		}
@@ -46,7 +46,7 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answ
 		return verdicts.Violated
 	}
 	for key := range answers {
-		if answers[key] == "" {
+		if answers[key] == "" && len(j.view.Keys[key]) > 0 {
 			answers[key] = j.searchLag(ctx, int32(key), final)
 		}
 		if answers[key] == verdicts.Violated {
