@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -132,7 +133,7 @@ func (s Finder) accountForMisses(ctx context.Context, orders [][]int32, isPathLi
 	search := s.newStaleSearch()
 	in := missed.Input{
 		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.timeline(),
-		Kind: s.model.ValueKind(), HasLists: s.hasLists(),
+		Kind: s.model.ValueKind(), HasLists: s.hasLists(), HasAppends: s.model.Object == model.KeyValue,
 		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
 	}

@@ -20,6 +20,8 @@ type Input struct {
 	// Kind says what the keys hold. HasLists is set if reads return lists, which Index treats as registers.
 	Kind     written.Kind
 	HasLists bool
+	// HasAppends is set if the function "append" adds to the text or list of a key, which other writes replace.
+	HasAppends bool
 	// Orders is nil, or has an order of each of History.Keys that explains all reads, as indexes into
 	// History.Operations.
 	Orders [][]int32
@@ -160,6 +162,8 @@ type accountant struct {
 	successors map[written.Key]map[*written.Write]successor
 	// opaque caches the reads of the keys that Index cannot interpret, since they need searches.
 	opaque map[written.Key]*growingReads
+	// appended caches the results of appendedValuesOf.
+	appended map[written.Key]*appendedValues
 }
 
 // NewAccount lists and explains the stale reads of a history.
@@ -168,6 +172,7 @@ func NewAccount(in Input) *Account { return accountWith(in, rules) }
 func accountWith(in Input, table []rule) *Account {
 	a := &accountant{Input: in, faults: recorded.Faults(in.History), writers: in.Timeline.Writers()}
 	a.successors = map[written.Key]map[*written.Write]successor{}
+	a.appended = map[written.Key]*appendedValues{}
 	a.final = recorded.FinalReads(in.History)
 	a.isSettled = recorded.Settled(in.History)
 	if in.Orders != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // keyReads is the reads of one key. There is an implementation for registers whose order is known, one for other
-// registers, and one for all other objects.
+// registers, one for keys with appends, and one for all other objects.
 type keyReads interface {
 	// entries yields the stale reads.
 	entries(yield func(Entry) bool)
@@ -27,8 +27,11 @@ type keyReads interface {
 
 // hasWritesThatReplace reports whether the entry's key is a register, of which a read shows only the last write.
 func (e *Entry) hasWritesThatReplace() bool {
-	_, isGrowing := e.source.(*growingReads)
-	return !isGrowing
+	switch e.source.(type) {
+	case *growingReads, *appendReads:
+		return false
+	}
+	return true
 }
 
 // entries yields the entries of all keys. The keys in transactions are negative.
@@ -53,6 +56,8 @@ func (a *accountant) readsOf(key written.Key) keyReads {
 		return a.newOrderedReads(key)
 	case a.Index.Register(key) != nil:
 		return &registerReads{accountant: a, key: key, register: a.Index.Register(key)}
+	case a.appendedValuesOf(key) != nil:
+		return a.newAppendReads(key)
 	}
 	return a.opaqueReads(key)
 }

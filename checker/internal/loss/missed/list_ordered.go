@@ -127,6 +127,9 @@ func (o *orderedReads) sourceOf(read *histories.Operation) *histories.Operation 
 }
 
 func (o *orderedReads) certainlyLacks(read *histories.Operation, write written.Entry) bool {
+	if values := o.appendedValuesOf(o.key); values != nil {
+		return values.certainlyLacks(read, write.Operation)
+	}
 	register := o.Index.Register(o.key)
 	return register != nil && (&registerReads{accountant: o.accountant, key: o.key, register: register}).certainlyLacks(read, write)
 }
