@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -85,7 +86,8 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	d := modelOf(h, v, o)
 	finder := loss.NewFinder(h, d, &o, state)
 	orders, replay, refusal := checked.replayKeys(h, finder)
-	facts := analyze(h, d, finder.Find(ctx, v.orderFacts(h.Paths), loss.Checked{Orders: orders, Stale: checked.stale}, log))
+	orderFacts := v.orderFacts(h.Paths)
+	facts := analyze(h, d, finder.Find(ctx, orderFacts, loss.Checked{Orders: orders, Stale: checked.stale}, log))
 	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
 		rest.Faults = asRecorded.Faults
 		return checkInSteps(ctx, rest, log, o) // which may prove further losses
@@ -109,9 +111,19 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 
 	// 6. Have the verifier confirm what could give a pass.
+	if state.HasOnlyLastLists { // the checks have inferred this log
+		log = nil
+	}
+	parts := partFinder{
+		h: h, asRecorded: asRecorded, log: log, options: &o, state: state, checked: checked.pathCertificate, isPathLinearizable: orderFacts.IsPathLinearizable,
+	}
+	certificate := lossCertificate{
+		replay: replay, refusal: refusal, log: log, restsOnLog: facts.Evidence.RestsOnLog, checked: checked.pathCertificate,
+		findPart: func() *verify.Replay { return parts.find(ctx) },
+	}
 	if !recorded.LacksRealTime(h) {
 		v.addClaimsOfPaths(checked.claims)
-		v.verifyLosses(asRecorded, lossCertificate{replay: replay, refusal: refusal, log: log, found: facts.Found}, &o)
+		v.verifyLosses(asRecorded, certificate, &o)
 		v.verifyOutages(asRecorded, d)
 		v.verifyLeaders(asRecorded, h, d, &o, state, replay)
 	}

@@ -78,7 +78,7 @@ func (m *miss) leaderAppliesLate() bool {
 		}
 	}
 	// A sum does not show which addition it lacks. It may be one that an earlier leader lost.
-	if m.isCounter(m.write) && m.holder.term > 0 && !m.hasWitness(m.clearsLeader) {
+	if m.objects.AreCounters && m.holder.term > 0 && !m.hasWitness(m.clearsLeader) {
 		return false
 	}
 	return m.write.Node != m.read.Node || m.laggingPaths()[m.read.Path]

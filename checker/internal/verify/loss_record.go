@@ -14,11 +14,16 @@ var ErrLogMayLackWrite = errors.New("the system's own log may lack an acknowledg
 func LogHasAllWrites(h *histories.History, log *histories.Log) error {
 	record := newSystemRecord(h, histories.StoreHas{}, log)
 	for i := range h.Operations {
-		if op := &h.Operations[i]; isAcknowledgedWrite(op) && !record.has(op) {
+		if op := &h.Operations[i]; changesKey(op) && !record.has(op) {
 			return fmt.Errorf("%w: that of event %d", ErrLogMayLackWrite, op.Invoked)
 		}
 	}
 	return nil
+}
+
+// changesKey reports whether an operation is an acknowledged write in a model that a log can describe.
+func changesKey(op *histories.Operation) bool {
+	return op.F != histories.Read && op.Outcome == histories.Happened
 }
 
 // isOnRecord reports whether the system itself is known to have each write that the read lacks.
@@ -63,7 +68,7 @@ func newSystemRecord(h *histories.History, store histories.StoreHas, log *histor
 	r.unlogged = map[histories.Pair]int{}
 	r.logged = map[versionOfKey]histories.Value{}
 	for i := range h.Operations {
-		if op := &h.Operations[i]; isAcknowledgedWrite(op) {
+		if op := &h.Operations[i]; changesKey(op) {
 			r.unlogged[r.pairOf(op)]++
 		}
 	}

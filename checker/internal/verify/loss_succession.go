@@ -25,8 +25,9 @@ type succession struct {
 // noTerm is the term of all that precedes the first one.
 const noTerm = -1
 
-// successionsOfKeys returns the succession of each of h.Keys. Keys with the same leaders share one.
-func successionsOfKeys(h, recorded *histories.History) []*succession {
+// successionsOfKeys returns the succession of each key of a replay. Keys with the same leaders share one.
+func successionsOfKeys(r *Replay, recorded *histories.History) []*succession {
+	h := r.h
 	leaderships := LeadershipsOf(recorded)
 	areWritesLeaderOnly := recorded.LeaderOnly().Writes
 	all := map[*Leadership]*succession{}
@@ -42,7 +43,7 @@ func successionsOfKeys(h, recorded *histories.History) []*succession {
 		ofKey[key] = all[led]
 	}
 	for i := range h.Operations {
-		if op := &h.Operations[i]; isAcknowledgedWrite(op) {
+		if op := &h.Operations[i]; r.isAcknowledgedWrite(op) {
 			acks := ofKey[op.Key].acks
 			acks[h.Nodes[op.Node]] = append(acks[h.Nodes[op.Node]], op)
 		}

@@ -20,7 +20,7 @@ const maxConcurrency = 100
 // nextVersionFollows reports whether the first later write that cannot have been lost with the write has a version that
 // counts it.
 func (m *miss) nextVersionFollows() bool {
-	if m.write.Version == histories.UnknownVersion || m.readerWentOnAsLeader() {
+	if !m.objects.areRegisters() || m.write.Version == histories.UnknownVersion || m.readerWentOnAsLeader() {
 		return false
 	}
 	for _, s := range m.states[m.stateOf[m.writeIndex]+1:] {

@@ -37,7 +37,7 @@ func (m *miss) showsWrite(read int32) bool {
 		return true
 	}
 	later := &m.h.Operations[m.states[m.stateOf[read]].write]
-	if m.objects.AreSets || later.Invoked > m.read.Completed {
+	if m.objects.keepsAllChanges() || later.Invoked > m.read.Completed {
 		return false
 	}
 	if later.Outcome != histories.Happened { // it may never have left its node
@@ -62,9 +62,16 @@ func (m *miss) clearsLeader(read int32) bool {
 		return false
 	}
 	if witness.Node == m.read.Node {
-		return witness.Completed > m.read.Invoked
+		return witness.Completed > m.read.Invoked || m.isBesideCache(witness)
 	}
 	return m.leaders.isAtLeader(witness) && m.leaders.termOf(witness) > m.leaders.lastTermOf(m.reader, m.leaders.termOf(m.read))
+}
+
+// isBesideCache reports whether the reader had returned the write on another path, since it took over and last restarted.
+// The path of the miss is then a cache of what the reader has.
+func (m *miss) isBesideCache(witness *histories.Operation) bool {
+	isInSameTerm := m.leaders.termOf(witness) == m.leaders.termOf(m.read)
+	return witness.Path != m.read.Path && isInSameTerm && !m.faults.mayHaveHit(m.reader, witness.Invoked, m.read.Completed, kills)
 }
 
 // clearsFollower reports whether a read counts as a witness if the reader has not led.
@@ -121,39 +128,26 @@ func (m *miss) isOnSuccessorsSide(witness *histories.Operation) bool {
 // mayBeOfOtherWrite reports whether a read would have returned the same if a write in its state had been lost. A register
 // may have got the same value again, and in a counter another addition may make up for the lost one.
 func (m *miss) mayBeOfOtherWrite(read int32) bool {
-	if m.isCounter(m.write) {
-		return m.spareAddition()[m.stateOf[read]] < m.h.Operations[read].Completed
+	if m.objects.AreCounters {
+		return m.mayBeMadeUp(read) || m.firstLaterAdd()[m.stateOf[read]] < m.h.Operations[read].Completed
 	}
 	return m.mayBeOfLaterWrite(read)
 }
 
-// isCounter reports whether a write adds to a sum.
-func (r *Replay) isCounter(write *histories.Operation) bool {
-	return write.F == histories.Add && !r.objects.AreSets
-}
-
-// findSpareAdditions returns, for each state of a counter, the position at which the first addition was sent that is not
-// in the state and did not fail. That is histories.Open if there is none.
-func (r *Replay) findSpareAdditions() []int32 {
-	firstUnplaced := slices.Repeat([]int32{histories.Open}, len(r.h.Keys))
-	for i := range r.h.Operations {
-		if op := &r.h.Operations[i]; op.F == histories.Add && op.Outcome == histories.Unknown && r.stateOf[i] == none {
-			firstUnplaced[op.Key] = min(firstUnplaced[op.Key], op.Invoked)
-		}
-	}
-	spare := make([]int32, len(r.states))
-	firstLater := histories.Open
+// findFirstLaterAdds returns, for each state of a counter, the position at which the first addition of any later state was
+// sent, or histories.Open.
+func (r *Replay) findFirstLaterAdds() []int32 {
+	firstLater := make([]int32, len(r.states))
+	first := histories.Open
 	for at, s := range slices.Backward(r.states) {
-		if s.write == none {
-			spare[at] = firstLater
-			firstLater = histories.Open
-			continue
+		firstLater[at] = first
+		if s.write == none { // the states before this one are of another key
+			first = histories.Open
+		} else {
+			first = min(first, r.h.Operations[s.write].Invoked)
 		}
-		write := &r.h.Operations[s.write]
-		spare[at] = min(firstLater, firstUnplaced[write.Key])
-		firstLater = min(spare[at], write.Invoked)
 	}
-	return spare
+	return firstLater
 }
 
 // readsByState has the reads of each state, as indexes into History.Operations.
@@ -165,7 +159,7 @@ type readsByState struct {
 func (g readsByState) of(state int32) []int32 { return g.reads[g.starts[state]:g.starts[state+1]] }
 
 func (r *Replay) groupReadsByState() readsByState {
-	isRead := func(i int) bool { return r.stateOf[i] != none && r.h.Operations[i].F == histories.Read }
+	isRead := func(i int) bool { return r.stateOf[i] != none && r.objects.isRead(&r.h.Operations[i]) }
 	starts := make([]int32, len(r.states)+1)
 	for i, at := range r.stateOf {
 		if isRead(i) {

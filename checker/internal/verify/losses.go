@@ -87,7 +87,7 @@ func (r *Replay) eachRead(visit func(read, next int32) error) error {
 	copies := make([][]lastRead, len(r.h.Keys))
 	for i := int32(len(r.stateOf)) - 1; i >= 0; i-- {
 		op := &r.h.Operations[i]
-		if op.F != histories.Read || r.stateOf[i] == none {
+		if !r.objects.isRead(op) || r.stateOf[i] == none {
 			continue
 		}
 		n := slices.IndexFunc(copies[op.Key], func(c lastRead) bool { return c.node == op.Node && c.path == op.Path })
@@ -118,7 +118,7 @@ type lossFacts struct {
 	successions   func() []*succession // by key
 	readsOfStates func() readsByState
 	newestFinal   func() map[int32]int32
-	spareAddition func() []int32
+	firstLaterAdd func() []int32
 	laggingPaths  func() []bool
 	versionCounts func() versionCounts
 }
@@ -129,10 +129,10 @@ func newLossFacts(r *Replay, recorded *histories.History, log *histories.Log) *l
 		lastReads: make([][]int32, len(r.h.Keys)),
 	}
 	f.record = sync.OnceValue(func() systemRecord { return newSystemRecord(r.h, recorded.StoreHas(), log) })
-	f.successions = sync.OnceValue(func() []*succession { return successionsOfKeys(r.h, recorded) })
+	f.successions = sync.OnceValue(func() []*succession { return successionsOfKeys(r, recorded) })
 	f.readsOfStates = sync.OnceValue(r.groupReadsByState)
 	f.newestFinal = sync.OnceValue(f.findNewestFinalStates)
-	f.spareAddition = sync.OnceValue(r.findSpareAdditions)
+	f.firstLaterAdd = sync.OnceValue(r.findFirstLaterAdds)
 	f.laggingPaths = sync.OnceValue(f.findLaggingPaths)
 	f.versionCounts = sync.OnceValue(func() versionCounts { return countVersions(r.h) })
 	return f
@@ -190,19 +190,19 @@ func (f *lossFacts) findNewestFinalStates() map[int32]int32 {
 	for i := int32(len(f.h.Operations)) - 1; i >= 0 && f.h.Operations[i].Invoked > f.final; i-- {
 		read := &f.h.Operations[i]
 		at := f.stateOf[i]
-		if read.F != histories.Read || at == none {
+		if !f.objects.isRead(read) || at == none {
 			continue
 		}
 		for f.states[at].write != none && f.h.Operations[f.states[at].write].Invoked > f.final {
 			at--
 		}
-		if write := f.states[at].write; write != none && f.contains(i, write) {
+		if write := f.states[at].write; write != none && (at == f.stateOf[i] || f.contains(i, write)) {
 			newest[read.Key] = max(newest[read.Key], at)
 		}
 	}
 	return newest
 }
 
-func isAcknowledgedWrite(op *histories.Operation) bool {
-	return op.F != histories.Read && op.Outcome == histories.Happened
+func (r *Replay) isAcknowledgedWrite(op *histories.Operation) bool {
+	return !r.objects.isRead(op) && op.Outcome == histories.Happened
 }

@@ -58,7 +58,7 @@ func (r *Replay) pathsOfLeaders(recorded *histories.History) []bool {
 	isOfLeaders := slices.Repeat([]bool{true}, len(r.h.Paths))
 	for i := range r.h.Operations {
 		op := &r.h.Operations[i]
-		if op.F != histories.Read || op.Outcome != histories.Happened {
+		if !r.objects.isRead(op) || op.Outcome != histories.Happened {
 			continue
 		}
 		if !hasLed[r.h.Nodes[op.Node]] || recorded.RoleAnswerOf(op).Role == histories.FollowerRole {

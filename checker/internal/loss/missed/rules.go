@@ -283,6 +283,9 @@ func (s *situation) appliesLate() bool {
 	if s.isAtRisk() || s.nodes.FailedLast(s.Write(), s.Read) {
 		return false
 	}
+	if s.mayLackInheritedAddition() {
+		return false
+	}
 	// It must have committed all the lacked writes itself.
 	for write := range s.Acknowledged {
 		if s.nodes.HolderOf(write).Node != s.holder.Node {
@@ -293,18 +296,33 @@ func (s *situation) appliesLate() bool {
 	return (wasForwarded || s.isCache()[s.Read.Path]) && s.isOnlyBehind()
 }
 
+// mayLackInheritedAddition reports whether a sum that is too small may lack an addition under another leader, and not the
+// recent one that the entry lists. A later sum rules that out only if no addition that timed out can have made up for it.
+func (s *situation) mayLackInheritedAddition() bool {
+	if s.Next == nil || !s.mayBeMadeUp(s.Key, s.Next) {
+		return false
+	}
+	adds := s.Index.Writes(s.Key)
+	first := slices.IndexFunc(adds, func(add written.Entry) bool { return add.Outcome == histories.Happened })
+	return !s.nodes.HasSameHolder(s.nodes.HolderOf(adds[first].Operation), adds[first].Operation, s.Write())
+}
+
 // isOnlyMissingFromCache finds a path that is known to lag behind its own node, beside a linearizable one:
 //
 //	read 2 at n2 from the database; read 1 at n2 from its cache; write 3 at n2
 //
-// The verifier knows nothing about caches. So in a history that it would check, the entry stays unexplained, and is
-// only kept from raising a suspicion.
+// The reader must have returned the write since its holder was at risk, and must not have restarted after that. Any other
+// linearizable read of the write only keeps the entry from raising a suspicion.
 func (s *situation) isOnlyMissingFromCache() bool {
 	if !slices.Contains(s.IsPathLinearizable, true) || !s.isCache()[s.Read.Path] {
 		return false
 	}
 	isLinearizable := func(read *histories.Operation) bool { return s.IsPathLinearizable[read.Path] }
 	s.IsOnlyCached = s.hasEvidence(isLinearizable)
-	isCheckedByVerifier := s.Orders != nil
-	return s.IsOnlyCached && !isCheckedByVerifier
+	return s.hasEvidence(func(read *histories.Operation) bool {
+		isAfterRisk := !s.isAtRisk() || read.Invoked > s.riskFrom
+		isAtReader := read.Node == s.Read.Node && read.Node != 0
+		mayHaveRestarted := s.hasFault(s.nodeOf(read), read.Invoked, s.Read.Completed, (*recorded.Fault).Kills)
+		return isLinearizable(read) && isAfterRisk && isAtReader && !mayHaveRestarted
+	})
 }
