@@ -76,15 +76,78 @@ func (w *Writers) showsForwarding(op *histories.Operation) bool {
 // returnedWriteOfOtherNode returns a write whose value an operation read, and that was sent to another node, or nil.
 func (w *Writers) returnedWriteOfOtherNode(op *histories.Operation) *histories.Operation {
 	for access := range written.Accesses(w.h, op) {
-		if write := w.timeline.history.values.Source(op, access); write != nil && write.Node != op.Node {
+		write := w.timeline.history.values.Source(op, access)
+		if write == nil {
+			write = w.sourceOfRepeatedValue(op)
+		}
+		if write != nil && write.Node != op.Node {
 			return write
 		}
 	}
 	return nil
 }
 
-// HasFollowed reports whether a node returned another node's write in a read between two positions.
+// maxOwnLag is for how long a node is taken to lag behind its own writes, and maxWritesCompared limits the search for
+// the source of a value.
+const (
+	maxOwnLag         = int64(time.Second)
+	maxWritesCompared = 200
+)
+
+// sourceOfRepeatedValue is for a read of a register whose value was written several times. It returns a recent write of
+// that value at another node, if the reader's own writes do not explain the read, and otherwise nil. A node that saw only
+// its own writes would return one of those within maxOwnLag, or the last one before these.
+func (w *Writers) sourceOfRepeatedValue(read *histories.Operation) (source *histories.Operation) {
+	for _, write := range slices.Backward(w.recentWrites(read)) {
+		isOwn := write.Node == read.Node
+		hasValue := write.Datum == read.Result
+		switch {
+		case isOwn && hasValue:
+			return nil
+		case isOwn && write.Outcome == histories.Happened && read.Call-write.Return > maxOwnLag:
+			return source
+		case hasValue && source == nil:
+			source = write.Operation
+		}
+	}
+	return nil
+}
+
+// recentWrites returns the last writes of a register that a read may have returned. It is nil for any other operation.
+func (w *Writers) recentWrites(read *histories.Operation) []written.Entry {
+	values := w.timeline.history.values
+	key := written.Key(read.Key)
+	if read.F != histories.Read || read.Outcome != histories.Happened || values.Register(key) == nil {
+		return nil
+	}
+	writes := written.InvokedBetween(values.Writes(key), 0, read.Completed)
+	return writes[max(0, len(writes)-maxWritesCompared):]
+}
+
+// mayReturnWriteOfOtherNode reports whether a read has a value that its own node and another one have written, and that is
+// not the value of its node's last write.
+func (w *Writers) mayReturnWriteOfOtherNode(read *histories.Operation) bool {
+	var lastOwn *written.Entry
+	var isOwnValue, isOthersValue bool
+	writes := w.recentWrites(read)
+	for i := range writes {
+		write := &writes[i]
+		if write.Node != read.Node {
+			isOthersValue = isOthersValue || write.Datum == read.Result
+			continue
+		}
+		isOwnValue = isOwnValue || write.Datum == read.Result
+		if write.Precedes(read) {
+			lastOwn = write
+		}
+	}
+	return isOwnValue && isOthersValue && lastOwn != nil && lastOwn.Datum != read.Result
+}
+
+// HasFollowed reports whether a node may have returned another node's write in a read between two positions.
 func (w *Writers) HasFollowed(node int16, from, to int32) bool {
 	ops := sentBetween(w.operations()[node], from, to)
-	return slices.ContainsFunc(ops, func(op *histories.Operation) bool { return w.returnedWriteOfOtherNode(op) != nil })
+	return slices.ContainsFunc(ops, func(op *histories.Operation) bool {
+		return w.returnedWriteOfOtherNode(op) != nil || w.mayReturnWriteOfOtherNode(op)
+	})
 }
