@@ -81,7 +81,7 @@ func (m *miss) leaderAppliesLate() bool {
 	if m.objects.AreCounters && m.holder.term > 0 && !m.hasWitness(m.clearsLeader) {
 		return false
 	}
-	return m.write.Node != m.read.Node || m.laggingPaths()[m.read.Path]
+	return m.write.Node != m.read.Node || m.paths()[m.read.Path] == laggingPath
 }
 
 // wasForwardedToReader reports whether another node passed a write on to the reader. An old leader may have committed it
@@ -98,24 +98,35 @@ func (m *miss) wasForwardedToReader(write *histories.Operation) bool {
 	return t.Resigned != nil || m.faults.mayHaveHit(t.Node, t.Began.Position, write.Invoked, kills)
 }
 
-// findLaggingPaths marks each path on which a read lacked a write that its node returned later.
-func (f *lossFacts) findLaggingPaths() []bool {
-	isLagging := make([]bool, len(f.h.Paths))
-	_ = f.eachRead(func(i, next int32) error { // never fails
+// pathKind says what the misses on a path show about it.
+type pathKind int
+
+const (
+	// otherPath has misses, but never returns a write that it has lacked.
+	otherPath pathKind = iota
+	// laggingPath has a read that lacked a write which its node returned later.
+	laggingPath
+	// freshPath has no miss.
+	freshPath
+)
+
+// classifyPaths returns the kind of each of History.Paths.
+func (f *lossFacts) classifyPaths() []pathKind {
+	kinds := slices.Repeat([]pathKind{freshPath}, len(f.h.Paths))
+	for i, next := range f.readsWithNext {
 		read := &f.h.Operations[i]
-		lacked := f.states[f.stateOf[i]].newerAck
-		if isLagging[read.Path] || lacked.position > read.Invoked {
-			return nil
-		}
-		if next != none && f.stateOf[next] < f.stateOf[lacked.op] {
-			return nil
+		write := f.lackedAtEndOfRun(i, next)
+		if write == none || kinds[read.Path] == laggingPath {
+			continue
 		}
 		isLaterAtReader := func(other int32) bool {
 			return f.h.Operations[other].Node == read.Node && read.Precedes(&f.h.Operations[other])
 		}
-		catchesUp := next != none && f.contains(next, lacked.op)
-		isLagging[read.Path] = catchesUp || slices.ContainsFunc(f.readsOfStates().of(f.stateOf[lacked.op]), isLaterAtReader)
-		return nil
-	})
-	return isLagging
+		catchesUp := next != none && f.contains(next, write)
+		kinds[read.Path] = otherPath
+		if catchesUp || slices.ContainsFunc(f.readsOfStates().of(f.stateOf[write]), isLaterAtReader) {
+			kinds[read.Path] = laggingPath
+		}
+	}
+	return kinds
 }

@@ -74,6 +74,18 @@ func (m *miss) isBesideCache(witness *histories.Operation) bool {
 	return witness.Path != m.read.Path && isInSameTerm && !m.faults.mayHaveHit(m.reader, witness.Invoked, m.read.Completed, kills)
 }
 
+// isOnlyMissingFromCache reports whether a lagging path lacks the write for less than longLag, and a path without any miss
+// returns it afterwards, at any node.
+func (m *miss) isOnlyMissingFromCache() bool {
+	if m.paths()[m.read.Path] != laggingPath || timeBetween(m.write, m.read) >= longLag {
+		return false
+	}
+	return m.hasWitness(func(read int32) bool {
+		witness := &m.h.Operations[read]
+		return m.paths()[witness.Path] == freshPath && witness.Completed > m.read.Invoked && !m.mayBeOfOtherWrite(read)
+	})
+}
+
 // clearsFollower reports whether a read counts as a witness if the reader has not led.
 func (m *miss) clearsFollower(read int32) bool {
 	witness := &m.h.Operations[read]

@@ -38,24 +38,31 @@ const longLag = 5 * time.Second
 // and the leaders. The operations are those of the replay. log is the system's own log, or nil.
 func (r *Replay) NoLostWrites(recorded *histories.History, log *histories.Log) error {
 	facts := newLossFacts(r, recorded, log)
-	return r.eachRead(func(read, next int32) error {
+	for read, next := range r.readsWithNext {
 		op := &r.h.Operations[read]
 		if next == none {
 			facts.lastReads[op.Key] = append(facts.lastReads[op.Key], read)
 		}
-		lacked := r.states[r.stateOf[read]].newerAck
-		if lacked.position > op.Invoked {
-			return nil
+		write := r.lackedAtEndOfRun(read, next)
+		if write == none {
+			continue
 		}
-		if next != none && r.stateOf[next] < r.stateOf[lacked.op] { // the next read lacks the write too, and stands for both
-			return nil
-		}
-		m := facts.newMiss(read, lacked.op, next)
+		m := facts.newMiss(read, write, next)
 		if err := m.errIfMayShowLoss(); err != nil && !m.isOnRecord() {
 			return fmt.Errorf("%w: the read of event %d, and the write of event %d", err, op.Invoked, m.write.Invoked)
 		}
-		return nil
-	})
+	}
+	return nil
+}
+
+// lackedAtEndOfRun returns the first acknowledged write that a read lacks, or none. It also returns none if the next read
+// of the same copy lacks that write too, since that read stands for both.
+func (r *Replay) lackedAtEndOfRun(read, next int32) int32 {
+	lacked := r.states[r.stateOf[read]].newerAck
+	if lacked.position > r.h.Operations[read].Invoked || (next != none && r.stateOf[next] < r.stateOf[lacked.op]) {
+		return none
+	}
+	return lacked.op
 }
 
 // errIfMayShowLoss has the definitions that do without the system's own record.
@@ -64,22 +71,26 @@ func (m *miss) errIfMayShowLoss() error {
 		return ErrFinalReadsLackWrite
 	}
 	if m.readerHasLed() {
-		saysNothing := m.leaderAppliesLate() || m.readerWasDeposedUnnoticed()
-		if saysNothing || m.hasWitness(m.clearsLeader) || m.nextVersionFollows() {
+		if m.leaderAppliesLate() || m.readerWasDeposedUnnoticed() || m.isShownToBeKept(m.clearsLeader) {
 			return nil
 		}
 		return ErrLeaderLacksWrite
 	}
-	saysNothing := m.holderWasUndisturbed() || m.readerHadOwnFault() || m.readerWasDeposedUnnoticed()
-	if saysNothing || m.hasWitness(m.clearsFollower) || m.nextVersionFollows() {
+	isOnlyLag := m.holderWasUndisturbed() || m.readerHadOwnFault() || m.readerWasDeposedUnnoticed()
+	if isOnlyLag || m.isShownToBeKept(m.clearsFollower) {
 		return nil
 	}
 	return ErrWriteMayBeLost
 }
 
-// eachRead visits the reads from the last to the first, each with the next read of the same copy, or with none.
+// isShownToBeKept reports whether other operations show that the write was kept. counts says which witnesses do.
+func (m *miss) isShownToBeKept(counts func(witness int32) bool) bool {
+	return m.hasWitness(counts) || m.nextVersionFollows() || m.isOnlyMissingFromCache()
+}
+
+// readsWithNext yields the reads from the last to the first, each with the next read of the same copy, or with none.
 // A copy is a key as one node serves it on one path.
-func (r *Replay) eachRead(visit func(read, next int32) error) error {
+func (r *Replay) readsWithNext(yield func(read, next int32) bool) {
 	type lastRead struct {
 		node, path int16
 		read       int32
@@ -95,12 +106,11 @@ func (r *Replay) eachRead(visit func(read, next int32) error) error {
 			n = len(copies[op.Key])
 			copies[op.Key] = append(copies[op.Key], lastRead{op.Node, op.Path, none})
 		}
-		if err := visit(i, copies[op.Key][n].read); err != nil {
-			return err
+		if !yield(i, copies[op.Key][n].read) {
+			return
 		}
 		copies[op.Key][n].read = i
 	}
-	return nil
 }
 
 // lossFacts has what the definitions need to know about a history. The functions compute their results on first use, since
@@ -111,7 +121,7 @@ type lossFacts struct {
 	faults   faultList
 	// final is the position after which reads are final, or histories.Open.
 	final int32
-	// lastReads has, by key, the last read of each copy that eachRead has reached.
+	// lastReads has, by key, the last read of each copy that NoLostWrites has reached.
 	lastReads [][]int32
 
 	record        func() systemRecord
@@ -119,7 +129,7 @@ type lossFacts struct {
 	readsOfStates func() readsByState
 	newestFinal   func() map[int32]int32
 	firstLaterAdd func() []int32
-	laggingPaths  func() []bool
+	paths         func() []pathKind
 	versionCounts func() versionCounts
 }
 
@@ -133,7 +143,7 @@ func newLossFacts(r *Replay, recorded *histories.History, log *histories.Log) *l
 	f.readsOfStates = sync.OnceValue(r.groupReadsByState)
 	f.newestFinal = sync.OnceValue(f.findNewestFinalStates)
 	f.firstLaterAdd = sync.OnceValue(r.findFirstLaterAdds)
-	f.laggingPaths = sync.OnceValue(f.findLaggingPaths)
+	f.paths = sync.OnceValue(f.classifyPaths)
 	f.versionCounts = sync.OnceValue(func() versionCounts { return countVersions(r.h) })
 	return f
 }

@@ -24,9 +24,9 @@ func (r *Replay) NoStuckNode(recorded *histories.History) error {
 	faults := recorded.FaultSpans()
 	isLeaderOnly := sync.OnceValue(func() []bool { return r.pathsOfLeaders(recorded) })
 	isReadLater := map[keyOnPath]bool{} // whichever the node
-	return r.eachRead(func(i, next int32) error {
+	for i, next := range r.readsWithNext {
 		if next != none {
-			return nil
+			continue
 		}
 		read := &r.h.Operations[i]
 		onPath := keyOnPath{key: read.Key, path: read.Path}
@@ -34,16 +34,16 @@ func (r *Replay) NoStuckNode(recorded *histories.History) error {
 		isReadLater[onPath] = true
 		missed := r.missedBy(i)
 		if missed == none || timeBetween(&r.h.Operations[missed], read) < longLag {
-			return nil
+			continue
 		}
 		if hasSuccessor && isLeaderOnly()[read.Path] {
-			return nil
+			continue
 		}
 		if longestTimeWithoutFault(faults, r.h.Operations[missed].Return, read.Call) >= longLag {
 			return fmt.Errorf("%w: the read of event %d", ErrNodeLooksStuck, read.Invoked)
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // pathsOfLeaders marks the paths that the history declares to be served only by leaders, and those on which every read was

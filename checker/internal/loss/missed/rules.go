@@ -311,8 +311,9 @@ func (s *situation) mayLackInheritedAddition() bool {
 //
 //	read 2 at n2 from the database; read 1 at n2 from its cache; write 3 at n2
 //
-// The reader must have returned the write since its holder was at risk, and must not have restarted after that. Any other
-// linearizable read of the write only keeps the entry from raising a suspicion.
+// The reader must have returned the write since its holder was at risk, and must not have restarted after that. A cache
+// that keeps no order may skip a write for good, so there a later linearizable read at any node counts for a brief miss.
+// Any other linearizable read of the write only keeps the entry from raising a suspicion.
 func (s *situation) isOnlyMissingFromCache() bool {
 	if !slices.Contains(s.IsPathLinearizable, true) || !s.isCache()[s.Read.Path] {
 		return false
@@ -323,6 +324,8 @@ func (s *situation) isOnlyMissingFromCache() bool {
 		isAfterRisk := !s.isAtRisk() || read.Invoked > s.riskFrom
 		isAtReader := read.Node == s.Read.Node && read.Node != 0
 		mayHaveRestarted := s.hasFault(s.nodeOf(read), read.Invoked, s.Read.Completed, (*recorded.Fault).Kills)
-		return isLinearizable(read) && isAfterRisk && isAtReader && !mayHaveRestarted
+		readerHasWrite := isAfterRisk && isAtReader && !mayHaveRestarted
+		wasSkipped := s.Orders == nil && s.IsBrief() && read.Completed > s.Read.Invoked
+		return isLinearizable(read) && (readerHasWrite || wasSkipped)
 	})
 }
