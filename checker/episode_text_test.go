@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -47,7 +48,7 @@ func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
 
 func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
 	for hinted, o := range map[bool]checker.Options{true: {}, false: {Initial: map[histories.Value]histories.Value{}}} {
-		h := lostAfterKill(t, "3100000000")
+		h := script.History(t, "write 1; read nil; read 1")
 		h.NilMayBeUnknown = true
 		v, err := checker.Check(t.Context(), h, o)
 		if err != nil {

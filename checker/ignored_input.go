@@ -13,24 +13,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file reports the parts of the input that a check did not use: versions, initial values, reads of nil, and
+// This file reports the parts of the input that a check did not use: versions, reads of nil (see nil_reads.go), and
 // the declarations that transactions cannot follow.
 
-// reportIgnoredInput tells the user about versions and initial values that the model did not use.
+// reportIgnoredInput tells the user about the input that the model did not use.
 // Usually it adds a warning to v. It returns an error if v could be a false pass.
 func reportIgnoredInput(c *prepare.Input, v *draft) error {
-	s := &c.Spec
 	if err := cmp.Or(reportIgnoredVersions(c, v), reportIgnoredByTransactions(c, v)); err != nil {
 		return err
 	}
-	// Own is set for a user-defined model, which uses initial values only through its Start.
-	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
-	// Fallback is the initial value of every key that has no entry in Initial.
-	hasInitial := s.Fallback != model.NilDatum || len(s.Initial) > 0
-	if ignoresInitial && hasInitial {
-		v.Warn(verdicts.CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
-	}
-	warnOfNilReads(c, v)
+	reportNilReads(c, v)
 	// If the user named no model, the history may pass with the detected model and fail with another
 	// plausible one. The user then has to choose.
 	wasModelDetected := c.Options.Model == Model{}
@@ -38,32 +30,6 @@ func reportIgnoredInput(c *prepare.Input, v *draft) error {
 		return c.Model.ErrIfAmbiguous(c.History)
 	}
 	return nil
-}
-
-// warnOfNilReads warns of reads that returned nil although the options give an initial value. The check tolerates such
-// reads in two ways, and each has its own warning: the key was taken to have begun empty, or the read was ignored.
-// The comment on Options.Initial says when each applies.
-func warnOfNilReads(c *prepare.Input, v *draft) {
-	// Spec.Initial has the initial values that the check used. A nil that the user did not give was inferred from a read.
-	empty := 0
-	for key, value := range c.Spec.Initial {
-		if _, isGiven := c.Options.Initial[c.History.Keys[key]]; !isGiven && value == model.NilDatum {
-			empty++
-		}
-	}
-	if empty > 0 {
-		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
-	}
-	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != verdicts.OfObjects {
-		return
-	}
-	actions := c.Spec.Actions(c.History)
-	ignored := xslices.Count(c.History.Operations, func(op histories.Operation) bool {
-		return op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, &op, actions[op.F])
-	})
-	if ignored > 0 {
-		v.Warn(verdicts.CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
-	}
 }
 
 // reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring

@@ -68,14 +68,14 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		{"write 1; read 1 path=a", checker.Options{Paths: []string{"a", "b"}}, "nothing"},
 		{"write 1; enqueue 1 fail; read 1", checker.Options{Model: checker.Register}, "holds"},
 		{"write 13; read 1", checker.Options{Model: free}, "refused: unlucky"},
-		{"write 1; read 1", checker.Options{Model: free}, "holds, no initial unused"},
-		{"write 1; read 1", checker.Options{Model: free, Default: one}, "holds, initial unused"},
-		{"write 1 key=1; read 1 key=1", checker.Options{Model: free, Initial: map[histories.Value]histories.Value{one: one}}, "holds, initial unused"},
-		{"generate 2", checker.Options{Default: histories.List(one)}, "holds, no initial unused"},
+		{"write 1; read 1", checker.Options{Model: free}, "holds"},
+		{"write 1; read 1", checker.Options{Model: free, Default: one}, "refused: has no Start"},
+		{"write 1 key=1; read 1 key=1", checker.Options{Model: free, Initial: map[histories.Value]histories.Value{one: one}}, "refused: has no Start"},
+		{"generate 2", checker.Options{Default: histories.List(one)}, "holds"},
 
-		// With an initial value, nil means that nothing was learned, unless the key can be deleted.
+		// With an initial value, nil means that the key has vanished.
 		{"write 2; read nil; read 2", checker.Options{Default: one}, "violated"},
-		{"read nil; write 2; read 2", checker.Options{Default: one}, "holds"},
+		{"read nil; write 2; read 2", checker.Options{Default: one}, "violated"},
 		{"delete nil; write 2; read nil; read 2", checker.Options{Default: one}, "violated, model key-value"},
 		{"read nil fail; read 5 info; add 1; read [1]", checker.Options{}, "holds, model set"},
 		{"drain nil; enqueue 1; drain [1]", checker.Options{}, "holds, model message-queue"},

@@ -87,11 +87,12 @@ const (
 	// CodeVersionsUnused means that the history has versions that the model does not check. A pass stands, because all
 	// values were checked. A built-in model of objects refuses a history whose unchecked versions go back or repeat.
 	CodeVersionsUnused Code = "versions-unused"
-	// CodeInitialUnused means that an initial value was given, but the model does not use it. A pass stands, because the
-	// model's own first state explains every response.
+	// CodeInitialUnused means that an initial value was given, but the model does not use it. Such a check is now
+	// refused, so only verdicts of earlier releases have this. A pass stands, because the model's own first state
+	// explains every response.
 	CodeInitialUnused Code = "initial-unused"
 	// CodeNilReads means that reads of nil contradict the initial value, and do not count as a violation. A pass stands,
-	// because Jepsen records a read without a result as nil, and a key may be created by its first write.
+	// because Jepsen records a read without a result as nil, and an empty text may be recorded as nil.
 	CodeNilReads Code = "nil-reads"
 	// CodeTryInitial suggests --initial, since values that nobody wrote may be initial values. A pass stands only if the
 	// anomaly that this explains was allowed.

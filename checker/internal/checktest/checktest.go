@@ -65,7 +65,7 @@ func factsOf(v *checker.Verdict) []string {
 	for fact, is := range map[string]bool{
 		"may hide": v.MayHide, "bound undecided": v.BoundUndecided,
 		"lower bounds": v.LowerBounds, "upper bounds": v.StalenessMostMS != nil,
-		"versions unused": v.Warns(verdicts.CodeVersionsUnused), "initial unused": v.Warns(verdicts.CodeInitialUnused),
+		"versions unused": v.Warns(verdicts.CodeVersionsUnused),
 		"last lists": v.Warns(verdicts.CodeLastLists), "wants final reads": v.Warns(verdicts.CodeNoFinalReads),
 	} {
 		if is {

@@ -113,8 +113,8 @@ func (f *Guesser) tryUnwrittenValues(ctx context.Context) string {
 // take nil to mean that the key was empty, which is a violation. Jepsen's checker Knossos ignores the
 // read, and passes the history.
 //
-// To ignore reads of nil, the guess sets Options.Default to 0. Any default other than nil would do:
-// in Jepsen's formats, the check then takes a read of nil to mean that the client learned nothing.
+// To ignore reads of nil, the guess sets Options.Default to 0, which is Knossos's initial value.
+// In Jepsen's formats, the check then takes a read of nil to mean that the client learned nothing.
 func (f *Guesser) tryIgnoringNilReads(ctx context.Context) string {
 	h := f.History
 	v := f.Result

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -23,8 +24,8 @@ import (
 // ErrNothingChecked is returned for a history without any operation that the checks could examine.
 var ErrNothingChecked = errors.New("the history holds nothing that could be checked")
 
-// validateOptions returns an error if a promised level does not apply to the model, or if
-// Options.Paths names a read path that the history does not have.
+// validateOptions returns an error if a promised level does not apply to the model, if
+// Options.Paths names a read path that the history does not have, or if an initial value would not be used.
 func (c *Input) validateOptions() error {
 	err := c.validateLevel(c.PromiseOf(""))
 	for _, path := range slices.Sorted(maps.Keys(c.Options.Promises)) {
@@ -39,7 +40,47 @@ func (c *Input) validateOptions() error {
 			err = cmp.Or(err, fmt.Errorf("%w: it has no read path %q", ErrNothingChecked, path))
 		}
 	}
-	return err
+	return cmp.Or(err, c.errIfPromiseIsMisspelled(), c.validateInitialValues())
+}
+
+// errIfPromiseIsMisspelled rejects a promise for a path such as "quorom" if the history has "quorum", whose reads would
+// then be checked against Options.Promise. Other paths may be absent, since a short run need not use them all.
+func (c *Input) errIfPromiseIsMisspelled() error {
+	o := c.Options
+	unpromised := xslices.Filter(c.History.Paths, func(path string) bool { return path != "" && o.Promises[path] == "" })
+	for _, path := range slices.Sorted(maps.Keys(o.Promises)) {
+		if path == "" || slices.Contains(c.History.Paths, path) {
+			continue
+		}
+		if meant := suggest.Closest(path, unpromised); meant != "" {
+			return fmt.Errorf("a level is promised for the read path %q, which the history does not have; %s", path, suggest.Question(meant))
+		}
+	}
+	return nil
+}
+
+// validateInitialValues returns an error if the check would not use an initial value that the user gave.
+func (c *Input) validateInitialValues() error {
+	o := c.Options
+	hasValue := !o.Default.IsNil() || slices.ContainsFunc(slices.Collect(maps.Values(o.Initial)), func(v histories.Value) bool { return !v.IsNil() })
+	if m := c.Spec.Model; hasValue && m != nil && m.Own != nil && !m.Own.Starts() {
+		return fmt.Errorf("the model %s has no Start, so it cannot use an initial value; give it one, or leave the value out", m)
+	}
+	if len(o.Initial) == 0 {
+		return nil
+	}
+	// Initial may well have keys that no operation used. But it must not miss a key only by its type.
+	bySpelling := make(map[histories.Value]histories.Value, len(o.Initial))
+	for key := range o.Initial {
+		bySpelling[histories.LogKey(key)] = key
+	}
+	for _, key := range c.History.Keys {
+		_, isGiven := o.Initial[key]
+		if twin, hasTwin := bySpelling[histories.LogKey(key)]; hasTwin && !isGiven {
+			return fmt.Errorf("an initial value is given for the key %s, but the history has the key %s; spell them alike", twin.EDN(), key.EDN())
+		}
+	}
+	return nil
 }
 
 // validateLevel returns an error if the history cannot be checked against a level.

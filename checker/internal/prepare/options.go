@@ -19,11 +19,12 @@ type Options struct {
 	// values is then reported as two leaders.
 	Model catalog.Model
 	// Initial is the value of each key before the first operation. Keys that it lacks begin with Default. An empty map
-	// that is not nil says that Default is known to be right.
+	// that is not nil says that Default is known to be right. The check refuses initial values that it could not use: a
+	// key such as 7 if the history has "7", and any value for a user-defined model without Start.
 	//
-	// A successful read of nil normally means that the key had no value. If a register is read as nil before its first
-	// write, it is therefore taken to have begun empty, despite Default. But if Default is not nil and the history has
-	// NilMayBeUnknown, a read of nil means that the client learned nothing, as in Knossos. Neither rule applies to
+	// A successful read of nil means that the key had no value, which contradicts an initial value. There are two
+	// exceptions. If Default is the empty text, a key may begin without a value. If Default is 0 and the history has
+	// NilMayBeUnknown, a read of nil means that the client learned nothing, as in Knossos. Neither applies to
 	// transactions, or to a history with deletes.
 	Initial map[histories.Value]histories.Value
 	Default histories.Value

@@ -42,8 +42,8 @@ func TestReadsOfNilBesideAnInitialValue(t *testing.T) {
 		{"a written key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,,404"), verdicts.Violated, false},
 		{"an empty value", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,a,,200"), verdicts.Violated, false},
 		{"an untouched key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,b,,404"), verdicts.Violated, false},
-		{"a key began empty", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,7,200"), verdicts.Holds, true},
-		{"it began empty and vanishes", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404"), verdicts.Violated, true},
+		{"a key is missing at first", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,7,200"), verdicts.Violated, false},
+		{"it is missing twice", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404"), verdicts.Violated, false},
 		{"a timeout", rows(header + "0,1,get,a,0,200 2,3,put,a,7,200 4,5,get,a,,timeout"), verdicts.Holds, false},
 		{"Knossos's rule", jepsen + "{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 1}", verdicts.Holds, true},
 	} {

@@ -62,7 +62,7 @@ func newSearch(h *histories.History, q Question) (*search, []register) {
 		switch {
 		case op.Outcome == histories.Failed, read && op.Outcome != histories.Happened:
 		case read && q.Path >= 0 && int(op.Path) != q.Path:
-		case read && op.Result == 0 && !q.Initial.IsNil() && h.NilMayBeUnknown: // Knossos's rule
+		case read && op.Result == 0 && q.Initial == histories.Int(0) && h.NilMayBeUnknown: // Knossos's rule
 		default:
 			s.ops = append(s.ops, op)
 		}
