@@ -1,6 +1,8 @@
 package explain
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -20,8 +22,11 @@ func (x *Explainer) CauseClause(last int32, proof ...int32) string {
 	// x.wrong returns the stale and contradictory reads, whose causes have already been found. Prefer
 	// those, so that the anomaly agrees with the episode that has the same read.
 	if x.WrongReads != nil {
-		if candidates, known := incident.CausesOfRead(x.WrongReads(), last); known {
-			return incident.CauseClause(candidates, op)
+		// The wrong read need not be the operation that began last.
+		for _, i := range slices.Backward(append(slices.Clone(proof), last)) {
+			if candidates, known := incident.CausesOfRead(x.WrongReads(), i); known {
+				return incident.CauseClause(candidates, &x.History.Operations[i])
+			}
 		}
 	}
 	o := incident.OnsetOfProof(x.History, append([]int32{last}, proof...))

@@ -30,7 +30,7 @@ func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, kn
 	if !reads[n].stale && !wentBack {
 		return nil, false
 	}
-	return reads[n].origin.candidates, true
+	return reads[n].origin.causes, true
 }
 
 // OnsetOfProof returns the onset of an anomaly that several operations show together. proof lists

@@ -35,8 +35,10 @@ import (
 type origin struct {
 	// wentBackFrom is the earlier read that returned a newer value, or nil if the node only fell behind.
 	wentBackFrom *histories.Operation
-	// candidates are the faults that may be the cause.
+	// candidates are the faults that hit the node or its sources as it went wrong. Episodes are grouped by them.
 	candidates []*recorded.Fault
+	// causes are the faults that texts name. cause_evidence.go says how they differ from the candidates.
+	causes []*recorded.Fault
 	// isSlight is set if the node has shown only slight lag so far.
 	isSlight bool
 	// isContradiction is set if lag is no explanation: the node went back, never caught up, or
@@ -73,6 +75,8 @@ type nodeReads struct {
 	// goodReads has the positions (indexes of events) at which the right reads began. It includes reads
 	// with slight lag.
 	goodReads []int32
+	// rightReads has the reads of registers that were right.
+	rightReads []*histories.Operation
 	// receivedAfter is the latest position after which the node is known to have received a write.
 	receivedAfter int32
 	// usualLag is how far the node lags when it is healthy. It is the greatest lag that no fault
@@ -112,15 +116,17 @@ func (c *Cluster) traceOrigins(wrong []WrongRead) {
 			finder.readsByNode[at] = &nodeReads{registers: map[keyAndClient]*registerReads{}}
 		}
 	}
+	rest := wrong
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
-		case len(wrong) > 0 && wrong[0].Op == int32(i):
-			finder.addWrongRead(&wrong[0])
-			wrong = wrong[1:]
+		case len(rest) > 0 && rest[0].Op == int32(i):
+			finder.addWrongRead(&rest[0])
+			rest = rest[1:]
 		case finder.readsByNode[finder.nodeAndPathIndex(op)] != nil && model.ReturnedRead(h, op):
 			finder.addRightRead(op)
 		}
 	}
+	dropCausesOfUsualLag(h, wrong)
 }
 
 func (finder *originFinder) nodeAndPathIndex(op *histories.Operation) int {
@@ -173,6 +179,7 @@ func (finder *originFinder) addRightRead(read *histories.Operation) {
 	if !finder.hasRegisters {
 		return
 	}
+	node.rightReads = append(node.rightReads, read)
 	node.readsOfRegister(read, read.Key).addRead(observedRead{Operation: read}, node)
 }
 
@@ -235,7 +242,8 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
 	if finder.wentBack(last, r) {
-		r.origin = &origin{wentBackFrom: last.Operation, candidates: finder.causesOfSetback(r, last.Operation)}
+		candidates := finder.causesOfSetback(r, last.Operation)
+		r.origin = &origin{wentBackFrom: last.Operation, candidates: candidates, causes: candidates}
 		return
 	}
 
@@ -250,10 +258,12 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	missesSameWrite := func() bool { return !isSlight && missed.Precedes(last.Operation) }
 	if wasAlreadyWrong && (sameWrongValue || missesSameWrite()) {
 		r.origin = last.origin
+		finder.addLaterFaults(r, last, node)
 		// No fault was found while the origin looked like plain lag. This read shows that it is more than
 		// lag, so look for a fault that lost or delayed a single message.
 		if r.contradictory && finder.hasMessageFaults && len(r.origin.candidates) == 0 {
 			r.origin.candidates = finder.messageFaultsSince(missed, read)
+			r.origin.causes = r.origin.candidates
 		}
 		return
 	}
@@ -267,7 +277,7 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	// slight lag has merely gone on. The origin then stays. Otherwise a new origin begins.
 	r.origin = last.origin
 	if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
-		r.origin = &origin{candidates: candidates}
+		r.origin = &origin{candidates: candidates, causes: finder.withEarlierFaults(candidates, r, node)}
 	}
 	r.origin.isSlight = isSlight
 }

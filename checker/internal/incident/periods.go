@@ -45,6 +45,8 @@ type Period struct {
 	doubt             leaders.Doubt
 	// origin says where the node went wrong before the first read, and which faults may be the cause.
 	origin *origin
+	// originOfStalest is the same for the read Stalest.
+	originOfStalest *origin
 	// lackingNodes is set if the episode is about stranded writes. It has the nodes that lacked them.
 	lackingNodes []string
 	// namedFormerLeader is for the model Leadership, whose values name leaders. It is set if a
@@ -136,7 +138,7 @@ func earliestTakeovers(periods []*Period) map[*leaders.Term]histories.Moment {
 func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
 		Episode: verdicts.Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
-		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
+		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin, originOfStalest: r.origin,
 	}
 	g.latest[key] = p
 	g.periods = append(g.periods, p)
@@ -310,6 +312,7 @@ func (p *Period) countRead(r WrongRead, h *histories.History) {
 	}
 	if p.StaleReads == 0 || r.Lag > p.Stalest.Lag {
 		p.Stalest = r.StaleRead
+		p.originOfStalest = r.origin
 	}
 	p.StaleReads++
 	p.VersionsBehind = max(p.VersionsBehind, int(r.Behind))

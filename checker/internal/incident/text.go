@@ -51,7 +51,7 @@ func (p *Period) SharesPeriodWith(other *Period) bool {
 
 // Describe finds the possible causes of an episode, and writes its steps.
 func (c *Cluster) Describe(p *Period, totals Totals) Description {
-	d := Description{Candidates: p.origin.candidates}
+	d := Description{Candidates: p.causes()}
 	if p.lostTerm != nil { // the node was replaced as leader, so what matters is why it was replaced
 		d.Candidates = c.causesOfTakeover(p.lostTerm, p.takeover)
 		d.Successor = p.successorTerm(d.Candidates)
@@ -69,6 +69,18 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 		d.Steps = append(d.Steps, words.NewStep(words.Detail, at, words.Node(cmp.Or(p.Node, "the node that answered")), "may have been a deposed leader: "+p.Open.Why))
 	}
 	return d
+}
+
+// causes returns the faults that may have caused an episode. Its text gives the age of the stalest read. So the fault
+// with which the episode began is not its only cause if that read has another, and is none if that read has none.
+func (p *Period) causes() []*recorded.Fault {
+	switch {
+	case p.ContradictoryReads > 0:
+		return p.origin.causes
+	case len(p.originOfStalest.causes) == 0:
+		return nil
+	}
+	return unionOfFaults(p.origin.causes, p.originOfStalest.causes)
 }
 
 // StepsOfCauses returns a step for the only fault that may be the cause, or for each of two. More
