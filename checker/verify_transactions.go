@@ -40,6 +40,9 @@ func verifyTransactions(c *prepare.Input, found *findings.Path) pathCertificate 
 
 // verifyLagOfTransactions also returns the greatest staleness in the order that shows ordered lag.
 func verifyLagOfTransactions(c *prepare.Input, model verify.Transactions, found *findings.Path) (claim, time.Duration) {
+	if found.Snapshots == nil && found.HitSearchLimit {
+		return claim{about: verdicts.AboutLevel}, verify.UnknownStaleness
+	}
 	staleness, refusal := model.OrderedLag(c.History, found.Commits, found.Snapshots)
 	if refusal == nil {
 		return claim{about: verdicts.AboutLevel, isCovered: true}, staleness

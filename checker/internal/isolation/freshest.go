@@ -20,22 +20,23 @@ import (
 //
 // Placing a state never raises the cost of another, so the cheapest choice is always right.
 
-// freshestOrders returns the written states of each key in such an order, or nil if the writes have no order. Where it can, it
-// keeps observers moving forward.
+// freshestOrders returns the written states of each key in such an order, or nil if the writes have no order.
 //
-// The rules about lost writes are strict with a leader that is stale at all. So in the orders forLosses, the observers that
-// need not have been stale are fresh, even if others are then staler. stale has the reads that are stale in every order.
+// The rules about lost writes need evidence for a node that goes back, and for a leader that is stale at all. So the orders
+// forLosses avoid both where they can, even if other reads are then staler. stale has the reads that are stale in every order.
 func (u *unorderedStates) freshestOrders(stale []Stale) (orders, forLosses [][]uint32) {
 	required := sortedByOlder(u.successions, u.successionsOfClients())
-	forward := sortedByOlder(required, u.successionsOfObservers())
-	isNeverStale, isNeverStaleWriter := u.neverStaleReads(stale)
 	orders = make([][]uint32, len(u.keys))
-	if !u.newPlacer(forward, nil).fill(orders) && !u.newPlacer(required, nil).fill(orders) {
+	if !u.newPlacer(required, nil).fill(orders) {
 		return nil, nil
 	}
+	forward := sortedByOlder(required, u.successionsOfObservers())
+	isNeverStale, isNeverStaleWriter := u.neverStaleReads(stale)
 	forLosses = make([][]uint32, len(u.keys))
-	if u.newPlacer(forward, isNeverStale).fill(forLosses) || u.newPlacer(forward, isNeverStaleWriter).fill(forLosses) {
-		return orders, forLosses
+	for _, isFresh := range [][]bool{isNeverStale, isNeverStaleWriter, nil} {
+		if u.newPlacer(forward, isFresh).fill(forLosses) {
+			return orders, forLosses
+		}
 	}
 	for key, order := range forLosses {
 		if order == nil {

@@ -129,6 +129,10 @@ func (r *Result) try(of *histories.History, b *bounds, orders [][]int32) error {
 		if err != nil {
 			return err
 		}
+		if tried.Levels[verdicts.StrictSerializable] == verdicts.Holds && len(b.leave.Allowed) == 0 { // the search had given up
+			*r = *tried
+			return nil
+		}
 		r.improve(tried)
 	}
 	return nil

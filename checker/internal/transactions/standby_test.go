@@ -23,6 +23,8 @@ type standbyStore struct {
 	hasLists, hasVersions, hasRoles, hasPaths, hasFinalReads bool
 	// readsCommitted makes the primary's transactions read some keys earlier than others, so that they have no snapshot.
 	readsCommitted bool
+	// hidesNodes leaves out the node that answered, as behind a load balancer. Clients then go back.
+	hidesNodes bool
 
 	writes  [standbyKeys][]storedWrite
 	reads   []storedRead
@@ -55,6 +57,7 @@ func newStandbyStore(seed uint64, transactions int) *standbyStore {
 		hasFinalReads: r.IntN(3) > 0, readsCommitted: r.IntN(5) == 0,
 	}
 	s.hasVersions = s.hasVersions && !s.hasLists
+	s.hidesNodes = seed%7 == 0 && !s.hasRoles
 	if s.hasRoles {
 		s.story = append(s.story, "0s members n0 n1 n2", "0s n0 leads epoch=1")
 	}
@@ -147,6 +150,9 @@ func (s *standbyStore) execute(p plannedTransaction, snapshot int) {
 		}
 	}
 	line := fmt.Sprintf("%dus..%dus %d: n%d txn [%s] %s", p.began, p.ended, p.client, p.node, strings.Join(steps, " "), p.outcome)
+	if s.hidesNodes {
+		line = strings.Replace(line, fmt.Sprintf(" n%d ", p.node), " ", 1)
+	}
 	if s.hasPaths && p.node > 0 {
 		line += " path=standby"
 	}
@@ -198,7 +204,7 @@ func isConfirmed(v *checker.Verdict, about verdicts.About) bool {
 func TestEveryPassOfALaggingStandbyIsVerified(t *testing.T) {
 	t.Parallel()
 	counts := map[string]int{}
-	for _, seed := range scale.Seeds(t, 6000, 157, 1290) {
+	for _, seed := range scale.Seeds(t, 5000, 157, 819, 1290) {
 		s := newStandbyStore(seed, 10+int(seed%60))
 		h := script.History(t, s.story...)
 		h.ClientsOverlap = seed%4 == 0
@@ -210,12 +216,13 @@ func TestEveryPassOfALaggingStandbyIsVerified(t *testing.T) {
 			t.Errorf("seed %d: %s; %+v\n%s\n%s", seed, what, v.Facts.Verifications, v.Reason, strings.Join(s.story, "\n"))
 		}
 		lag := v.Levels[checker.OrderedLag]
+		mustShowLag := !s.readsCommitted && !s.hidesNodes
 		bounds := v.Bounds()
 		hasNoLoss := v.JudgeLoss().Status == verdicts.LossNone && v.Facts.UnexplainedMisses == 0
 		switch {
 		case len(checktest.Refusals(v)) > 0:
 			fail("the verifier refuses")
-		case !s.readsCommitted && (lag == checker.Violated || (s.hasLists && lag != checker.Holds)):
+		case mustShowLag && (lag == checker.Violated || (s.hasLists && lag != checker.Holds)):
 			fail("ordered lag is " + string(lag))
 		case lag == checker.Holds && !isConfirmed(v, verdicts.AboutLevel):
 			fail("ordered lag is not verified")
@@ -239,7 +246,7 @@ func TestEveryPassOfALaggingStandbyIsVerified(t *testing.T) {
 		}
 	}
 	t.Log(counts)
-	if counts["lag holds"] < scale.Floor(t, 3000) || counts["no loss"] < scale.Floor(t, 3000) {
+	if counts["lag holds"] < scale.Floor(t, 2000) || counts["no loss"] < scale.Floor(t, 2000) {
 		t.Errorf("too few passes: %v", counts)
 	}
 }

@@ -52,6 +52,12 @@ func (c completion) orEarlier(other completion) completion {
 // ReplayKeys confirms an order of each key, by the rules of OrderedLag. The orders need not fit together, and final
 // reads may be stale. orders has an element for each of History.Keys.
 func ReplayKeys(h *histories.History, objects Objects, orders [][]int32) (*Replay, error) {
+	return newWalk(h, objects).replayKeys(orders)
+}
+
+// replayKeys is ReplayKeys by the rules of a new walk.
+func (w *walk) replayKeys(orders [][]int32) (*Replay, error) {
+	h, objects := w.h, w.objects
 	r := &Replay{h: h, stateOf: make([]int32, len(h.Operations)), objects: objects, addedAgain: map[int32]int32{}}
 	writes := 0
 	for i := range h.Operations {
@@ -61,7 +67,6 @@ func ReplayKeys(h *histories.History, objects Objects, orders [][]int32) (*Repla
 		}
 	}
 	r.states = make([]state, 0, writes+len(orders))
-	w := newWalk(h, objects)
 	for key, order := range orders {
 		w.restart()
 		if err := r.addKey(w, int32(key), order); err != nil {

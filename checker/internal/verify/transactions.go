@@ -76,13 +76,16 @@ func (t Transactions) StalenessWithin(h *histories.History, writers [][]int32, l
 	return StalenessWithin(s.plain, t.asObjects(), s.ordersOfKeys(), limit)
 }
 
-// ReplayKeys is the function ReplayKeys for transactions. writers is as for StalenessWithin.
+// ReplayKeys is the function ReplayKeys for transactions. writers is as for StalenessWithin. Observers may go back, as a
+// client does that moves between standbys. Each value is written once, so it is still certain which write a read returned.
 func (t Transactions) ReplayKeys(h *histories.History, writers [][]int32) (*Replay, error) {
 	s, err := t.split(h, writers)
 	if err != nil {
 		return nil, err
 	}
-	r, err := ReplayKeys(s.plain, t.asObjects(), s.ordersOfKeys())
+	w := newWalk(s.plain, t.asObjects())
+	w.mayGoBack = true
+	r, err := w.replayKeys(s.ordersOfKeys())
 	if err != nil {
 		return nil, err
 	}
