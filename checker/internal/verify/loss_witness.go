@@ -91,14 +91,25 @@ func (m *miss) clearsFollower(read int32) bool {
 	witness := &m.h.Operations[read]
 	isReplaced := m.leaders.isReplacedBy(m.holder, m.read)
 	switch {
-	case witness.Node == 0: // it may have come from the holder as a deposed leader, unless that was dead
-		return !isReplaced || m.faults.mayHaveHit(m.holder.node, m.write.Invoked, witness.Invoked, kills)
+	case witness.Node == 0:
+		return !isReplaced || m.cannotBeOfDeposedHolder(read)
 	case witness.Node == m.read.Node && witness.Completed > m.read.Invoked:
 		return true
 	case m.h.Nodes[witness.Node] == m.holder.node:
 		return m.holderOutlastedRisk(witness)
 	}
 	return !isReplaced || m.isOnSuccessorsSide(witness)
+}
+
+// cannotBeOfDeposedHolder is for a witness that names no node, after a takeover. The deposed holder may have answered it,
+// unless the holder had been killed, the read is final, or it also shows a write of a later term.
+func (m *miss) cannotBeOfDeposedHolder(read int32) bool {
+	witness := &m.h.Operations[read]
+	if witness.Invoked > m.final || m.faults.mayHaveHit(m.holder.node, m.write.Invoked, witness.Invoked, kills) {
+		return true
+	}
+	newest := &m.h.Operations[m.states[m.stateOf[read]].write]
+	return newest.Outcome == histories.Happened && m.leaders.holderOf(newest, m.faults).term >= m.holder.rival
 }
 
 // holderOutlastedRisk reports whether the holder's own copy counts. The holder must not be deposed when it returns the
