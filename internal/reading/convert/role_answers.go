@@ -57,11 +57,11 @@ func (f *file) parseRoleAnswer(role histories.Value) int32 {
 		return state
 	})
 	a := histories.RoleAnswer{Role: cmp.Or(state, cell.StateOfFlag(c.Get(layout.FollowerRole), histories.FollowerRole)), Leader: cell.Word(c.Get(layout.LeaderRole))}
-	if a == (histories.RoleAnswer{}) {
-		return 0
-	}
 	if epoch, ok := c.Get(layout.EpochRole).AsInt(); ok && epoch >= 0 {
 		a.Epoch = histories.At(epoch)
+	}
+	if a == (histories.RoleAnswer{}) {
+		return 0
 	}
 	a.IsOfKey = f.leaderScope == mapping.LeaderPerKey
 	return f.roleAnswers.numberOf(a)
