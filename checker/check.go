@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
@@ -51,6 +52,9 @@ func Check(ctx context.Context, h *histories.History, o Options) (*Verdict, erro
 func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
 	ctx, cancel := withTimeLimit(ctx, o)
 	defer cancel()
+	if err := leaders.ErrIfRoleIsAmbiguous(h); err != nil {
+		return nil, err
+	}
 	asRecorded := h.Fork()             // the verifier must not see what the checks infer
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
 	state := prepare.NewState(h)

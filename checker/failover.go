@@ -37,7 +37,7 @@ func (v *draft) setFailovers(h *histories.History, d *catalog.Descriptor, timeli
 			wrongReads[int32(e.LastEvent)] = leaders.WrongReads{}
 		}
 	}
-	overlaps := timeline.Failovers.MeasureOverlaps(wrongReads)
+	overlaps := timeline.Failovers.MeasureOverlaps(wrongReads, measured)
 	// On a path that is not fully measured, a deposed leader may have served a stale read that is in
 	// no episode. FindUnmeasured looks for such a read, to prevent a false pass. Ruling one out may
 	// need assumptions (clearingAssumptions), which the verdict must name.

@@ -192,7 +192,7 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 // verifyBoundsOnOutages checks that the verifier confirms the upper bound, and refuses any claim below the lower one.
 func verifyBoundsOnOutages(t *testing.T, h *histories.History, longest verdicts.LongestOutage, name string) {
 	t.Helper()
-	attempts, _ := verify.AttemptsOf(h)
+	attempts, _ := verify.AttemptsOf(h, verify.Functions{})
 	if err := attempts.NoOutageLongerThan(timetext.FromMS(longest.MostMS)); err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}

@@ -149,8 +149,8 @@ func TestTheVerifierOfLeadersAndOutagesOnRecordedHistories(t *testing.T) {
 			continue
 		}
 		for about, isAccepted := range map[verdicts.About]func() bool{
-			verdicts.AboutStaleLeader: func() bool { return verifier.ForgeNoStaleLeader() == nil },
-			verdicts.AboutOverlap:     func() bool { return verifier.ForgeOverlap(time.Second) == nil },
+			verdicts.AboutStaleLeader: verifier.CanForgeNoStaleLeader,
+			verdicts.AboutOverlap:     func() bool { return verifier.CanForgeOverlap(time.Second) },
 			verdicts.AboutUntested:    verifier.CanForgeTest,
 		} {
 			if answer, why, assumes := v.JudgeLeaders(about, time.Second); answer == checker.Violated {

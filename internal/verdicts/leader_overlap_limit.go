@@ -146,7 +146,7 @@ func (f *LeaderFindings) assumptionsOfPass(limitMS float64) (needed Assumptions)
 }
 
 // ClaimedOverlapMS returns the longest overlap that was measured, or that an open operation may imply. No shorter limit
-// can hold. The checker asks the independent verifier to confirm that no overlap was longer.
+// can hold. If the independent verifier finds a longer one, the checker adds it as LateAnswer.
 func (f *LeaderFindings) ClaimedOverlapMS() (longest float64) {
 	if f.Worst != nil {
 		longest = max(0, *f.Worst.OverlapMS)

@@ -86,6 +86,9 @@ type Blamer struct {
 	// oldClaims marks the terms that may not be real. In "n1 leads; n2 leads; n1 leads", the last event
 	// may be no takeover, but the deposed n1 repeating its old claim. So n2 may not have been replaced.
 	oldClaims []bool
+	// strict is the Blamer for stale reads and for the holders of writes. It accepts the assumptions that an old leader
+	// has become a follower, or was elected again, only if the history declares them.
+	strict *Blamer
 }
 
 func newBlamer(ends *tenureEndTable, laterWrites *laterWriteFinder, leaderOnly *leaderOnlyTable, p prover, oldClaims []bool) *Blamer {
@@ -128,6 +131,11 @@ func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
 	if b.h.RoleAnswerOf(op).Role == histories.FollowerRole {
 		return Blame{}
 	}
+	if own := b.oldTermOfAnswer(n, op); own != nil {
+		if replaced := b.proveReplacedByAnswer(b.tenures.at(n, own.Began.Position), op); b.prover.accepts(replaced) {
+			return Blame{Deposed: own, Evidence: verdicts.EvidenceClaimed, Assumes: b.prover.withoutGuaranteed(replaced)}
+		}
+	}
 	t := b.tenures.at(n, op.Invoked)
 	if replaced := b.proveReplacedByAnswer(t, op); b.prover.accepts(replaced) {
 		if inRole, evidence := b.proveServedInRole(t, op); b.prover.accepts(inRole) {
@@ -135,7 +143,21 @@ func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
 			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(replaced | inRole | t.term.ReplacedBy.cameLast)}
 		}
 	}
-	return b.tryToClear(n, t, op)
+	blame := b.tryToClear(n, t, op)
+	if blame.IsCleared() && b.h.RoleAnswerOf(op).Role == histories.LeaderRole && b.isFromDeposedSide(n.leadership, op) {
+		return openFor(verdicts.MissingLeader, nil) // the node was not rightful, but its term is not known
+	}
+	return blame
+}
+
+// oldTermOfAnswer returns the term in whose epoch a node answered as leader, although a higher epoch had been shown. It
+// returns nil for any other answer. Whether the node has been elected again does not matter.
+func (b *Blamer) oldTermOfAnswer(n *node, op *histories.Operation) *Term {
+	t := b.deposedTermOf(n.leadership, op)
+	if t == nil || t.node != n || b.h.RoleAnswerOf(op).Role != histories.LeaderRole {
+		return nil
+	}
+	return t
 }
 
 // blameAtEveryNode decides an operation that names no node. The operation is cleared only if it would
@@ -332,7 +354,7 @@ func (b *Blamer) doubtAbout(t *tenure, op *histories.Operation) Doubt {
 	switch term := t.term; {
 	case term == nil: // the node had the role, but no term of it is recorded
 		return Doubt{verdicts.MissingLeader, nil}
-	case !b.WasReplaced(term, op) && b.oldClaims[term.index]: // the node may never have won this term
+	case !b.WasReplaced(term, op) && (b.oldClaims[term.index] || !b.prover.accepts(term.wasElected)): // the node may never have won this term
 		return Doubt{verdicts.MissingEpoch, nil}
 	case !b.WasReplaced(term, op): // a successor may have taken over before that was recorded
 		return Doubt{verdicts.MissingTakeover, term}

@@ -38,7 +38,7 @@ func (b *Blamer) Blame(read, missed *histories.Operation) (combined Blame) {
 	// leadership that the read concerns.
 	keys := b.scopes.appendLedKeys(buffer[:0], read)
 	for _, key := range keys {
-		blame := b.blameUnderLeadership(key, read, missed)
+		blame := b.strict.blameUnderLeadership(key, read, missed)
 		if len(keys) > 1 && !blame.IsCleared() {
 			blame = b.narrowToLeadership(blame, key, read, missed)
 		}
@@ -107,12 +107,7 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 		// Both changes are about a node that may have had the role when the read was sent. This node was
 		// not recorded as leader, or had already given up the role. So keep the result.
 	case blame.IsCleared() && b.isByAssumedOldLeader(n, missed):
-		// If that rival was elected last after all, n is the deposed leader. That is unlikely only if
-		// the rival was the first to step down.
-		if rival := b.tenures.at(b.nodeIn(n.leadership, missed), missed.Invoked); !rival.resigned.before(t.resigned) {
-			return openFor(verdicts.MissingEpoch, nil)
-		}
-		blame.Assumes |= verdicts.AssumeAnswerOrder
+		return openFor(verdicts.MissingEpoch, nil) // if that rival was elected last after all, n is the deposed leader
 	case blame.IsCleared() && b.isTraceOfTakeover(t, read, missed):
 		return openFor(verdicts.MissingTakeover, nil)
 	case blame.Doubt == Doubt{verdicts.MissingRole, t.term}:

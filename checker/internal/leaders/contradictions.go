@@ -52,7 +52,10 @@ func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answ
 	f := &contradictionFinder{ends.history, ends, answers, ends.takeovers.prover}
 	f.checkAssumedFollowers(replaced)
 	f.weighUndatedResignations(replaced)
-	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
+	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims(f.prover))
+	strict := f.prover.withoutAssumedRoles()
+	b.strict = newBlamer(ends, laterWrites, answers.leaderOnly, strict, f.findOldClaims(strict))
+	b.strict.strict = b.strict
 	// A write that a deposed leader acknowledged contradicts rightful-writes. Finding such a write needs
 	// the Blamer, so this step comes last. The Blamer itself never uses rightful-writes.
 	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), verdicts.AssumeRightfulWrites)

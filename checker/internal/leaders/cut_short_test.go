@@ -117,7 +117,7 @@ func TestAnswersOutrankAGuessedKill(t *testing.T) {
 		{"found dead by a poller", election + during("kill-token", "6s a resigns earliest=1.9s"), "holds"},
 		{"found dead late", election + during("kill", "6s a resigns"), "holds"},
 		{"reads", failedOver + during("kill-token", "7s a read 1; 7.5s a resigns"), "violated"},
-		{"reads after a restart", failedOver + during("kill-token", "3s a read 0 fail; 7s a read 1"), "holds"},
+		{"reads after a restart", follows + failedOver + during("kill-token", "3s a read 0 fail; 7s a read 1"), "holds"},
 	})
 }
 

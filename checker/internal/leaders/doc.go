@@ -54,7 +54,8 @@
 //
 // A history may also have a role on each answer, or polls of whom each node takes for the leader.
 // Readers only pass these on. [WithInferredTerms] turns them into the three events, before any check.
-// It starts in role_answers.go.
+// It starts in role_answers.go. An answer may also have an epoch. Once any answer has shown an epoch, a later
+// answer in a lower one comes from a deposed side (epochs.go).
 //
 // # Facts
 //
@@ -91,8 +92,8 @@
 //
 //	all-takeovers       read 1 at n3                                         no: nothing suggests that n3 ever led
 //	timely-resignation  read 1 at n1; n1 resigns, without earliest           yes
-//	returns-following   n1 is killed and restarts; read 1 at n1              no
-//	up-to-date-follows  read 2 at n1; read 1 at n1                           no
+//	returns-following   n1 is killed and restarts; read 1 at n1              no, if it is declared
+//	up-to-date-follows  read 2 at n1; read 1 at n1                           no, if it is declared
 //	leader-only         n3 refuses the path, or n1 is cut off; read 1 at n1  yes, unless a follower serves the path
 //	held-request        n1 is paused; the read waits, and returns 1          yes
 //	isolation           n1 is cut off; n2's write comes before "n2 leads"    n2 had taken over by then
@@ -102,6 +103,9 @@
 // An assumption never overrides a fact. If the history contradicts an assumption anywhere, no answer
 // about that history uses it. A history may also declare that its system guarantees an assumption.
 // Answers then use that assumption without naming it.
+//
+// returns-following, up-to-date-follows and answer-order clear a stale read only if the history declares them. Undeclared,
+// they only keep other answers out of an overlap.
 //
 // # Proofs
 //

@@ -149,6 +149,7 @@ func repeatsLeads(h *histories.History) bool {
 	return slices.ContainsFunc(h.RoleReports(), func(r histories.RoleReport) bool { return r.Repeated })
 }
 
+// check also fails the test if the verifier refuses a claim about leaders.
 func check(t *testing.T, h *histories.History) *checker.Verdict {
 	t.Helper()
 	v, err := checker.Check(t.Context(), h, checker.Options{Promise: checker.None})
@@ -157,6 +158,11 @@ func check(t *testing.T, h *histories.History) *checker.Verdict {
 	}
 	if v.Warns(verdicts.CodeInternalError) {
 		t.Fatal(v.Warnings())
+	}
+	for _, about := range []verdicts.About{verdicts.AboutStaleLeader, verdicts.AboutUntested, verdicts.AboutOverlap} {
+		if answer, _ := v.Verification(about); answer.Refusal != "" {
+			t.Errorf("%s: %s\n%+v", about, answer.Refusal, h.Faults)
+		}
 	}
 	v.Tested = checker.NewTested(h, checker.Model{})
 	return v

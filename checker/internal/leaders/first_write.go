@@ -125,13 +125,14 @@ func (f *firstWriteFinder) firstReadElsewhere(n *node, t *Term, after instant, b
 }
 
 // mayBeUnderLaterLeader reports whether a later leader may have committed a write. n is the old leader,
-// and t is its term. Only two things rule that out:
+// and t is its term. Only three things rule that out:
 //
 //   - The write was sent to n itself.
+//   - The write was acknowledged in the epoch of t, or in a lower one.
 //   - The write's node served it as a deposed leader, whose term was no later than t. This must be a
 //     fact that needs no assumptions.
 func (f *firstWriteFinder) mayBeUnderLaterLeader(n *node, t *Term, write *histories.Operation) bool {
-	if write.Node != 0 && f.nodeName(write) == n.name {
+	if (write.Node != 0 && f.nodeName(write) == n.name) || f.isAnsweredUpTo(t, write) {
 		return false
 	}
 	blame := f.blamer.blameOperation(f.nodeIn(n.leadership, write), write)

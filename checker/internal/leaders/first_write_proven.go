@@ -86,9 +86,11 @@ func firstOf(writes []provenWrite) *histories.Operation {
 func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Operation, replaced verdicts.Assumptions) verdicts.Assumptions {
 	n := f.nodeIn(t.node.leadership, write)
 	switch {
-	case n == t.node || !f.prover.accepts(replaced):
+	case n == t.node || f.isAnsweredUpTo(t, write) || !f.prover.accepts(replaced):
 		return unproven
 	case f.isSystemWrite(write): // the system itself committed it, so no old leader accepted it
+		return replaced
+	case f.termOfAnswer(t.node.leadership, write).isAfter(t): // its epoch is that of a later leader
 		return replaced
 	case write.Node == 0:
 		// The write names no node, so the old leader may have accepted it. Assume that it went to the

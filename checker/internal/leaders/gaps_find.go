@@ -75,6 +75,9 @@ func findGaps(history *indexedHistory, tenures *tenureTable, followers followerS
 		if t.previous == nil {
 			f.findGapBeforeFirstTerm(t)
 		}
+		if t.hasStandIn { // any node may have been this leader
+			table.byLeadership[t.node.leadership.index].add(gap{t.Began.Position, t.next.recordedAt()})
+		}
 		if t.epochsUntilNext() == 1 { // no term can lie between consecutive epochs
 			continue
 		}
@@ -112,7 +115,7 @@ func (f *gapFinder) provesForwarding(t *Term) bool {
 //     write as a deposed leader.
 func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bool {
 	name := f.nodeName(write)
-	if name == t.Node {
+	if name == t.Node || f.termOfAnswer(t.node.leadership, write) != nil { // an epoch says which leader committed the write
 		return false
 	}
 	if f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated) {
@@ -215,6 +218,9 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 			return
 		}
 		lastExplained = write.Completed
+		if f.termOfAnswer(l, write) != nil { // its epoch says which recorded leader committed it
+			continue
+		}
 		// The rest of the loop looks for weak traces. An unrecorded leader may have committed the
 		// write if the write went to another node. If nodes forward writes, that is possible even for
 		// a write at the leader of t, which may have become a follower.

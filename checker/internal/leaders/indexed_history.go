@@ -50,6 +50,8 @@ type leadership struct {
 	nodes map[string]*node
 	// acks are the acknowledged writes, in order of completion.
 	acks []*histories.Operation
+	// epochs is empty unless the history has answers with roles or epochs.
+	epochs epochTable
 }
 
 // node has the events and operations of one node within one leadership. The operations that name no
@@ -93,6 +95,11 @@ func indexHistory(h *histories.History, roles *recorded.Roles, values *written.I
 	x.addDeclarations()
 	x.addTerms(terms, reports)
 	x.addOperations()
+	if h.HasRoleAnswers() {
+		for _, l := range x.terms.leaderships {
+			l.epochs = indexEpochs(h, l)
+		}
+	}
 	return x
 }
 

@@ -1,8 +1,6 @@
 package leaders
 
 import (
-	"slices"
-
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -14,12 +12,10 @@ import (
 //	n2 takes over from n1
 //	at 5 s  n1 serves a leader-only read         n1 still had the role at 5 s
 //	at 6 s  n1 refuses a leader-only read        inconclusive, since a leader may fail a request too
-//	at 7 s  n1 refuses all else that it served   n1 is assumed to have lost the role by 7 s
 //
 // A failure counts as a refusal only if neither a fault nor a conflict between clients explains it.
 //
-// So n1 gave up the role between 5 s and 7 s. Both bounds are stored in tenureEnd.gaveUp: handleSuccess
-// adds the lower bound with addNotYet, and watchOperations adds the upper bound with addDone.
+// handleSuccess stores the lower bound of 5 s in tenureEnd.gaveUp.
 //
 // A bound may rest on assumptions, such as "only leaders serve this kind of read". A function named
 // proveX returns the set of assumptions under which X is true, and the code calls that set a proof. The
@@ -66,12 +62,6 @@ type tenureWatcher struct {
 	tenure     *tenure
 
 	lastResponses
-	// serving has the services whose last operation succeeded. A service is a kind of request: the
-	// writes are one service, and the reads of each read path are another.
-	serving []service
-	// shutdown is the first refusal to show that the node had stopped serving altogether, or nil. It is
-	// provisional until the last operation has been seen, since handleSuccess may take it back.
-	shutdown *histories.Operation
 }
 
 // watchOperations passes each operation of the node, up to its resignation, to handleSuccess or
@@ -86,15 +76,10 @@ func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 		switch s := w.serviceOf(op); {
 		case s == noService, op.Declined:
 		case op.Outcome == histories.Happened:
-			w.handleSuccess(op, s)
+			w.handleSuccess(op)
 		default:
 			w.handleFailure(op, s)
 		}
-	}
-	// Treat a shutdown like a kill, and assume that the node comes back as a follower
-	// (returns-following). The node had then given up the role by the time of that refusal.
-	if w.shutdown != nil {
-		w.ends.of(t).gaveUp.addDone(w.returned(w.shutdown), verdicts.AssumeReturnsFollowing)
 	}
 }
 
@@ -103,11 +88,8 @@ func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 //
 //   - The node needed the role to serve the operation.
 //   - The node had not been elected again, which would have begun a new tenure.
-func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
+func (w *tenureWatcher) handleSuccess(op *histories.Operation) {
 	t := w.tenure
-	if !slices.Contains(w.serving, s) {
-		w.serving = append(w.serving, s)
-	}
 	w.lastServed = later(w.lastServed, w.returned(op))
 	// First, did the operation need the role? If that cannot be shown, the success says nothing more.
 	proof, evidence := w.leaderOnly.proveNeedsRole(t, op)
@@ -125,12 +107,6 @@ func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 	if isProven(proof) {
 		w.ends.of(t).gaveUp.addNotYet(bound{w.sent(op), proof, evidence})
 		w.refusal = nil // the failure had another cause, such as a timeout
-	}
-	// Take back an earlier shutdown if the node has now served as leader in the same tenure, since it
-	// cannot have given up the role before. Also take it back if the node's next recorded election is
-	// still far off, and so cannot explain the success.
-	if isProven(proof) || w.isLongBeforeNextTerm(op) {
-		w.shutdown = nil
 	}
 }
 
@@ -167,19 +143,11 @@ func (w *tenureWatcher) addGapIfElectedAgain(op *histories.Operation) {
 	}
 }
 
-// isLongBeforeNextTerm reports whether the node has a later term, and an operation returned more
-// than maxNoticeDelay before the earliest start of that term.
-func (w *tenureWatcher) isLongBeforeNextTerm(op *histories.Operation) bool {
-	next := w.tenure.term.nextOfNode
-	return next != nil && op.Return < next.Began.Earliest-maxNoticeDelay
-}
-
 // handleFailure notes an operation that failed, or whose outcome is unknown. If it is a refusal
-// after the takeover, it may become w.refusal or w.shutdown.
+// after the takeover, it may become w.refusal.
 func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	t := w.tenure
 	fault := t.term.Fault
-	w.serving = slices.DeleteFunc(w.serving, func(other service) bool { return other == s })
 	// Note the first failure since the fault that ended the term. If a node fails requests while it is
 	// cut off, it may have stepped down. proveNeedsRole then no longer concludes from the partition that
 	// the node still had the role.
@@ -200,30 +168,4 @@ func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	if w.refusal == nil && isLeaderOnly && !mayLackMajority {
 		w.refusal = op
 	}
-	if w.shutdown == nil && w.showsShutdown(op, isLeaderOnly) {
-		w.shutdown = op
-	}
-}
-
-// showsShutdown reports whether a refusal shows that the node had stopped serving altogether. A node may
-// restart by itself, and the history then records no kill. Either of two signs is enough:
-//
-//   - refusedEverything: the refused operation is leader-only, and the node's last operation of every
-//     other service has failed too.
-//   - fellSilent: the node is known to have resigned, and has served nothing for a while. For example,
-//     it last served at 5 s, and resigned at some time between 6 s and 9 s. A refusal counts if it was
-//     sent over 1 s (maxHealthySilence) after both 5 s and 6 s.
-func (w *tenureWatcher) showsShutdown(refusal *histories.Operation, isLeaderOnly bool) bool {
-	t := w.tenure
-	hadRole, _ := w.ends.takeovers.prover.proveNotYet(&w.ends.of(t).gaveUp, w.returned(refusal))
-	servedMeanwhile := !w.lastServed.before(w.sent(refusal))
-	// Neither sign counts if a known bound shows that the node still had the role when it refused. Nor
-	// does it count if the node has served something since the refused request was sent.
-	if hadRole != unproven || servedMeanwhile {
-		return false
-	}
-	refusedEverything := isLeaderOnly && len(w.serving) == 0
-	resigned := t.term.Resigned
-	fellSilent := resigned != nil && refusal.Call-maxHealthySilence > max(w.lastServed.time, resigned.Earliest)
-	return refusedEverything || fellSilent
 }

@@ -2,7 +2,6 @@ package leaders
 
 import (
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds the events "leads" that may not be real takeovers. A leader that was cut off and replaced may go on
@@ -16,10 +15,10 @@ import (
 //	n1 leads
 //	n2 leads
 //	n1 leads    either n1 has replaced n2, or n1 has never heard of n2
-func (f *contradictionFinder) findOldClaims() []bool {
+func (f *contradictionFinder) findOldClaims(p prover) []bool {
 	mayBeOldClaim := make([]bool, len(f.terms.all))
 	for _, old := range f.terms.replaced() {
-		mayBeOldClaim[old.ReplacedBy.index] = f.mayBeOldClaim(old.ReplacedBy, mayBeOldClaim[old.index])
+		mayBeOldClaim[old.ReplacedBy.index] = f.mayBeOldClaim(p, old.ReplacedBy, mayBeOldClaim[old.index])
 	}
 	return mayBeOldClaim
 }
@@ -34,7 +33,7 @@ func (f *contradictionFinder) findOldClaims() []bool {
 //
 // The last two assume that n2 really led. So they do not count if the second event may itself be an old
 // claim (previousMayBeOldClaim).
-func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool) bool {
+func (f *contradictionFinder) mayBeOldClaim(p prover, t *Term, previousMayBeOldClaim bool) bool {
 	// A tenure is an unbroken time in which a node takes itself for the leader. In the example, earlierTenure
 	// began with the first event, and old is the term of n2.
 	earlierTenure := f.ends.tenures.at(t.node, t.Began.Position-1)
@@ -43,15 +42,8 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 	if !earlierTenure.isReplaced() || hasEpochs {
 		return false
 	}
-	end := f.ends.of(earlierTenure)
-	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
-	// gaveUp has the assumptions under which the node had given up its earlier role when t began. It
-	// can be returns-following although no kill is recorded: watchLeaderAnswers guesses that a node
-	// which refused all requests was restarting. That guess is too weak to show that a new term is
-	// real.
-	onlyRefused := gaveUp == verdicts.AssumeReturnsFollowing && end.kill == nil
 	switch {
-	case f.prover.accepts(gaveUp) && !onlyRefused:
+	case p.accepts(p.proveDone(&f.ends.of(earlierTenure).gaveUp, f.latest(t.Began))):
 		return false
 	case previousMayBeOldClaim:
 		return true

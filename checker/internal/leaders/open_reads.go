@@ -3,6 +3,7 @@ package leaders
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -57,6 +58,25 @@ func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *verdicts.OpenR
 		return o.describeWithOverlap(read, d, nil)
 	}
 	return o.describeWithOverlap(read, d, new(words.MS(read.Return-overlapFrom)))
+}
+
+// DescribeUnverifiedRead explains a read that a deposed leader may have served, and of which the verifier cannot tell
+// whether it was stale.
+func (o *OpenReads) DescribeUnverifiedRead(read *histories.Operation) *verdicts.OpenRead {
+	return o.describeWithOverlap(read, Doubt{Missing: verdicts.MissingStaleness}, nil)
+}
+
+// DescribeUnverifiedOverlap explains an answer that the verifier counts in an overlap, although the checks do not.
+func (o *OpenReads) DescribeUnverifiedOverlap(op *histories.Operation, overlap time.Duration) *verdicts.OpenRead {
+	missing := verdicts.MissingLeader
+	if answer := o.h.RoleAnswerOf(op); op.Node == 0 {
+		missing = verdicts.MissingNode
+	} else if answer.Role == histories.LeaderRole && answer.Epoch == (histories.Version{}) {
+		missing = verdicts.MissingEpoch
+	}
+	open := o.describeWithOverlap(op, Doubt{Missing: missing}, new(words.MS(int64(overlap))))
+	open.Why = "the verifier cannot rule that out"
+	return open
 }
 
 // describeWithOverlap explains any open operation. overlapMS is the overlap that the operation would

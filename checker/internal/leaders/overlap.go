@@ -100,6 +100,8 @@ func keepLongest(bounds []verdicts.OverlapBound, assumes verdicts.Assumptions, o
 type overlapMeasurement struct {
 	*FailoverMeter
 	episodes map[int32]WrongReads
+	// isPathMeasured says for each read path whether the episodes have all its stale reads.
+	isPathMeasured []bool
 	// tallies has an entry for each term.
 	tallies []*failoverTally
 	result  Overlaps
@@ -109,9 +111,10 @@ type overlapMeasurement struct {
 // in order. They have overlaps only if the history has times.
 //
 // episodes has the groups of wrong reads that a deposed leader served or may have served. Its key is
-// the position at which the last read of the group returned.
-func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps {
-	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes}
+// the position at which the last read of the group returned. isPathMeasured says for each read path
+// whether the checks found all its stale reads.
+func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads, isPathMeasured []bool) Overlaps {
+	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes, isPathMeasured: isPathMeasured}
 	for _, t := range m.terms.all {
 		measurement.tallies = append(measurement.tallies, m.newTally(t))
 	}
@@ -142,6 +145,9 @@ func (m *overlapMeasurement) measureNode(n *node) {
 		if t != nil && t.term != tally.term {
 			tally = m.tallies[t.term.index]
 		}
+		if m.addForwardedWrite(n, op) {
+			continue
+		}
 		var blame Blame
 		mayOverlap := op.IsAnswered() && m.hasTimes && op.Return >= tally.noOverlapBefore
 		// Only a client's read or write counts.
@@ -156,6 +162,21 @@ func (m *overlapMeasurement) measureNode(n *node) {
 			m.addReadForMargin(tally, t, op)
 		}
 	}
+}
+
+// addForwardedWrite handles a write that a node acknowledged in the epoch of another node's replaced term. That deposed
+// leader committed it, so it extends that leader's overlap. The result is false for any other operation.
+func (m *overlapMeasurement) addForwardedWrite(n *node, op *histories.Operation) bool {
+	if op.Outcome != histories.Happened || !m.hasTimes || !m.roles.Writes(op) {
+		return false
+	}
+	t := m.deposedTermOf(n.leadership, op)
+	if t == nil || t.node == n || m.h.RoleAnswerOf(op).Role == histories.LeaderRole {
+		return false
+	}
+	// The node may have been slow to pass the response on. So the leader is only known to have gone on until the request.
+	m.addDeposedAnswer(m.tallies[t.index], op, op.Call, verdicts.NoAssumptions)
+	return true
 }
 
 // addAnswer adds an answer of the node n to the tallies. possibleWrite is the earliest write at which

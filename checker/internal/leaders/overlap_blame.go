@@ -39,6 +39,9 @@ import (
 // ends when another node takes over.
 func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
 	blame := m.blamer.blameOperation(n, op)
+	if blame.IsCleared() && blame.Assumes != verdicts.NoAssumptions && m.mayBeStale(op) {
+		blame = m.blamer.strict.blameOperation(n, op)
+	}
 	isClearedByFacts := blame == Blame{}
 	assumesNoUnnoticedTakeover := blame.Assumes&verdicts.AssumeAllTakeovers != 0
 	isSlow := op.Return-op.Call > verdicts.Reaction
@@ -65,6 +68,15 @@ func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Opera
 		}
 	}
 	return blame
+}
+
+// mayBeStale reports whether an operation is the last read of an episode, or a read that the checks may have failed to put
+// into one. The assumptions about an old leader's new role clear such a read only if the history declares them.
+func (m *overlapMeasurement) mayBeStale(op *histories.Operation) bool {
+	if _, endsEpisode := m.episodes[op.Completed]; endsEpisode {
+		return true
+	}
+	return !m.isPathMeasured[op.Path] && m.roles.Reads(op) && m.values.AnyMayBeStale(op)
 }
 
 // tookEffectInEarlierTenure reports whether a write was applied before its node's latest tenure began,
@@ -117,7 +129,7 @@ func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Op
 		if isInterrupted || n.name == "" {
 			return blame
 		}
-		return b.blameOutdatedRead(n, op, op) // the write that it missed is not known here
+		return b.strict.blameOutdatedRead(n, op, op) // the write that it missed is not known here
 	}
 	// Step 3: clear the operation by an assumption, if it is plausible that no deposed leader served
 	// it. That is so in two cases. In the first, the node was paused or killed during the operation,
@@ -133,6 +145,8 @@ func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Op
 		return blame
 	case m.roles.Writes(op):
 		return m.clearByAssumption(blame, verdicts.AssumeRightfulWrites)
+	case !b.strict.prover.accepts(verdicts.AssumeUpToDateFollows) && m.mayBeStale(op):
+		return blame
 	}
 	return m.clearByAssumption(blame, verdicts.AssumeUpToDateFollows)
 }

@@ -31,6 +31,14 @@ func newProver(h *histories.History, contradicted verdicts.Assumptions) prover {
 	return prover{contradicted: contradicted | unproven, guaranteed: verdicts.AssumptionsNamed(h.Guarantees())}
 }
 
+// withoutAssumedRoles returns a prover that accepts the assumptions about an old leader's new role only if the history
+// declares them. Real systems break them: Redis restarts as primary, and nodes that share their storage are up to date in
+// any role.
+func (p prover) withoutAssumedRoles() prover {
+	p.contradicted |= p.withoutGuaranteed(verdicts.AssumeReturnsFollowing | verdicts.AssumeUpToDateFollows | verdicts.AssumeAnswerOrder)
+	return p
+}
+
 // accepts reports whether an answer may rest on a proof, because the history contradicts none of the
 // proof's assumptions.
 func (p prover) accepts(proof verdicts.Assumptions) bool { return proof&p.contradicted == 0 }

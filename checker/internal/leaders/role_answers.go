@@ -29,7 +29,7 @@ import (
 // A leadership is whatever has a leader of its own: the cluster, a key or a shard. This file splits the answers by
 // leadership, and adds the inferred events to the history. role_tracer.go walks through the answers of one leadership
 // and writes the events. role_decisions.go decides what an answer as leader means, and role_look_ahead.go finds the
-// evidence for that in the answers that follow.
+// evidence for that in the answers that follow. role_epochs.go handles the epochs on all other answers.
 
 // assumedFlag is the name of a field that every inferred election has. Its value says whether the
 // election rests on the assumption answer-order.
@@ -80,6 +80,9 @@ func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func(
 // a leadership, some of them several times. It begins with Nil, which stands for the cluster.
 func reportsByKey(h *histories.History) (keys []histories.Value, reports map[histories.Value][]histories.RoleReport) {
 	keys = append([]histories.Value{histories.Nil}, h.Keys...)
+	for _, key := range h.Data.StepKeys() {
+		keys = append(keys, h.Data.Unpack(key))
+	}
 	reports = map[histories.Value][]histories.RoleReport{}
 	for _, r := range h.RoleReports() {
 		keys = append(keys, r.Key)

@@ -33,6 +33,7 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 		t.isOnlyRecorded = false
 		if hasEpoch {
 			t.highestEpoch = max(t.highestEpoch, epoch)
+			t.lacksEpoch = false
 		}
 	case t.leader == nil, hasHigherEpoch:
 		t.elect(n, s, n.earliestElection(), false)

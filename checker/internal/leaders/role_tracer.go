@@ -45,6 +45,10 @@ type termTracer struct {
 	firstEpoch int64
 	// highestEpoch is the highest epoch so far, or noEpochYet.
 	highestEpoch int64
+	// lacksEpoch is set if the last election was recorded without an epoch, and no answer has shown a new one since.
+	lacksEpoch bool
+	// winners has the node that led in each epoch, as far as that is known.
+	winners map[histories.Version]string
 
 	// events has the events that were inferred so far.
 	events []histories.Event
@@ -53,6 +57,8 @@ type termTracer struct {
 // tracedNode is what the answers so far have shown about one node.
 type tracedNode struct {
 	name string
+	// isStandIn is set if this is no real node, but stands for the unknown leader of an epoch.
+	isStandIn bool
 	// hasRole is set while the node acts as leader, whether or not it is the newest one.
 	hasRole bool
 	// wasNamed is set if only other nodes have told of its last election so far.
@@ -99,14 +105,21 @@ func (t *termTracer) trace(sightings []sightingRef) []histories.Event {
 		}
 	}
 	t.elections = slices.DeleteFunc(slices.Clone(t.reports), func(r histories.RoleReport) bool { return r.Kind != histories.ElectionReport })
+	if slices.ContainsFunc(sightings, func(ref sightingRef) bool { return ref.kind == ofEpoch }) {
+		t.winners = findWinners(t.h, t.elections, sightings)
+	}
 	for _, ref := range sightings {
 		for len(t.reports) > 0 && t.reports[0].At.Position < ref.position {
 			t.followReport(t.reports[0])
 			t.reports = t.reports[1:]
 		}
 		s := ref.resolve(t.h)
-		if ref.isHearsay {
+		if ref.kind == ofNamedLeader {
 			t.heardOfLeader(t.node(s.Leader), s)
+			continue
+		}
+		if ref.kind == ofEpoch {
+			t.sawEpoch(s)
 			continue
 		}
 		n := nodes[s.Node]
@@ -140,6 +153,7 @@ func (t *termTracer) followReport(r histories.RoleReport) {
 		t.elections = t.elections[1:]
 		t.beginTerm(n, answer, r.Epoch, r.At.Position)
 		t.isOnlyRecorded = true
+		t.lacksEpoch = r.Epoch == histories.Version{}
 	}
 }
 
@@ -156,11 +170,15 @@ func (t *termTracer) isExplainedByReport(n *tracedNode, s sighting) bool {
 	if !winsNextElection || hasOldEpoch {
 		return false
 	}
-	next := t.elections[0]
-	if next.Dated {
-		return next.At.Earliest <= s.Return
+	return mayHaveHappened(t.elections[0], s)
+}
+
+// mayHaveHappened reports whether an election that is recorded later may have happened before an answer arrived.
+func mayHaveHappened(election histories.RoleReport, s sighting) bool {
+	if election.Dated {
+		return election.At.Earliest <= s.Return
 	}
-	return next.At.Latest-maxNoticeDelay <= s.Return
+	return election.At.Latest-maxNoticeDelay <= s.Return
 }
 
 // earliestElection returns the earliest time at which a node may have won the term that its present answer shows. That
@@ -195,6 +213,9 @@ func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed 
 	// The time of the event is on the clock of the operation, so the error of clocks does not apply.
 	e := histories.NoticedLate(histories.Leads(n.name, s.Epoch, earliest), int64(t.h.ClockError))
 	e.Extra = append(e.Extra, histories.Field{Name: assumedFlag, Value: histories.Bool(isAssumed)})
+	if n.isStandIn {
+		e.Extra = append(e.Extra, histories.Field{Name: standInFlag, Value: histories.Bool(true)})
+	}
 	t.events = append(t.events, t.event(e, position, at))
 	t.beginTerm(n, s.Operation, s.Epoch, position)
 }
@@ -214,11 +235,12 @@ func (t *termTracer) beginTerm(n *tracedNode, shownBy *histories.Operation, epoc
 		t.leader.replacedAt = shownBy.Completed
 	}
 	if number, hasEpoch := epoch.Get(); hasEpoch {
-		t.highestEpoch = number // only a recorded election can lower it
+		t.highestEpoch = max(t.highestEpoch, number)
 	}
 	t.leader = n
 	t.electedBy = shownBy
 	t.isOnlyRecorded = false
+	t.lacksEpoch = false
 	n.termBegan = position
 	n.replacedAt = histories.Open
 	n.isDeposed = false

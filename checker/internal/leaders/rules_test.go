@@ -19,6 +19,7 @@ const (
 	bareFailedOver = bare + "4s b leads epoch=2; 5s b write 2; "
 
 	declared = "0s leader-only primary writes=true; "
+	follows  = "0s guarantees returns-following up-to-date-follows; "
 	forwards = "0.5s c write 9; "
 	killed   = "2s start-kill a; 6s stop-kill a; "
 	paused   = "2s start-pause a; 7s stop-pause a; "
@@ -77,7 +78,7 @@ func TestWhereAnOverlapBeginsAndEnds(t *testing.T) {
 		{"a write of unknown outcome that is read", watched + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; 5s b read 2; " + answers, "yes", "yes"},
 		{"one that is sent before the takeover is noticed", watched + "4s b write 2 info; 4.5s b leads epoch=2 earliest=3s; 5s b read 2; " + answers, "yes", "yes rightful-writes"},
 		{"one that is read long before the first acknowledgement", watched + killed + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; 5s b read 2; 7s a read 1; 9s b write 3",
-			"no returns-following", "no returns-following"},
+			"open", "open"},
 		{"one that nobody reads", watched + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; " + answers, "no", "no"},
 		{"a stale leader, and no write to measure from", watched + "2s a write 2; 3s b leads epoch=2 earliest=3s; " + answers, "yes", "open"},
 		{"a write of an older leader", declared + watched + "2s b leads epoch=2 earliest=2s; 3s c leads epoch=3 earliest=3s; 4s a write 2; 7s b read 2 path=primary", "no", "no"},
@@ -101,10 +102,12 @@ func TestAssumptions(t *testing.T) {
 		{"a leader's write", declared + bareFailedOver + "7s a write 3; 8s b write 4", "no", "yes all-takeovers"},
 		{"an undated resignation", failedOver + "7s a read 1; 7.1s a resigns", "yes timely-resignation", "yes timely-resignation"},
 		{"one from a poller", failedOver + "6s a claims; 7s a read 1; 7.1s a resigns", "open", "open"},
-		{"a restart", failedOver + killed + "7s a read 1", "no returns-following", "no returns-following"},
-		{"a guarantee", "0s guarantees returns-following; " + failedOver + killed + "7s a read 1", "no", "no"},
-		{"a long silence", failedOver + "6s a read 0 fail; 7s a read 1; 7.1s a resigns earliest=2s", "no returns-following", "no returns-following"},
-		{"a later write", failedOver + "6s a read 2; 6.5s b write 3; 7s a read 2", "no up-to-date-follows", "no up-to-date-follows"},
+		{"a stale read after a restart", failedOver + killed + "7s a read 1", "open", "open"},
+		{"the same, with a guarantee", follows + failedOver + killed + "7s a read 1", "no", "no"},
+		{"a read that is not stale after a restart", failedOver + killed + "4.5s..7s a read 1", "no", "no returns-following"},
+		{"a refusal is no restart", follows + failedOver + "6s a read 0 fail; 7s a read 1; 7.1s a resigns earliest=2s", "open", "open"},
+		{"a stale read after a later write", failedOver + "6s a read 2; 6.5s b write 3; 7s a read 2", "open", "open"},
+		{"the same, with a guarantee", follows + failedOver + "6s a read 2; 6.5s b write 3; 7s a read 2", "no", "no"},
 		{"a fresh answer after a pause", failedOver + paused + "3s..7.05s a read 2; 7.1s a resigns earliest=1.9s", "no", "no up-to-date-follows"},
 		{"a path that followers refuse", failedOver + "3s c read 0 fail; 7s a read 1", "yes leader-only", "yes leader-only"},
 		{"a leader that is cut off", failedOver + cutOff + "7s a read 1", "yes leader-only", "yes leader-only"},
@@ -122,14 +125,13 @@ func TestAContradictedAssumptionIsUsedNowhere(t *testing.T) {
 	const thenLags = "14s c leads epoch=3 earliest=13.9s; 15s c write 5; 16s b read 5; 16.5s c write 6; 17s b read 5"
 	const thenResigns = "14s c leads epoch=3 earliest=13.9s; 15s c write 5; 17s b read 2; 17.1s b resigns"
 	tryRules(t, []rule{
-		{"no counterexample", failedOver + killed + thenKilled, "no returns-following", "no returns-following"},
-		{"a leader came back with its role", failedOver + killed + "7s a claims; " + thenKilled, "open", "open"},
-		{"it had resigned before", failedOver + killed + "1.9s a resigns; 7s a claims; " + thenKilled, "open", "open"},
-		{"in spite of a guarantee", "0s guarantees returns-following; " + failedOver + killed + "7s a claims; " + thenKilled, "open", "open"},
-		{"it accepted a write", failedOver + killed + "7s a read 1; 8s a write 3", "open", "open"},
-		{"it resigned soon after it served", failedOver + killed + "7s a read 1; 7.5s a resigns", "open", "open"},
-		{"a leader was up to date", failedOver + "5.1s a read 2; 5.2s a claims; " + thenLags, "open", "open"},
-		{"on a leader-only path", declared + failedOver + "5.1s a read 2 path=primary; " + thenLags, "open", "open"},
+		{"no counterexample", follows + failedOver + killed + thenKilled, "no", "no"},
+		{"a leader came back with its role", follows + failedOver + killed + "7s a claims; " + thenKilled, "open", "open"},
+		{"it had resigned before", follows + failedOver + killed + "1.9s a resigns; 7s a claims; " + thenKilled, "open", "open"},
+		{"it accepted a write", follows + failedOver + killed + "7s a read 1; 8s a write 3", "open", "open"},
+		{"it resigned soon after it served", follows + failedOver + killed + "7s a read 1; 7.5s a resigns", "open", "open"},
+		{"a leader was up to date", follows + failedOver + "5.1s a read 2; 5.2s a claims; " + thenLags, "open", "open"},
+		{"on a leader-only path", follows + declared + failedOver + "5.1s a read 2 path=primary; " + thenLags, "open", "open"},
 		{"on a path that followers refuse", failedOver + "3s c read 0 fail; 7s a read 2", "no", "open"},
 		{"long before it resigned", failedOver + "7s a read 2; 9s a resigns", "no", "open"},
 		{"only just before", failedOver + "7s a read 2; 7.1s a resigns", "no", "no up-to-date-follows"},
@@ -162,7 +164,7 @@ func TestAdviceSuitsWhoeverAsks(t *testing.T) {
 }
 
 func TestAStoredVerdictKeepsItsAssumptions(t *testing.T) {
-	text, err := json.Marshal(check(t, historyOf(t, bareFailedOver+killed+"7s a read 1")))
+	text, err := json.Marshal(check(t, historyOf(t, bareFailedOver+"7s c read 1")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +173,7 @@ func TestAStoredVerdictKeepsItsAssumptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, about := range []verdicts.About{verdicts.AboutStaleLeader, verdicts.AboutOverlap} {
-		if got := answerTo(v, about); got != "no all-takeovers returns-following" {
+		if got := answerTo(v, about); got != "no all-takeovers" {
 			t.Errorf("%s: %s", about, got)
 		}
 	}
@@ -206,6 +208,6 @@ func TestALeaderIsAliveDuringItsShutdown(t *testing.T) {
 		{"it keeps its role", failedOver + shutDown + "7s a read 1; 8s a claims", "yes", "yes"},
 		{"nothing shows its role", failedOver + shutDown + "7s a read 1", "open", "open"},
 		{"it has resigned", failedOver + shutDown + "6s a resigns; 7s a read 1", "no", "no"},
-		{"it lags after its restart", failedOver + shutDown + "12s a read 1", "no returns-following", "no returns-following"},
+		{"it lags after its restart", follows + failedOver + shutDown + "12s a read 1", "no", "no"},
 	})
 }

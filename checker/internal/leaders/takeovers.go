@@ -187,7 +187,7 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 		switch {
 		case isBeforeStart || (precedesRole && wasInFlight):
 			return first
-		case b.nodeName(write) != t.Node:
+		case b.nodeName(write) != t.Node && !b.isAnsweredUpTo(t, write):
 			first = write
 			oldLeaderAloneUntil = write.Return
 		case precedesRole && !isBounded && write.Return < oldLeaderAloneUntil-maxHealthySilence: // rule 3
@@ -208,7 +208,7 @@ func (b *takeoverBounder) addUpperBounds(t *Term) {
 	}
 	// Try each write from likelyFirstWrite up to the successor's event.
 	for _, write := range t.node.leadership.acksBetween(bounds.likelyFirstWrite.Completed-1, successor.Began.Position) {
-		if b.nodeName(write) != t.Node && b.tenures.mayHaveBegun(successor, write) {
+		if b.nodeName(write) != t.Node && !b.isAnsweredUpTo(t, write) && b.tenures.mayHaveBegun(successor, write) {
 			bounds.replaced.addDone(b.returned(write), b.proveTakeoverByWrite(t, write))
 		}
 	}

@@ -40,6 +40,8 @@ type Term struct {
 
 	// isDated is set if the event "leads" has the field "earliest".
 	isDated bool
+	// hasStandIn is set if only the term's epoch is known. Node is then no real node, and any node may have been the leader.
+	hasStandIn bool
 	// wasElected proves that the takeover happened, and cameLast that it came after the previous one. Either
 	// is answer-order if the term is inferred from roles on answers, and no epoch shows that.
 	wasElected, cameLast verdicts.Assumptions
@@ -67,10 +69,10 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 			leaderships[t.Key] = &leadership{index: len(leaderships), key: t.Key, nodes: map[string]*node{}}
 		}
 	}
-	isAssumedAt := map[int32]bool{} // has the positions of the inferred elections
+	inferredAt := map[int32]*histories.Event{} // the inferred elections, by position
 	for i := range x.h.Faults {
 		if e := &x.h.Faults[i]; isInferredElection(*e) {
-			isAssumedAt[int32(e.Index)] = recorded.HasFlag(e, assumedFlag)
+			inferredAt[int32(e.Index)] = e
 		}
 	}
 	for _, r := range reports {
@@ -83,8 +85,9 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 			index := len(x.terms.all)
 			t := &Term{Term: &terms[index], history: x.h, index: index, node: n, isDated: r.Dated || x.scopes.valuesAreLeaders}
 			x.addTerm(t)
-			isAssumed, isInferred := isAssumedAt[r.At.Position]
-			if isAssumed {
+			event, isInferred := inferredAt[r.At.Position]
+			t.hasStandIn = isInferred && recorded.HasFlag(event, standInFlag)
+			if isInferred && recorded.HasFlag(event, assumedFlag) {
 				t.wasElected = verdicts.AssumeAnswerOrder
 			}
 			if isInferred && t.previous != nil && t.previous.epochsUntilNext() == 0 {

@@ -80,8 +80,6 @@ func (m *FailoverMeter) countTestingReads(t *Term, firstWrite *histories.Operati
 
 // Test is a read that could have been a deposed leader's stale read.
 type Test struct {
-	// Takeover is the position of the successor's event "leads".
-	Takeover int32
 	// Write changed a key of Read under a later leader. Shown is the write itself, or its first read.
 	Write, Shown, Read *histories.Operation
 }
@@ -121,9 +119,9 @@ func (m *FailoverMeter) addChangedKeys(byKey map[histories.Value]Test, t *Term, 
 	takeover := t.ReplacedBy.Began.Position
 	add := func(write, shown *histories.Operation) {
 		for a := range written.Accesses(m.h, write) {
-			if a.Changes() && m.nodeName(write) != t.Node {
-				byKey[m.nameOfKey(a.Key)] = Test{Takeover: takeover, Write: write, Shown: shown}
-				byKey[histories.Nil] = Test{Takeover: takeover, Write: write, Shown: shown}
+			if a.Changes() && m.nodeName(write) != t.Node && !m.isAnsweredUpTo(t, write) {
+				byKey[nameOfKey(m.h, a.Key)] = Test{Write: write, Shown: shown}
+				byKey[histories.Nil] = Test{Write: write, Shown: shown}
 			}
 		}
 	}
@@ -143,7 +141,7 @@ func (m *FailoverMeter) addChangedKeys(byKey map[histories.Value]Test, t *Term, 
 // keysOf returns the keys of a read, or Nil if it names none, like a poll that failed.
 func (m *FailoverMeter) keysOf(read *histories.Operation) (keys []histories.Value) {
 	for a := range written.Accesses(m.h, read) {
-		keys = append(keys, m.nameOfKey(a.Key))
+		keys = append(keys, nameOfKey(m.h, a.Key))
 	}
 	if keys == nil {
 		return []histories.Value{histories.Nil}
@@ -151,11 +149,11 @@ func (m *FailoverMeter) keysOf(read *histories.Operation) (keys []histories.Valu
 	return keys
 }
 
-func (m *FailoverMeter) nameOfKey(key written.Key) histories.Value {
+func nameOfKey(h *histories.History, key written.Key) histories.Value {
 	if key < 0 {
-		return m.h.Data.Unpack(m.h.Data.StepKeys()[^key])
+		return h.Data.Unpack(h.Data.StepKeys()[^key])
 	}
-	return m.h.Keys[key]
+	return h.Keys[key]
 }
 
 // couldCatchOldLeader reports whether a read tested the leader of a replaced term. The read did so

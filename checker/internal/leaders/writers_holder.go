@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file finds the holder of an acknowledged write: the node whose failure could lose the write. That need not be
@@ -26,6 +27,9 @@ type Holder struct {
 // HolderOf returns the holder of an acknowledged write. The first case that fits decides. The example of each case
 // continues the history "n1 leads".
 func (w *Writers) HolderOf(write *histories.Operation) Holder {
+	if holder, isShown := w.holderByEpoch(write); isShown {
+		return holder
+	}
 	name := w.h.Nodes[write.Node]
 	term := w.termIndexAt(write)
 	if term == beforeFirstTerm || w.isTermOf(term, write.Node) {
@@ -40,7 +44,7 @@ func (w *Writers) HolderOf(write *histories.Operation) Holder {
 		return Holder{Node: name, term: term + 1}
 	}
 	if own != nil {
-		if blame := w.timeline.Blamer.blameOperation(own.node, write); !blame.IsCleared() {
+		if blame := w.timeline.Blamer.strict.blameOperation(own.node, write); !blame.IsCleared() {
 			// "n2 leads; write at n1": n1 was a deposed leader, or may have been.
 			return Holder{Node: name, Blame: blame, term: w.indexOf(own)}
 		}
@@ -51,6 +55,32 @@ func (w *Writers) HolderOf(write *histories.Operation) Holder {
 	}
 	// "write at n2" otherwise: n2 is a follower, and has forwarded the write to n1.
 	return Holder{Node: w.terms[term].Node, term: term}
+}
+
+// holderByEpoch returns the leader of the epoch in which a write was acknowledged. isShown is false if the answer has no
+// epoch, or if its epoch does not say who committed the write.
+func (w *Writers) holderByEpoch(write *histories.Operation) (_ Holder, isShown bool) {
+	if len(w.terms) == 0 {
+		return Holder{}, false
+	}
+	x := w.timeline.history
+	l := w.terms[0].node.leadership
+	term := x.termOfAnswer(l, write)
+	isAsLeader := w.h.RoleAnswerOf(write).Role == histories.LeaderRole
+	isCommitter := term != nil && (!isAsLeader || term.Node == w.h.Nodes[write.Node])
+	isDeposed := x.isFromDeposedSide(l, write)
+	if !isCommitter {
+		// A follower may have forwarded the write to a deposed leader that the history does not name.
+		return Holder{Blame: openFor(verdicts.MissingLeader, nil), term: beforeFirstTerm}, isDeposed && !isAsLeader
+	}
+	holder := Holder{term: w.indexOf(term)}
+	if !term.hasStandIn {
+		holder.Node = term.Node
+	}
+	if isDeposed && term.ReplacedBy != nil {
+		holder.Blame = Blame{Deposed: term, Evidence: verdicts.EvidenceClaimed}
+	}
+	return holder, true
 }
 
 // mayHaveTakenOver reports whether the node of a write may already have begun a term that was recorded only after the

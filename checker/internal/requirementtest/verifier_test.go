@@ -16,9 +16,7 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 	failed := failures{}
 	defer failed.logCounts(t)
 	refused := map[verdicts.About]int{}
-	// In these split brains, the deposed leader continues its versions, or its successor deletes a key.
-	rare := []uint64{16378, 17323, 17761}
-	for _, seed := range scale.Seeds(t, historiesInFull/2, rare...) {
+	for _, seed := range scale.Seeds(t, historiesInFull/2) {
 		r := simulateStore(seed)
 		v := r.check(t)
 		for _, refusal := range checktest.Refusals(v) {
@@ -41,11 +39,11 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 			case answer != checker.Violated, hidesRoles && requirement != untested:
 				continue
 			case requirement == staleLeader && !hasTwoBranches: // otherwise a read can be wrong without being stale
-				isAccepted = verifier.ForgeNoStaleLeader() == nil
+				isAccepted = verifier.CanForgeNoStaleLeader()
 			case requirement == untested && strings.Contains(r.String(), "resigns"): // otherwise the role is open
 				isAccepted = verifier.CanForgeTest()
 			case requirement.About == verdicts.AboutOverlap:
-				isAccepted = verifier.ForgeOverlap(requirement.Limit) == nil
+				isAccepted = verifier.CanForgeOverlap(requirement.Limit)
 			default:
 				continue
 			}

@@ -1,204 +1,275 @@
 package verify
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file confirms two claims about leaders that were replaced: that none served a stale read (NoStaleLeader), and that
-// none went on for longer than a limit (OverlapsWithin). Both look at the late answers, like the read in
-//
-//	n1 leads; n2 leads; write 2 at n2; read 1 at n1
-//
-// An answer is late if its node had been replaced, had not resigned, and did not answer as a follower. The verifier finds
-// the late answers itself. One that would break a claim is tolerated only under an assumption, such as "a leader that was
-// killed comes back as a follower". The verdict must name the assumption to the user, unless the history guarantees it.
-// For a stale read, the assumption must also fit what happened to the node.
-//
-// A tenure is a time in which a node took itself for the leader. An overlap runs from the first write under a later
-// leader to an answer of the old leader: from the write of 2 to the read of 1 above.
-//
-// tenures.go reads the events about roles, old_leaders.go adds what the operations show about each old leader, and
-// first_write.go finds the write with which an overlap begins.
+// This file confirms that no deposed leader served a stale read, and bounds for how long deposed leaders went on. Both
+// look only at the late answers, which late_answers.go finds.
+
+// The ways in which a claim about deposed leaders is refused.
+var (
+	ErrStaleAtOldLeader = errors.New("a deposed leader may have served a stale read")
+	ErrStaleUnderNobody = errors.New("no leader is known for the key of a stale read")
+	ErrNotSeenToStop    = errors.New("a deposed leader was not seen to stop by itself")
+)
 
 // The assumptions under which a late answer is not a deposed leader's.
 const (
-	returnsFollowing = "returns-following"  // a leader that was down comes back as a follower
-	upToDateFollows  = "up-to-date-follows" // an old leader that returns a later leader's write has become a follower
+	returnsFollowing = "returns-following"  // a leader that was killed comes back as a follower
+	upToDateFollows  = "up-to-date-follows" // an old leader whose answers are up to date has become a follower
+	answerOrder      = "answer-order"       // an old leader that answers as leader again may have been elected again
 	rightfulWrites   = "rightful-writes"    // a write at a node of unknown role went to the rightful leader
 )
 
-// OverlapClaim is what a verdict says about overlaps.
-type OverlapClaim struct {
-	// Longest is the longest overlap that the verdict admits. Any limit from there on holds.
-	Longest time.Duration
-	// NamedBelow has a duration for each assumption. The verdict names the assumption if the user's limit is shorter.
-	NamedBelow map[string]time.Duration
+// Reads is what the verifier knows about the reads of a history.
+type Reads struct {
+	// IsStale has an entry for each operation. If it is nil, any read may be stale that is not plainly fresh.
+	IsStale []bool
+	// UpToDate cites reads at old leaders that returned a write of a later leader. The verifier tests each citation.
+	UpToDate []UpToDateAnswer
 }
 
-// NoStaleLeader confirms that no deposed leader served a stale read, under the named assumptions.
-func (l *OldLeaders) NoStaleLeader(named []string) error {
-	if l.stale == nil { // no read is stale
-		return nil
-	}
-	named = slices.Concat(named, l.h.Guarantees())
-	for _, old := range l.all {
-		for i, end := l.sentBetween(old.from, old.until()); i < end; i++ {
-			read := &l.h.Operations[i]
-			if l.stale.missedBy(i) == none || !l.isLate(old, read) || old.hadResignedAt(read.Call) {
-				continue
-			}
-			// Nothing shows that the node had given up its role, so only an assumption can clear the read.
-			isRestarted := old.stoppedServing < read.Completed && slices.Contains(named, returnsFollowing)
-			isUpToDate := old.upToDate <= read.Completed && slices.Contains(named, upToDateFollows)
-			isAssumedFollower := isRestarted || isUpToDate
-			if l.stillHadRole(old, read) || !isAssumedFollower {
-				return fmt.Errorf("nothing shows that %s had stepped down when it served the stale read of event %d", old.election.Node, read.Completed)
-			}
+// UpToDateAnswer has the indexes of a read and of the write that it returned.
+type UpToDateAnswer struct{ Read, Write int32 }
+
+// OldLeaders judges the late answers of a history.
+type OldLeaders struct {
+	*Leaders
+	isStale []bool
+	// registers is needed only if isStale is nil.
+	registers func() []registerHistory
+	// upToDate has the position at which the leader of an office first returned a later leader's write.
+	upToDate map[*office]int32
+}
+
+// Judge returns the judge of the late answers.
+func (l *Leaders) Judge(reads Reads) *OldLeaders {
+	o := &OldLeaders{Leaders: l, isStale: reads.IsStale, upToDate: map[*office]int32{}}
+	o.registers = sync.OnceValue(func() []registerHistory { return indexRegisters(l.h) })
+	for _, cited := range reads.UpToDate {
+		if l.hasOperations(cited.Read, cited.Write) {
+			o.addUpToDateAnswer(cited)
 		}
 	}
-	return nil
+	return o
 }
 
-// OverlapsWithin confirms that no old leader answered as leader for longer after the first write under a later leader
-// than is claimed, and that each that did answer as leader was then seen to stop.
-func (l *OldLeaders) OverlapsWithin(claim OverlapClaim) error {
-	maxAssumed := l.maxOverlapClearedByAssumption(claim)
-	for _, old := range l.all {
-		if old.firstWrite == nil { // no overlap began
+func (o *OldLeaders) addUpToDateAnswer(cited UpToDateAnswer) {
+	read := &o.h.Operations[cited.Read]
+	write := &o.h.Operations[cited.Write]
+	isReadAfterWrite := wasAnswered(write) && write.Precedes(read) && wasAnswered(read)
+	isFreshAfterWrite := isReadAfterWrite && o.isStale != nil && !o.isStale[cited.Read]
+	if !o.shareKey(write, read) {
+		return
+	}
+	for led := range o.leaderships.Of(read) {
+		old := o.tenures[led].at(o.h.Nodes[read.Node], read.Invoked).office
+		if !o.mayBeUnderLaterLeader(write, write, old) || o.wasUpToDate(old, read.Completed) {
 			continue
 		}
-		if err := l.confirmOverlap(old, claim.Longest, maxAssumed); err != nil {
-			return err
+		if o.hasReturned(read, write) || isFreshAfterWrite || o.sumShowsLaterAdd(read, old) {
+			o.upToDate[old] = read.Completed
 		}
 	}
-	return nil
 }
 
-// maxOverlapClearedByAssumption returns the longest overlap that an assumption may excuse. For longer limits the verdict
-// names no assumption, so it must be true without one. An assumption that the history guarantees need not be named, and
-// so may excuse an overlap of any length.
-//
-// It takes the maximum over all three assumptions, since mayHaveSteppedDown does not say which one an answer needs. So the
-// verifier confirms that the verdict names some assumption, and not that it names the right one.
-func (l *OldLeaders) maxOverlapClearedByAssumption(claim OverlapClaim) time.Duration {
-	longest := time.Duration(0)
-	for _, name := range []string{returnsFollowing, upToDateFollows, rightfulWrites} {
-		longest = max(longest, claim.NamedBelow[name])
-		if slices.Contains(l.h.Guarantees(), name) {
-			longest = time.Duration(histories.OpenTime)
-		}
-	}
-	return longest
+func (o *OldLeaders) wasUpToDate(old *office, position int32) bool {
+	since, isKnown := o.upToDate[old]
+	return isKnown && since <= position
 }
 
-// confirmOverlap is OverlapsWithin for one old leader. maxAssumed is the result of maxOverlapClearedByAssumption.
-func (l *OldLeaders) confirmOverlap(old *oldLeader, limit, maxAssumed time.Duration) error {
-	var lastAsLeader *histories.Operation // the last answer in the overlap that counts as a leader's
-	for i, end := l.sentBetween(old.from, old.until()); i < end; i++ {
-		op := &l.h.Operations[i]
-		if !l.isLate(old, op) || op.Return <= old.firstWrite.Return || old.hadResignedAt(op.Return) {
-			continue
-		}
-		overlap := time.Duration(op.Return - old.firstWrite.Return - roundingOfClaims)
-		mayHaveSteppedDown := l.mayHaveSteppedDown(old, i)
-		isClearedByAssumption := mayHaveSteppedDown && overlap <= maxAssumed
-		if isClearedByAssumption || old.wasInterrupted(op) {
-			continue
-		}
-		if overlap > limit {
-			return fmt.Errorf("%s may have answered as leader %v after the first write under a later leader, in event %d", old.election.Node, overlap.Round(time.Millisecond), op.Completed)
-		}
-		if !mayHaveSteppedDown {
-			lastAsLeader = op
-		}
+func (o *OldLeaders) mayBeStale(i int32) bool {
+	if o.isStale != nil {
+		return o.isStale[i]
 	}
-	if lastAsLeader != nil && !l.wasSeenToStop(old, lastAsLeader) {
-		return fmt.Errorf("%s was not seen to stop by itself after event %d", old.election.Node, lastAsLeader.Completed)
-	}
-	return nil
+	op := &o.h.Operations[i]
+	return wasAnswered(op) && o.readsSomething(op) && !o.registers()[op.Key].isPlainlyFresh(op)
 }
 
-// isLate reports whether an old leader answered an operation after it had been replaced, and not as a follower. The
-// callers check that it had not resigned.
-func (l *Leaders) isLate(old *oldLeader, op *histories.Operation) bool {
-	if op.Node != old.node || op.Completed <= old.replaced {
+// NoStaleLeader confirms that no deposed leader served a stale read. If it refuses, read is the index of a read that speaks
+// against that.
+func (o *OldLeaders) NoStaleLeader() (read int32, _ error) {
+	for _, a := range o.lateAnswers() {
+		if o.mayBeStale(a.index) && !slices.ContainsFunc(o.assumedRoles(a), o.isGuaranteed) {
+			return a.index, fmt.Errorf("%w in event %d", ErrStaleAtOldLeader, a.Completed)
+		}
+	}
+	for i := range int32(len(o.h.Operations)) {
+		if op := &o.h.Operations[i]; o.lacksLeader(op) && o.mayBeStale(i) {
+			return i, fmt.Errorf("%w in event %d", ErrStaleUnderNobody, op.Completed)
+		}
+	}
+	return none, nil
+}
+
+// lacksLeader reports whether an operation may have gone to a leader of which the history shows nothing.
+func (l *Leaders) lacksLeader(op *histories.Operation) bool {
+	if l.functions.ValuesAreLeaders || l.h.RoleAnswerOf(op).Role == histories.FollowerRole {
 		return false
 	}
-	if !op.IsAnswered() || op.Return == histories.OpenTime {
-		return false
-	}
-	// In "n1 resigns; n1 claims; n1 leads", the claim begins a tenure that ends with an election, and not with a second
-	// resignation. That whole tenure may belong to the new term, whose election was recorded late.
-	isEarlyClaim := old.isResumed() && old.resignation == nil && old.reelection != nil
-	return !isEarlyClaim && l.isLedBy(op, old.term) && l.h.RoleAnswerOf(op).Role != histories.FollowerRole
-}
-
-// hadResignedAt reports whether the node had certainly resigned by a time.
-func (t *tenure) hadResignedAt(at int64) bool {
-	return t.resignation != nil && t.resignation.At.Latest <= at
-}
-
-// stillHadRole reports whether the history shows that an old leader served an operation as leader.
-func (l *Leaders) stillHadRole(old *oldLeader, op *histories.Operation) bool {
-	claimedLater := old.claimedUntil > op.Return
-	resignedLater := old.resignation != nil && old.resignation.Dated && old.resignation.At.Earliest > op.Return
-	if claimedLater || resignedLater {
-		return true
-	}
-	// An answer as leader shows the old role only if the node cannot have been elected again.
-	return l.isLeadersAnswer(op) && !old.mayLeadAgainAt(op.Return)
-}
-
-// mayHaveSteppedDown reports whether an old leader may have given a late answer as a follower, or as the rightful
-// leader of a later term.
-func (l *OldLeaders) mayHaveSteppedDown(old *oldLeader, answer int32) bool {
-	op := &l.h.Operations[answer]
-	switch {
-	case l.stillHadRole(old, op):
-		return false
-	case old.stoppedServing < op.Completed || old.upToDate <= op.Completed:
-		return true
-	case isInForceAt(old.partition, op): // cut off, it cannot be a follower, but its next election may be near
-		return old.reelection != nil && op.Return >= old.reelection.At.Earliest-electionTime
-	}
-	// Nothing shows the node's role. It counts as a leader only if the answer was a read that missed another node's write.
-	return l.missedElsewhere(answer) == nil
-}
-
-// wasInterrupted reports whether a pause or a kill of the leader took effect while an operation was under way. The node may
-// then have served the operation before the fault, and only the answer came late.
-func (t *term) wasInterrupted(op *histories.Operation) bool {
-	return slices.ContainsFunc(t.faults, func(f histories.FaultSpan) bool {
-		injectedAt := f.From + f.Beginning // Beginning is how long it took to inject the fault
-		isDuringOperation := op.Call <= injectedAt && f.Start < op.Completed
-		return f.Traits.Any(killingTraits|histories.Pauses) && isDuringOperation
-	})
-}
-
-// wasSeenToStop reports whether an old leader stopped acting as leader by itself, after its last answer as leader. It did
-// if it resigned, was elected again, was up to date or left a request unserved, before its partition began to heal. If
-// only the healing stopped it, a longer partition might have made the overlap longer too.
-func (l *Leaders) wasSeenToStop(old *oldLeader, last *histories.Operation) bool {
-	healed := histories.OpenTime
-	if f := old.partition; f != nil {
-		healed = f.To - f.Healing
-	}
-	for _, r := range []*histories.RoleReport{old.resignation, old.reelection} {
-		if r != nil && r.At.Latest <= healed {
+	for led := range l.leaderships.Of(op) {
+		if len(led.Terms) == 0 {
 			return true
 		}
 	}
-	for i, end := l.sentBetween(last.Invoked, old.until()); i < end && l.h.Operations[i].Call <= healed; i++ {
-		op := &l.h.Operations[i]
-		if op.Node != old.node {
+	return false
+}
+
+func (l *Leaders) isGuaranteed(assumption string) bool {
+	return slices.Contains(l.guarantees, assumption)
+}
+
+// assumedRoles returns the assumptions under each of which the node of a late answer had left its old role.
+func (o *OldLeaders) assumedRoles(a lateAnswer) (assumptions []string) {
+	if o.showsOldRole(a) {
+		return nil
+	}
+	isKill := func(f *histories.FaultSpan) bool { return f.Traits.Any(killingTraits) }
+	if o.faults.find(a.office.node, a.tenure.from, a.Completed, isKill) != nil {
+		assumptions = append(assumptions, returnsFollowing)
+	}
+	if o.wasUpToDate(a.office, a.Completed) {
+		assumptions = append(assumptions, upToDateFollows)
+	}
+	if a.Completed >= a.office.mayBeOverFrom {
+		assumptions = append(assumptions, answerOrder)
+	}
+	return assumptions
+}
+
+// Overlap is the longest time for which a deposed leader may have gone on.
+type Overlap struct {
+	Length time.Duration
+	// Answer is the index of the operation with which it ends. It is valid only if Length is positive.
+	Answer int32
+}
+
+// LongestOverlap returns the longest time from a first write under a later leader to a late answer. It refuses if a leader
+// that seems to have had an overlap was not seen to stop.
+//
+// namedBelow has a duration for each assumption that the verdict names if the user's limit is shorter. Such an assumption
+// excuses only overlaps up to that length, since the verdict does not name it for a longer limit.
+func (o *OldLeaders) LongestOverlap(namedBelow map[string]time.Duration) (longest Overlap, _ error) {
+	var tenures []*tenure
+	lastAsLeader := map[*tenure]lateAnswer{}
+	for _, a := range o.lateAnswers() {
+		length := o.overlapOf(a)
+		isNamed := func(assumption string) bool { return length <= namedBelow[assumption] }
+		if length <= 0 || o.isExcused(a, isNamed) {
 			continue
 		}
-		wasLeftUnserved := !wasAnswered(op) || op.Return-op.Call > reactionTime
-		if wasLeftUnserved || op.Completed >= old.upToDate {
+		if length > longest.Length {
+			longest = Overlap{Length: length, Answer: a.index}
+		}
+		if o.mustStop(a) {
+			if _, isListed := lastAsLeader[a.tenure]; !isListed {
+				tenures = append(tenures, a.tenure)
+			}
+			lastAsLeader[a.tenure] = a
+		}
+	}
+	for _, t := range tenures {
+		if last := lastAsLeader[t]; !o.wasSeenToStop(last) {
+			return longest, fmt.Errorf("%w after event %d", ErrNotSeenToStop, last.Completed)
+		}
+	}
+	return longest, nil
+}
+
+// mustStop reports whether an answer in an overlap comes from a known old leader, and anything says that it still acted as
+// leader. That node must then be seen to stop.
+func (o *OldLeaders) mustStop(a lateAnswer) bool {
+	isOwnAnswer := a.Node != 0 && a.office.node == o.h.Nodes[a.Node]
+	hasTerm := a.isByEpoch || a.office.began != beforeHistory
+	isStaleInOldTerm := a.Completed < a.office.mayBeOverFrom && o.mayBeStale(a.index)
+	seemsToLead := o.showsOldRole(a) || o.isCutOff(a) || isStaleInOldTerm
+	return isOwnAnswer && hasTerm && seemsToLead
+}
+
+// overlapOf returns the time from the first write under a later leader to a late answer. It is not positive if the answer
+// is in no overlap.
+func (o *OldLeaders) overlapOf(a lateAnswer) time.Duration {
+	var start int64
+	switch first := o.firstWriteAfter(a.office); {
+	case first != nil:
+		start = first.Return
+	case a.office.successor != nil && o.hasUnansweredWriteAfter(a.office) && o.mayBeStale(a.index):
+		start = a.office.successor.Began.Latest // the read may lack a write that took effect at any time since
+	default:
+		return 0
+	}
+	end := a.Return
+	resignedMeanwhile := a.tenure.hadEnded(a.Completed, a.Return) && !a.tenure.hadEnded(a.Invoked, a.Call)
+	if resignedMeanwhile && a.office.node != "" {
+		if !a.isByEpoch && !o.isLeadersAnswer(a.Operation) {
+			return 0 // it may be a follower's answer
+		}
+		end = min(end, a.tenure.end.Latest)
+	}
+	if fault := o.faults.interruptionOf(a.tenure.node, a.Operation); fault != nil {
+		end = min(end, max(a.Call, fault.From))
+	}
+	return time.Duration(end - start - roundingOfClaims)
+}
+
+// isExcused reports whether an assumption keeps a late answer out of an overlap.
+func (o *OldLeaders) isExcused(a lateAnswer, isNamed func(assumption string) bool) bool {
+	assumptions := o.assumedRoles(a)
+	if o.mayBeStale(a.index) {
+		return slices.ContainsFunc(assumptions, o.isGuaranteed)
+	}
+	// Nothing speaks against an answer that is not stale, unless the node had its old role, or was cut off and so could
+	// follow nobody.
+	isReplaced := a.isByEpoch || a.office.successor.Began.Position < a.Completed
+	if isDeposed := (o.showsOldRole(a) && isReplaced) || o.isCutOff(a); !isDeposed {
+		if o.of(a.Operation) == writeService {
+			assumptions = append(assumptions, rightfulWrites)
+		} else {
+			assumptions = append(assumptions, upToDateFollows)
+		}
+	}
+	return slices.ContainsFunc(assumptions, o.isGuaranteed) || slices.ContainsFunc(assumptions, isNamed)
+}
+
+// isCutOff reports whether the node of a late answer was still behind the partition in which it was replaced.
+func (o *OldLeaders) isCutOff(a lateAnswer) bool {
+	f := o.faults.atTakeover(a.office, a.office.successor, histories.Cuts)
+	if f == nil || a.Node == 0 || a.Return >= f.To-f.Healing {
+		return false
+	}
+	// The end of a partition may not be recorded.
+	hasHealed := o.wasUpToDate(a.office, a.Completed) || (a.office.mayBeReelectedAt(a.Operation) && a.office.reelection.isDated)
+	return !hasHealed
+}
+
+// wasSeenToStop reports whether a deposed leader stopped by itself after its last answer. It did if it stepped down, was
+// elected again, finished a shutdown, was up to date or left a request unserved, before its partition began to heal. If only
+// the healing stopped it, a longer partition might have made the overlap longer too.
+func (o *OldLeaders) wasSeenToStop(last lateAnswer) bool {
+	healed := histories.OpenTime
+	if f := o.faults.atTakeover(last.office, last.office.successor, histories.Cuts); f != nil {
+		healed = f.To - f.Healing
+	}
+	t := last.tenure
+	hasSteppedDown := t.end != nil && t.end.Latest <= healed
+	isReelected := t.reelection != nil && t.reelection.Began.Latest <= healed
+	isReelected = isReelected || t.began >= last.office.successor.Began.Position
+	shutsDown := func(f *histories.FaultSpan) bool { return f.Exited > last.Completed }
+	if hasSteppedDown || isReelected || o.faults.find(t.node, last.Invoked, last.Completed, shutsDown) != nil {
+		return true
+	}
+	for i := int(last.index) + 1; i < len(o.h.Operations) && o.h.Operations[i].Call <= healed; i++ {
+		op := &o.h.Operations[i]
+		isUnserved := !wasAnswered(op) || op.Return-op.Call > reactionTime
+		isFollowers := o.h.RoleAnswerOf(op).Role == histories.FollowerRole
+		if op.Node == last.Node && (isUnserved || isFollowers || o.wasUpToDate(last.office, op.Completed)) {
 			return true
 		}
 	}

@@ -15,69 +15,6 @@ const (
 	roundingOfClaims = int64(time.Microsecond)
 )
 
-// service is what an operation asks for.
-type service uint8
-
-const (
-	unknownService service = iota
-	readService
-	writeService
-)
-
-// serviceTable has the service of each function of a history.
-type serviceTable struct {
-	h          *histories.History
-	byFunction [256]service
-	// isConditional marks the functions that a healthy system fails too.
-	isConditional [256]bool
-}
-
-func newServiceTable(h *histories.History) *serviceTable {
-	t := &serviceTable{h: h}
-	for f, name := range h.Functions {
-		switch name {
-		case "read":
-			t.byFunction[f] = readService
-		case "write", "append", "add", "txn":
-			t.byFunction[f] = writeService
-		case "cas", "delete":
-			t.byFunction[f] = writeService
-			t.isConditional[f] = true
-		}
-	}
-	return t
-}
-
-// of returns the service of an operation. A transaction is a read if it has steps, and none of them writes.
-func (t *serviceTable) of(op *histories.Operation) service {
-	if op.F != histories.Txn {
-		return t.byFunction[op.F]
-	}
-	from, to := stepRange(t.h, op)
-	for step := from; step < to; step++ {
-		if _, changes := t.h.Data.StepKey(step); changes {
-			return writeService
-		}
-	}
-	if from == to {
-		return writeService
-	}
-	return readService
-}
-
-// stepRange returns the steps of a transaction's result, or else of its request.
-func stepRange(h *histories.History, op *histories.Operation) (from, to uint32) {
-	from, to, hasResult := h.Data.Steps(op.Result)
-	if !hasResult {
-		from, to, _ = h.Data.Steps(op.Argument)
-	}
-	return from, to
-}
-
-func wasAnswered(op *histories.Operation) bool {
-	return op.Outcome == histories.Happened && op.Return != histories.OpenTime
-}
-
 // Attempts is the operations of a history, as attempts to use a service.
 type Attempts struct {
 	*serviceTable
@@ -92,10 +29,10 @@ type Attempts struct {
 	successes [3][]int64
 }
 
-// AttemptsOf returns the attempts of a history whose operations all have times. It covers only the functions of
-// registers, sets, counters and transactions, and only calls that are in the order of their times.
-func AttemptsOf(h *histories.History) (_ *Attempts, isCovered bool) {
-	a := &Attempts{serviceTable: newServiceTable(h), finalReads: histories.Open, firstWrite: histories.OpenTime}
+// AttemptsOf returns the attempts of a history whose operations all have times. It covers only calls that are in the order
+// of their times.
+func AttemptsOf(h *histories.History, functions Functions) (_ *Attempts, isCovered bool) {
+	a := &Attempts{serviceTable: newServiceTable(h, functions), finalReads: histories.Open, firstWrite: histories.OpenTime}
 	if i := slices.IndexFunc(h.Faults, func(e histories.Event) bool { return e.F == "final-reads" }); i >= 0 {
 		a.finalReads = int32(h.Faults[i].Index)
 	}
@@ -103,7 +40,7 @@ func AttemptsOf(h *histories.History) (_ *Attempts, isCovered bool) {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		s := a.of(op)
-		if s == unknownService || op.Call < previousCall {
+		if s == noService || op.Call < previousCall {
 			return nil, false
 		}
 		previousCall = op.Call

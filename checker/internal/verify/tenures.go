@@ -8,242 +8,191 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file reads the events about roles, and keeps the leaders that were replaced:
+// This file finds when each node took itself for the leader. Such a time is a tenure, and may outlast the node's term:
 //
-//	n1 leads      a term of n1 begins, and its first tenure
+//	n1 leads      a term of n1 begins, and a tenure
 //	n2 leads      the successor: the term of n1 is over, but its tenure goes on
-//	n1 resigns    the tenure ends
-//	n1 claims     a second tenure of the same term begins, which is called resumed
+//	n1 resigns    the tenure ends, as it does if n1 answers as follower
+//	n1 claims     a second tenure of the same term begins, as it does if n1 answers as leader
 //	n1 leads      the reelection, which begins a new term of n1
-//
-// An event is dated if it has the field "earliest", a lower bound on when the change happened.
 
 const (
 	// reactionTime is how long a node may take to feel that a fault has begun or ended.
 	reactionTime = int64(100 * time.Millisecond)
 	// electionTime is how long before its field "earliest" a takeover may have happened.
 	electionTime = int64(time.Second)
-	// maxLedKeys limits the cost, since the operations are passed once for each key that has its own leaders.
-	maxLedKeys = 8
 
 	killingTraits = histories.Kills | histories.Restarts | histories.CutsPower | histories.Wipes | histories.Removes
 )
 
-// Leaders has what the events of a history say about the leaders that were replaced.
-type Leaders struct {
-	*serviceTable
-	tenures    []*tenure                // only those of replaced leaders, so each has a successor
-	tenuresOf  map[nodeAndKey][]*tenure // in order of time
-	ledKeys    []histories.Value        // the keys that have their own leaders
-	leaderOnly histories.LeaderOnly
+// office is a term, as the node that won it sees it. It lasts until that node has surely won another.
+type office struct {
+	led *Leadership
+	// node is "" if the leader is not known.
+	node  string
+	epoch histories.Version
+	// began is the position that showed the term. It is beforeHistory if the node was seen to lead without any term.
+	began int32
+	// next is the next term, and successor the next one that surely is new. Each is nil if there is none, or if the same
+	// node won it.
+	next, successor *Term
+	// reelection is the node's own next term that surely is new, or nil.
+	reelection *Term
+	// mayBeOverFrom is the position from which the node may have a later term, which is marked as MayBeOld. Otherwise it is Open.
+	mayBeOverFrom int32
 }
 
-type nodeAndKey struct {
-	node int16
-	key  histories.Value
-}
+const beforeHistory = -1
 
-// term begins with an event "leads".
-type term struct {
-	election histories.RoleReport
-	// node is an index into History.Nodes, or -1 if no operation went to the leader.
-	node int16
-	// successor is the next election, if another node won it. reelection is the node's own next election. Either may be nil.
-	successor, reelection *histories.RoleReport
-	// faults may have hit the node since its election.
-	faults []histories.FaultSpan
-}
-
-// tenure is a time in which the node of a term took itself for the leader. It begins at the position from, with the
-// election or with a claim after a resignation.
+// tenure is a time in which a node took itself for the leader.
 type tenure struct {
-	*term
-	from        int32
-	claims      []int64               // the earliest time of each claim
-	resignation *histories.RoleReport // or nil
+	*office
+	// from is the position that first showed the node with the role, and lastShown the last one.
+	from, lastShown int32
+	// claimedUntil is a time until which the node surely had the role, or 0.
+	claimedUntil int64
+	// end is when the node was seen to have stepped down, or nil.
+	end *histories.Moment
 }
 
-// LeadersOf returns the leaders of a history whose operations all have times. It covers the same functions as
-// AttemptsOf. It does not cover shards, or transactions on keys that have their own leaders.
-func LeadersOf(h *histories.History) (_ *Leaders, isCovered bool) {
-	l := &Leaders{serviceTable: newServiceTable(h), leaderOnly: h.LeaderOnly()}
-	reports := h.RoleReports()
-	for _, r := range reports {
-		if r.Kind == histories.ElectionReport && !r.Key.IsNil() && !slices.Contains(l.ledKeys, r.Key) {
-			l.ledKeys = append(l.ledKeys, r.Key)
-		}
-		if r.At.Latest == histories.UnknownTime || len(l.ledKeys) > maxLedKeys || h.HasShards() {
-			return nil, false
-		}
-	}
-	for i := range h.Operations {
-		if op := &h.Operations[i]; l.byFunction[op.F] == unknownService || (op.F == histories.Txn && len(l.ledKeys) > 0) {
-			return nil, false
-		}
-	}
-	l.tenures = replacedTenures(h, reports)
-	addFaults(l.tenures, h.FaultSpans())
-	l.tenuresOf = map[nodeAndKey][]*tenure{}
-	for _, t := range l.tenures {
-		leader := nodeAndKey{t.node, t.election.Key}
-		l.tenuresOf[leader] = append(l.tenuresOf[leader], t)
-	}
-	return l, true
+// tenureTable has the tenures of each node of one leadership, in order. A node's first tenure is empty, and
+// stands for the time before it was seen to lead.
+type tenureTable struct {
+	led    *Leadership
+	byNode map[string][]*tenure
+	// nodes has the keys of byNode in a fixed order.
+	nodes []string
 }
 
-// replacedTenures returns the tenures of all terms that another node's election ended, in the order in which they began.
-func replacedTenures(h *histories.History, reports []histories.RoleReport) (all []*tenure) {
-	type leader struct {
-		node string
-		key  histories.Value
-	}
-	lastTenureOf := map[leader]*tenure{}
-	lastTermOf := map[histories.Value]*term{}
-	for i := range reports {
-		r := &reports[i]
-		t := lastTenureOf[leader{r.Node, r.Key}]
-		switch {
-		case r.Kind == histories.ElectionReport:
-			if t != nil {
-				t.reelection = r
-			}
-			if old := lastTermOf[r.Key]; old != nil && old.election.Node != r.Node {
-				old.successor = r
-			}
-			lastTermOf[r.Key] = &term{election: *r, node: int16(slices.Index(h.Nodes, r.Node))}
-			t = &tenure{term: lastTermOf[r.Key], from: r.At.Position}
-			all = append(all, t)
-		case t == nil: // the node was never elected
-		case r.Kind == histories.ResignationReport && t.resignation == nil:
-			t.resignation = r
-		case r.Kind == histories.ClaimReport && t.resignation != nil: // it takes the role up again, without an election
-			t = &tenure{term: t.term, from: r.At.Position}
-			all = append(all, t)
-		case r.Kind == histories.ClaimReport && (!r.Repeated || t.hasEpoch(r.Epoch)):
-			t.claims = append(t.claims, r.At.Earliest)
+// findTenures goes through the terms and the statements of a leadership in order.
+func findTenures(h *histories.History, led *Leadership, faults *faultIndex) *tenureTable {
+	table := &tenureTable{led: led, byNode: map[string][]*tenure{}}
+	nextTerm := 0
+	for _, s := range led.statements {
+		for ; nextTerm < len(led.Terms) && led.Terms[nextTerm].Began.Position <= s.position; nextTerm++ {
+			table.addTerm(nextTerm)
 		}
-		lastTenureOf[leader{r.Node, r.Key}] = t
+		if s.report != nil {
+			table.addReport(s.report, faults)
+		} else {
+			table.addAnswer(h.Nodes[s.op.Node], h.RoleAnswerOf(s.op).Role, s.op)
+		}
 	}
-	return slices.DeleteFunc(all, func(t *tenure) bool { return t.successor == nil })
+	return table
 }
 
-// addFaults gives each term the faults that may have hit its node. faults are in order of their start.
-func addFaults(tenures []*tenure, faults []histories.FaultSpan) {
-	for _, t := range tenures {
-		if t.isResumed() { // it shares its term, and so its faults, with an earlier tenure
-			continue
-		}
-		for len(faults) > 0 && faults[0].Stop <= t.from {
-			faults = faults[1:]
-		}
-		for i := 0; i < len(faults) && (t.reelection == nil || faults[i].Start < t.reelection.At.Position); i++ {
-			f := &faults[i]
-			mayHaveHitNode := len(f.Targets) == 0 || slices.Contains(f.Targets, t.election.Node)
-			if f.Stop > t.from && mayHaveHitNode {
-				t.faults = append(t.faults, *f)
-			}
-		}
+// last returns the latest tenure of a node so far.
+func (table *tenureTable) last(node string) *tenure {
+	if table.byNode[node] == nil {
+		never := &histories.Moment{Position: beforeHistory, Latest: histories.UnknownTime}
+		table.byNode[node] = []*tenure{{office: table.newOffice(node, beforeHistory), from: beforeHistory, end: never}}
+		table.nodes = append(table.nodes, node)
 	}
+	return table.byNode[node][len(table.byNode[node])-1]
 }
 
-// until returns the position of the event that ends a tenure, or Open.
-func (t *tenure) until() int32 {
+// at returns the last tenure of a node that had begun by a position. It may have ended.
+func (table *tenureTable) at(node string, position int32) *tenure {
+	if last := table.last(node); last.from <= position {
+		return last
+	}
+	all := table.byNode[node]
+	return all[sort.Search(len(all), func(i int) bool { return all[i].from > position })-1]
+}
+
+// newOffice returns the office of a node for the term with an index, which may be beforeHistory.
+func (table *tenureTable) newOffice(node string, term int) *office {
+	o := &office{led: table.led, node: node, began: beforeHistory, mayBeOverFrom: histories.Open}
+	if term != beforeHistory {
+		o.began = table.led.Terms[term].Began.Position
+		o.epoch = table.led.Terms[term].Epoch
+	}
+	later := table.led.Terms[term+1:]
+	if len(later) > 0 && later[0].Node != node {
+		o.next = &later[0]
+	}
+	if i := slices.IndexFunc(later, func(t Term) bool { return !t.MayBeOld }); i >= 0 && later[i].Node != node {
+		o.successor = &later[i]
+	}
+	return o
+}
+
+func (table *tenureTable) addTerm(index int) {
+	term := &table.led.Terms[index]
+	if term.Node == "" {
+		return
+	}
+	old := table.last(term.Node)
+	if term.MayBeOld {
+		old.mayBeOverFrom = min(old.mayBeOverFrom, term.Began.Position)
+		return
+	}
+	old.reelection = term
+	table.begin(table.newOffice(term.Node, index), term.Began.Position)
+}
+
+func (table *tenureTable) begin(o *office, position int32) {
+	table.byNode[o.node] = append(table.byNode[o.node], &tenure{office: o, from: position, lastShown: position})
+}
+
+func (table *tenureTable) addReport(r *histories.RoleReport, faults *faultIndex) {
+	t := table.last(r.Node)
 	switch {
-	case t.resignation != nil:
-		return t.resignation.At.Position
-	case t.reelection != nil:
-		return t.reelection.At.Position
-	}
-	return histories.Open
-}
-
-// hasEpoch reports whether an epoch shows that a second event "leads" is about this term, and not about a new election.
-func (t *term) hasEpoch(epoch histories.Version) bool {
-	return epoch != histories.Version{} && epoch == t.election.Epoch
-}
-
-// isResumed reports whether a tenure began with a claim after a resignation, and not with the election.
-func (t *tenure) isResumed() bool { return t.from != t.election.At.Position }
-
-// lastClaim returns when the node last said that it leads, or 0. It skips claims that may be about its next term.
-func (t *tenure) lastClaim() int64 {
-	for _, at := range slices.Backward(t.claims) {
-		if !t.mayLeadAgainAt(at) || !t.reelection.Dated {
-			return at
+	case r.Kind == histories.ClaimReport:
+		// A second event "leads" may be about a new election, unless it has the old epoch.
+		isOfThisTerm := !r.Repeated || (r.Epoch != histories.Version{} && r.Epoch == t.epoch)
+		t = table.addSignOfRole(t, r.At.Position)
+		if isOfThisTerm {
+			t.claimedUntil = max(t.claimedUntil, r.At.Earliest)
+		}
+	case r.Kind == histories.ResignationReport && t.end == nil:
+		if r.Dated {
+			t.claimedUntil = max(t.claimedUntil, r.At.Earliest)
+		}
+		if !faults.wasDeadAt(r.Node, r.At) { // a dead node cannot resign, and may restart with the role
+			t.end = &r.At
 		}
 	}
-	return 0
 }
 
-// mayLeadAgainAt reports whether the node may have won its next election by a time, without having resigned.
-func (t *tenure) mayLeadAgainAt(at int64) bool {
-	if t.resignation != nil || t.reelection == nil {
+func (table *tenureTable) addAnswer(node string, role histories.Role, op *histories.Operation) {
+	t := table.last(node)
+	switch {
+	case role == histories.LeaderRole && (t.end == nil || t.end.Position < op.Invoked):
+		t = table.addSignOfRole(t, op.Completed)
+		if op.Completed < t.mayBeOverFrom {
+			t.claimedUntil = max(t.claimedUntil, op.Call)
+		}
+	case role == histories.FollowerRole && t.end == nil && t.from < op.Completed:
+		t.end = &histories.Moment{Latest: op.Return, Position: op.Completed}
+	}
+}
+
+// addSignOfRole notes that the node of its latest tenure t had the role at a position, and returns its tenure at that position.
+func (table *tenureTable) addSignOfRole(t *tenure, position int32) *tenure {
+	if t.end != nil {
+		table.begin(t.office, position)
+		t = table.last(t.node)
+	}
+	t.lastShown = position
+	return t
+}
+
+// hadEnded reports whether a tenure was seen to be over before an event, which has a position and a time.
+func (t *tenure) hadEnded(position int32, at int64) bool {
+	if t.end == nil {
 		return false
 	}
-	// An election without a date may have happened at any time before it was recorded.
-	return !t.reelection.Dated || at >= t.reelection.At.Earliest-electionTime
+	return t.end.Position < position || (t.end.Latest != histories.UnknownTime && t.end.Latest <= at)
 }
 
-// mayBeOverAt reports whether anything suggests that a term was over when an operation returned.
-func (t *term) mayBeOverAt(op *histories.Operation, h *histories.History) bool {
-	hadBegun := func(f histories.FaultSpan) bool { return f.Start < op.Completed }
-	switch {
-	case op.Completed > t.successor.At.Position:
-		return true
-	case op.Completed < t.election.At.Position:
+// mayBeReelectedAt reports whether the node may have won its next election when an answer arrived. Elections are recorded
+// late, and one without the field "earliest" may have happened at any time before.
+func (o *office) mayBeReelectedAt(op *histories.Operation) bool {
+	next := o.reelection
+	if next == nil {
 		return false
-	case t.successor.Dated:
-		return op.Return >= t.successor.At.Earliest-electionTime
 	}
-	// The takeover has no date. The only signs are that the successor answered, or that a fault had begun.
-	return h.Nodes[op.Node] == t.successor.Node || slices.ContainsFunc(t.faults, hadBegun)
-}
-
-// firstKill returns the first fault that may have killed the node since its election, or nil.
-func (t *term) firstKill() *histories.FaultSpan {
-	if i := slices.IndexFunc(t.faults, func(f histories.FaultSpan) bool { return f.Traits.Any(killingTraits) }); i >= 0 {
-		return &t.faults[i]
-	}
-	return nil
-}
-
-// faultAtTakeover returns a fault with one of some traits that separated the node from its successor when the takeover
-// was recorded, or nil.
-func (t *term) faultAtTakeover(traits histories.Traits) *histories.FaultSpan {
-	for i := range t.faults {
-		f := &t.faults[i]
-		tookEffect := f.Traits.Any(traits) && f.NoEffect == ""
-		sparesSuccessor := len(f.Targets) > 0 && !slices.Contains(f.Targets, t.successor.Node)
-		takeover := t.successor.At.Position
-		beganInTermAndOutlastedIt := t.election.At.Position < f.Start && f.Start < takeover && takeover < f.Stop
-		if tookEffect && sparesSuccessor && beganInTermAndOutlastedIt {
-			return f
-		}
-	}
-	return nil
-}
-
-// sentBetween returns the range of the operations that were invoked between two positions.
-func (l *Leaders) sentBetween(from, to int32) (first, end int32) {
-	ops := l.h.Operations
-	first = int32(sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > from }))
-	end = int32(sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= to }))
-	return first, end
-}
-
-// isLedBy reports whether the leader of a term is responsible for the key of an operation.
-func (l *Leaders) isLedBy(op *histories.Operation, t *term) bool {
-	if t.election.Key.IsNil() {
-		return !slices.Contains(l.ledKeys, l.h.Keys[op.Key])
-	}
-	return l.h.Keys[op.Key] == t.election.Key
-}
-
-// isLeadersAnswer reports whether a node answered with the role of leader, or served what only leaders serve.
-func (l *Leaders) isLeadersAnswer(op *histories.Operation) bool {
-	isLeaderOnly := l.leaderOnly.Writes
-	if l.of(op) == readService {
-		isLeaderOnly = slices.Contains(l.leaderOnly.Paths, l.h.Paths[op.Path])
-	}
-	return (isLeaderOnly && wasAnswered(op)) || l.h.RoleAnswerOf(op).Role == histories.LeaderRole
+	isFirstTerm := next == &o.led.Terms[0]
+	return isFirstTerm || !next.isDated || op.Return >= next.Began.Earliest-electionTime
 }

@@ -33,6 +33,8 @@ type Leadership struct {
 	statements []statement
 	// epochs has each change of the highest epoch that has been shown.
 	epochs []shownEpoch
+	// hasLeaderIn has the epochs whose leader is known.
+	hasLeaderIn map[histories.Version]bool
 }
 
 // Term is the time from one takeover to the next. Began.Position is the event that first showed it: an event "leads", or
@@ -42,6 +44,8 @@ type Term struct {
 	// MayBeOld is set if the node had led before, and neither an epoch nor a resignation shows that it was elected again.
 	// It may then be a deposed leader that is still in its old term.
 	MayBeOld bool
+	// isDated is set if an event "leads" with the field "earliest" began the term.
+	isDated bool
 }
 
 type shownEpoch struct {
@@ -81,6 +85,10 @@ func LeadershipsOf(h *histories.History) *Leaderships {
 	for _, led := range l.All {
 		slices.SortStableFunc(led.statements, func(a, b statement) int { return cmp.Compare(a.position, b.position) })
 		led.Terms, led.epochs = findTerms(h, led)
+		led.hasLeaderIn = map[histories.Version]bool{}
+		for _, t := range led.Terms {
+			led.hasLeaderIn[t.Epoch] = led.hasLeaderIn[t.Epoch] || t.Node != ""
+		}
 	}
 	return l
 }
@@ -198,12 +206,14 @@ type termFinder struct {
 	epochs []shownEpoch
 	// unresigned has the last term of each node that has not been seen to step down since, as an index into terms.
 	unresigned map[string]int
+	// resignedAt has the position at which each node was last seen to step down.
+	resignedAt map[string]int32
 	// ofEpoch has the term of each epoch, as an index into terms.
 	ofEpoch map[histories.Version]int
 }
 
 func findTerms(h *histories.History, led *Leadership) ([]Term, []shownEpoch) {
-	f := termFinder{key: led.Key, unresigned: map[string]int{}, ofEpoch: map[histories.Version]int{}}
+	f := termFinder{key: led.Key, unresigned: map[string]int{}, resignedAt: map[string]int32{}, ofEpoch: map[histories.Version]int{}}
 	for _, s := range led.statements {
 		if s.report != nil {
 			f.addReport(s.report)
@@ -235,6 +245,7 @@ func (f *termFinder) addElection(r *histories.RoleReport) {
 	}
 	if !f.isLatestTerm(r.Node, r.Epoch) {
 		f.begin(r.At)
+		f.terms[len(f.terms)-1].isDated = r.Dated
 	}
 	f.setEpoch(r.Epoch, r.At.Position)
 	f.setLeader(len(f.terms)-1, r.Node)
@@ -250,10 +261,12 @@ func (f *termFinder) addAnswer(node string, answer histories.RoleAnswer, op *his
 			f.begin(shown)
 		}
 		f.setEpoch(answer.Epoch, op.Completed)
-	case !hasEpoch && leads && !f.isLatestTerm(node, answer.Epoch):
+	case leads && f.showsTakeover(node, answer.Epoch, op):
 		_, hasOldTerm := f.unresigned[node]
-		f.begin(shown)
-		f.terms[len(f.terms)-1].MayBeOld = hasOldTerm
+		if !f.isLatestTerm(node, histories.Version{}) { // a follower may have shown that term first
+			f.begin(shown)
+			f.terms[len(f.terms)-1].MayBeOld = hasOldTerm
+		}
 		f.setLeader(len(f.terms)-1, node)
 	}
 	leader := answer.Leader
@@ -266,6 +279,24 @@ func (f *termFinder) addAnswer(node string, answer histories.RoleAnswer, op *his
 	if n, hasTerm := f.unresigned[node]; hasTerm && answer.Role == histories.FollowerRole && f.terms[n].Began.Position < op.Invoked {
 		f.resign(node, histories.Moment{Earliest: f.terms[n].Began.Latest, Latest: op.Return, Position: op.Completed})
 	}
+}
+
+// showsTakeover reports whether an answer as leader begins a term, although it has no new epoch.
+func (f *termFinder) showsTakeover(node string, version histories.Version, op *histories.Operation) bool {
+	if len(f.terms) == 0 {
+		return true
+	}
+	latest := f.terms[len(f.terms)-1]
+	resignedAt, hasResigned := f.resignedAt[node]
+	_, hasRole := f.unresigned[node]
+	if (hasRole || hasResigned) && op.Invoked < max(latest.Began.Position, resignedAt) {
+		return false // it may be a late response from the node's old term
+	}
+	if epoch, hasEpoch := version.Get(); hasEpoch {
+		// If two nodes lead in the highest epoch, the number does not tell their terms apart.
+		return epoch == f.epochs[len(f.epochs)-1].epoch && latest.Node != node && latest.Node != ""
+	}
+	return latest.Node != node || latest.Resigned != nil
 }
 
 // mayNumberLatestTerm reports whether an answer with a new epoch gives its number to the latest term, which has none so far.
@@ -317,6 +348,7 @@ func (f *termFinder) setLeader(term int, node string) {
 func (f *termFinder) resign(node string, at histories.Moment) {
 	if n, leads := f.unresigned[node]; leads {
 		f.terms[n].Resigned = &at
+		f.resignedAt[node] = at.Position
 		delete(f.unresigned, node)
 	}
 }
