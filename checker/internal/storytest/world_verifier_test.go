@@ -53,13 +53,13 @@ func TestTheVerifierRefusesForgedPassesOfAWorld(t *testing.T) {
 					continue
 				}
 				forged[r.About]++
-				var refusal error
+				var isAccepted bool
 				if r.About == verdicts.AboutOverlap {
-					refusal = verifier.ForgeOverlap(r.Limit)
+					isAccepted = verifier.CanForgeOverlap(r.Limit)
 				} else {
-					refusal = verifier.ForgeNoStaleLeader()
+					isAccepted = verifier.CanForgeNoStaleLeader()
 				}
-				if refusal != nil {
+				if !isAccepted {
 					continue
 				}
 				accepted[r.About]++
