@@ -44,6 +44,9 @@ type registers struct {
 	nextSteps [][2]uint32
 	// hasTie is set if two writes of a key have one version, so that their order is arbitrary.
 	hasTie bool
+	// hasInterleaving is set if one transaction's version of a key lies between two versions of another transaction.
+	// Neither of the two then wrote the key before the other.
+	hasInterleaving bool
 	// writers are those of history.writers, for each key in order of invocation.
 	writers []int32
 	// compared is set if compareWrites has looked at all reads.
@@ -482,7 +485,8 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 	newest := make(map[int32]int) // by transaction: its write of the highest version so far
 	for i, n := range byVersion {
 		by := j.writes[n]
-		if before, ok := newest[by.op]; ok && before > n {
+		previous, hasWritten := newest[by.op]
+		if hasWritten && previous > n {
 			j.found.add(finding{verdicts.KindVersionConflict, by.op, key, j.at[by.step], by.op})
 		}
 		newest[by.op] = n
@@ -490,6 +494,9 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 			continue
 		}
 		before := j.writes[byVersion[i-1]]
+		if hasWritten && before.op != by.op {
+			j.registers.hasInterleaving = true
+		}
 		if before.op == by.op && !j.Data.HasStepVersions() { // both have the version of their transaction
 			continue
 		}

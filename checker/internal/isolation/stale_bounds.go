@@ -69,10 +69,13 @@ func (h *history) unorderedStates() *unorderedStates {
 			}
 		}
 	}
+	if h.registers.hasTie || h.registers.hasInterleaving { // versions do not put the writers in an order
+		return u
+	}
 	for _, steps := range slices.Backward(h.registers.nextSteps) {
 		key, _ := h.Data.StepKey(steps[0])
 		next := succession{u.committed[h.number(key, h.at[steps[0]])], u.committed[h.number(key, h.at[steps[1]])]}
-		if next.older != next.newer && !h.registers.hasTie {
+		if next.older != next.newer {
 			u.successions = append(u.successions, next)
 		}
 	}
