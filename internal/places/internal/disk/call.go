@@ -51,6 +51,19 @@ func (c *heldCall) procPath(path string) string {
 // descriptorName returns the descriptor in an argument, as /proc names it.
 func (c *heldCall) descriptorName(arg int) string { return strconv.Itoa(int(int32(c.args[arg]))) }
 
+// lastingDescriptorPath returns a path of the call's descriptor that stays valid when the calling thread ends, as it soon
+// does in a server with one thread for each request.
+func (c *heldCall) lastingDescriptorPath() string {
+	descriptor := "fd/" + c.descriptorName(c.fd)
+	status, _ := os.ReadFile(c.procPath("status"))
+	_, rest, hasProcess := strings.Cut(string(status), "\nTgid:\t")
+	if !hasProcess {
+		return c.procPath(descriptor)
+	}
+	process, _, _ := strings.Cut(rest, "\n")
+	return "/proc/" + process + "/" + descriptor
+}
+
 // inspectEffect finds out what the call is about to do to a disk.
 func (c *heldCall) inspectEffect(disk *Config) error {
 	if c.thread == 0 {

@@ -54,6 +54,20 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// writeInShortLivedThread returns when the thread that wrote has ended, unless that is the main thread, which cannot end.
+func writeInShortLivedThread(fd int, text string) {
+	wrote := make(chan int)
+	go func() {
+		runtime.LockOSThread() // the thread ends with this goroutine
+		must(unix.Write(fd, []byte(text)))
+		wrote <- unix.Gettid()
+	}()
+	thread := <-wrote
+	for thread != os.Getpid() && unix.Access("/proc/self/task/"+strconv.Itoa(thread), 0) == nil {
+		time.Sleep(time.Millisecond)
+	}
+}
+
 // doSteps works on the file f, and prints the errors.
 func doSteps(steps []string) {
 	runtime.LockOSThread() // so that each call shows the disk that the one before has ended
@@ -70,6 +84,8 @@ func doSteps(steps []string) {
 			fd = open("f", map[string]int{"append": unix.O_APPEND, "empty": unix.O_TRUNC, "sync": unix.O_DSYNC}[arg])
 		case "write":
 			_, err = unix.Write(fd, []byte(arg))
+		case "threadwrite":
+			writeInShortLivedThread(fd, arg)
 		case "writev":
 			_, err = unix.Writev(fd, bytes.Split([]byte(arg), nil))
 		case "pages":

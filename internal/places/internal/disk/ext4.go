@@ -32,7 +32,7 @@ func (u *undoLog) noteContent(c *heldCall, isEmpty bool, now time.Time) {
 	_, isRewritten := u.rewrites[c.inode]
 	if isRewritten || u.emptied[c.inode] {
 		delete(u.emptied, c.inode)
-		u.rewrites[c.inode] = rewrite{c.procPath("fd/" + c.descriptorName(c.fd)), now}
+		u.rewrites[c.inode] = rewrite{c.lastingDescriptorPath(), now}
 	} else if isEmpty {
 		u.files[c.inode].fresh = true
 	}

@@ -68,6 +68,7 @@ func TestAFileThatReplacesOtherContentIsWrittenBack(t *testing.T) {
 		// The journal may have been committed just before the close, and a file that is still open is not written.
 		{steps: rewritten + "close", report: "dropped f 3; ext4 f 3"},
 		{steps: rewritten + "open=g sync", report: "dropped f 3; ext4 f 3"},
+		{steps: "write=old sync size=0 reopen threadwrite=new open=g sync", report: "dropped f 3; ext4 f 3"},
 		{steps: "write=new reopen close open=g sync", report: "dropped f 3"},
 	} {
 		b := newBench(t)
