@@ -1,7 +1,9 @@
 package main
 
 import (
+	"compress/gzip"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,7 +35,7 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 		{"paused-leader-answers.jsonl", limit, exitViolated, "n1 still answered 2491 ms after"},
 		{"resumed-primary.jsonl.gz", limit, exitViolated, "p1 still answered on path primary 1321 ms after"},
 		{"resumed-primary.jsonl.gz", "", exitHolds, "p1 acknowledged the change of k3 to 62 after p3 had taken over"},
-		{"demoted-standby.jsonl.gz", gate + " -v " + limit, exitHolds, "margin 17.7 s"},
+		{"demoted-standby.jsonl.gz", gate, exitUndecided, "nothing shows when p1 gave up the lead"},
 		{"leader-of-shard.jsonl", gate, exitUndecided, "give each operation the field shard"},
 		{"first-leader-unrecorded.jsonl", gate, exitUndecided, "record every leader, also the first"},
 		{"first-leader-unrecorded.jsonl", limit + " -v", exitUndecided, "no other is recorded"},
@@ -47,6 +49,27 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 	} {
 		checkLeaders(t, "", filepath.Join("testdata", "leaders", test.file)+" "+test.flags, test.code, test.says)
 	}
+}
+
+// The old primary of this recording of PostgreSQL has caught up with its successor, and then lags.
+func TestADeclaredAssumptionClearsAStaleRead(t *testing.T) {
+	t.Parallel()
+	const declaration = `{"time":0,"process":"cluster","type":"info","f":"guarantees","value":["up-to-date-follows"]}` + "\n"
+	file, err := os.Open(filepath.Join("testdata", "leaders", "demoted-standby.jsonl.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	unzipped, err := gzip.NewReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := io.ReadAll(unzipped)
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, _, _ := strings.Cut(string(text), `{"end"`)
+	checkLeaders(t, declaration+events, "- --fail-on stale-leader -v --max-overlap 1s", exitHolds, "margin 17.7 s")
 }
 
 // editedLeaders returns a file of testdata/leaders without its closing line, and with some replacements.

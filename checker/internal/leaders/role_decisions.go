@@ -41,6 +41,8 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 		// The node is deposed. If it has no term yet and its epoch is the oldest, it led before the history began.
 		if n.termBegan < 0 && epoch < t.firstEpoch {
 			t.electBeforeHistory(n, s)
+		} else {
+			t.electInSkippedEpoch(n, epoch)
 		}
 		t.claim(n, s)
 	case isNewest && (n.hasRole || n.wasNamed):

@@ -83,3 +83,30 @@ func (t *termTracer) sawEpoch(s sighting) {
 	t.elect(n, s, n.earliestElection(), false)
 	n.wasNamed = true
 }
+
+// electInSkippedEpoch adds the election of a node that answers as leader in an epoch between those of two terms. It does
+// nothing for any other epoch.
+//
+//	a answers as leader in epoch 1
+//	c answers as leader in epoch 3    the event "b leads" is added just before this election
+//	b answers as leader in epoch 2
+func (t *termTracer) electInSkippedEpoch(n *tracedNode, epoch int64) {
+	for i := len(t.starts) - 1; i > 0; i-- {
+		next := t.starts[i]
+		lower, hasLower := t.starts[i-1].epoch.Get()
+		higher, hasHigher := next.epoch.Get()
+		isBetween := hasLower && hasHigher && lower < epoch && epoch < higher
+		if !isBetween {
+			continue
+		}
+		start := tracedTerm{histories.At(epoch), max(next.position-1, t.starts[i-1].position), next.at}
+		later := slices.IndexFunc(t.events, func(e histories.Event) bool { return e.F == "leads" && e.Index >= int(next.position) })
+		if later < 0 {
+			later = len(t.events)
+		}
+		t.events = slices.Insert(t.events, later, t.event(histories.Leads(n.name, start.epoch, histories.UnknownTime), start.position, start.at))
+		t.starts = slices.Insert(t.starts, i, start)
+		n.termBegan = max(n.termBegan, start.position)
+		return
+	}
+}

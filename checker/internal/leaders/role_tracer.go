@@ -49,9 +49,18 @@ type termTracer struct {
 	lacksEpoch bool
 	// winners has the node that led in each epoch, as far as that is known.
 	winners map[histories.Version]string
+	// starts has the start of each term so far, in order.
+	starts []tracedTerm
 
 	// events has the events that were inferred so far.
 	events []histories.Event
+}
+
+// tracedTerm is the election with which a term began.
+type tracedTerm struct {
+	epoch    histories.Version
+	position int32
+	at       int64
 }
 
 // tracedNode is what the answers so far have shown about one node.
@@ -237,6 +246,7 @@ func (t *termTracer) beginTerm(n *tracedNode, shownBy *histories.Operation, epoc
 	if number, hasEpoch := epoch.Get(); hasEpoch {
 		t.highestEpoch = max(t.highestEpoch, number)
 	}
+	t.starts = append(t.starts, tracedTerm{epoch, position, shownBy.Return})
 	t.leader = n
 	t.electedBy = shownBy
 	t.isOnlyRecorded = false

@@ -26,8 +26,10 @@ func (j *judgement) finderOfFreshOrders(ctx context.Context, promise verdicts.Le
 		return nil
 	}
 	// Without an order of all keys, each may still have its own, as in a store whose shards lag independently. If the
-	// promise needs the common order, the history does not pass anyway.
-	if sequence == nil && promise.Implies(verdicts.OrderedLag) && len(j.Options.Allowed) == 0 {
+	// promise needs the common order, the history does not pass anyway. But the facts about its leaders, which rest on these
+	// orders, must not depend on the promise.
+	breaksPromise := sequence == nil && promise.Implies(verdicts.OrderedLag) && len(j.Options.Allowed) == 0
+	if breaksPromise && len(j.History.Terms()) == 0 {
 		return nil
 	}
 	return func() [][]int32 {

@@ -12,6 +12,7 @@ import (
 
 func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 	const begun = "1s a leads; 2s a write x; "
+	const follows = "0s guarantees returns-following up-to-date-follows; " + begun
 	for _, test := range []struct{ name, steps, kinds, worst string }{
 		{"fresh reads", begun + "3s b read x", "", ""},
 		{
@@ -21,7 +22,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		},
 		{
 			"a leader that is not seen to resign",
-			begun + "4s start-pause a; 6s b leads; 7s b write y; 8s stop-pause a; 9s a read x; 10s a read y; 20s b write z; 25s a read y",
+			follows + "4s start-pause a; 6s b leads; 7s b write y; 8s stop-pause a; 9s a read x; 10s a read y; 20s b write z; 25s a read y",
 			"lag lag", "At 4.0 s a was paused. At 9.0 s a was behind: 1 of the 2 stale reads, 2000 ms old. At 9.0 s a may have been a deposed leader: b had taken over, and nothing shows when a gave up the lead.",
 		},
 		{
@@ -36,16 +37,21 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		},
 		{
 			"a removed leader does not answer as one",
-			begun + "4s start-remove a; 6s b leads; 7s b write y; 9s a read x; 10s stop-remove a",
+			follows + "4s start-remove a; 6s b leads; 7s b write y; 9s a read x; 10s stop-remove a",
 			"lag", "At 4.0 s the fault remove hit a. At 9.0 s a was behind: 1 stale read, 2000 ms old.",
 		},
 		{
 			"a killed leader returns as a follower",
-			begun + "4s start-kill a; 6s b leads; 7s b write y; 8s stop-kill a; 9s a read x",
+			follows + "4s start-kill a; 6s b leads; 7s b write y; 8s stop-kill a; 9s a read x",
 			"lag", "At 4.0 s a was killed. At 9.0 s a was behind: 1 stale read, 2000 ms old.",
 		},
 		{
-			"so does one that lost power", begun + "4s start-power-loss a; 6s b leads; 7s b write y; 8s stop-power-loss a; 9s a read x",
+			"that is not assumed unless it is declared",
+			begun + "4s start-kill a; 6s b leads; 7s b write y; 8s stop-kill a; 9s a read x",
+			"lag", "At 4.0 s a was killed. At 9.0 s a was behind: 1 stale read, 2000 ms old. At 9.0 s a may have been a deposed leader: b had taken over, and nothing shows when a gave up the lead.",
+		},
+		{
+			"a leader that lost power returns as a follower", follows + "4s start-power-loss a; 6s b leads; 7s b write y; 8s stop-power-loss a; 9s a read x",
 			"lag", "At 4.0 s a lost power. At 9.0 s a was behind: 1 stale read, 2000 ms old.",
 		},
 		{

@@ -94,6 +94,7 @@ func TestEpisodesFollowTraitsAndNotNames(t *testing.T) {
 		{`"f":"start-skill-test","value":[1]`, "At 2.0 s the fault skill-test hit node 1", open},
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(`{"time":0,"process":"cluster","type":"info","f":"leads","node":1}
+{"time":0,"process":"cluster","type":"info","f":"guarantees","value":["returns-following"]}
 {"time":500000000,"process":0,"type":"invoke","f":"write","value":1,"node":1}
 {"time":510000000,"process":0,"type":"ok","f":"write"}
 {"time":2000000000,"process":"nemesis","type":"info",`+test.fields+`}

@@ -83,9 +83,17 @@ func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []v
 	i := slices.IndexFunc(all, func(got verdicts.Failover) bool {
 		return got.Old == f.old && got.FirstWriteMS != nil && *got.FirstWriteMS == float64(f.firstWrite)
 	})
-	isTrue := func(overlap *float64) bool { return overlap != nil && *overlap == float64(f.lastAnswer-f.firstWrite) }
-	if i < 0 || all[i].New != f.next || !(isTrue(all[i].OverlapMS) || (!w.recordsResignations && all[i].Open != nil && isTrue(all[i].Open.OverlapMS))) {
+	if i < 0 || all[i].New != f.next {
 		t.Fatalf("seed %d: no failover agrees with %+v", seed, *f)
+	}
+	got := all[i]
+	overlap := float64(f.lastAnswer - f.firstWrite)
+	isMeasured := got.OverlapMS != nil && *got.OverlapMS == overlap
+	// Without resignations, the later answers of the old leader may count too.
+	isBounded := !w.recordsResignations && got.OverlapMS == nil && got.Open != nil && *got.Open.OverlapMS >= overlap
+	isOpenAboveMeasured := !w.recordsResignations && got.Open != nil && *got.Open.OverlapMS == overlap
+	if !isMeasured && !isBounded && !isOpenAboveMeasured {
+		t.Fatalf("seed %d: the overlap of %+v is not that of %+v", seed, got, *f)
 	}
 }
 
@@ -137,7 +145,8 @@ func TestStoriesOfTheSamples(t *testing.T) {
 			"At 4.0 s n1:80 was cut off from the other nodes. At 6.0 s http://n2:80 took over as leader. At 8.0 s n1:80 still answered: 1 stale read, 1000 ms old.",
 		},
 		{
-			"an old leader that has heard of its successor", begun + "4s start-isolate a; 6s b leads; 7s b write y; 8s b write z; 9s stop-isolate a; 9.1s a read y",
+			"an old leader that has heard of its successor",
+			"0s guarantees up-to-date-follows; " + begun + "4s start-isolate a; 6s b leads; 7s b write y; 8s b write z; 9s stop-isolate a; 9.1s a read y",
 			"At 4.0 s a was cut off from the other nodes. At 9.1 s a was behind: 1 stale read, 1100 ms old.",
 		},
 		{

@@ -202,9 +202,12 @@ func (p *worldPlay) recordFailover(round int) {
 		p.fault("slow", p.third, f.began-300+p.Int64N(900), f.healed)
 	}
 	p.leads(f.elected+p.Int64N(p.noticeWithin), f.key, p.next, round+2, f.elected-p.Int64N(p.noticeWithin))
-	if p.recordsResignations && f.fault != "kill" {
+	switch {
+	case p.recordsResignations && f.fault == "kill": // only the restarted node can say that it follows
+		p.note(f.healed+1, f.key, histories.Resigns(f.old, (f.stopped-1)*1e6))
+	case p.recordsResignations:
 		p.note(f.stopped+1, f.key, histories.Resigns(f.old, (f.stopped-1)*1e6))
-	} else if p.recordsEpochs && f.stopped > f.elected+500 {
+	case p.recordsEpochs && f.stopped > f.elected+500:
 		p.leads(f.elected+450, f.key, p.old, round+1, f.elected+450)
 	}
 }

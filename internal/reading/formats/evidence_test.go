@@ -139,11 +139,15 @@ func TestRolesCountBesideEventsAboutLeaders(t *testing.T) {
 }
 
 func TestAFirstWriteAtAFollower(t *testing.T) {
-	for term, want := range map[int]verdicts.Answer{2: verdicts.Holds, 1: verdicts.Undecided} {
-		steps := fmt.Sprintf("b follower write x 1 ok %d; b follower read x 1 ok 2; b follower read x 1 ok 2; a leader read x 1 ok 2", term)
+	const reads = "; b follower read x 1 ok 2; b follower read x 1 ok 2; a leader read x 1 ok 2"
+	for steps, want := range map[string]verdicts.Answer{
+		"b follower write x 1 ok 2" + reads:                                 verdicts.Holds,
+		"b follower write x 1 ok 1" + reads:                                 verdicts.Holds, // no answer has a lower term than an earlier one
+		"b follower write x 1 ok 2" + reads + "; c follower write y 1 ok 1": verdicts.Undecided,
+	} {
 		v := checkWith(t, checker.Options{}, roleLog(steps))
 		if got, why, _ := v.JudgeLeaders(verdicts.AboutOverlap, time.Second); got != want {
-			t.Errorf("a write in term %d: got %s, want %s: %s", term, got, want, why)
+			t.Errorf("%s: got %s, want %s: %s", steps, got, want, why)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func TestTermsThatAnswersImply(t *testing.T) {
 		},
 		"either may be deposed": {failover + "a leader write x 3; b leader read x 2", "a b", "undecided", "violated answer-order"},
 		"old leader steps down first": {
-			failover + "a leader write x 3; b leader read x 2; a follower read x 2; b leader write x 4", "a b", "holds answer-order", "violated answer-order",
+			failover + "a leader write x 3; b leader read x 2; a follower read x 2; b leader write x 4", "a b", "undecided", "violated answer-order",
 		},
 		"successor steps down first": {
 			failover + "a leader write x 3; b leader read x 2; b follower read x 3; a leader read x 3", "a b a", "violated answer-order", "violated answer-order",
@@ -84,9 +84,9 @@ func TestTermsThatPollsImply(t *testing.T) {
 		"1,1,4 2,1,4; 2,3,5; 1,1,4":             "violated",  // the successor is never polled
 		"k1,1,4 k2,1,4; k2,2,5; k1,1,4":         "undecided", // the names do not match
 		"2,2,5; 1,1,4":                          "violated",
-		"1,1,4 3,1,4; 1,2,5; 3,1,4":             "holds", // only a follower lags
-		"1,1,4 2,1,4; 1,2,5; 1,3,6; 2,1,4":      "holds", // 2 never learns that it led
-		"1,1,4 2,1,4; 2,1,5; 1,1,4":             "holds", // 1 still leads
+		"1,1,4 3,1,4; 1,2,5; 3,1,4":             "holds",     // only a follower lags
+		"1,1,4 2,1,4; 1,2,5; 1,3,6; 2,1,4":      "holds",     // 2 never learns that it led
+		"1,1,4 2,1,4; 2,1,5; 1,1,4":             "undecided", // 1 still leads, but answers in a term that is over
 		"1,1,4 2,1,4; 1,2,5 2,2,5; 1,2,5 2,2,5": "holds",
 	} {
 		v := checkRead(t, convert.Options{}, pollLog("broker,leader,leader_epoch", rounds))
