@@ -88,7 +88,8 @@ func (v *draft) verifyOverlaps(h *histories.History, oldLeaders *verify.OldLeade
 	if longest.Length > timetext.FromMS(found.ClaimedOverlapMS()) {
 		v.LateAnswer = timeline.OpenReads.DescribeUnverifiedOverlap(&h.Operations[longest.Answer], longest.Length)
 	}
-	// Without an order, fresh reads may count as stale. A refusal is then no bug, and the limit only stays unverified.
+	// Without an order, fresh reads may count as stale. A refusal is then no bug, and the limit is undecided for lack of a
+	// certificate.
 	if refusal == nil || knowsStaleReads {
 		v.addVerification(verdicts.AboutOverlap, refusal)
 	}

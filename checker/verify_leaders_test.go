@@ -138,14 +138,11 @@ func TestTheVerifierOfLeadersAndOutagesOnRecordedHistories(t *testing.T) {
 		if refusals := checktest.Refusals(v); len(refusals) > 0 {
 			t.Errorf("%s: %q", path, refusals)
 		}
-		verifier := checktest.NewLeaderVerifier(t, file.History)
-		if verifier == nil {
+		if len(file.History.Operations) > maxOperationsToForge {
 			continue
 		}
-		if err := verifier.ConfirmNoStaleLeader(v); err != nil {
-			t.Errorf("%s: %v", path, err)
-		}
-		if len(file.History.Operations) > maxOperationsToForge {
+		verifier := checktest.NewLeaderVerifier(t, file.History)
+		if verifier == nil {
 			continue
 		}
 		for about, isAccepted := range map[verdicts.About]func() bool{

@@ -66,7 +66,7 @@ func factsOf(v *checker.Verdict) []string {
 		"may hide": v.MayHide, "bound undecided": v.BoundUndecided,
 		"lower bounds": v.LowerBounds, "upper bounds": v.StalenessMostMS != nil,
 		"versions unused": v.Warns(verdicts.CodeVersionsUnused),
-		"last lists": v.Warns(verdicts.CodeLastLists), "wants final reads": v.Warns(verdicts.CodeNoFinalReads),
+		"last lists":      v.Warns(verdicts.CodeLastLists), "wants final reads": v.Warns(verdicts.CodeNoFinalReads),
 	} {
 		if is {
 			facts = append(facts, fact)

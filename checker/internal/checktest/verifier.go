@@ -1,66 +1,83 @@
 package checktest
 
 import (
+	"context"
 	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/transactions"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// LeaderVerifier asks the verifier about the leaders of a history, whatever the checker answers. Its forged claims name
-// every assumption about followers, and cite every pair of operations.
+// LeaderVerifier asks the verifier about the leaders of a history, whatever the checker answers. Its forged claims come
+// with the order that has the fewest stale reads, name every assumption about followers, and cite every pair of operations.
 type LeaderVerifier struct {
 	*verify.Leaders
-	h     *histories.History
-	reads verify.Reads
+	h *histories.History
+	// isStale marks the stale reads of that order. It is nil if the verifier has confirmed no order.
+	isStale []bool
 }
 
 // NewLeaderVerifier returns nil if a history has no leaders, or if an operation lacks its time or node.
 func NewLeaderVerifier(t *testing.T, h *histories.History) *LeaderVerifier {
 	t.Helper()
 	inferred := checker.WithInferredTerms(h, checker.Options{})
-	model, err := catalog.Choose(inferred, nil)
-	if err != nil || len(inferred.Terms()) == 0 {
+	c, err := prepare.NewInput(inferred, &prepare.Options{}, prepare.NewState(inferred))
+	lacksTimeOrNode := func(op histories.Operation) bool { return op.Node == 0 || op.Call == histories.UnknownTime }
+	if err != nil || len(inferred.Terms()) == 0 || slices.ContainsFunc(h.Operations, lacksTimeOrNode) {
 		return nil
 	}
-	l := &LeaderVerifier{Leaders: verify.LeadersOf(h, verify.Functions{ValuesAreLeaders: model.ValuesAreLeaders}), h: h}
-	l.reads.IsStale = make([]bool, len(h.Operations))
-	state := prepare.NewState(inferred)
-	values := state.IndexOf(inferred, model, &prepare.Options{})
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Node == 0 || op.Call == histories.UnknownTime {
-			return nil
+	l := &LeaderVerifier{Leaders: verify.LeadersOf(h, verify.Functions{ValuesAreLeaders: c.Model.ValuesAreLeaders}), h: h}
+	if replay, refusal := replayFreshOrders(t.Context(), c); replay != nil && refusal == nil {
+		l.isStale = make([]bool, len(h.Operations))
+		for stale := range replay.StaleReads {
+			l.isStale[stale.Read] = true
 		}
-		missed := values.FirstMissed(op)
-		l.reads.IsStale[i] = op.Outcome == histories.Happened && missed != nil && missed.Precedes(op)
-	}
-	for _, answer := range state.TimelineOf(inferred, model, &prepare.Options{}).Blamer.UpToDateAnswers() {
-		l.reads.UpToDate = append(l.reads.UpToDate, verify.UpToDateAnswer{Read: recorded.IndexOf(h, answer.Read), Write: recorded.IndexOf(h, answer.Write)})
 	}
 	return l
 }
 
-// ConfirmNoStaleLeader returns the verifier's objection to the pass of v, or nil if it has none or v does not pass.
-func (l *LeaderVerifier) ConfirmNoStaleLeader(v *verdicts.Verdict) error {
-	answer, _, _ := v.JudgeLeaders(verdicts.AboutStaleLeader, 0)
-	if answer != verdicts.Holds || v.Levels[verdicts.Linearizable] == verdicts.Holds {
-		return nil
+// replayFreshOrders offers the verifier an order of each key in which few reads are stale. It returns nil if it finds none.
+func replayFreshOrders(ctx context.Context, c *prepare.Input) (*verify.Replay, error) {
+	switch c.Model.Subject {
+	case verdicts.OfObjects:
+		view := order.NewView(c.History, order.EveryPath)
+		wanted := order.Freshness{Final: recorded.FinalReads(c.History), IsAtLeader: func(*histories.Operation) bool { return true }}
+		limits := c.SearchOptions()
+		orders := order.FindFreshOrders(&view, &c.Spec, nil, wanted, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+		if orders == nil {
+			return nil, nil
+		}
+		objects := verify.Objects{
+			AreSets: c.Spec.Model == model.Set, AreCounters: c.Model.Values == written.Counters, Initial: c.Spec.Start, Path: order.EveryPath,
+		}
+		return verify.ReplayKeys(c.History, objects, orders)
+	case verdicts.OfTransactions:
+		found, err := transactions.Judge(ctx, c, verdicts.None)
+		if err != nil || found.WritersForLosses == nil {
+			return nil, err
+		}
+		return verify.Transactions{AreLists: c.Model.CollectsElements, Initial: c.Spec.InitialOfSteps}.ReplayKeys(c.History, found.WritersForLosses)
+	default:
+		return nil, nil
 	}
-	_, err := l.Judge(l.reads).NoStaleLeader()
-	return err
 }
 
+// HasOrder reports whether the verifier has confirmed an order, and so knows which reads are stale.
+func (l *LeaderVerifier) HasOrder() bool { return l.isStale != nil }
+
 func (l *LeaderVerifier) forge() *verify.OldLeaders {
-	return l.Judge(verify.Reads{IsStale: l.reads.IsStale, UpToDate: l.allPairs()})
+	return l.Judge(verify.Reads{IsStale: l.isStale, UpToDate: l.allPairs()})
 }
 
 // CanForgeNoStaleLeader reports whether the verifier accepts a forged pass of stale-leader.

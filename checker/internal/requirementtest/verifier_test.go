@@ -1,7 +1,9 @@
 package requirementtest
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,50 +14,107 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
+// conditionsOnLeaders are the conditions that the verifier of leaders answers.
+var conditionsOnLeaders = []verdicts.About{verdicts.AboutStaleLeader, verdicts.AboutOverlap, verdicts.AboutUntested}
+
+func TestTheVerifierConfirmsEveryPassAboutLeaders(t *testing.T) {
+	t.Parallel()
 	failed := failures{}
 	defer failed.logCounts(t)
-	refused := map[verdicts.About]int{}
-	for _, seed := range scale.Seeds(t, historiesInFull/2) {
+	for seed := range uint64(scale.Count(t, historiesInFull/2)) {
 		r := simulateStore(seed)
 		v := r.check(t)
 		for _, refusal := range checktest.Refusals(v) {
 			failed.add(t, "a right pass is refused", refusal+"\n"+r.String())
 		}
+		for _, requirement := range r.requirements {
+			if !slices.Contains(conditionsOnLeaders, requirement.About) || v.Levels[checker.Linearizable] == checker.Holds {
+				continue
+			}
+			answer, _, _ := v.JudgeLeaders(requirement.About, requirement.Limit)
+			if _, wasAsked := v.Verification(requirement.About); answer == checker.Holds && !wasAsked {
+				failed.add(t, "a pass of "+nameOf(requirement)+" is not verified", r.String())
+			}
+		}
+	}
+}
+
+// A requirement is violated if the simulator knows that the history shows a defect, or if the checks find one.
+func TestTheVerifierAloneRefusesEveryViolationAboutLeaders(t *testing.T) {
+	t.Parallel()
+	const minStores = 600 // enough for a violation of each condition in each kind of store
+	failed := failures{}
+	defer failed.logCounts(t)
+	refused := map[string]int{}
+	kinds := map[string]bool{}
+	for seed := range uint64(max(minStores, scale.Count(t, historiesInFull/2))) {
+		r := simulateStore(seed)
 		verifier := checktest.NewLeaderVerifier(t, script.History(t, r.steps...))
 		if verifier == nil {
 			continue
 		}
-		if err := verifier.ConfirmNoStaleLeader(v); err != nil {
-			failed.add(t, "a right pass of stale-leader is refused", err.Error()+"\n"+r.String())
-		}
-		hasTwoBranches := v.AnomalyCounts[verdicts.KindConflict]+v.AnomalyCounts[verdicts.KindDualLeader] > 0
-		// The verifier is given no stale reads of lists or counters, and only these show the role of a node in a split brain.
 		settings := drawStoreSettings(rand.New(rand.NewPCG(seed, 1)))
-		hidesRoles := (settings.Data == lists || settings.Data == counters) && settings.Defect == splitBrain
+		ownKinds := kindsOfStore(settings, verifier.HasOrder())
+		for _, kind := range ownKinds {
+			kinds[kind] = true
+		}
+		v := r.check(t)
 		for requirement, answer := range r.answers(v) {
-			isAccepted := false
-			switch {
-			case answer != checker.Violated, hidesRoles && requirement != untested:
-				continue
-			case requirement == staleLeader && !hasTwoBranches: // otherwise a read can be wrong without being stale
-				isAccepted = verifier.CanForgeNoStaleLeader()
-			case requirement == untested && strings.Contains(r.String(), "resigns"): // otherwise the role is open
-				isAccepted = verifier.CanForgeTest()
-			case requirement.About == verdicts.AboutOverlap:
-				isAccepted = verifier.CanForgeOverlap(requirement.Limit)
-			default:
+			// The checks also blame a deposed leader for returning its own lost write, which is not a stale read.
+			mayBeAboutLoss := requirement == staleLeader && v.ProvenLosses() > 0
+			// If nothing shows when the old leader stepped down, any later read may have tested it.
+			isRoleOpen := requirement == untested && !showsSteppingDown(r, settings)
+			isViolated := (answer == checker.Violated && !mayBeAboutLoss && !isRoleOpen) || slices.Contains(r.mustNotHold, requirement)
+			if !isViolated || !slices.Contains(conditionsOnLeaders, requirement.About) {
 				continue
 			}
-			if isAccepted {
+			if canForge(verifier, requirement) {
 				failed.add(t, "a forged pass of "+nameOf(requirement)+" is accepted", r.String())
-			} else {
-				refused[requirement.About]++
+				continue
+			}
+			for _, kind := range ownKinds {
+				refused[fmt.Sprint(requirement.About, " in ", kind)]++
 			}
 		}
 	}
 	t.Logf("forged passes that were refused: %v", refused)
-	if min(refused[verdicts.AboutStaleLeader], refused[verdicts.AboutUntested], refused[verdicts.AboutOverlap]) < scale.Floor(t, historiesInFull/100) {
-		t.Errorf("too few violations of some kind: %v", refused)
+	for kind := range kinds {
+		for _, about := range conditionsOnLeaders {
+			if refused[fmt.Sprint(about, " in ", kind)] == 0 {
+				t.Errorf("no violation of %s was generated in %s", about, kind)
+			}
+		}
+	}
+}
+
+func showsSteppingDown(r *recording, s storeSettings) bool {
+	recordsResignation := slices.ContainsFunc(r.steps, func(step string) bool { return strings.Contains(step, " resigns") })
+	answersAsFollower := s.AnswersHaveTerms && !s.OnlyLeadersRead
+	return recordsResignation || answersAsFollower
+}
+
+// kindsOfStore returns the kinds of histories to which a store's belongs.
+func kindsOfStore(s storeSettings, hasOrder bool) []string {
+	if !hasOrder {
+		return []string{"histories without an order"}
+	}
+	kinds := []string{string(s.Data)}
+	if s.AnswersHaveTerms && !s.RecordsLeaders {
+		kinds = append(kinds, "histories with terms only on answers")
+	}
+	if s.HasTimeouts && s.Data == counters {
+		kinds = append(kinds, "counters with timeouts")
+	}
+	return kinds
+}
+
+func canForge(verifier *checktest.LeaderVerifier, requirement checker.Requirement) bool {
+	switch requirement {
+	case staleLeader:
+		return verifier.CanForgeNoStaleLeader()
+	case untested:
+		return verifier.CanForgeTest()
+	default:
+		return verifier.CanForgeOverlap(requirement.Limit)
 	}
 }

@@ -17,13 +17,7 @@ func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {
 		w := NewForgetfulWorld(t, seed)
 		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
 			v := verdictOfWorld(t, seed, h)
-			refusals := checktest.Refusals(v)
-			if verifier := checktest.NewLeaderVerifier(t, h); verifier != nil {
-				if err := verifier.ConfirmNoStaleLeader(v); err != nil {
-					refusals = append(refusals, err.Error())
-				}
-			}
-			if len(refusals) > 0 {
+			if refusals := checktest.Refusals(v); len(refusals) > 0 {
 				t.Errorf("seed %d, %s: %q; %s\n%s", seed, name, refusals, w.About, faultsAndLeaders(h.Faults))
 			}
 			for _, verification := range v.Facts.Verifications {

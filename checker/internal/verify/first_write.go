@@ -123,9 +123,9 @@ func (l *Leaders) firstWriteAfter(o *office) *histories.Operation {
 }
 
 // hasUnansweredWriteAfter reports whether a write with an unknown outcome was sent to the leadership of an office after its
-// successor was shown.
+// term had begun. Such a write may have taken effect under a later leader.
 func (l *Leaders) hasUnansweredWriteAfter(o *office) bool {
-	return l.lastUnanswered()[o.led] > o.successor.Began.Position
+	return l.lastUnanswered()[o.led] > o.began
 }
 
 // findLastUnanswered returns the position at which each leadership was last sent a write with an unknown outcome.

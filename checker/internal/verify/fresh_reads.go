@@ -17,8 +17,8 @@ import (
 
 // registerHistory has the writes of one key.
 type registerHistory struct {
-	// isRegister is false if the key has other operations than reads, writes, compare-and-sets and deletes.
-	isRegister bool
+	// hasOtherChanges is set if the key has other updates than writes, compare-and-sets and deletes.
+	hasOtherChanges bool
 	// sent has the positions at which each value was sent, in order.
 	sent map[histories.Datum][]int32
 	// known has each acknowledgement, and the first read of each value, in order.
@@ -32,33 +32,69 @@ type knownValue struct {
 	otherKnownAt int32
 }
 
-// indexRegisters returns an element for each of History.Keys.
-func indexRegisters(h *histories.History) []registerHistory {
-	all := make([]registerHistory, len(h.Keys))
-	for key := range all {
-		all[key] = registerHistory{isRegister: true, sent: map[histories.Datum][]int32{}}
-	}
-	var reads []*histories.Operation
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		r := &all[op.Key]
-		value, isWrite := valueWrittenBy(h, op)
-		switch {
-		case op.Outcome == histories.Failed:
-		case isWrite:
-			r.sent[value] = append(r.sent[value], op.Invoked)
-			r.known = append(r.known, knownValue{position: op.Completed, value: value}) // Open if it is not acknowledged
-		case op.F != histories.Read:
-			r.isRegister = false
-		case wasAnswered(op):
-			reads = append(reads, op)
+// registerAccess is what a plain operation, or a step of a transaction, did with a key.
+type registerAccess struct {
+	key   histories.Value
+	value histories.Datum
+	// If neither is set, the key is no register.
+	isRead, isWrite bool
+}
+
+func registerAccesses(h *histories.History, op *histories.Operation) func(yield func(registerAccess) bool) {
+	return func(yield func(registerAccess) bool) {
+		if !op.F.HasSteps() {
+			access := registerAccess{key: h.Keys[op.Key], value: op.Result, isRead: op.F == histories.Read}
+			if value, isWrite := valueWrittenBy(h, op); isWrite {
+				access = registerAccess{key: access.key, value: value, isWrite: true}
+			}
+			yield(access)
+			return
+		}
+		for i, end := stepRange(h, op); i < end; i++ {
+			step := h.Data.Step(i)
+			key := h.Data.Unpack(h.Data.StepKeys()[step.Key])
+			if !yield(registerAccess{key: key, value: step.Value, isRead: step.Kind == histories.StepRead, isWrite: step.Kind == histories.StepWrite}) {
+				return
+			}
 		}
 	}
-	addFirstReads(all, reads)
+}
+
+// registerIndex has the history of each key that an operation used without failing.
+type registerIndex map[histories.Value]*registerHistory
+
+func indexRegisters(h *histories.History) registerIndex {
+	all := registerIndex{}
+	var answered []*histories.Operation
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.Outcome != histories.Failed {
+			all.addUpdates(h, op)
+		}
+		if wasAnswered(op) {
+			answered = append(answered, op)
+		}
+	}
+	all.addFirstReads(h, answered)
 	for _, r := range all {
 		sortKnownValues(r.known)
 	}
 	return all
+}
+
+func (all registerIndex) addUpdates(h *histories.History, op *histories.Operation) {
+	for access := range registerAccesses(h, op) {
+		if all[access.key] == nil {
+			all[access.key] = &registerHistory{sent: map[histories.Datum][]int32{}}
+		}
+		r := all[access.key]
+		if access.isWrite {
+			r.sent[access.value] = append(r.sent[access.value], op.Invoked)
+			r.known = append(r.known, knownValue{position: op.Completed, value: access.value}) // Open if it is not acknowledged
+		} else if !access.isRead {
+			r.hasOtherChanges = true
+		}
+	}
 }
 
 // valueWrittenBy returns the value that an operation gives to a register.
@@ -73,14 +109,15 @@ func valueWrittenBy(h *histories.History, op *histories.Operation) (_ histories.
 	}
 }
 
-func addFirstReads(all []registerHistory, reads []*histories.Operation) {
-	slices.SortFunc(reads, func(a, b *histories.Operation) int { return cmp.Compare(a.Completed, b.Completed) })
-	wasRead := map[keyAndValue]bool{}
-	for _, read := range reads {
-		r := &all[read.Key]
-		if value := (keyAndValue{read.Key, read.Result}); !wasRead[value] && len(r.sent[read.Result]) > 0 {
-			wasRead[value] = true
-			r.known = append(r.known, knownValue{position: read.Completed, value: read.Result})
+func (all registerIndex) addFirstReads(h *histories.History, answered []*histories.Operation) {
+	slices.SortFunc(answered, func(a, b *histories.Operation) int { return cmp.Compare(a.Completed, b.Completed) })
+	wasRead := map[registerAccess]bool{}
+	for _, op := range answered {
+		for access := range registerAccesses(h, op) {
+			if r := all[access.key]; access.isRead && !wasRead[access] && len(r.sent[access.value]) > 0 {
+				wasRead[access] = true
+				r.known = append(r.known, knownValue{position: op.Completed, value: access.value})
+			}
 		}
 	}
 }
@@ -96,20 +133,31 @@ func sortKnownValues(known []knownValue) {
 	}
 }
 
-// isPlainlyFresh reports whether an answered read of the register cannot have been stale.
-func (r *registerHistory) isPlainlyFresh(read *histories.Operation) bool {
-	if !r.isRegister || read.F != histories.Read {
-		return false
+// isPlainlyFresh reports whether nothing that an answered operation has read can have been stale.
+func (all registerIndex) isPlainlyFresh(h *histories.History, op *histories.Operation) bool {
+	for access := range registerAccesses(h, op) {
+		r := all[access.key]
+		if r.hasOtherChanges || (access.isRead && !r.isPlainlyFresh(op, access.value)) {
+			return false
+		}
 	}
+	return true
+}
+
+// isPlainlyFresh reports whether a value that a read of the register returned cannot have been stale.
+func (r *registerHistory) isPlainlyFresh(read *histories.Operation, value histories.Datum) bool {
 	n := sort.Search(len(r.known), func(i int) bool { return r.known[i].position > read.Invoked })
 	if n == 0 {
 		return true
 	}
 	otherKnownAt := r.known[n-1].position
-	if r.known[n-1].value == read.Result {
+	if r.known[n-1].value == value {
 		otherKnownAt = r.known[n-1].otherKnownAt
 	}
-	sent := r.sent[read.Result]
+	sent := r.sent[value]
 	writes, _ := slices.BinarySearch(sent, read.Completed)
+	if writes > 0 && sent[writes-1] == read.Invoked { // a transaction may write the value after it has read it
+		writes, _ = slices.BinarySearch(sent, read.Invoked)
+	}
 	return writes > 0 && otherKnownAt < sent[writes-1]
 }

@@ -27,11 +27,17 @@ func newFaultIndex(h *histories.History) *faultIndex {
 // find returns the first fault that matches, may have hit a node, and was in force at some point between two positions.
 // It returns nil if there is none.
 func (x *faultIndex) find(node string, from, to int32, matches func(*histories.FaultSpan) bool) *histories.FaultSpan {
+	return x.findAnywhere(from, to, func(f *histories.FaultSpan) bool {
+		mayHaveHitNode := len(f.Targets) == 0 || slices.Contains(f.Targets, node)
+		return mayHaveHitNode && matches(f)
+	})
+}
+
+// findAnywhere is like find, for faults on any node.
+func (x *faultIndex) findAnywhere(from, to int32, matches func(*histories.FaultSpan) bool) *histories.FaultSpan {
 	first := sort.Search(len(x.spans), func(i int) bool { return x.lastStop[i] > from })
 	for i := first; i < len(x.spans) && x.spans[i].Start < to; i++ {
-		f := &x.spans[i]
-		mayHaveHitNode := len(f.Targets) == 0 || slices.Contains(f.Targets, node)
-		if f.Stop > from && mayHaveHitNode && matches(f) {
+		if f := &x.spans[i]; f.Stop > from && matches(f) {
 			return f
 		}
 	}
@@ -58,6 +64,17 @@ func (x *faultIndex) atTakeover(o *office, later *Term, traits histories.Traits)
 		tookEffect := f.Traits.Any(traits) && f.NoEffect == ""
 		sparesWinner := len(f.Targets) > 0 && !slices.Contains(f.Targets, later.Node)
 		return tookEffect && sparesWinner && o.began < f.Start
+	})
+}
+
+// separationAtTakeover returns a fault that may have kept the leader of an office from hearing of its successor when the
+// successor was shown, or nil. That is any fault on one of the two nodes which lets it go on running.
+func (x *faultIndex) separationAtTakeover(o *office) *histories.FaultSpan {
+	shown := o.successor.Began.Position
+	return x.findAnywhere(shown, shown, func(f *histories.FaultSpan) bool {
+		tookEffect := !f.Traits.Any(killingTraits|histories.Pauses) && f.NoEffect == ""
+		separates := slices.Contains(f.Targets, o.node) != slices.Contains(f.Targets, o.successor.Node)
+		return tookEffect && separates && o.began < f.Start
 	})
 }
 

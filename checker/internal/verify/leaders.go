@@ -44,7 +44,7 @@ type OldLeaders struct {
 	*Leaders
 	isStale []bool
 	// registers is needed only if isStale is nil.
-	registers func() []registerHistory
+	registers func() registerIndex
 	// upToDate has the position at which the leader of an office first returned a later leader's write.
 	upToDate map[*office]int32
 }
@@ -52,7 +52,7 @@ type OldLeaders struct {
 // Judge returns the judge of the late answers.
 func (l *Leaders) Judge(reads Reads) *OldLeaders {
 	o := &OldLeaders{Leaders: l, isStale: reads.IsStale, upToDate: map[*office]int32{}}
-	o.registers = sync.OnceValue(func() []registerHistory { return indexRegisters(l.h) })
+	o.registers = sync.OnceValue(func() registerIndex { return indexRegisters(l.h) })
 	for _, cited := range reads.UpToDate {
 		if l.hasOperations(cited.Read, cited.Write) {
 			o.addUpToDateAnswer(cited)
@@ -64,8 +64,6 @@ func (l *Leaders) Judge(reads Reads) *OldLeaders {
 func (o *OldLeaders) addUpToDateAnswer(cited UpToDateAnswer) {
 	read := &o.h.Operations[cited.Read]
 	write := &o.h.Operations[cited.Write]
-	isReadAfterWrite := wasAnswered(write) && write.Precedes(read) && wasAnswered(read)
-	isFreshAfterWrite := isReadAfterWrite && o.isStale != nil && !o.isStale[cited.Read]
 	if !o.shareKey(write, read) {
 		return
 	}
@@ -74,7 +72,7 @@ func (o *OldLeaders) addUpToDateAnswer(cited UpToDateAnswer) {
 		if !o.mayBeUnderLaterLeader(write, write, old) || o.wasUpToDate(old, read.Completed) {
 			continue
 		}
-		if o.hasReturned(read, write) || isFreshAfterWrite || o.sumShowsLaterAdd(read, old) {
+		if o.hasReturned(read, write) || o.sumShowsLaterAdd(read, old) {
 			o.upToDate[old] = read.Completed
 		}
 	}
@@ -90,7 +88,7 @@ func (o *OldLeaders) mayBeStale(i int32) bool {
 		return o.isStale[i]
 	}
 	op := &o.h.Operations[i]
-	return wasAnswered(op) && o.readsSomething(op) && !o.registers()[op.Key].isPlainlyFresh(op)
+	return wasAnswered(op) && o.readsSomething(op) && !o.registers().isPlainlyFresh(o.h, op)
 }
 
 // NoStaleLeader confirms that no deposed leader served a stale read. If it refuses, read is the index of a read that speaks
@@ -254,7 +252,7 @@ func (o *OldLeaders) isCutOff(a lateAnswer) bool {
 // the healing stopped it, a longer partition might have made the overlap longer too.
 func (o *OldLeaders) wasSeenToStop(last lateAnswer) bool {
 	healed := histories.OpenTime
-	if f := o.faults.atTakeover(last.office, last.office.successor, histories.Cuts); f != nil {
+	if f := o.faults.separationAtTakeover(last.office); f != nil {
 		healed = f.To - f.Healing
 	}
 	t := last.tenure

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	aIsReplaced = "0s a leads; 1s a write 1; 4s b leads; 5s b write 2; "
-	aIsKilled   = "2s start-kill a; 6s stop-kill a; "
+	aIsReplaced    = "0s a leads; 1s a write 1; 4s b leads; 5s b write 2; "
+	aIsKilled      = "2s start-kill a; 6s stop-kill a; "
+	inTransactions = "a leads; a txn [[:w x 1] [:w y 1]]; b leads; b txn [[:w x 2] [:w y 2]]; "
 	// inEpochs has the same takeover, which only a follower shows.
 	inEpochs = "1s a write 1 said-role=leader said-epoch=1; 5s c write 2 said-role=follower said-epoch=2; "
 )
@@ -50,6 +51,11 @@ func TestWhichStaleReadsTheVerifierBlamesOnOldLeaders(t *testing.T) {
 		inEpochs + "7s d read 1 said-role=follower said-epoch=1":                                          nil,
 		inEpochs + "6s a read 2 said-role=leader said-epoch=3; 7s a read 1 said-role=leader said-epoch=1": verify.ErrStaleAtOldLeader,
 		"default said-role=leader; a write 1; b write 2; a read 1":                                        verify.ErrStaleAtOldLeader,
+
+		inTransactions + "a txn [[:r x 2] [:r y 2] [:w z 1]]":                        nil,
+		inTransactions + "a txn [[:r x 2] [:r y 1]]":                                 verify.ErrStaleAtOldLeader,
+		inTransactions + "a txn [[:r y 1] [:w y 1]]":                                 verify.ErrStaleAtOldLeader,
+		inTransactions + "b txn [[:w x 3]] info; b txn [[:r x 3]]; a txn [[:r x 2]]": verify.ErrStaleAtOldLeader,
 
 		"a write 1; a write 2; b read 1":                                                                 verify.ErrStaleUnderNobody,
 		manyKeys.String() + "c write k9 1; b leads key=k9; b write k9 2; c read k9 1":                    verify.ErrStaleAtOldLeader,

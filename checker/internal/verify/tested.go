@@ -49,7 +49,7 @@ func (l *Leaders) WasTested(test Test) error {
 	for led := range l.leaderships.Of(write) {
 		t := l.tenures[led].at(l.h.Nodes[read.Node], read.Invoked)
 		hasLed := t.from != beforeHistory || l.isLeadersAnswer(read)
-		if !hasLed || !l.mayBeUnderLaterLeader(write, shown, t.office) {
+		if !hasLed || l.isAnsweredInLaterTerm(t, read) || !l.mayBeUnderLaterLeader(write, shown, t.office) {
 			continue
 		}
 		if !hasSucceeded && (shown.Key != write.Key || !l.sumShowsLaterAdd(shown, t.office)) {
@@ -71,6 +71,14 @@ func (l *Leaders) WasCaught() error {
 		return ErrNoLateRead
 	}
 	return nil
+}
+
+// isAnsweredInLaterTerm reports whether the node of a tenure answered a read as the leader of a later term.
+func (l *Leaders) isAnsweredInLaterTerm(t *tenure, read *histories.Operation) bool {
+	if l.h.RoleAnswerOf(read).Role != histories.LeaderRole || l.leaderships.IsFromDeposedSide(read) {
+		return false
+	}
+	return l.tenures[t.led].at(t.node, read.Completed).office != t.office
 }
 
 // mayBeUnderLaterLeader reports whether a write went to another node than the leader of an office, and anything suggests
@@ -102,7 +110,8 @@ func (l *Leaders) mayHaveMissedTakeover(t *tenure, shown, read *histories.Operat
 	}
 	hidesTakeover := func(f *histories.FaultSpan) bool { return read.Call-reactionTime <= f.To }
 	takeover := max(t.next.Began.Position, shown.Completed)
-	return t.end == nil || t.end.Position > read.Invoked || l.faults.find(t.node, t.began, takeover, hidesTakeover) != nil
+	mayHaveRole := (t.end == nil || t.end.Position > read.Invoked) && l.h.RoleAnswerOf(read).Role != histories.FollowerRole
+	return mayHaveRole || l.faults.find(t.node, t.began, takeover, hidesTakeover) != nil
 }
 
 // wasKilledBefore reports whether an old leader was down at the takeover, had died before a read was sent, and was not seen
