@@ -91,6 +91,7 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 	v.decideBehind(h, a.Misses.Behind, o)
 	v.addLastingLags(h, a.LastingLags, o)
 	v.decideSilentPaths(h, a.silentReads, o)
+	v.addProofOfLostAppend(h, a.Misses.Lost, o)
 
 	// 4. Doubts come last, because they turn all that still holds into undecided, including the decision that no write
 	// was lost.
@@ -135,7 +136,6 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 	if slices.Contains(o.Allowed, verdicts.KindRolledBack) || slices.Contains(o.Allowed, verdicts.KindFork) {
 		return
 	}
-	x := &explain.Explainer{History: h}
 	hasProof := map[int16]bool{}
 	for _, e := range misses.Lost {
 		path := h.Paths[e.Read.Path]
@@ -144,13 +144,7 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 			continue
 		}
 		hasProof[e.Read.Path] = true
-		write := recorded.IndexOf(h, e.Lost[0])
-		own := recorded.IndexOf(h, e.OwnWrite)
-		read := recorded.IndexOf(h, e.Read)
-		proof := Anomaly{
-			Kind: verdicts.KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.Witness(write, own, read),
-			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
-		}
+		proof := proofOfRollback(h, e)
 		v.limitOrderedLag(path, verdicts.Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
 	}
 }

@@ -1,8 +1,17 @@
 package checker
 
 import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
+	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
@@ -21,6 +30,59 @@ func (v *draft) addProvenLosses(lost loss.Proven) {
 	if lost.Count != nil {
 		v.LostAtLeast = lost.IsLowerBound
 		v.SetLost(*lost.Count)
+	}
+}
+
+// addProofOfLostAppend adds an anomaly for the first write that reads prove to be lost, in a history with appends. Any
+// other loss gets its proof along with its story, which package narrate cannot tell about appends.
+func (v *draft) addProofOfLostAppend(h *histories.History, lost []*missed.Entry, o *Options) {
+	hasAppends := slices.Contains(h.Functions, functions.Append.Name())
+	if !hasAppends || len(lost) == 0 || v.LostText() == "" {
+		return
+	}
+	hasProof := func(part *verdicts.PathResult) bool { return part.AnomalyCounts[verdicts.KindRolledBack] > 0 }
+	if slices.Contains(o.Allowed, verdicts.KindLost) || slices.ContainsFunc(v.Parts(), hasProof) {
+		return
+	}
+	proof := proofOfLoss(h, lost)
+	v.Anomalies = slices.Insert(slices.Clone(v.Anomalies), 0, proof)
+	v.AnomalyCounts = maps.Clone(v.AnomalyCounts)
+	v.AnomalyCounts[proof.Kind]++
+}
+
+// maxReadsInProofOfLoss limits the final reads that the proof of a lost write lists.
+const maxReadsInProofOfLoss = 5
+
+// proofOfLoss returns the anomaly that shows the first lost write of the first entry.
+func proofOfLoss(h *histories.History, lost []*missed.Entry) Anomaly {
+	first := lost[0]
+	if first.OwnWrite != nil {
+		return proofOfRollback(h, first)
+	}
+	write := first.Lost[0]
+	ops := []int32{recorded.IndexOf(h, write)}
+	for _, e := range lost {
+		if e.OwnWrite == nil && slices.Contains(e.Lost, write) && len(ops) <= maxReadsInProofOfLoss {
+			ops = append(ops, recorded.IndexOf(h, e.Read))
+		}
+	}
+	slices.Sort(ops)
+	x := &explain.Explainer{History: h}
+	return Anomaly{
+		Kind: verdicts.KindLost, Key: x.Key(write.Key), Witness: x.Witness(ops...),
+		Text: fmt.Sprintf("%s; all final reads lack it, such as the %s", x.Text(ops[0]), x.Text(ops[1])),
+	}
+}
+
+// proofOfRollback returns the anomaly that shows that the next leader went on without a write. e.OwnWrite must be set.
+func proofOfRollback(h *histories.History, e *missed.Entry) Anomaly {
+	x := &explain.Explainer{History: h}
+	write := recorded.IndexOf(h, e.Lost[0])
+	own := recorded.IndexOf(h, e.OwnWrite)
+	read := recorded.IndexOf(h, e.Read)
+	return Anomaly{
+		Kind: verdicts.KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.Witness(write, own, read),
+		Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
 	}
 }
 

@@ -26,7 +26,8 @@ type lossCertificate struct {
 // recorded. If there is no certificate for a claim, v gets no answer about it.
 func (v *draft) verifyLosses(h *histories.History, c lossCertificate, o *Options) {
 	status := v.JudgeLoss().Status
-	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil // its linearization has been replayed
+	// A linearization has been replayed already. With allowed anomalies, it may be of only a part of the history.
+	hasCertificate := v.Levels[Linearizable] == Holds && c.replay == nil && len(o.Allowed) == 0
 	admitsLoss := status == verdicts.LossProven || status == verdicts.LossSuspected || v.Facts.UnexplainedMisses > 0
 	_, isLagCovered := v.Verification(verdicts.AboutLevel)
 	showsOrderedLag := isLagCovered && v.Levels[OrderedLag] == Holds

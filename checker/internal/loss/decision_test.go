@@ -39,6 +39,9 @@ func lossOf(t *testing.T, o checker.Options, steps ...string) verdicts.LossDecis
 	if err != nil {
 		t.Fatal(err)
 	}
+	if verification, _ := v.Verification(verdicts.AboutLostWrites); verification.Refusal != "" {
+		t.Errorf("%q: %s", steps, verification.Refusal)
+	}
 	if loss := v.JudgeLoss(); loss.Status == verdicts.LossNone && v.Warns(verdicts.CodeMaybeLost) {
 		t.Errorf("nothing is lost, but it warns: %q", v.Warnings())
 	}
@@ -100,9 +103,10 @@ func TestLagIsNoLoss(t *testing.T) {
 
 func TestDecisionsAboutLostWrites(t *testing.T) {
 	const (
-		killed = "0s a leads; 1s a write x 1 version=1; 2s a write x 2 version=2; 2.1s start-kill a; 4s b leads; "
-		plain  = "0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 4s b leads; "
-		ending = "write x 1; write x 2; start-kill a; stop-kill a; final-reads; a read x 1; b read x 1"
+		killed      = "0s a leads; 1s a write x 1 version=1; 2s a write x 2 version=2; 2.1s start-kill a; 4s b leads; "
+		plain       = "0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 4s b leads; "
+		ending      = "write x 1; write x 2; start-kill a; stop-kill a; final-reads; a read x 1; b read x 1"
+		atOldLeader = "0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3"
 	)
 	for name, test := range map[string]struct {
 		steps string
@@ -114,7 +118,8 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		"only a follower is asked":                    {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", verdicts.LossUnknown},
 		"but another follower has it":                 {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", verdicts.LossNone},
 		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", verdicts.LossSuspected},
-		"an old leader passes it on":                  {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", verdicts.LossNone},
+		"an old leader passes it on":                  {"guarantees up-to-date-follows; " + atOldLeader, verdicts.LossNone},
+		"unless it may still lead":                    {atOldLeader, verdicts.LossSuspected},
 		"a later linearizable read does not clear it": {plain + "5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", verdicts.LossSuspected},
 		"nor if the path is only a cache": {
 			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", verdicts.LossSuspected,

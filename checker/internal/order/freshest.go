@@ -3,6 +3,7 @@ package order
 import (
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -136,12 +137,7 @@ func (k *keySequence) postponeReads() {
 		}
 		places[i] = place
 		for p := limit; p > max(place, limit-maxMove); p-- {
-			write := &ops[writes[p-1]]
-			isSameVersion := op.Version == histories.UnknownVersion || op.Version == write.Version
-			if values[p-1] != op.Result || !isSameVersion {
-				continue
-			}
-			if k.overwrites(write) || write.F == histories.CAS {
+			if k.mayReturnStateAfter(op, writes[:p]) {
 				places[i] = p
 				break
 			}
@@ -155,6 +151,50 @@ func (k *keySequence) postponeReads() {
 		return 2 * places[i]
 	}
 	slices.SortStableFunc(k.ops, func(a, b int32) int { return rank(a) - rank(b) })
+}
+
+// mayReturnStateAfter reports whether a read fits the state that some writes leave.
+func (k *keySequence) mayReturnStateAfter(read *histories.Operation, writes []int32) bool {
+	last := &k.h.Operations[writes[len(writes)-1]]
+	switch {
+	case read.Version != histories.UnknownVersion && read.Version != last.Version:
+		return false
+	case k.overwrites(last), last.F == histories.CAS:
+		return recorded.ValueLeftBy(k.h, last) == read.Result
+	}
+	return last.F != histories.Add && k.isBuiltByAppends(k.h.Data.Unpack(read.Result), writes)
+}
+
+// isBuiltByAppends reports whether a value is the last overwrite among some writes, followed by the later appends. It is
+// false if all are appends, since the initial value is not known here.
+func (k *keySequence) isBuiltByAppends(value histories.Value, writes []int32) bool {
+	text, isText := value.AsString()
+	elements, _ := value.Elements()
+	for _, i := range slices.Backward(writes) {
+		write := &k.h.Operations[i]
+		if !recorded.IsAppend(k.h, write) {
+			start := k.h.Data.Unpack(recorded.ValueLeftBy(k.h, write))
+			if start.IsNil() {
+				return text == "" && len(elements) == 0
+			}
+			if isText {
+				return start == histories.String(text)
+			}
+			first, isList := start.Elements()
+			return isList && slices.Equal(first, elements)
+		}
+		added := k.h.Data.Unpack(write.Argument)
+		part, isPartText := added.AsString()
+		switch {
+		case isText && isPartText && strings.HasSuffix(text, part):
+			text = strings.TrimSuffix(text, part)
+		case len(elements) > 0 && elements[len(elements)-1] == added:
+			elements = elements[:len(elements)-1]
+		default:
+			return false
+		}
+	}
+	return false
 }
 
 // block is a write that overwrites its key, with the operations up to the next such write. Two blocks can change

@@ -34,8 +34,19 @@ func TestEachDefinitionOfLossesNeedsItsEvidence(t *testing.T) {
 		"a final read has it":          {begun + "3s final-reads; 4s c read x 1; 5s a read x 2", "a read x 2", "d read x 1", verify.ErrFinalReadsLackWrite},
 		"the leader applies it late":   {"0s a leads; 1s a write x 1; 2s c write x 2; 3s a read x 1", "3s a", "9s a", verify.ErrLeaderLacksWrite},
 		"a follower acknowledged it":   {"0s a leads; 1s a write x 1; 2s c write x 2; 3s a read x 1", "2s c", "2s a", verify.ErrLeaderLacksWrite},
-		"the store has it":             {replaced + "4s b read x 1; 5s store-has [x]", "[x]", "[y]", verify.ErrLeaderLacksWrite},
-		"the next version follows":     {versioned + "5s b write x 3 version=9", "version=9", "version=12", verify.ErrLeaderLacksWrite},
+		"an old leader has resigned": {
+			"0s a leads; 1s b leads; 1.5s a resigns; 2s b write x 1; 3s a write x 2; 3.1s b read x 1", "1.5s a resigns", "1.5s start-kill a", verify.ErrLeaderLacksWrite,
+		},
+		"it is declared to return as a follower": {
+			"guarantees returns-following; 0s a leads; 0.5s start-kill a; 1s b leads; 1.5s stop-kill a; 2s b write x 1; 3s a write x 2; 3.1s b read x 1",
+			"returns-following", "up-to-date-follows", verify.ErrLeaderLacksWrite,
+		},
+		"it is declared to follow once it is up to date": {
+			"guarantees up-to-date-follows; 0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.1s b read x 1",
+			"2.5s a", "2.5s c", verify.ErrLeaderLacksWrite,
+		},
+		"the store has it":         {replaced + "4s b read x 1; 5s store-has x", "has x", "has y", verify.ErrLeaderLacksWrite},
+		"the next version follows": {versioned + "5s b write x 3 version=9", "version=9", "version=12", verify.ErrLeaderLacksWrite},
 		"no other key gets its version": {
 			versioned + "5s b write y 2 version=9; 6s b write x 3 version=10", "2 version=9; 6s b write x 3 version=10", "2 version=8; 6s b write x 3 version=9",
 			verify.ErrLeaderLacksWrite,
@@ -82,7 +93,7 @@ func TestWhatAnOrderMayLeaveOut(t *testing.T) {
 	}{
 		{cache, []int32{0, 1}, nil},
 		{cache, []int32{0}, verify.ErrWriteLeftOut},
-		{cache + "5s store-has [x]", nil, nil},
+		{cache + "5s store-has x", nil, nil},
 		{cache + "5s c read x 7", []int32{0, 1}, verify.ErrReadLeftOut},
 		{cache + "5s b leads; 6s b read x 1", []int32{0, 1}, verify.ErrLeaderLacksWrite},
 		{set + "4s a read x [1 2]", []int32{0, 1, 3}, nil},

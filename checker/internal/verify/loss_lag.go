@@ -2,6 +2,7 @@ package verify
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -85,7 +86,7 @@ func (m *miss) leaderAppliesLate() bool {
 }
 
 // wasForwardedToReader reports whether another node passed a write on to the reader. An old leader may have committed it
-// instead, unless that node had resigned or been killed.
+// instead, unless that node had resigned, or a guarantee that the history declares makes it a follower.
 func (m *miss) wasForwardedToReader(write *histories.Operation) bool {
 	if m.leaders.holderOf(write, m.faults).node != m.reader {
 		return false
@@ -95,7 +96,32 @@ func (m *miss) wasForwardedToReader(write *histories.Operation) bool {
 		return true
 	}
 	t := &m.leaders.terms[own]
-	return t.Resigned != nil || m.faults.mayHaveHit(t.Node, t.Began.Position, write.Invoked, kills)
+	if t.Resigned != nil {
+		return true
+	}
+	if slices.Contains(m.guarantees, returnsFollowing) && m.faults.mayHaveHit(t.Node, t.Began.Position, write.Invoked, kills) {
+		return true
+	}
+	return slices.Contains(m.guarantees, upToDateFollows) && m.wasUpToDateBefore(write, own)
+}
+
+// wasUpToDateBefore reports whether the node of a write had returned a write of a later term than its own, ownTerm.
+func (m *miss) wasUpToDateBefore(write *histories.Operation, ownTerm int) bool {
+	ops := m.h.Operations
+	began := m.leaders.terms[ownTerm].Began.Position
+	end := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= write.Invoked })
+	for i := end - 1; i >= 0 && ops[i].Invoked > began; i-- {
+		read := &ops[i]
+		isEarlierReadOfNode := read.Node == write.Node && m.objects.isRead(read) && read.Precedes(write)
+		if !isEarlierReadOfNode || m.stateOf[i] == none {
+			continue
+		}
+		shown := m.states[m.stateOf[i]].write
+		if shown != none && m.leaders.holderOf(&ops[shown], m.faults).term > ownTerm {
+			return true
+		}
+	}
+	return false
 }
 
 // pathKind says what the misses on a path show about it.

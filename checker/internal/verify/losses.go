@@ -119,6 +119,8 @@ type lossFacts struct {
 	*Replay
 	recorded *histories.History
 	faults   faultList
+	// guarantees are the assumptions about leaders that the history declares.
+	guarantees []string
 	// final is the position after which reads are final, or histories.Open.
 	final int32
 	// lastReads has, by key, the last read of each copy that NoLostWrites has reached.
@@ -136,7 +138,7 @@ type lossFacts struct {
 func newLossFacts(r *Replay, recorded *histories.History, log *histories.Log) *lossFacts {
 	f := &lossFacts{
 		Replay: r, recorded: recorded, faults: newFaultList(recorded), final: finalReadsBegin(recorded),
-		lastReads: make([][]int32, len(r.h.Keys)),
+		guarantees: recorded.Guarantees(), lastReads: make([][]int32, len(r.h.Keys)),
 	}
 	f.record = sync.OnceValue(func() systemRecord { return newSystemRecord(r.h, recorded.StoreHas(), log) })
 	f.successions = sync.OnceValue(func() []*succession { return successionsOfKeys(r, recorded) })
