@@ -53,7 +53,7 @@ func (f partFinder) ordersToTry(ctx context.Context, c *prepare.Input) func(yiel
 		if hasRecord && !yield(make([][]int32, len(c.History.Keys))) {
 			return
 		}
-		// The checks may have an order without the anomalies that the user allows.
+		// The checks may have orders that the search for losses has not used.
 		if f.checked.replay != nil && len(f.checked.history.Operations) == len(c.History.Operations) {
 			if orders, _, _ := f.checked.replay(); !yield(orders) {
 				return

@@ -20,6 +20,8 @@ const (
 	registersInTxns       dataType = "registers in transactions"
 )
 
+var dataTypes = []dataType{registers, registersWithVersions, registersWithDeletes, sets, counters, lists, appendedTexts, registersInTxns}
+
 func (d dataType) holdsOneValue() bool {
 	return slices.Contains([]dataType{registers, registersWithVersions, registersWithDeletes, registersInTxns}, d)
 }

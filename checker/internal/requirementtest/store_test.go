@@ -69,7 +69,7 @@ type storeSettings struct {
 func drawStoreSettings(random *rand.Rand) storeSettings {
 	s := storeSettings{
 		Defect:              oneOf(random, healthyStore, leaderNeverGivesUp, splitBrain, losesWrite, stuckReplica),
-		Data:                oneOf(random, registers, registersWithVersions, registersWithDeletes, sets, counters, lists, appendedTexts, registersInTxns),
+		Data:                oneOf(random, dataTypes...),
 		Keys:                oneOf(random, []string{"x"}, []string{"x", "y"}),
 		Cut:                 firstTick + 2 + random.IntN(3),
 		CutSide:             oneOf(random, "a", "a", "b c"),

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -69,7 +70,7 @@ func TestEachDefinitionOfLossesNeedsItsEvidence(t *testing.T) {
 	} {
 		for story, want := range map[string]error{c.story: nil, strings.Replace(c.story, c.old, c.new, 1): c.want} {
 			h := script.History(t, story)
-			replays := forgedReplays(t, h)
+			replays := checktest.ReplaysOfKeys(t, h)
 			if len(replays) == 0 {
 				t.Fatalf("%s: %s has no order", name, story)
 			}
@@ -83,7 +84,7 @@ func TestEachDefinitionOfLossesNeedsItsEvidence(t *testing.T) {
 func TestWhatAnOrderMayLeaveOut(t *testing.T) {
 	t.Parallel()
 	const (
-		cache = "0s a leads; 1s a write x 1; 2s a write x 2; 3s c read x 2; 4s c read x 1; "
+		cache = "0s a leads; 1s a write x 1; 2s a write x 2; 2.5s a read x 2 path=db; 3s c read x 2; 4s c read x 1; "
 		set   = "1s a add x 1; 2s a add x 2; 3s c read x [2]; "
 	)
 	for _, c := range []struct {
@@ -91,12 +92,17 @@ func TestWhatAnOrderMayLeaveOut(t *testing.T) {
 		order []int32
 		want  error
 	}{
-		{cache, []int32{0, 1}, nil},
+		{cache, []int32{0, 1, 2}, nil},
+		{cache, []int32{0, 1}, verify.ErrReadLeftOut},
+		{cache, []int32{0, 1, 2, 3}, verify.ErrReadLeftOut},
 		{cache, []int32{0}, verify.ErrWriteLeftOut},
 		{cache + "5s store-has x", nil, nil},
-		{cache + "5s c read x 7", []int32{0, 1}, verify.ErrReadLeftOut},
-		{cache + "5s b leads; 6s b read x 1", []int32{0, 1}, verify.ErrLeaderLacksWrite},
+		{cache + "5s c read x 7", []int32{0, 1, 2}, verify.ErrReadLeftOut},
+		{cache + "5s b leads; 6s b read x 1", []int32{0, 1, 2}, verify.ErrLeaderLacksWrite},
 		{set + "4s a read x [1 2]", []int32{0, 1, 3}, nil},
+		{set + "0s a leads; 2.5s c leads; 4s a read x [1 2]", []int32{0, 1, 3}, verify.ErrReadLeftOut},
+		{set + "0s a leads; 2.5s b leads; 4s b read x [1 2]", []int32{0, 1, 3}, nil},
+		{"0s a write x 1 info; 1s a read x 1; 2s a write x 2; 3s b leads; 4s b read x 1 path=db", []int32{2, 0, 3}, verify.ErrReadLeftOut},
 		{set + "4s a read x [1]", []int32{0, 3, 1}, verify.ErrReadLeftOut},
 		{set + "2.5s a read x [1 2]", []int32{0, 1, 2}, verify.ErrReadLeftOut},
 	} {
@@ -116,7 +122,7 @@ func TestOnlyAFormerLeaderMayEndFarBehind(t *testing.T) {
 	const story = "0s a leads; 1s a write x 1; 2s b leads; 3s b write x 2; 9s NODE read x 1; 10s b read x 2"
 	for node, want := range map[string]error{"a": nil, "c": verify.ErrNodeLooksStuck} {
 		h := script.History(t, strings.Replace(story, "NODE", node, 1))
-		if err := forgedReplays(t, h)[0].NoStuckNode(h); !errors.Is(err, want) {
+		if err := checktest.ReplaysOfKeys(t, h)[0].NoStuckNode(h); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", node, err, want)
 		}
 	}

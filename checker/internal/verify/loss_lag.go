@@ -85,18 +85,22 @@ func (m *miss) leaderAppliesLate() bool {
 	return m.write.Node != m.read.Node || m.paths()[m.read.Path] == laggingPath
 }
 
-// wasForwardedToReader reports whether another node passed a write on to the reader. An old leader may have committed it
-// instead, unless that node had resigned, or a guarantee that the history declares makes it a follower.
+// wasForwardedToReader reports whether another node passed a write on to the reader.
 func (m *miss) wasForwardedToReader(write *histories.Operation) bool {
-	if m.leaders.holderOf(write, m.faults).node != m.reader {
-		return false
-	}
+	return m.leaders.holderOf(write, m.faults).node == m.reader && m.wasAtFollower(write)
+}
+
+// wasAtFollower reports whether the node of a write cannot have committed it as an old leader. It had never led or had
+// resigned, or a guarantee that the history declares makes it a follower.
+func (m *miss) wasAtFollower(write *histories.Operation) bool {
 	own := m.leaders.lastTermOf(m.h.Nodes[write.Node], m.leaders.termOf(write))
 	if own == noTerm {
 		return true
 	}
 	t := &m.leaders.terms[own]
-	if t.Resigned != nil {
+	_, hasEpoch := m.recorded.RoleAnswerOf(write).Epoch.Get()
+	knowsLaterTerm := hasEpoch && m.leaders.termOf(write) > own
+	if t.Resigned != nil || knowsLaterTerm {
 		return true
 	}
 	if slices.Contains(m.guarantees, returnsFollowing) && m.faults.mayHaveHit(t.Node, t.Began.Position, write.Invoked, kills) {

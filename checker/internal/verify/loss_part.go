@@ -21,8 +21,10 @@ var (
 // ReplayPart is like ReplayKeys, but the orders may leave out operations:
 //
 //   - a write that the system's own record has, and any read of a key with only such writes
-//   - a read of a register that some state explains. It is given the newest such state, so its node may go back
-//   - a read of a set, counter or bank, if a later or final read in the order contains all writes before it
+//   - all reads of registers on a path, if the orders have the reads of another one. Each is given the newest state that
+//     explains it, so its node may go back
+//   - a read of a set, counter or bank, if a final read in the order contains all writes before it, or a later read
+//     that cannot be of a deposed leader's side
 //
 // The result shows neither ordered lag nor a limit on staleness. recorded and log are as in NoLostWrites.
 func ReplayPart(h *histories.History, objects Objects, orders [][]int32, recorded *histories.History, log *histories.Log) (*Replay, error) {
@@ -44,10 +46,15 @@ func ReplayPart(h *histories.History, objects Objects, orders [][]int32, recorde
 	}
 	leftOut = slices.DeleteFunc(leftOut, func(i int32) bool { return !objects.isRead(&h.Operations[i]) || !needsReads[h.Operations[i].Key] })
 	var unexplained int32
-	if objects.areRegisters() {
+	switch {
+	case len(leftOut) == 0:
+		return r, nil
+	case !objects.areRegisters():
+		unexplained = r.findUnconfirmedRead(leftOut, orders, recorded)
+	case !r.areBesideOrderedPath(leftOut):
+		unexplained = leftOut[0]
+	default:
 		unexplained = r.matchReads(leftOut)
-	} else {
-		unexplained = r.findUnconfirmedRead(leftOut, orders, finalReadsBegin(recorded))
 	}
 	if unexplained != none {
 		return nil, fmt.Errorf("%w: that of event %d", ErrReadLeftOut, h.Operations[unexplained].Invoked)
@@ -74,8 +81,21 @@ func withOnly(h *histories.History, objects Objects, orders [][]int32) (part *hi
 	return part, leftOut
 }
 
-// matchReads gives each read of a register the newest state that has its value and version, and whose write had been sent
-// when the read ended. It returns a read for which there is no such state, or none.
+// areBesideOrderedPath reports whether the orders have some reads, but none on the paths of those that they leave out.
+// Otherwise an order could drop the very reads which show that a lost write was the later of two concurrent ones.
+func (r *Replay) areBesideOrderedPath(leftOut []int32) bool {
+	isOrdered := make([]bool, len(r.h.Paths))
+	for i := range r.h.Operations {
+		if op := &r.h.Operations[i]; r.objects.isRead(op) && r.stateOf[i] != none {
+			isOrdered[op.Path] = true
+		}
+	}
+	isOnOrderedPath := func(read int32) bool { return isOrdered[r.h.Operations[read].Path] }
+	return slices.Contains(isOrdered, true) && !slices.ContainsFunc(leftOut, isOnOrderedPath)
+}
+
+// matchReads gives each read of a register the newest state that has its value and version, and up to which all writes had
+// been sent when the read ended. It returns a read for which there is no such state, or none.
 func (r *Replay) matchReads(reads []int32) int32 {
 	type content struct {
 		key   int32
@@ -83,6 +103,7 @@ func (r *Replay) matchReads(reads []int32) int32 {
 	}
 	statesWith := map[content][]int32{}
 	key := none
+	lastSent := r.findLastInvocations()
 	for at, s := range r.states {
 		var value histories.Datum
 		switch {
@@ -99,7 +120,7 @@ func (r *Replay) matchReads(reads []int32) int32 {
 	for _, i := range reads {
 		read := &r.h.Operations[i]
 		states := statesWith[content{read.Key, read.Result}]
-		end := sort.Search(len(states), func(n int) bool { return r.isTooNewFor(states[n], read) })
+		end := sort.Search(len(states), func(n int) bool { return lastSent[states[n]] > read.Completed || r.hasHigherVersion(states[n], read) })
 		if end == 0 {
 			return i
 		}
@@ -108,17 +129,28 @@ func (r *Replay) matchReads(reads []int32) int32 {
 	return none
 }
 
-func (r *Replay) isTooNewFor(state int32, read *histories.Operation) bool {
-	if r.states[state].write == none {
-		return false
+// findLastInvocations returns, for each state, the last invocation among the writes of its key up to it, or none.
+func (r *Replay) findLastInvocations() []int32 {
+	lastSent := make([]int32, len(r.states))
+	for at, s := range r.states {
+		lastSent[at] = none
+		if s.write != none {
+			lastSent[at] = max(lastSent[at-1], r.h.Operations[s.write].Invoked)
+		}
 	}
-	write := &r.h.Operations[r.states[state].write]
-	return read.Precedes(write) || (read.Version != histories.UnknownVersion && write.Version > read.Version)
+	return lastSent
 }
 
-// findUnconfirmedRead returns one of the reads after which nothing confirms the writes of its key, or none. The last read
-// in the key's order confirms them if it is later or final, and contains each write that was acknowledged before.
-func (r *Replay) findUnconfirmedRead(reads []int32, orders [][]int32, final int32) int32 {
+func (r *Replay) hasHigherVersion(state int32, read *histories.Operation) bool {
+	write := r.states[state].write
+	return write != none && read.Version != histories.UnknownVersion && r.h.Operations[write].Version > read.Version
+}
+
+// findUnconfirmedRead returns one of the reads after which nothing confirms the writes of its key, or none. The result
+// of lastTrustedRead confirms them if it is later or final, and contains each write that was acknowledged before.
+func (r *Replay) findUnconfirmedRead(reads []int32, orders [][]int32, recorded *histories.History) int32 {
+	final := finalReadsBegin(recorded)
+	leaders := successionsOfKeys(r, recorded)
 	isChecked := make([]bool, len(r.h.Keys))
 	for _, i := range slices.Backward(reads) { // the last read of a key stands for the earlier ones
 		read := &r.h.Operations[i]
@@ -126,7 +158,7 @@ func (r *Replay) findUnconfirmedRead(reads []int32, orders [][]int32, final int3
 			continue
 		}
 		isChecked[read.Key] = true
-		last := r.lastReadIn(orders[read.Key])
+		last := r.lastTrustedRead(orders[read.Key], leaders[read.Key], final)
 		if last == none || !r.objects.keepsAllChanges() || r.mayBeMadeUp(last) {
 			return i
 		}
@@ -142,12 +174,18 @@ func (r *Replay) findUnconfirmedRead(reads []int32, orders [][]int32, final int3
 	return none
 }
 
-// lastReadIn returns the read of an order that was sent last, or none.
-func (r *Replay) lastReadIn(order []int32) int32 {
+// lastTrustedRead returns the last read of an order whose state is likely to last, or none. After a takeover, that is a
+// final read or one at the latest leader. Any other may have come from the side of the deposed leader.
+func (r *Replay) lastTrustedRead(order []int32, leaders *succession, final int32) int32 {
 	last := none
 	for _, i := range order {
-		if r.objects.isRead(&r.h.Operations[i]) {
-			last = max(last, i)
+		read := &r.h.Operations[i]
+		if i < last || !r.objects.isRead(read) {
+			continue
+		}
+		isBeforeTakeover := max(leaders.termAt(read.Completed), leaders.termOf(read)) <= 0
+		if read.Invoked > final || isBeforeTakeover || leaders.isAtLeader(read) {
+			last = i
 		}
 	}
 	return last

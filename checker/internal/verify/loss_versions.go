@@ -62,6 +62,11 @@ func (m *miss) readerWentOnAsLeader() bool {
 // that the write once existed.
 func (m *miss) mayBeLostTogether(later *histories.Operation) bool {
 	other := m.leaders.holderOf(later, m.faults)
+	node := m.h.Nodes[later.Node]
+	mayHaveBoth := node == m.holder.node || later.Node == m.write.Node
+	if mayHaveBoth && node != other.node && !m.wasAtFollower(later) { // an old leader may not have forwarded it
+		return true
+	}
 	isOfSameHolder := other.node == m.holder.node && other.term < m.holder.rival
 	if later.Invoked < m.read.Invoked {
 		return isOfSameHolder || m.readerHasLed()

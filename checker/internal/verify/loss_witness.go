@@ -40,8 +40,8 @@ func (m *miss) showsWrite(read int32) bool {
 	if m.objects.keepsAllChanges() || later.Invoked > m.read.Completed {
 		return false
 	}
-	if later.Outcome != histories.Happened { // it may never have left its node
-		return later.Node == m.write.Node
+	if later.Outcome != histories.Happened { // it may never have left its node, and an old one hardly followed the write
+		return later.Node == m.write.Node && m.recorded.WaitedUntil(later) >= m.write.Call
 	}
 	killsAfterWrite := func(f *histories.FaultSpan) bool { return kills(f) && f.Start > m.write.Invoked }
 	if m.faults.mayHaveHit(m.holder.node, m.write.Completed, later.Invoked, killsAfterWrite) {

@@ -201,7 +201,7 @@ func (s *situation) mayBeAtDeposedHolder(read *histories.Operation) bool {
 
 func (s *situation) mayNotBuildOnWrite(later written.Entry) bool {
 	if later.Outcome != histories.Happened {
-		return later.Node != s.Write().Node
+		return later.Node != s.Write().Node || s.History.WaitedUntil(later.Operation) < s.Write().Call
 	}
 	if !s.nodes.HasSameHolder(s.holder, s.Write(), later.Operation) {
 		return true
