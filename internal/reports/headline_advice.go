@@ -75,7 +75,7 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 	v := j.Verdict
 	hasAdvice := func(p PathVerdict) bool { return p.Name != "" && len(p.Verdict.Advice) > 0 }
 	switch path := v.Paths[f.Path]; {
-	case isAboutLoss(f):
+	case isAboutLoss(f), j.isAboutReplacedMessage(f):
 		return j.lossAdvice()
 	case f.Kind == finding.None, f.Kind >= finding.Conflict, hasTwoWriters(f.Story()):
 	case path != nil && len(path.Advice) > 0:
@@ -89,6 +89,31 @@ func (j *Judged) systemsAdvice(f *finding.Finding) string {
 // lossAdvice returns what a built-in system says about the writes that this run has lost, or "".
 func (j *Judged) lossAdvice() string {
 	return known.BySystem[j.System].LossAdvice(j.Run.SettingsInForce(), j.Verdict.Tested)
+}
+
+// isAboutReplacedMessage reports whether a system of logs had two messages at one offset. It has then dropped the first,
+// for the same reasons for which it loses writes.
+func (j *Judged) isAboutReplacedMessage(f *finding.Finding) bool {
+	story := f.Story()
+	return story != nil && story.Kind == divergence.TwoValues && known.BySystem[j.System].RegistersAreLogs
+}
+
+// wentBackInPowerLoss reports whether a node went back, and the only fault that can be the cause is a power loss that
+// dropped some of its data.
+func (j *Judged) wentBackInPowerLoss(f *finding.Finding) bool {
+	story := f.Story()
+	wentBack := story != nil && story.Kind == divergence.WentBack
+	if !wentBack || f.Incident.Fault == nil || j.Verdict.Tested == nil {
+		return false
+	}
+	droppedData := func(disk histories.DiskLoss) bool { return disk.Node == story.Blamed && disk.Dropped.Files > 0 }
+	return slices.ContainsFunc(j.Verdict.Tested.Faults, func(tested verdicts.TestedFault) bool {
+		return beganTogether(&tested.Fault, f.Incident.Fault) && slices.ContainsFunc(tested.Disks, droppedData)
+	})
+}
+
+func beganTogether(a, b *verdicts.Fault) bool {
+	return a.FromMS != nil && b.FromMS != nil && *a.FromMS == *b.FromMS
 }
 
 func hasTwoWriters(story *divergence.Story) bool {
@@ -117,6 +142,8 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 		return "Let a node refuse reads while it is further behind than the limit, or read from the leader."
 	case f.Kind >= finding.Divergence && f.Incident != nil && f.Incident.ClientCache:
 		return "The history does not show whether the server or the client's cache is at fault. Compare with a path on which the server answers."
+	case j.wentBackInPowerLoss(f):
+		return "The power loss dropped data that " + story.Blamed + " had not synced. Let a node acknowledge or show a write only once it is on disk."
 	case story != nil:
 		return fixForStory(f)
 	case f.Kind == finding.Anomaly && subjectOf(v) == verdicts.OfTransactions:
@@ -161,10 +188,8 @@ func fixForStory(f *finding.Finding) string {
 		return a.fix
 	}
 	before := ""
-	for _, fact := range story.Facts {
-		if finding.IsWrong(fact) && fact.AtMS != nil {
-			before = " up to " + timetext.Time(timetext.FromMS(*fact.AtMS))
-		}
+	if atMS := timeOfLastWrongFact(story); atMS != nil {
+		before = " up to " + timetext.Time(timetext.FromMS(*atMS))
 	}
 	return "The history does not show why. Search the logs of " + cmp.Or(story.Blamed, "the nodes") + before + " for " + a.usualCauses + "."
 }

@@ -167,7 +167,10 @@ func (j *Judged) whereAndWhen(f *finding.Finding) string {
 	op := &proof.Witness[len(proof.Witness)-1]
 	what := prefixed("key ", cmp.Or(proof.Key, keysOfCycle(proof)))
 	if subjectOf(j.Verdict) == verdicts.OfMessages {
-		op = &proof.Witness[0]
+		// The first operation names the message, but a poll goes back, or meets another message, only in the last.
+		if proof.Kind != verdicts.KindNonmonotonicPoll && proof.Kind != verdicts.KindInconsistentOffsets {
+			op = &proof.Witness[0]
+		}
 		what = briefDeed(op)
 	}
 	when := PlaceHeading(op) + " " + PlaceCell(op)
@@ -209,8 +212,8 @@ func (j *Judged) otherFindingLine(f *finding.Finding) string {
 	if j.hasPaths() && f.Kind != finding.Loss {
 		line += prefixed(", on path ", f.Path)
 	}
-	if e := f.Incident; e != nil && e.FromMS != nil && (f.Story() != nil || f.Kind == finding.StaleLeader) {
-		line += ", at " + timetext.Time(timetext.FromMS(*e.FromMS))
+	if atMS := timeOfFinding(f); atMS != nil {
+		line += ", at " + timetext.Time(timetext.FromMS(*atMS))
 	} else if f.Count > 1 && f.Kind != finding.Loss {
 		line += fmt.Sprintf(", one of %d", f.Count)
 	}
@@ -218,4 +221,27 @@ func (j *Judged) otherFindingLine(f *finding.Finding) string {
 		line += ", which fits the bug " + bug.ID + " (fixed in " + bug.FixedIn + ")"
 	}
 	return line
+}
+
+// timeOfFinding returns when a divergence or a stale leader showed, or nil. A version has two values only once it has
+// got the second, which may be long after its episode began.
+func timeOfFinding(f *finding.Finding) (ms *float64) {
+	story := f.Story()
+	switch {
+	case story != nil && story.Kind == divergence.TwoValues:
+		return cmp.Or(timeOfLastWrongFact(story), f.Incident.FromMS)
+	case story != nil, f.Incident != nil && f.Kind == finding.StaleLeader:
+		return f.Incident.FromMS
+	}
+	return nil
+}
+
+// timeOfLastWrongFact returns the time of the last operation that a story calls wrong, or nil.
+func timeOfLastWrongFact(story *divergence.Story) (ms *float64) {
+	for _, fact := range story.Facts {
+		if finding.IsWrong(fact) && fact.AtMS != nil {
+			ms = fact.AtMS
+		}
+	}
+	return ms
 }

@@ -92,3 +92,33 @@ func TestNoServerIsBlamedForAClientsCache(t *testing.T) {
 		}
 	}
 }
+
+// powerLoss takes k1's power, and drops a file that it had not synced.
+const powerLoss = `start-power-loss-node k1; stop-power-loss-node k1 disks=[{"node" "k1" "dropped" {"files" 1 "bytes" 9}}]`
+
+func TestTheAdviceAfterAPowerLossIsAboutDisks(t *testing.T) {
+	for _, c := range []struct {
+		info          runs.Info
+		before, after string
+		want          []string
+	}{
+		{
+			runs.Info{System: "own", Model: "register"},
+			"0: k1 write x 1; 0: k1 write x 2 info; 1: k1 read x 1; 1: k1 read x 2", "1: k1 read x 1; 1: k1 read x 2",
+			[]string{"The power loss dropped data that k1 had not synced."},
+		},
+		{
+			runs.Info{System: "kafka-kraft", Model: "log", Settings: map[string]string{"workload": "log"}},
+			"0: k1 send [[:send 0 13]] -> [[:send 0 [1 13]]]; 2: k1 send [[:send 0 20]] -> [[:send 0 [2 20]]]; 1: k1 poll [[:poll]] -> [[:poll {0 [[1 13] [2 20]]}]]",
+			"3: k1 send [[:send 0 14]] -> [[:send 0 [1 14]]]; 1: k1 poll [[:poll]] -> [[:poll {0 [[1 14]]}]]",
+			[]string{"two messages, 13 and 14", "a power loss of all in-sync replicas can lose it", "went back (poll 0 14, node k1, at 6.0 s)"},
+		},
+	} {
+		text, _ := reportsOfRun(t, c.info, "default every=1s", c.before, powerLoss, c.after)
+		for _, want := range c.want {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s: no %q in:\n%s", c.info.System, want, text)
+			}
+		}
+	}
+}
