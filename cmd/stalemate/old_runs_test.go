@@ -66,6 +66,7 @@ func TestOldRunsAreRead(t *testing.T) {
 					t.Errorf("report as %s: exit code %d, %.300s", format, code, out)
 				}
 			}
+			opensWhole(t, run)
 			out, code := stalemate(t, "", "check", run)
 			lacksCauses := strings.Contains(out, "the causes of anomalies") && !causesNeedNodes(t, run)
 			if !slices.Contains(exitCodesOfStoredRun(old), code) || lacksCauses {

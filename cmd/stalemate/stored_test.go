@@ -21,6 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
+	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -125,6 +126,24 @@ func jsonFields(path string, text []byte) map[string]bool {
 	return fields
 }
 
+// opensWhole checks that report, which does not check a run again, shows every field and cause of its stored verdict.
+func opensWhole(t *testing.T, run string) {
+	t.Helper()
+	shown, _ := stalemate(t, "", "report", run, "--format", "json", "-o", "-")
+	stored := fileIn(t, run, runs.VerdictFile)
+	fields := jsonFields("", []byte(firstJSON(t, shown)))
+	for field := range jsonFields("", []byte(stored)) {
+		if !fields[field] {
+			t.Errorf("report has lost %s", field)
+		}
+	}
+	for _, cause := range regexp.MustCompile(`"cause": ?("[^"]+")`).FindAllStringSubmatch(stored, -1) {
+		if !strings.Contains(shown, cause[1]) {
+			t.Errorf("report has lost the cause %s", cause[1])
+		}
+	}
+}
+
 // nothingIsLost compares the folder of a run before and after check.
 func nothingIsLost(t *testing.T, before, after string) {
 	t.Helper()
@@ -150,10 +169,29 @@ func nothingIsLost(t *testing.T, before, after string) {
 			t.Errorf("verdict.json has lost %s", field)
 		}
 	}
-	causes := causesByProof("", readVerdict(t, after))
-	for proof, cause := range causesByProof("", readVerdict(t, before)) {
-		if causes[proof] != cause {
-			t.Errorf("the cause of %s was %q, and is %q", proof, cause, causes[proof])
+	causesAreKeptOrCorrected(t, before, after)
+}
+
+// causesAreKeptOrCorrected compares the causes of a run before and after check. Earlier releases said "never sent" of a
+// push that was sent a moment after the read, which is lag. They also gave causes of lag below a divergence. Check
+// corrects both, and keeps the former verdict if it drops a cause.
+func causesAreKeptOrCorrected(t *testing.T, before, after string) {
+	t.Helper()
+	now := readVerdict(t, after)
+	causes := causesByProof("", now)
+	for proof, was := range causesByProof("", readVerdict(t, before)) {
+		is := causes[proof]
+		mayBeLag := was == toys.CauseNeverSent || was == toys.CauseLag
+		explainsDivergence := verdicts.Kind(strings.Split(proof, " ")[1]).Divergent()
+		switch {
+		case is == was:
+		case is == toys.CauseLag && mayBeLag && !now.HasDivergence():
+		case is == "" && mayBeLag && now.HasDivergence() && !explainsDivergence:
+			if fileIn(t, after, "verdict.former.json") != fileIn(t, before, runs.VerdictFile) {
+				t.Errorf("the cause of %s is gone, and the verdict that had it was not kept", proof)
+			}
+		default:
+			t.Errorf("the cause of %s was %q, and is %q", proof, was, is)
 		}
 	}
 }
@@ -167,6 +205,18 @@ func correctedFields(then, now *verdicts.Verdict) (fields []string) {
 	// Up to 11fbbf38, a story could have a proof of other operations, whose moments its table marked as optional.
 	if then.Incident != nil && then.Incident.Proof != nil && now.Incident != nil && now.Incident.Proof != nil && then.Incident.Proof.Kind != now.Incident.Proof.Kind {
 		fields = append(fields, ".incident.copies.moments.optional", ".episodes.copies.moments.optional")
+	}
+	// The field fault names the only possible cause. Earlier releases also set it if a second fault may have been the cause.
+	if slices.ContainsFunc(now.Episodes, func(e verdicts.Episode) bool { return e.Candidates != nil }) {
+		for _, field := range []string{".fault", ".fault.name", ".fault.targets", ".fault.from_ms", ".fault.to_ms"} {
+			fields = append(fields, ".incident"+field, ".episodes"+field)
+		}
+	}
+	// A path that only lags gets no cause if another path diverges. causesAreKeptOrCorrected compares each cause.
+	for name, p := range now.Paths {
+		if now.HasDivergence() && p.Class == verdicts.ClassOrderedLag {
+			fields = append(fields, ".paths."+name+".anomalies.cause")
+		}
 	}
 	if lossWasUnproven(then, now) {
 		fields = append(fields, ".lost", ".lost.writes", ".lost.acknowledged", ".lost_at_least", ".reason_besides_loss")
