@@ -129,9 +129,11 @@ func jsonFields(path string, text []byte) map[string]bool {
 // opensWhole checks that report, which does not check a run again, shows every field and cause of its stored verdict.
 func opensWhole(t *testing.T, run string) {
 	t.Helper()
-	shown, _ := stalemate(t, "", "report", run, "--format", "json", "-o", "-")
+	dir := t.TempDir()
+	stalemate(t, "", "report", run, "--format", "json", "-o", filepath.Join(dir, "shown.json"))
+	shown := fileIn(t, dir, "shown.json")
 	stored := fileIn(t, run, runs.VerdictFile)
-	fields := jsonFields("", []byte(firstJSON(t, shown)))
+	fields := jsonFields("", []byte(shown))
 	for field := range jsonFields("", []byte(stored)) {
 		if !fields[field] {
 			t.Errorf("report has lost %s", field)
