@@ -96,7 +96,9 @@ const (
 )
 
 // namesMissedWrite reports whether a proof knows which write its stale read missed.
-func namesMissedWrite(a *verdicts.Anomaly) bool { return a != nil && a.DeadEnd != nil && a.DeadEnd.Missed != nil }
+func namesMissedWrite(a *verdicts.Anomaly) bool {
+	return a != nil && a.DeadEnd != nil && a.DeadEnd.Missed != nil
+}
 
 // findingClause says what happened.
 func (j *Judged) findingClause(f *finding.Finding) string {

@@ -86,7 +86,8 @@ func unionOfFaults(a, b []*recorded.Fault) []*recorded.Fault {
 func dropCausesOfUsualLag(h *histories.History, wrong []WrongRead) {
 	usualLag := make([]int64, len(h.Paths))
 	for _, r := range wrong {
-		if path := h.Operations[r.Op].Path; len(r.origin.candidates) == 0 && r.Lag <= maxUsualLag {
+		path := h.Operations[r.Op].Path
+		if len(r.origin.candidates) == 0 && r.Lag <= maxUsualLag {
 			usualLag[path] = max(usualLag[path], r.Lag)
 		}
 	}

@@ -23,8 +23,8 @@ func ofNemesis(events string) *histories.History {
 
 func TestWhenAnUnfamiliarFaultEnds(t *testing.T) {
 	for events, want := range map[string]string{
-		"crash crash:n2 restart restart:n2":             "crash n2 0-2",
-		"crash":                                         "crash 0-",
+		"crash crash:n2 restart restart:n2": "crash n2 0-2",
+		"crash":                             "crash 0-",
 		"crash stop-crash crash heal crash final-reads": "crash 0-1, crash 2-3, crash 4-5",
 		"leave:n1 join:n1 stop-all":                     "leave n1 0-1, join n1 1-2",
 		"crash:n1 crash:n2 recover":                     "crash n1 0-2, crash n2 1-2",

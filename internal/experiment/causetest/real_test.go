@@ -111,7 +111,8 @@ func (r *record) addNote(e sim.Entry) {
 	case push.TracePushReceived:
 		p.arrived = append(p.arrived, e.At)
 	case push.TracePushApplied:
-		if c := (copyOf{node, note.Key}); note.Why == "UpdateMetadata" {
+		if note.Why == "UpdateMetadata" {
+			c := copyOf{node, note.Key}
 			r.caches[c] = withSample(r.caches[c], e.At, int64(note.Epoch))
 		}
 	case push.TraceStoreWrite:

@@ -162,7 +162,6 @@ func (r *record) addChanges(truth []protocol.Change) {
 
 // addQueues adds a push for each that a controller has queued.
 func (r *record) addQueues(trace []sim.Entry) {
-
 	for _, e := range trace {
 		note := e.Trace
 		if note.What != push.TracePushQueued {

@@ -29,7 +29,8 @@ func TestAChangeOfSizeKeepsTheNamesBeforeIt(t *testing.T) {
 	} {
 		b := newBench(t)
 		b.run("write=old sync open=wal write=data sync open=tmp write=new sync rename=tmp " + steps)
-		if report := b.report(systems.PowerCut{Names: true}); b.read("f") != want {
+		report := b.report(systems.PowerCut{Names: true})
+		if b.read("f") != want {
 			t.Errorf("%s: the file has %q, want %q: %s", steps, b.read("f"), want, report)
 		}
 	}
