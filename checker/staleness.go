@@ -7,7 +7,7 @@ import (
 )
 
 // judgeStalenessLimit records the bounds that the checks have found, and decides Options.MaxStaleness from them. If they
-// leave it open, a search may still give an upper bound. The result is "" if there is no limit.
+// leave it open, an order that keeps the limit still gives an upper bound. The result is "" if there is no limit.
 func (v *draft) judgeStalenessLimit(f *findings.Path) Answer {
 	v.SetBounds(f.Bounds)
 	if f.MaxStaleness <= 0 {
@@ -17,7 +17,7 @@ func (v *draft) judgeStalenessLimit(f *findings.Path) Answer {
 	if answer != Undecided {
 		return answer
 	}
-	if f.FindsOrderWithinLimit == nil || !f.FindsOrderWithinLimit() {
+	if !f.HasOrderWithinLimit {
 		v.BoundUndecided = true
 		v.Warn(verdicts.CodeBoundUndecided, "the bound on staleness is not decided: "+why)
 		return Undecided

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
@@ -54,7 +53,7 @@ func verifyMessages(c *prepare.Input, found *findings.Path, replay replayedMessa
 		delivered := answeredClaim(verdicts.AboutLostWrites, cmp.Or(refusal, replay.AllDelivered()))
 		checked.claims = append(checked.claims, delivered)
 		if delivered.refusal != nil {
-			withdrawLevel(found, verdicts.AtLeastOnce, delivered.refusal)
+			withdrawRefusedLevel(found, verdicts.AtLeastOnce, delivered.refusal)
 		}
 	}
 	return checked
@@ -69,7 +68,7 @@ func verifyCoordination(c *prepare.Input, found *findings.Path) pathCertificate 
 	checked := pathCertificate{history: c.History, claims: []claim{answeredClaim(verdicts.AboutLevel, nil)}}
 	claimsFreshReads := found.Levels[verdicts.Linearizable] == verdicts.Holds && !c.Allows(verdicts.KindStale)
 	if refusal := replay.NoStaleRead(); claimsFreshReads && refusal != nil {
-		withdrawLevel(found, verdicts.Linearizable, refusal)
+		withdrawRefusedLevel(found, verdicts.Linearizable, refusal)
 	}
 	checked.replay = func() ([][]int32, *verify.Replay, error) { return nil, replay.ReplayOfFolders(), nil }
 	if boundStalenessByOrder(c.History, found, replay) {
@@ -105,9 +104,9 @@ func answeredClaim(about verdicts.About, refusal error) claim {
 // anomalies that break that level, the refusal may be about one of these. It is then no sign of a bug, and the claims
 // only stay unconfirmed.
 func withoutOrderedLag(c *prepare.Input, found *findings.Path, refusal error) pathCertificate {
-	isBug := !slices.ContainsFunc(c.Options.Allowed, func(kind verdicts.Kind) bool { return kind.Breaks(verdicts.OrderedLag) })
+	isBug := !waivesOrderedLag(c)
 	if isBug {
-		withdrawOrderedLag(found, refusal)
+		withdrawRefusedLevel(found, verdicts.OrderedLag, refusal)
 		found.Bounds.HasAtMost = false
 	}
 	checked := pathCertificate{history: c.History}
@@ -115,15 +114,4 @@ func withoutOrderedLag(c *prepare.Input, found *findings.Path, refusal error) pa
 		checked.claims = append(checked.claims, claim{about: about, isCovered: isBug, refusal: refusal})
 	}
 	return checked
-}
-
-// withdrawLevel makes a level that is stronger than ordered lag undecided, with every level that implies it.
-func withdrawLevel(found *findings.Path, refused verdicts.Level, refusal error) {
-	for l, answer := range found.Levels {
-		if l.Implies(refused) && answer == verdicts.Holds {
-			found.Levels[l] = verdicts.Undecided
-		}
-	}
-	found.WhyUndecided = refusalText(refusal)
-	found.Warn(verdicts.CodeInternalError, found.WhyUndecided)
 }

@@ -107,7 +107,8 @@ func (o *objectCertificates) verifyOrderedLag() (claim, time.Duration) {
 	}
 	staleness, refusal := verify.OrderedLag(o.history, o.objects, o.found.Order)
 	if refusal != nil {
-		withdrawOrderedLag(o.found, refusal)
+		withdrawRefusedLevel(o.found, verdicts.OrderedLag, refusal)
+		o.found.Order = nil
 	}
 	return claim{about: verdicts.AboutLevel, isCovered: true, refusal: refusal}, staleness
 }
@@ -144,12 +145,12 @@ func (o *objectCertificates) verifyStaleness(inOrder time.Duration) claim {
 		result.isCovered = true
 		result.refusal = verify.StalenessWithin(o.history, o.objects, found.OrdersOfKeys(), bounds.AtMost)
 	}
+	bounds.HasAtMost = bounds.HasAtMost && result.isCovered && result.refusal == nil
 	if result.refusal != nil {
-		bounds.HasAtMost = false
 		found.Warn(verdicts.CodeInternalError, refusalText(result.refusal))
 		return result
 	}
-	isLimitVerified := result.isCovered && bounds.AtMost <= limit
+	isLimitVerified := bounds.HasAtMost && bounds.AtMost <= limit
 	if limit <= 0 || bounds.AtLeast > limit || isLimitVerified {
 		return result
 	}
@@ -157,8 +158,6 @@ func (o *objectCertificates) verifyStaleness(inOrder time.Duration) claim {
 		return orders != nil && verify.StalenessWithin(o.history, o.objects, orders, limit) == nil
 	}
 	result.isCovered = inOrder <= limit || keepsLimit(o.freshOrders()) || keepsLimit(found.FindOrdersWithinLimit())
-	if result.isCovered {
-		found.FindsOrderWithinLimit = func() bool { return true }
-	}
+	found.HasOrderWithinLimit = result.isCovered
 	return result
 }

@@ -40,7 +40,7 @@ type claim struct {
 	refusal   error
 }
 
-// verifyPath has the claims of one check verified, and takes back those that are refused.
+// verifyPath has the claims of one check verified, and takes back those that are not confirmed.
 func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads {
 	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}}
 	switch c.Model.Subject {
@@ -54,18 +54,59 @@ func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads
 	if path != order.EveryPath { // only an order of all reads says what happened to a write
 		checked.replay = nil
 	}
+	checked.withdrawUnconfirmed(c, found)
 	return checked
 }
 
-// withdrawOrderedLag makes ordered lag undecided, with every level that implies it, since the verifier has refused it.
-func withdrawOrderedLag(found *findings.Path, refusal error) {
-	for l := range found.Levels {
-		if l.Implies(verdicts.OrderedLag) && found.Levels[l] == verdicts.Holds {
+// withdrawUnconfirmed takes back ordered lag and the upper bound on staleness, unless the verifier has confirmed them.
+// So a check that offers no certificate cannot give a pass.
+func (p *pathCertificate) withdrawUnconfirmed(c *prepare.Input, found *findings.Path) {
+	// A linearization needs no further certificate. Without real time, neither claim is part of the verdict.
+	if found.Levels[verdicts.Linearizable] == verdicts.Holds || recorded.LacksRealTime(c.History) {
+		return
+	}
+	if !p.confirms(verdicts.AboutStaleness) {
+		found.Bounds.HasAtMost = false
+	}
+	if p.confirms(verdicts.AboutLevel) || waivesOrderedLag(c) {
+		return
+	}
+	if found.Levels[verdicts.OrderedLag] == verdicts.Holds {
+		withdrawLevel(found, verdicts.OrderedLag, noOrderToVerify)
+	}
+	if keepsOrderedLagButForAllowed(found) {
+		found.IgnoringAllowed.Promise = verdicts.Undecided
+		found.IgnoringAllowed.Reason = noOrderToVerify
+	}
+}
+
+const noOrderToVerify = "no order of the operations was found that the verifier confirms"
+
+// confirms reports whether the verifier was asked about a claim, and has accepted it.
+func (p *pathCertificate) confirms(about verdicts.About) bool {
+	return slices.ContainsFunc(p.claims, func(c claim) bool { return c.about == about && c.isCovered && c.refusal == nil })
+}
+
+// waivesOrderedLag reports whether the user allows an anomaly that no certificate of ordered lag can contain. That
+// never applies to objects, whose certificate is about a copy of the history without the allowed anomalies.
+func waivesOrderedLag(c *prepare.Input) bool {
+	breaksOrderedLag := func(kind verdicts.Kind) bool { return kind.Breaks(verdicts.OrderedLag) }
+	return c.Model.Subject != verdicts.OfObjects && slices.ContainsFunc(c.Options.Allowed, breaksOrderedLag)
+}
+
+// withdrawLevel makes a level undecided, with every level that implies it.
+func withdrawLevel(found *findings.Path, level verdicts.Level, why string) {
+	for l, answer := range found.Levels {
+		if l.Implies(level) && answer == verdicts.Holds {
 			found.Levels[l] = verdicts.Undecided
 		}
 	}
-	found.Order = nil
-	found.WhyUndecided = refusalText(refusal)
+	found.WhyUndecided = why
+}
+
+// withdrawRefusedLevel withdraws a level whose certificate the verifier has refused, which is a bug of ours.
+func withdrawRefusedLevel(found *findings.Path, level verdicts.Level, refusal error) {
+	withdrawLevel(found, level, refusalText(refusal))
 	found.Warn(verdicts.CodeInternalError, found.WhyUndecided)
 }
 

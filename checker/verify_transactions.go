@@ -52,7 +52,7 @@ func verifyLagOfTransactions(c *prepare.Input, model verify.Transactions, found 
 		hasOrders := model.StalenessWithin(c.History, found.WritersOfKeys, verify.UnknownStaleness) == nil
 		return claim{about: verdicts.AboutLevel, isCovered: hasOrders}, staleness
 	}
-	withdrawOrderedLag(found, refusal)
+	withdrawRefusedLevel(found, verdicts.OrderedLag, refusal)
 	return claim{about: verdicts.AboutLevel, isCovered: true, refusal: refusal}, staleness
 }
 

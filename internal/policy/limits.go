@@ -82,18 +82,18 @@ func (req requirement) check(path string, basis Basis) Finding {
 	default:
 		f.checkCondition(req.byWork)
 	}
-	f.downgradeIfRefused()
+	f.downgradeIfUnverified()
 	return f
 }
 
-// downgradeIfRefused makes a finding undecided if it holds, but the verifier refused to confirm that. The verifier is
+// downgradeIfUnverified makes a finding undecided if it holds, but the verifier has not confirmed that. The verifier is
 // separate code that checks the answers of the checker.
-func (f *Finding) downgradeIfRefused() {
-	if f.Verdict == nil { // the verifier answers only for whole histories
+func (f *Finding) downgradeIfUnverified() {
+	if f.Verdict == nil || f.Answer != verdicts.Holds { // the verifier answers only for whole histories
 		return
 	}
-	if verification, _ := f.Verdict.Verification(f.About); f.Answer == verdicts.Holds && verification.Refusal != "" {
-		f.setAnswer(verdicts.Undecided, verification.Refusal)
+	if why := f.Verdict.WhyUnverified(f.About); why != "" {
+		f.setAnswer(verdicts.Undecided, why)
 	}
 }
 

@@ -70,31 +70,12 @@ type LastingLag struct {
 	Text          string `json:"text"` // Which node lagged and for how long, in words.
 }
 
-// Verification is the answer of the verifier to one claim of a verdict. The verifier shares no code with the checks.
-// It is asked only about claims that could give a pass, and only for the models that it covers.
-type Verification struct {
-	// About is the kind of requirement that the claim would meet. If that is a level, the claim is that ordered lag
-	// holds, whichever level was promised.
-	About About `json:"about"`
-	// Refusal is empty if the claim is confirmed. Otherwise it says why not, and the requirement cannot hold.
-	Refusal string `json:"refusal,omitempty"`
-}
-
 // LastingLagsUnder returns the elements of Facts.LastingLags that count if only the given level is required, in the same
 // order. Under a level that lets either of two concurrent writes win, such as Causal, it leaves out those with
 // MayBeConflict: the node may hold the write that won, and so not be behind at all.
 func (v *HistoryResult) LastingLagsUnder(level Level) []LastingLag {
 	isExplained := func(lag LastingLag) bool { return lag.MayBeConflict && !level.OrdersWritesByRealTime() }
 	return slices.DeleteFunc(slices.Clone(v.Facts.LastingLags), isExplained)
-}
-
-// Verification returns the verifier's answer about a requirement. wasAsked is false if there is none.
-func (v *HistoryResult) Verification(about About) (_ Verification, wasAsked bool) {
-	i := slices.IndexFunc(v.Facts.Verifications, func(answer Verification) bool { return answer.About == about })
-	if i < 0 {
-		return Verification{}, false
-	}
-	return v.Facts.Verifications[i], true
 }
 
 // AddEpisodes adds what some episodes show about deposed leaders to f.DeposedLeaders and f.OpenReads. One

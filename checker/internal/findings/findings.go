@@ -38,11 +38,11 @@ type Path struct {
 	// observers. All may be nil.
 	Commits, Snapshots              []int32
 	WritersOfKeys, WritersForLosses [][]int32
-	// MaxStaleness, if positive, is the limit that Bounds has to keep. FindsOrderWithinLimit searches for an order
-	// in which no read exceeds it. It is nil if the model has no such search.
-	MaxStaleness          time.Duration
-	Bounds                verdicts.StalenessBounds
-	FindsOrderWithinLimit func() bool
+	// MaxStaleness, if positive, is the limit that Bounds has to keep. HasOrderWithinLimit is set if the verifier has
+	// confirmed an order in which no read exceeds it.
+	MaxStaleness        time.Duration
+	Bounds              verdicts.StalenessBounds
+	HasOrderWithinLimit bool
 	// IgnoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
 	// decides the overall answer.
 	IgnoringAllowed *IgnoringAllowed

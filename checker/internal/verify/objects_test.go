@@ -23,8 +23,8 @@ func (s cellState) Step(function string, input, output histories.Value, _ bool) 
 	return s, int64(s) == seen
 }
 
-// withModel completes the description of some objects, which begin empty.
-func withModel(h *histories.History, objects Objects) Objects {
+// WithModel completes the description of some objects, which begin empty.
+func WithModel(h *histories.History, objects Objects) Objects {
 	objects.Path = AllPaths
 	objects.Initial = func(int32) histories.Datum { return nilDatum }
 	if objects.UserModel != nil {
@@ -68,7 +68,7 @@ func TestEachForgedOrderIsRefusedForItsReason(t *testing.T) {
 		{cells, `a "store" x 1; b "look" x nil -> 1; b "look" x nil -> 0`, []int32{2, 0, 1}, ErrReadGoesBack},
 	} {
 		h := script.History(t, test.story)
-		if _, err := OrderedLag(h, withModel(h, test.objects), test.order); !errors.Is(err, test.want) {
+		if _, err := OrderedLag(h, WithModel(h, test.objects), test.order); !errors.Is(err, test.want) {
 			t.Errorf("%s, in the order %v: got %v, want %v", test.story, test.order, err, test.want)
 		}
 	}
@@ -84,7 +84,7 @@ func replayAsWritten(t *testing.T, objects Objects, story string) (r *Replay, la
 			order = append(order, i)
 		}
 	}
-	r, err := ReplayKeys(h, withModel(h, objects), [][]int32{order})
+	r, err := ReplayKeys(h, WithModel(h, objects), [][]int32{order})
 	if err != nil {
 		t.Fatal(err)
 	}
