@@ -253,3 +253,21 @@ func TestAppendsThatTimedOutNeedNoSearch(t *testing.T) {
 		t.Errorf("got %v", v.Levels)
 	}
 }
+
+func TestALinearizableHistoryKeepsEveryLimitOnStaleness(t *testing.T) {
+	t.Parallel()
+	for story, model := range map[string]checker.Model{
+		`"store" x 1; "look" x nil -> 1`: userCell,
+		"add x 1; read x 1":              checker.Counter,
+		"read x {0 2 1 0}; transfer x {:from 0 :to 1 :amount 2}; read x {0 0 1 2}": checker.Bank,
+		"txn [[:w 0 1]]; txn [[:w 0 1]]; txn [[:r 0 1]]":                           checker.Registers,
+	} {
+		v, err := checker.Check(t.Context(), script.History(t, story), checker.Options{Model: model, MaxStaleness: time.Nanosecond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Kept != checker.Holds {
+			t.Errorf("%s: got %s: %v", story, v.Kept, v.Warnings())
+		}
+	}
+}

@@ -58,7 +58,8 @@ func (j *judgement) findCertainlyStale() (stale []order.StaleRead) {
 
 // boundStaleness adds the bounds to the findings, which must have their levels.
 func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
-	if j.isLinearizable() && j.HasReads() {
+	needsBound := j.HasReads() || j.Options.MaxStaleness > 0 // banks and transactions read without a function for it
+	if j.isLinearizable() && needsBound {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.certainlyStale, true)
 	} else {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.stale.StaleInFoundOrder, j.stale.HasOrder)
