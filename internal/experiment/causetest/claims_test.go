@@ -131,7 +131,7 @@ func checkUnsent(r *record, m miss, named []string) (time.Duration, error) {
 		return 0, errors.New("the push was sent later")
 	case name == "lag only" && len(p.sent) == 0:
 		return 0, errors.New("the push was never sent")
-	case isBlocked && !r.isBehindLostPush(p, m.ended):
+	case isBlocked && !r.isBehindLostPush(p, m.began) && !r.isBehindLostPush(p, m.ended): // the queue may move during the read
 		return 0, errors.New("no earlier push was lost")
 	}
 	killed := r.killedAt(p.from, p.queued)
