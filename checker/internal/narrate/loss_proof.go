@@ -30,8 +30,8 @@ type lossProof struct {
 func (s *storyFinder) findLossProof(write *access) *lossProof {
 	reads := s.readsAround(write)
 	p := &lossProof{}
-	for _, read := range reads {
-		if s.isOnPath(read) && write.key.returnsWrite(read, write) {
+	for _, read := range slices.Concat(reads, s.reads) { // the last one counts, so the story prefers the node of the witness
+		if read.key == write.key && s.isOnPath(read) && write.key.returnsWrite(read, write) {
 			p.earlierRead = read
 		}
 	}
