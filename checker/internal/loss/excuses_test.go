@@ -1,6 +1,7 @@
 package loss_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -70,6 +71,12 @@ func TestTheLossOfAnAppendIsProvenByTheValuesThatLackIt(t *testing.T) {
 		}
 		if got := v.ProvenLosses(); got != want {
 			t.Errorf("%s: %d writes are proven lost, want %d", story, got, want)
+		}
+		showsLoss := func(part *verdicts.PathResult) bool {
+			return part.AnomalyCounts[verdicts.KindLost]+part.AnomalyCounts[verdicts.KindRolledBack] > 0
+		}
+		if hasProof := slices.ContainsFunc(v.Parts(), showsLoss); hasProof != (want > 0) {
+			t.Errorf("%s: an anomaly shows a loss: %v", story, hasProof)
 		}
 	}
 }

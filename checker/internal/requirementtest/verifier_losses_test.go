@@ -5,14 +5,43 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// In these tests the checker's answer is always "holds", so the verifier alone has to refuse each violation. They count the
-// violations that have an order of all operations, since only the definitions of losses and stuck nodes refuse those.
+func TestThePassesOfHealthyStoresAboutLossesAreVerified(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	requireVerified := func(v *checker.Verdict, history string) {
+		if v.Levels[checker.Linearizable] == checker.Holds {
+			return
+		}
+		verification, wasAsked := v.Verification(verdicts.AboutLostWrites)
+		if v.JudgeLoss().Status == verdicts.LossNone && (!wasAsked || verification.Refusal != "") {
+			failed.add(t, "the absence of losses is not verified", verification.Refusal+"\n"+history)
+		}
+		if verification, _ := v.Verification(verdicts.AboutDivergence); verification.Refusal != "" {
+			failed.add(t, "the absence of divergence is refused", verification.Refusal+"\n"+history)
+		}
+	}
+	for _, seed := range scale.Seeds(t, runsInFull/2, 5645) {
+		if r := simulateStore(seed); r.isHealthy {
+			requireVerified(r.check(t), r.String())
+		}
+		run := asyncstore.Simulate(seed)
+		if story := run.Render(run.Recorded); story.IsHealthy {
+			requireVerified(checkStory(t, story, checker.Options{Promise: checker.None}), story.String())
+		}
+	}
+}
+
+// In the next two tests the checker's answer is always "holds", so the verifier alone has to refuse each violation. They
+// count the violations that have an order of all operations, since only the definitions of losses and stuck nodes refuse those.
 
 func TestTheVerifierRefusesEveryLossAndStuckNodeOfAnAsynchronousStore(t *testing.T) {
 	t.Parallel()

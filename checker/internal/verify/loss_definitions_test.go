@@ -46,8 +46,9 @@ func TestEachDefinitionOfLossesNeedsItsEvidence(t *testing.T) {
 			"guarantees up-to-date-follows; 0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.1s b read x 1",
 			"2.5s a", "2.5s c", verify.ErrLeaderLacksWrite,
 		},
-		"the store has it":         {replaced + "4s b read x 1; 5s store-has x", "has x", "has y", verify.ErrLeaderLacksWrite},
-		"the next version follows": {versioned + "5s b write x 3 version=9", "version=9", "version=12", verify.ErrLeaderLacksWrite},
+		"another node had it first": {"1s a write x 1; 2s c write x 2; 2.5s a read x 2; 3s c read x 1", "2.5s a read x 2", "1.5s a read x 1", verify.ErrLeaderLacksWrite},
+		"the store has it":          {replaced + "4s b read x 1; 5s store-has x", "has x", "has y", verify.ErrLeaderLacksWrite},
+		"the next version follows":  {versioned + "5s b write x 3 version=9", "version=9", "version=12", verify.ErrLeaderLacksWrite},
 		"no other key gets its version": {
 			versioned + "5s b write y 2 version=9; 6s b write x 3 version=10", "2 version=9; 6s b write x 3 version=10", "2 version=8; 6s b write x 3 version=9",
 			verify.ErrLeaderLacksWrite,

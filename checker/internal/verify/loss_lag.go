@@ -82,7 +82,17 @@ func (m *miss) leaderAppliesLate() bool {
 	if m.objects.AreCounters && m.holder.term > 0 && !m.hasWitness(m.clearsLeader) {
 		return false
 	}
-	return m.write.Node != m.read.Node || m.paths()[m.read.Path] == laggingPath
+	return m.write.Node != m.read.Node || m.paths()[m.read.Path] == laggingPath || m.readerForwardedWrite()
+}
+
+// readerForwardedWrite is for a history that names no leader, in which the reader counts as one only because it took the
+// writes. It has forwarded them if another node had its write first: "write 2 at n2; read 2 at n1; read 1 at n2".
+func (m *miss) readerForwardedWrite() bool {
+	return !m.leaders.namesLeaders && m.hasWitness(func(read int32) bool {
+		witness := &m.h.Operations[read]
+		isAtOtherNode := witness.Node != 0 && witness.Node != m.read.Node
+		return isAtOtherNode && witness.Precedes(m.read) && !m.mayBeOfOtherWrite(read)
+	})
 }
 
 // wasForwardedToReader reports whether another node passed a write on to the reader.
