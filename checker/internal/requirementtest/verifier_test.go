@@ -24,8 +24,12 @@ func TestTheVerifierConfirmsEveryPassAboutLeaders(t *testing.T) {
 	for seed := range uint64(scale.Count(t, historiesInFull/2)) {
 		r := simulateStore(seed)
 		v := r.check(t)
-		for _, refusal := range checktest.Refusals(v) {
-			failed.add(t, "a right pass is refused", refusal+"\n"+r.String())
+		for _, verification := range v.Facts.Verifications {
+			// In a broken store, the verifier may suspect a real loss that a sum hides from the checks.
+			isAboutData := verification.About == verdicts.AboutLostWrites || verification.About == verdicts.AboutDivergence
+			if verification.Refusal != "" && (r.isHealthy || !isAboutData) {
+				failed.add(t, "a right pass is refused", verification.Refusal+"\n"+r.String())
+			}
 		}
 		for _, requirement := range r.requirements {
 			if !slices.Contains(conditionsOnLeaders, requirement.About) || v.Levels[checker.Linearizable] == checker.Holds {
