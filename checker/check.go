@@ -107,7 +107,8 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		}
 		lost.AtNextLeader = lossesAtNextLeader(facts.Misses)
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
-		v.describeHistory(ctx, h, d, &o, state, lost, checked.staleOnlyInOrder(replay))
+		stale := leaders.KnownStaleness{IsStaleInOrder: v.confirmedStaleReads(h, replay), OnlyInOrder: checked.staleOnlyInOrder(replay)}
+		v.describeHistory(ctx, h, d, &o, state, lost, stale)
 	}
 	v.completeFacts()
 	if state.HasOnlyLastLists {
@@ -193,11 +194,10 @@ func finishVerdict(c *prepare.Input, v *draft) (*draft, error) {
 	return v, nil
 }
 
-// describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost,
-// and mayBeStale the positions of the reads that are stale in some orders of the writes.
-func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, lost narrate.Losses, mayBeStale map[int32]bool) {
+// describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost.
+func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, lost narrate.Losses, stale leaders.KnownStaleness) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
-	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o), mayBeStale) }); panicText != "" {
+	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o), stale) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
 	if d.ValuesAreLeaders {

@@ -19,12 +19,11 @@ import (
 // setFailovers sets v.Failovers, and the fields that say what the measurement assumes or could not
 // see. timeline says which node acted as leader when. v.Episodes, the periods in which a node
 // served wrong reads, must already be set. It does nothing if the history names no leaders.
-func (v *draft) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline, mayBeStale map[int32]bool) {
+func (v *draft) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline, known leaders.KnownStaleness) {
 	if !timeline.NamesLeaders() {
 		return
 	}
-	// measured says for each path whether all its stale reads are known.
-	measured := xslices.ConvertAll(h.Paths, func(path string) bool { return hasAllStaleReads(v.OfPath(path), d) })
+	known.IsPathMeasured = xslices.ConvertAll(h.Paths, func(path string) bool { return hasAllStaleReads(v.OfPath(path), d) })
 	// wrongReads has the episodes of deposed leaders, by the position of their last read. It also has
 	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
 	// zero value, so that their stale reads are not counted against a deposed leader.
@@ -37,11 +36,11 @@ func (v *draft) setFailovers(h *histories.History, d *catalog.Descriptor, timeli
 			wrongReads[int32(e.LastEvent)] = leaders.WrongReads{}
 		}
 	}
-	overlaps := timeline.Failovers.MeasureOverlaps(wrongReads, measured)
+	overlaps := timeline.Failovers.MeasureOverlaps(wrongReads, known)
 	// On a path that is not fully measured, a deposed leader may have served a stale read that is in
 	// no episode. FindUnmeasured looks for such a read, to prevent a false pass. Ruling one out may
 	// need assumptions (clearingAssumptions), which the verdict must name.
-	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(measured, mayBeStale)
+	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(known)
 	test, hasReads := timeline.Failovers.FindTest()
 	v.Facts.ReadsOnlyUnchangedKeys = hasReads && test == nil
 	v.MissingLeader = timeline.MissingLeader

@@ -75,6 +75,9 @@ func (v *draft) verifyNoStaleLeader(h *histories.History, oldLeaders *verify.Old
 		if !knowsStaleReads || mayBeStaleElsewhere {
 			v.LeaderBasis = new(v.BasisOfLeaders())
 			v.LeaderBasis.Unmeasured = timeline.OpenReads.DescribeUnverifiedRead(read)
+			if !knowsStaleReads && v.Levels[OrderedLag] == Violated {
+				v.LeaderBasis.Unmeasured.Remedy = "fix the divergence first, since it hides which reads were stale"
+			}
 			return
 		}
 	}

@@ -73,6 +73,14 @@ func TestAnAnswerAsLeaderIsNoSignThatItsNodeStopped(t *testing.T) {
 	}
 }
 
+func TestADivergenceHidesWhetherALateReadWasStale(t *testing.T) {
+	v := verdictWithoutPromise(t, script.History(t, `0s a leads; 1s a add 1; 2s start-isolate a; 4s b leads; 5s a add 2; 6s a read #{1 2}
+		7s a resigns; 8s stop-isolate a; 9s b add 3; 10s b read #{1 3}`))
+	if got, why, _ := v.JudgeLeaders(verdicts.AboutStaleLeader, 0); got != checker.Undecided || !strings.Contains(why, "fix the divergence first") {
+		t.Errorf("%s, since %s", got, why)
+	}
+}
+
 func TestARefusedBoundOnOutagesIsUndecided(t *testing.T) {
 	v := verdictWithoutPromise(t, script.History(t, "write 1; read 1"))
 	if _, wasAsked := v.Verification(verdicts.AboutOutages); !wasAsked || v.LimitOutages(time.Second).Kept != checker.Holds {

@@ -143,7 +143,7 @@
 //
 //	Terms          who was recorded as leader?                  terms.go
 //	Blamer         did a deposed leader serve this operation?   blame*.go
-//	OpenReads      why is that open, and what would decide it?  open_reads.go, unmeasured.go
+//	OpenReads      why is that open, and what would decide it?  open_reads.go, unmeasured.go, known_staleness.go
 //	FailoverMeter  for how long did each old leader go on?      overlap*.go, failover*.go, tested.go
 //	Writers        on which node did a write depend?           writers*.go
 //

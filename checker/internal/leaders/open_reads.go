@@ -3,6 +3,7 @@ package leaders
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -100,6 +101,8 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 	switch {
 	case d.Missing == verdicts.MissingRole:
 		o.explainMissingRole(open, d.term, op)
+	case d.Missing == verdicts.MissingLeader && o.isLeaderInOldEpoch(op):
+		open.Why = "it answered as leader in a term that was already over"
 	case d.Missing == verdicts.MissingTakeover && hasDatedSuccessor && o.blamer.gaps.coverageOf(d.term).firstTrace == nil:
 		// No write hints at an unrecorded leader. So the doubt is only about when, between two polls,
 		// the recorded successor took over.
@@ -116,6 +119,15 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 		open.Remedy = verdicts.Remedy(verdicts.MissingTimes, verdicts.RecorderOfUser) + ", and " + open.Remedy
 	}
 	return open
+}
+
+// isLeaderInOldEpoch reports whether a node answered as leader in a lower epoch than one that had been shown.
+func (o *OpenReads) isLeaderInOldEpoch(op *histories.Operation) bool {
+	isDeposed := func(key histories.Value) bool {
+		l := o.terms.leaderships[key]
+		return l != nil && o.isFromDeposedSide(l, op)
+	}
+	return o.h.RoleAnswerOf(op).Role == histories.LeaderRole && slices.ContainsFunc(o.scopes.appendLedKeys(nil, op), isDeposed)
 }
 
 // whyOpen has the default text of OpenRead.Why. explainMissingRole writes the text for MissingRole.

@@ -100,8 +100,7 @@ func keepLongest(bounds []verdicts.OverlapBound, assumes verdicts.Assumptions, o
 type overlapMeasurement struct {
 	*FailoverMeter
 	episodes map[int32]WrongReads
-	// isPathMeasured says for each read path whether the episodes have all its stale reads.
-	isPathMeasured []bool
+	known    KnownStaleness
 	// tallies has an entry for each term.
 	tallies []*failoverTally
 	result  Overlaps
@@ -111,10 +110,9 @@ type overlapMeasurement struct {
 // in order. They have overlaps only if the history has times.
 //
 // episodes has the groups of wrong reads that a deposed leader served or may have served. Its key is
-// the position at which the last read of the group returned. isPathMeasured says for each read path
-// whether the checks found all its stale reads.
-func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads, isPathMeasured []bool) Overlaps {
-	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes, isPathMeasured: isPathMeasured}
+// the position at which the last read of the group returned.
+func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads, known KnownStaleness) Overlaps {
+	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes, known: known}
 	for _, t := range m.terms.all {
 		measurement.tallies = append(measurement.tallies, m.newTally(t))
 	}

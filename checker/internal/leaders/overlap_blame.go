@@ -39,7 +39,7 @@ import (
 // ends when another node takes over.
 func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
 	blame := m.blamer.blameOperation(n, op)
-	if blame.IsCleared() && blame.Assumes != verdicts.NoAssumptions && m.mayBeStale(op) {
+	if blame.IsCleared() && blame.Assumes != verdicts.NoAssumptions && m.mayBeWrong(op) {
 		blame = m.blamer.strict.blameOperation(n, op)
 	}
 	isClearedByFacts := blame == Blame{}
@@ -70,13 +70,13 @@ func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Opera
 	return blame
 }
 
-// mayBeStale reports whether an operation is the last read of an episode, or a read that the checks may have failed to put
+// mayBeWrong reports whether an operation is the last read of an episode, or a read that the checks may have failed to put
 // into one. The assumptions about an old leader's new role clear such a read only if the history declares them.
-func (m *overlapMeasurement) mayBeStale(op *histories.Operation) bool {
+func (m *overlapMeasurement) mayBeWrong(op *histories.Operation) bool {
 	if _, endsEpisode := m.episodes[op.Completed]; endsEpisode {
 		return true
 	}
-	return !m.isPathMeasured[op.Path] && m.roles.Reads(op) && m.values.AnyMayBeStale(op)
+	return !m.known.IsPathMeasured[op.Path] && m.roles.Reads(op) && m.mayBeStale(m.known, op)
 }
 
 // tookEffectInEarlierTenure reports whether a write was applied before its node's latest tenure began,
@@ -145,7 +145,7 @@ func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Op
 		return blame
 	case m.roles.Writes(op):
 		return m.clearByAssumption(blame, verdicts.AssumeRightfulWrites)
-	case !b.strict.prover.accepts(verdicts.AssumeUpToDateFollows) && m.mayBeStale(op):
+	case m.isStaleInOrder(m.known, op), !b.strict.prover.accepts(verdicts.AssumeUpToDateFollows) && m.mayBeWrong(op):
 		return blame
 	}
 	return m.clearByAssumption(blame, verdicts.AssumeUpToDateFollows)

@@ -14,7 +14,7 @@ import (
 // can overlook stale reads. For example, in a split brain they follow one branch of the writes, and
 // do not measure the reads on the other branch. We call a read "unmeasured" if the checks may have
 // overlooked its staleness. An unmeasured read is harmless if no deposed leader served it, or if its
-// value shows that it was fresh:
+// value or a verified order shows that it was fresh:
 //
 //	n1 leads; write 1 at n1; n2 leads; write 2 at n2; then one of these unmeasured reads:
 //
@@ -22,11 +22,9 @@ import (
 //	read 2 at n1    harmless, since it is fresh
 //	read 1 at n1    not harmless: it may be stale, and n1 may still have had the role
 //
-// isPathMeasured says for each read path whether the checks found all its stale reads. Even then they know
-// only the reads that are stale in every order, so mayBeStale has the positions of further ones. undecided
-// describes the last unmeasured read that is not harmless, and is nil if there is none. assumed has
+// undecided describes the last unmeasured read that is not harmless, and is nil if there is none. assumed has
 // the assumptions that were needed to call the other reads harmless.
-func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]bool) (undecided *verdicts.OpenRead, assumed verdicts.Assumptions) {
+func (o *OpenReads) FindUnmeasured(known KnownStaleness) (undecided *verdicts.OpenRead, assumed verdicts.Assumptions) {
 	var suspect *histories.Operation
 	var doubt Doubt
 	for i := range o.h.Operations {
@@ -35,7 +33,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]b
 			return o.describeWithOverlap(op, Doubt{Missing: verdicts.MissingCompared}, nil), assumed
 		}
 		// The check of one path also overlooks a read that only a read on another path shows to be stale.
-		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op) && !mayBeStale[op.Invoked]
+		isMeasured := known.IsPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op) && !known.OnlyInOrder[op.Invoked]
 		if isMeasured || op.Outcome != histories.Happened || !o.roles.Observes(op) {
 			continue
 		}
@@ -47,7 +45,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]b
 		if isNotDeposed && !needsNewAssumption {
 			continue // harmless, whatever it returned
 		}
-		if !mayBeStale[op.Invoked] && !o.values.AnyMayBeStale(op) {
+		if !known.OnlyInOrder[op.Invoked] && !o.mayBeStale(known, op) {
 			continue // fresh, and so harmless without any assumption
 		}
 		if isNotDeposed {

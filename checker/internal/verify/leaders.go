@@ -196,7 +196,7 @@ func (o *OldLeaders) mustStop(a lateAnswer) bool {
 func (o *OldLeaders) overlapOf(a lateAnswer) time.Duration {
 	var start int64
 	switch first := o.firstWriteAfter(a.office); {
-	case first != nil:
+	case first != nil && first.Completed < a.Completed:
 		start = first.Return
 	case a.office.successor != nil && o.hasUnansweredWriteAfter(a.office) && o.mayBeStale(a.index):
 		start = a.office.successor.Began.Latest // the read may lack a write that took effect at any time since

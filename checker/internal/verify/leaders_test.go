@@ -89,6 +89,9 @@ func TestTheVerifiersOwnBoundOnOverlaps(t *testing.T) {
 		{story: aIsReplaced + "6s..15s a read 1; 7s start-pause a; 14s stop-pause a" + stops, want: 2 * time.Second},
 		{story: "0s a leads; 4s b leads; 5s b write 2 info; 6s b read 2; 7s a read nil" + stops, want: time.Second},
 		{story: inEpochs + "8s d write 3 said-role=follower said-epoch=1", named: "rightful-writes", want: 3 * time.Second},
+		{story: aIsReplaced + "2s start-partition b c; 7s a read 1; 8s stop-partition b c" + stops, want: 2 * time.Second, refusal: verify.ErrNotSeenToStop},
+		{story: "0s a leads; 4s b leads; 5s b write 2 info; 5.5s b write 2 info; 6s b read 2; 7s a read nil; 9s b write 3" + stops, want: 3 * time.Second},
+		{story: "0s a leads; 3s b write 2 info; 4s b leads; 5s b read 2; 7s a read nil" + stops, want: 3 * time.Second},
 		{story: aIsReplaced + "7s a read 1", want: 2 * time.Second, refusal: verify.ErrNotSeenToStop},
 		{story: aIsReplaced + "2s start-isolate a; 7s a read 1; 8s stop-isolate a" + stops, want: 2 * time.Second, refusal: verify.ErrNotSeenToStop},
 	} {
@@ -112,6 +115,8 @@ func TestACitedTestOfAnOldLeader(t *testing.T) {
 		{aIsReplaced + "7s a read nil fail", verify.Test{Read: 2}, verify.ErrNoLaterWrite},
 		{aIsReplaced + "7s a write 3", acknowledged, verify.ErrNoReadOfWrite},
 		{aIsReplaced + "6s a resigns; 7s a read 2", acknowledged, verify.ErrTakeoverWasKnown},
+		{aIsReplaced + "7s a read 2 said-role=follower", acknowledged, verify.ErrTakeoverWasKnown},
+		{"default said-role=leader; a write 1 said-epoch=1; a write 2 said-epoch=1; b read 2 said-epoch=2", acknowledged, verify.ErrNoLaterWrite},
 		{aIsReplaced + aIsKilled + "7s a read 2", acknowledged, verify.ErrTakeoverWasKnown},
 		{"a leads; a add 1; b leads; b add 1 info; b read 2; a read nil fail", shownByRead, nil},
 		{"a leads; a add 1; b leads; b add 1 info; b read 1; a read nil fail", shownByRead, verify.ErrNoLaterWrite},
