@@ -1,9 +1,7 @@
 package main
 
 import (
-	"compress/gzip"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,6 +34,7 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 		{"resumed-primary.jsonl.gz", limit, exitViolated, "p1 still answered on path primary 1321 ms after"},
 		{"resumed-primary.jsonl.gz", "", exitHolds, "p1 acknowledged the change of k3 to 62 after p3 had taken over"},
 		{"demoted-standby.jsonl.gz", gate, exitUndecided, "nothing shows when p1 gave up the lead"},
+		{"demoted-standby.jsonl.gz", "-v " + limit, exitUndecided, "margin 17.7 s"},
 		{"leader-of-shard.jsonl", gate, exitUndecided, "give each operation the field shard"},
 		{"first-leader-unrecorded.jsonl", gate, exitUndecided, "record every leader, also the first"},
 		{"first-leader-unrecorded.jsonl", limit + " -v", exitUndecided, "no other is recorded"},
@@ -51,25 +50,14 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 	}
 }
 
-// The old primary of this recording of PostgreSQL has caught up with its successor, and then lags.
-func TestADeclaredAssumptionClearsAStaleRead(t *testing.T) {
+func TestOnlyADeclaredAssumptionClearsAStaleRead(t *testing.T) {
 	t.Parallel()
-	const declaration = `{"time":0,"process":"cluster","type":"info","f":"guarantees","value":["up-to-date-follows"]}` + "\n"
-	file, err := os.Open(filepath.Join("testdata", "leaders", "demoted-standby.jsonl.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	unzipped, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := io.ReadAll(unzipped)
-	if err != nil {
-		t.Fatal(err)
-	}
-	events, _, _ := strings.Cut(string(text), `{"end"`)
-	checkLeaders(t, declaration+events, "- --fail-on stale-leader -v --max-overlap 1s", exitHolds, "margin 17.7 s")
+	const gate = "- --fail-on stale-leader"
+	const declaration = `{"time":0,"process":"cluster","type":"info","f":"guarantees","value":["%s"]}` + "\n"
+	restarts := editedLeaders(t, filepath.Join("..", "verdicts", "old-leader-restarts.jsonl"))
+	checkLeaders(t, restarts, gate, exitUndecided, "once the restarted node says that it follows")
+	checkLeaders(t, fmt.Sprintf(declaration, "isolation")+restarts, gate, exitUndecided, "may have been a deposed leader's")
+	checkLeaders(t, fmt.Sprintf(declaration, "returns-following")+restarts, gate, exitHolds, "PASS")
 }
 
 // editedLeaders returns a file of testdata/leaders without its closing line, and with some replacements.
