@@ -70,7 +70,8 @@ func (o *OpenReads) DescribeUnverifiedRead(read *histories.Operation) *verdicts.
 // DescribeUnverifiedOverlap explains an answer that the verifier counts in an overlap, although the checks do not.
 func (o *OpenReads) DescribeUnverifiedOverlap(op *histories.Operation, overlap time.Duration) *verdicts.OpenRead {
 	missing := verdicts.MissingLeader
-	if answer := o.h.RoleAnswerOf(op); op.Node == 0 {
+	answer := o.h.RoleAnswerOf(op)
+	if op.Node == 0 {
 		missing = verdicts.MissingNode
 	} else if answer.Role == histories.LeaderRole && answer.Epoch == (histories.Version{}) {
 		missing = verdicts.MissingEpoch

@@ -46,7 +46,8 @@ func findWinners(h *histories.History, elections []histories.RoleReport, sightin
 		add(r.Epoch, r.Node)
 	}
 	for _, ref := range sightings {
-		if s := ref.resolve(h); ref.kind == ofOwnRole && ref.leads {
+		if ref.kind == ofOwnRole && ref.leads {
+			s := ref.resolve(h)
 			add(s.Epoch, h.Nodes[s.Node])
 		}
 	}
