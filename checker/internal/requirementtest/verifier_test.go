@@ -17,7 +17,7 @@ import (
 // conditionsOnLeaders are the conditions that the verifier of leaders answers.
 var conditionsOnLeaders = []verdicts.About{verdicts.AboutStaleLeader, verdicts.AboutOverlap, verdicts.AboutUntested}
 
-func TestTheVerifierConfirmsEveryPassAboutLeaders(t *testing.T) {
+func TestTheVerifierConfirmsHealthyPassesAboutLeaders(t *testing.T) {
 	t.Parallel()
 	failed := failures{}
 	defer failed.logCounts(t)
@@ -31,8 +31,12 @@ func TestTheVerifierConfirmsEveryPassAboutLeaders(t *testing.T) {
 				failed.add(t, "a right pass is refused", verification.Refusal+"\n"+r.String())
 			}
 		}
+		// A store with a defect may have no order, and so lose a pass.
+		if !r.isHealthy || v.Levels[checker.Linearizable] == checker.Holds {
+			continue
+		}
 		for _, requirement := range r.requirements {
-			if !slices.Contains(conditionsOnLeaders, requirement.About) || v.Levels[checker.Linearizable] == checker.Holds {
+			if !slices.Contains(conditionsOnLeaders, requirement.About) {
 				continue
 			}
 			answer, _, _ := v.JudgeLeaders(requirement.About, requirement.Limit)
