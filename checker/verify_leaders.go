@@ -88,12 +88,13 @@ func (v *draft) verifyNoStaleLeader(h *histories.History, oldLeaders *verify.Old
 func (v *draft) verifyOverlaps(h *histories.History, oldLeaders *verify.OldLeaders, timeline *leaders.Timeline, knowsStaleReads bool) {
 	found := v.LeaderFindings()
 	longest, refusal := oldLeaders.LongestOverlap(v.namedBelow(found.Excluded))
-	if longest.Length > timetext.FromMS(found.ClaimedOverlapMS()) {
+	exceedsClaim := longest.Length > timetext.FromMS(found.ClaimedOverlapMS())
+	if exceedsClaim {
 		v.LateAnswer = timeline.OpenReads.DescribeUnverifiedOverlap(&h.Operations[longest.Answer], longest.Length)
 	}
-	// Without an order, fresh reads may count as stale. A refusal is then no bug, and the limit is undecided for lack of a
-	// certificate.
-	if refusal == nil || knowsStaleReads {
+	// Without an order, fresh reads may count as stale. And the checks cannot have asked whether a leader stopped after an
+	// answer that only the verifier counts. A refusal is then no bug, and the limit is undecided for lack of a certificate.
+	if refusal == nil || (knowsStaleReads && !exceedsClaim) {
 		v.addVerification(verdicts.AboutOverlap, refusal)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -78,6 +79,16 @@ func TestADivergenceHidesWhetherALateReadWasStale(t *testing.T) {
 		7s a resigns; 8s stop-isolate a; 9s b add 3; 10s b read #{1 3}`))
 	if got, why, _ := v.JudgeLeaders(verdicts.AboutStaleLeader, 0); got != checker.Undecided || !strings.Contains(why, "fix the divergence first") {
 		t.Errorf("%s, since %s", got, why)
+	}
+}
+
+// The checks find no first write here, since it timed out, and appends do not show which write a read returned.
+func TestNoLimitHoldsForAnOldLeaderThatOnlyTheVerifierSeesGoingOn(t *testing.T) {
+	v := verdictWithoutPromise(t, script.History(t, `1s a append x "1." said-role=leader said-epoch=1; 2s start-isolate a
+		3s c read x "1." said-role=follower said-epoch=2; 4s b append x "2." info; 5s b read x "1.2." said-role=leader said-epoch=2
+		6s a read x "1." said-role=leader said-epoch=1`))
+	if got := policy.Measure(checker.Requirement{About: verdicts.AboutOverlap, Limit: time.Minute}, v); got != checker.Undecided {
+		t.Errorf("got %s", got)
 	}
 }
 

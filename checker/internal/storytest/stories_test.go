@@ -90,9 +90,9 @@ func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []v
 	overlap := float64(f.lastAnswer - f.firstWrite)
 	isMeasured := got.OverlapMS != nil && *got.OverlapMS == overlap
 	// Without resignations, the later answers of the old leader may count too.
-	isBounded := !w.recordsResignations && got.OverlapMS == nil && got.Open != nil && *got.Open.OverlapMS >= overlap
-	isOpenAboveMeasured := !w.recordsResignations && got.Open != nil && *got.Open.OverlapMS == overlap
-	if !isMeasured && !isBounded && !isOpenAboveMeasured {
+	isUpperBound := !w.recordsResignations && got.Open != nil && *got.Open.OverlapMS >= overlap
+	isLowerBound := got.OverlapMS == nil || *got.OverlapMS < overlap
+	if isBounded := isLowerBound && isUpperBound; !isMeasured && !isBounded {
 		t.Fatalf("seed %d: the overlap of %+v is not that of %+v", seed, got, *f)
 	}
 }
