@@ -39,7 +39,7 @@ func (w *Writers) SuccessionOf(holder Holder, write, read *histories.Operation, 
 		return Follows
 	case readerLeads && holder.term > term: // the holder had replaced the reader, which was recorded late
 		return Follows
-	case readerLeads, w.hasLedAfter(holder, read):
+	case readerLeads, w.HasLedAfter(holder, read):
 		return TakesWrites
 	case w.isTermOf(term+1, read.Node) && w.terms[term+1].Began.Position < until: // it is elected before it catches up
 		return TakesOverLater
@@ -65,8 +65,8 @@ func (w *Writers) successionByOwnWrites(write, read *histories.Operation, until 
 	return TakesWrites
 }
 
-// hasLedAfter reports whether the node of a read had begun a later term than the holder's.
-func (w *Writers) hasLedAfter(holder Holder, read *histories.Operation) bool {
+// HasLedAfter reports whether the node of a read had begun a later term than the holder's.
+func (w *Writers) HasLedAfter(holder Holder, read *histories.Operation) bool {
 	if len(w.terms) == 0 {
 		return false
 	}

@@ -48,6 +48,20 @@ func TestWhatShowsThatAWriteSurvivedAFailover(t *testing.T) {
 	}
 }
 
+func TestALeaderThatIsElectedAgainMustHaveTheWritesOfItsEarlierTerm(t *testing.T) {
+	t.Parallel()
+	const forwarded = "0s a leads epoch=1; 1s a write x 1; 2s c write x 2; "
+	for _, story := range []string{
+		forwarded + "3s b leads epoch=2; 4s b read x 2; 8s a leads epoch=3; 9s a read x 1; 10s a write x 3; 11s a read x 3",
+		forwarded + "3s b leads epoch=2; 4s b read x 2; 8s a leads epoch=3; 9s a read x 1",
+		forwarded + "2.2s a leads epoch=2; 2.3s a read x 1; 2.4s a write x 3; 2.5s a read x 3",
+	} {
+		if got := lossOf(t, checker.Options{Promise: checker.None}, story); got.Status == verdicts.LossNone {
+			t.Errorf("%s passes", story)
+		}
+	}
+}
+
 func TestTheLossOfAnAppendIsProvenByTheValuesThatLackIt(t *testing.T) {
 	t.Parallel()
 	const (

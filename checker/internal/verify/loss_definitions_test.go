@@ -35,6 +35,12 @@ func TestEachDefinitionOfLossesNeedsItsEvidence(t *testing.T) {
 		"a final read has it":          {begun + "3s final-reads; 4s c read x 1; 5s a read x 2", "a read x 2", "d read x 1", verify.ErrFinalReadsLackWrite},
 		"the leader applies it late":   {"0s a leads; 1s a write x 1; 2s c write x 2; 3s a read x 1", "3s a", "9s a", verify.ErrLeaderLacksWrite},
 		"a follower acknowledged it":   {"0s a leads; 1s a write x 1; 2s c write x 2; 3s a read x 1", "2s c", "2s a", verify.ErrLeaderLacksWrite},
+		"the takeover was recorded late": {
+			"0s a leads; 1s a write x 1; 2s c write x 2; 3s b leads; 8s d leads; 9s a read x 1", "8s d", "8s a", verify.ErrLeaderLacksWrite,
+		},
+		"no epoch names the holder": {
+			"0s a leads epoch=1; 1s a write x 1; 2s c write x 2; 9s a read x 1; 10s b leads epoch=2", "x 2;", "x 2" + inEpoch1 + ";", verify.ErrLeaderLacksWrite,
+		},
 		"an old leader has resigned": {
 			"0s a leads; 1s b leads; 1.5s a resigns; 2s b write x 1; 3s a write x 2; 3.1s b read x 1", "1.5s a resigns", "1.5s start-kill a", verify.ErrLeaderLacksWrite,
 		},

@@ -55,10 +55,16 @@ func (m *miss) readerHadOwnFault() bool {
 //	n2 leads; write 2 at n3; read 1 at n2; n1 leads
 //
 // By the recorded terms, n3 forwarded the write to n2. But then n2 would have it. So n1 had already taken over, and that
-// was recorded late. This does not follow if n2 went on taking writes, or if it was killed and may have lost the write.
+// was recorded late. This does not follow if the write has an epoch, if n2 went on taking writes, or if it was killed and
+// may have lost the write. If n2 has been elected again, it must have the write, whoever committed it.
 func (m *miss) readerWasDeposedUnnoticed() bool {
 	wasForwardedToReader := m.reader != "" && m.reader == m.holder.node && m.write.Node != m.read.Node
 	if !wasForwardedToReader || m.holder.rival == len(m.leaders.terms) {
+		return false
+	}
+	_, writeHasEpoch := m.recorded.RoleAnswerOf(m.write).Epoch.Get()
+	hasLedAgain := m.leaders.lastTermOf(m.reader, m.leaders.termOf(m.read)) > m.holder.term
+	if writeHasEpoch || hasLedAgain {
 		return false
 	}
 	takeover := m.leaders.terms[m.holder.rival].Began.Position

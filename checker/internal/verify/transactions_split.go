@@ -135,7 +135,8 @@ func (s *splitter) addPlain(f histories.Func, transaction, key, state int32) {
 	op.Version = histories.UnknownVersion
 	op.Argument = nilDatum
 	op.Result = nilDatum
-	if value := s.states.ofKey[key][state].value; f == histories.Read {
+	value := s.states.ofKey[key][state].value
+	if f == histories.Read {
 		op.Result = value
 	} else {
 		op.Argument = value

@@ -134,6 +134,11 @@ func (s *situation) wasDeposed() bool {
 	if !isOldLeader || s.Had != nil {
 		return false
 	}
+	// The epoch of the write says who committed it. And a node that is elected again must have the write, whoever did.
+	_, writeHasEpoch := s.History.RoleAnswerOf(s.Write()).Epoch.Get()
+	if writeHasEpoch || s.nodes.HasLedAfter(s.holder, s.Read) {
+		return false
+	}
 	leadsUndisturbed := s.Reader != leaders.Follows && !s.isAtRisk()
 	if leadsUndisturbed {
 		return false
@@ -283,7 +288,7 @@ func (s *situation) appliesLate() bool {
 	if s.isAtRisk() || s.nodes.FailedLast(s.Write(), s.Read) {
 		return false
 	}
-	if s.mayLackInheritedAddition() {
+	if s.nodes.HasLedAfter(s.holder, s.Read) || s.mayLackInheritedAddition() {
 		return false
 	}
 	// It must have committed all the lacked writes itself.
