@@ -66,6 +66,14 @@ func TestTheOrderOfAnswersClearsNoStaleRead(t *testing.T) {
 	})
 }
 
+func TestAStaleReadShowsNoElectionOfAFormerLeader(t *testing.T) {
+	const steppedDown = "default said-role=leader; 1s a write 1; 3s b write 2; 4s a read 1 said-role=follower; "
+	tryRules(t, []rule{
+		{"a fresh read", steppedDown + "7s a read 2", "no", "no"},
+		{"a stale read", steppedDown + "7s a read 1", "open", "open"},
+	})
+}
+
 func TestTransactionsMayGiveTheRoleForTheirKey(t *testing.T) {
 	const twoLeaders = `default said-role=leader said-of-key=true; 1s a txn [[:append x 1]]; 2s b txn [[:append y 1]]
 		5s a txn [[:r x [1]]]; 6s b txn [[:r y [1]] [:append y 2]]; `

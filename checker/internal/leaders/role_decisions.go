@@ -87,8 +87,9 @@ func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 		t.claim(n, s)
 		n.isDeposed = true
 	case !n.hasRole || t.hasReturned(n, s):
-		// "a follows; a answers" is a new term. If a never followed, that is only assumed.
-		isAssumed := n.hasRole
+		// "a follows; a answers" is a new term. That is only assumed if a never followed, or if it lacks the write of b: a node
+		// may also get its old role back without an election, for example from its configuration after a restart.
+		isAssumed := n.hasRole || t.missesRivalsWrite(n)
 		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), isAssumed)
 	case tookWrite && t.isSplitBrain(n, successor):
 		// "write 3 at a; read 2 at b" is a split brain.

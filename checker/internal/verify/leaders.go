@@ -99,12 +99,34 @@ func (o *OldLeaders) NoStaleLeader() (read int32, _ error) {
 			return a.index, fmt.Errorf("%w in event %d", ErrStaleAtOldLeader, a.Completed)
 		}
 	}
+	isOnlySignOfElection := o.returnsOfLeaders()
 	for i := range int32(len(o.h.Operations)) {
-		if op := &o.h.Operations[i]; o.lacksLeader(op) && o.mayBeStale(i) {
+		op := &o.h.Operations[i]
+		switch {
+		case o.lacksLeader(op) && o.mayBeStale(i):
 			return i, fmt.Errorf("%w in event %d", ErrStaleUnderNobody, op.Completed)
+		case isOnlySignOfElection[op] && o.mayBeStale(i):
+			return i, fmt.Errorf("%w in event %d", ErrStaleAtOldLeader, op.Completed)
 		}
 	}
 	return none, nil
+}
+
+// returnsOfLeaders returns the answers with which a former leader replaces another node, although no epoch shows an
+// election. If such an answer is stale, the node may as well have got its old role back from its configuration.
+func (l *Leaders) returnsOfLeaders() map[*histories.Operation]bool {
+	if l.isGuaranteed(answerOrder) {
+		return nil
+	}
+	answers := map[*histories.Operation]bool{}
+	for _, led := range l.leaderships.All {
+		for n, term := range led.Terms {
+			if term.returnedWith != nil && n > 0 && led.Terms[n-1].Node != term.Node {
+				answers[term.returnedWith] = true
+			}
+		}
+	}
+	return answers
 }
 
 // lacksLeader reports whether an operation may have gone to a leader of which the history shows nothing.

@@ -47,6 +47,10 @@ func TestWhichStaleReadsTheVerifierBlamesOnOldLeaders(t *testing.T) {
 		"default timed=false; " + aIsReplaced + "7s a read 1":                 verify.ErrStaleAtOldLeader,
 		"default timed=false; " + aIsReplaced + "6s a resigns; 7s a read 1":   nil,
 
+		aIsReplaced + "6s a resigns; 7s a read 1 said-role=leader":                                          verify.ErrStaleAtOldLeader,
+		aIsReplaced + "6s a resigns; 7s a read 2 said-role=leader":                                          nil,
+		aIsReplaced + "6s a resigns; 7s a read 1 said-role=leader said-epoch=3; 0s guarantees answer-order": nil,
+
 		inEpochs + "7s a read 1 said-role=leader said-epoch=1":                                            verify.ErrStaleAtOldLeader,
 		inEpochs + "7s d read 1 said-role=follower said-epoch=1":                                          nil,
 		inEpochs + "6s a read 2 said-role=leader said-epoch=3; 7s a read 1 said-role=leader said-epoch=1": verify.ErrStaleAtOldLeader,

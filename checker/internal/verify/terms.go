@@ -46,6 +46,8 @@ type Term struct {
 	MayBeOld bool
 	// isDated is set if an event "leads" with the field "earliest" began the term.
 	isDated bool
+	// returnedWith is the answer that began the term, if no epoch shows the term and its node had stepped down before.
+	returnedWith *histories.Operation
 }
 
 type shownEpoch struct {
@@ -266,6 +268,9 @@ func (f *termFinder) addAnswer(node string, answer histories.RoleAnswer, op *his
 		if !f.isLatestTerm(node, histories.Version{}) { // a follower may have shown that term first
 			f.begin(shown)
 			f.terms[len(f.terms)-1].MayBeOld = hasOldTerm
+			if _, hasResigned := f.resignedAt[node]; hasResigned {
+				f.terms[len(f.terms)-1].returnedWith = op
+			}
 		}
 		f.setLeader(len(f.terms)-1, node)
 	}
