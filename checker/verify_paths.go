@@ -68,19 +68,11 @@ func (p *pathCertificate) withdrawUnconfirmed(c *prepare.Input, found *findings.
 	if !p.confirms(verdicts.AboutStaleness) {
 		found.Bounds.HasAtMost = false
 	}
-	if p.confirms(verdicts.AboutLevel) || waivesOrderedLag(c) {
-		return
-	}
-	if found.Levels[verdicts.OrderedLag] == verdicts.Holds {
-		withdrawLevel(found, verdicts.OrderedLag, noOrderToVerify)
-	}
-	if keepsOrderedLagButForAllowed(found) {
-		found.IgnoringAllowed.Promise = verdicts.Undecided
-		found.IgnoringAllowed.Reason = noOrderToVerify
+	claimsOrderedLag := found.Levels[verdicts.OrderedLag] == verdicts.Holds || keepsOrderedLagButForAllowed(found)
+	if claimsOrderedLag && !p.confirms(verdicts.AboutLevel) && !waivesOrderedLag(c) {
+		found.Withdraw(verdicts.OrderedLag, "no order of the operations was found that the verifier confirms")
 	}
 }
-
-const noOrderToVerify = "no order of the operations was found that the verifier confirms"
 
 // confirms reports whether the verifier was asked about a claim, and has accepted it.
 func (p *pathCertificate) confirms(about verdicts.About) bool {
@@ -94,19 +86,9 @@ func waivesOrderedLag(c *prepare.Input) bool {
 	return c.Model.Subject != verdicts.OfObjects && slices.ContainsFunc(c.Options.Allowed, breaksOrderedLag)
 }
 
-// withdrawLevel makes a level undecided, with every level that implies it.
-func withdrawLevel(found *findings.Path, level verdicts.Level, why string) {
-	for l, answer := range found.Levels {
-		if l.Implies(level) && answer == verdicts.Holds {
-			found.Levels[l] = verdicts.Undecided
-		}
-	}
-	found.WhyUndecided = why
-}
-
 // withdrawRefusedLevel withdraws a level whose certificate the verifier has refused, which is a bug of ours.
 func withdrawRefusedLevel(found *findings.Path, level verdicts.Level, refusal error) {
-	withdrawLevel(found, level, refusalText(refusal))
+	found.Withdraw(level, refusalText(refusal))
 	found.Warn(verdicts.CodeInternalError, found.WhyUndecided)
 }
 

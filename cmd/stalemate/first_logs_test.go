@@ -192,11 +192,11 @@ func TestMergedProgramsMayUseDifferentNames(t *testing.T) {
 	}
 }
 
-func TestAGroupInSeveralFilesDoesNotPassAsOneConsumer(t *testing.T) {
+func TestAGroupInSeveralFilesMustNotGetAMessageTwice(t *testing.T) {
 	t.Parallel()
 	const header = "ts_ms,event,group,offset,value\n"
 	dir := folderWith(t, map[string]string{"p.csv": header + "1,produce,,0,a\n", "c1.csv": header + "2,consume,g,0,a\n", "c2.csv": header + "3,consume,g,0,a\n"})
-	for flags, want := range map[string]int{"": exitHolds, "--field process=group": exitUndecided} {
+	for flags, want := range map[string]int{"": exitViolated, "--require at-least-once": exitHolds, "--field process=group": exitUndecided} {
 		if out, code := stalemate(t, "", append([]string{"check", dir, "--merge"}, strings.Fields(flags)...)...); code != want {
 			t.Errorf("%s: exit code %d:\n%s", flags, code, out)
 		}

@@ -92,6 +92,20 @@ func (v *Path) BreaksAnyLevel() bool {
 	return slices.Contains(slices.Collect(maps.Values(v.Levels)), verdicts.Violated)
 }
 
+// Withdraw makes a level undecided if it holds, and so every level and promise that implies it.
+func (v *Path) Withdraw(level verdicts.Level, why string) {
+	for l, answer := range v.Levels {
+		if l.Implies(level) && answer == verdicts.Holds {
+			v.Levels[l] = verdicts.Undecided
+		}
+	}
+	v.WhyUndecided = why
+	if rest := v.IgnoringAllowed; rest != nil && rest.Promise == verdicts.Holds && v.Promise.Implies(level) {
+		rest.Promise = verdicts.Undecided
+		rest.Reason = why
+	}
+}
+
 // Safely runs a step that a verdict does not depend on: a bug in an explanation or a
 // proof must not cost the answer. It returns what went wrong, if anything.
 func Safely(do func()) (failed string) {
