@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -124,6 +125,7 @@ func termsOfModels() map[checker.Model]modelTerms {
 }
 
 func TestEveryModelKeepsTheContract(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, m := range checker.Models() {
 		t.Run(m.String(), func(t *testing.T) {

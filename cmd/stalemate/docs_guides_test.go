@@ -119,7 +119,10 @@ func TestEachCommandOfTheGuidesHasAScene(t *testing.T) {
 	}
 }
 
-func TestGuidesOnFiles(t *testing.T) { playScenes(t, fileScenes) }
+func TestGuidesOnFiles(t *testing.T) {
+	needs.Declare(t, needs.Slow)
+	playScenes(t, fileScenes)
+}
 
 func TestGuidesOnServers(t *testing.T) {
 	needs.Declare(t, needs.Kafka)

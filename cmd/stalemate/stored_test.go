@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/verdicttest"
 	"github.com/stalemate-io/stalemate/internal/toys"
@@ -231,6 +232,7 @@ func lossWasUnproven(then, now *verdicts.Verdict) bool {
 }
 
 func TestStoredCausesOutliveTheSimulator(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, old := range stored(t, "push") {
 		run := copyOfRun(t, old)

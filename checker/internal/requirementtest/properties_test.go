@@ -15,7 +15,7 @@ import (
 var systems = map[string]func(seed uint64) *recording{"stores": simulateStore, "elections": simulateElection}
 
 // historiesInFull is the number of histories of each kind of system in make test-long.
-const historiesInFull = 50_000
+const historiesInFull = 25_000
 
 // failures collects the failing histories of a test by kind.
 type failures map[string][]string

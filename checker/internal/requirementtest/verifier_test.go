@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -49,6 +50,7 @@ func TestTheVerifierConfirmsHealthyPassesAboutLeaders(t *testing.T) {
 
 // A requirement is violated if the simulator knows that the history shows a defect, or if the checks find one.
 func TestTheVerifierAloneRefusesEveryViolationAboutLeaders(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	const minStores = 600 // enough for a violation of each condition in each kind of store
 	failed := failures{}
