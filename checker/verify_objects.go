@@ -79,7 +79,7 @@ func objectsToVerify(c *prepare.Input, path int16) verify.Objects {
 		definition := c.Spec.Model.Own
 		reads, _ := definition.Functions()
 		isRead := func(function string) bool { return slices.Contains(reads, function) }
-		objects.UserModel = &verify.UserModel{IsRead: xslices.ConvertAll(c.History.Functions, isRead), Start: definition.PlainStart}
+		objects.UserModel = &verify.UserModel{IsRead: xslices.ConvertAll(c.History.Functions, isRead), Start: model.StartForVerifier(definition)}
 	}
 	return objects
 }

@@ -212,6 +212,8 @@ func TestAPowerLossDropsTheSameFromDirAsFromFiles(t *testing.T) {
 				changeFiles(model, seed)
 				changeFiles(dir, seed)
 			}
+			// A rewritten file is kept once the node changes another. That must hold for the last file of both twins.
+			must(0, afero.WriteFile(n.Files, fmt.Sprint("other-", rand.Uint64()), []byte("x"), 0o600))
 			must(0, os.Setenv(n.Name, listFiles(dir)))
 		})
 	})

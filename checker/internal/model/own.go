@@ -66,8 +66,13 @@ type Own interface {
 	// Functions returns the names of the functions that change nothing, and the names of all other functions.
 	Functions() (reads, updates []string)
 	validateOp(h *histories.History, op *histories.Operation) error
-	// PlainStart returns the first state, for the verifier. The initial value must be one that Start accepts.
-	PlainStart(initial histories.Value) verify.UserState
+	plainStart(initial histories.Value) verify.UserState
+}
+
+// StartForVerifier returns the function that gives the verifier the first state of a model. The initial value must be one
+// that Start accepts.
+func StartForVerifier(definition Own) func(initial histories.Value) verify.UserState {
+	return definition.plainStart
 }
 
 // plainState passes each step on to a Definition, without any of the code that the searches use.
@@ -76,7 +81,7 @@ type plainState[S comparable] struct {
 	state S
 }
 
-func (d *Definition[S]) PlainStart(initial histories.Value) verify.UserState {
+func (d *Definition[S]) plainStart(initial histories.Value) verify.UserState {
 	first := plainState[S]{d: d}
 	if d.Start != nil {
 		first.state, _ = d.Start(initial)
