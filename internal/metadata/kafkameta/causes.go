@@ -31,7 +31,7 @@ func (c *Cause) Suspects(broker Source) bool {
 }
 
 // Causes groups hazards and differences by defect. If several hazards explain differences, the first explains the others too.
-// Every cause has NoSafeRemedy, since only the state of a live cluster can show that another one is safe.
+// A cause of differences has NoSafeRemedy, since only the state of a live cluster can show that another one is safe.
 func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 	root := -1
 	for _, h := range hazards {
@@ -42,7 +42,7 @@ func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 		if h.ExplainsDifferences {
 			root = len(causes)
 		}
-		causes = append(causes, Cause{Text: h.Text, Explanation: h.Explanation, Remedy: NoSafeRemedy, explainsAll: h.ExplainsDifferences})
+		causes = append(causes, Cause{Text: h.Text, Explanation: h.Explanation, Remedy: cmp.Or(h.Remedy, NoSafeRemedy), explainsAll: h.ExplainsDifferences})
 	}
 	var explained, others []Difference
 	for _, d := range differences {

@@ -7,6 +7,10 @@ type HazardKind string
 type Hazard struct {
 	Kind HazardKind `json:"kind"` // The kind of the hazard. A late voter is "voter-gone" or "voter-behind".
 	Text string     `json:"text"` // What is wrong, in words.
+	// Nodes are the nodes at fault, by the names that reports use. It is empty if the hazard is about the whole cluster.
+	Nodes []string `json:"nodes,omitempty"`
+	// Remedy is a text of remedy.go, or "" if no safe one is known.
+	Remedy string `json:"remedy,omitempty"`
 	// Explanation is what is known of its cause or its danger.
 	Explanation string `json:"explanation,omitempty"`
 	// ExplainsDifferences means that the hazard keeps changes from reaching the copies, so that their differences follow from it.
