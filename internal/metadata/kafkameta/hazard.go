@@ -9,8 +9,9 @@ type Hazard struct {
 	Text string     `json:"text"` // What is wrong, in words.
 	// Nodes are the nodes at fault, by the names that reports use. It is empty if the hazard is about the whole cluster.
 	Nodes []string `json:"nodes,omitempty"`
-	// Remedy is a text of remedy.go, or "" if no safe one is known.
-	Remedy string `json:"remedy,omitempty"`
+	// Remedy is a text of remedy.go, or "" if no safe one is known. It is not stored, because it is safe only in the
+	// state in which it was found.
+	Remedy string `json:"-"`
 	// Explanation is what is known of its cause or its danger.
 	Explanation string `json:"explanation,omitempty"`
 	// ExplainsDifferences means that the hazard keeps changes from reaching the copies, so that their differences follow from it.
