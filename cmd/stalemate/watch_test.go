@@ -30,7 +30,7 @@ func TestResultsOfWatchingTheToysBrokers(t *testing.T) {
 	cluster := launchKraftWithSessionTimeout(t, 20*time.Second)
 	command := []string{"watch", "kafka", "--interval=200ms", "--addr", cluster.ClientAddr("b2")}
 	patience.Until(t, "all brokers to join the cluster", func() bool {
-		out, _ := stalemate(t, "", slices.Concat(command, []string{"--once", "--all-metadata"})...)
+		out, _ := stalemate(t, "", slices.Concat(command, []string{"--once"})...)
 		return strings.Contains(out, "4 brokers agree") // the toy lists its active controller too
 	})
 	watch := func(want string, code int, args ...string) {
@@ -41,9 +41,10 @@ func TestResultsOfWatchingTheToysBrokers(t *testing.T) {
 		}
 	}
 	watch("PASS: ", exitHolds, "--once")
-	watch("brokers agree\nPASS: ", exitHolds, "--time=1s", "--listen=127.0.0.1:0")
-	watch(" brokers agree on topics, topic ids, ", exitHolds, "--once", "--all-metadata")
-	watch("not checked: the rest of what the brokers know, what they do, and their controller (--all-metadata)", exitHolds, "--once")
+	watch("brokers agree\nPASS: ", exitHolds, "--time=1s", "--listen=127.0.0.1:0", "--all-metadata=false")
+	watch("\n  - topics, topic ids, ", exitHolds, "--once")
+	watch("\n  - topics, topic ids, ", exitHolds, "--once", "--all-metadata")
+	watch("not checked: the rest of what the brokers know, what they do, and their controller (leave out --all-metadata=false)", exitHolds, "--once", "--all-metadata=false")
 	watch(`"answer": "holds"`, exitHolds, "--once", "--json")
 	watch("UNDECIDED: the metadata log was not compared", exitUndecided, "--time=3s", "--controllers=1@127.0.0.1:1")
 	if err := cluster.Kill(t.Context(), "b3"); err != nil {
@@ -72,6 +73,7 @@ func TestWatchesThatAreRefused(t *testing.T) {
 		{"an unset variable for controllers", []string{"--addr=127.0.0.1:1", "--controllers="}, exitUsage, "--controllers"},
 		{"a controller without a port", []string{"--addr=127.0.0.1:1", "--controllers=localhost"}, exitUsage, "expected host:port"},
 		{"a login for ZooKeeper without it", []string{"--addr=127.0.0.1:1", "--user=alice"}, exitUsage, "--zookeeper"},
+		{"only leaders, but a store", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--all-metadata=false"}, exitUsage, "leave out --all-metadata=false"},
 		{"no rate", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--compare-rate=0"}, exitUsage, "at least 1"},
 		{"nobody there", []string{"--addr=127.0.0.1:1", "--once"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
 	} {

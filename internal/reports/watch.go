@@ -18,6 +18,8 @@ type WatchResult struct {
 	ExitCode int             `json:"exit_code"` // The exit code: 0 if the answer is "holds", 1 if "violated", and 2 if "undecided".
 	// Reasons say what is wrong, else what is unknown, else what holds.
 	Reasons []string `json:"reasons"`
+	// Compared lists what a pass has compared.
+	Compared []string `json:"compared,omitempty"`
 	// Causes groups the reasons of a failure by the defect that explains them.
 	Causes     []kafkameta.Cause `json:"causes,omitempty"`
 	NotChecked []string          `json:"not_checked"` // What the watch did not compare.
@@ -30,13 +32,13 @@ type WatchResult struct {
 	Hazards []WatchHazard `json:"hazards,omitempty"`
 	// Differences has every item on which copies disagree, also those that a table groups or leaves out.
 	Differences []kafkameta.Difference `json:"differences,omitempty"`
-	// Reservations are what a pass must not hide.
+	// Reservations are the things that are stuck. Those that a healthy cluster does not have leave the result undecided.
 	Reservations []WatchReservation `json:"reservations,omitempty"`
 }
 
-// WatchReservation is something that is stuck, or a check that could not be made.
+// WatchReservation is something that is stuck.
 type WatchReservation struct {
-	Kind        string      `json:"kind"`                  // What is stuck, or "unchecked".
+	Kind        string      `json:"kind"`                  // What is stuck.
 	Text        string      `json:"text"`                  // The reservation in words.
 	Explanation string      `json:"explanation,omitempty"` // What is known of its cause or its danger.
 	Remedy      string      `json:"remedy,omitempty"`      // A tested remedy, or that no safe remedy is known.
@@ -51,26 +53,23 @@ type StuckItem struct {
 
 // WatchHeadline is one of the sentences with which the result of a watch begins.
 type WatchHeadline struct {
-	// Label is the result, such as "FAIL" or "PASS, but", or else "Also". "Effect", "Note" and "Remedy" belong to the headline above.
+	// Label is the result, such as "FAIL", or else "Also". "Compared", "Effect", "Note" and "Remedy" belong to the headline above.
 	Label, Text string
 }
 
 const (
-	passWithReservation = "PASS, but"
-	alsoLabel           = "Also"
-	effectLabel         = "Effect"
+	comparedLabel = "Compared"
+	alsoLabel     = "Also"
+	effectLabel   = "Effect"
 )
 
 // String returns the headline as one line.
 func (h WatchHeadline) String() string {
-	if h.Label == passWithReservation {
-		return h.Label + " " + h.Text
-	}
 	return h.Label + ": " + h.Text
 }
 
-// Headlines returns the reasons and the reservations, each with its effects and its remedy. In a pass the reservations come
-// first. Only a failure repeats the result, once for each defect.
+// Headlines returns the reasons and the reservations, each with its effects and its remedy, and what a pass has compared.
+// Only a failure repeats the result, once for each defect.
 func (r *WatchResult) Headlines() (lines []WatchHeadline) {
 	reasons := r.Causes
 	if len(reasons) == 0 {
@@ -89,17 +88,17 @@ func (r *WatchResult) Headlines() (lines []WatchHeadline) {
 		}
 	}
 	result := Result(r.Answer)
-	findings := slices.Concat(reasons, reservations)
-	if r.Answer == verdicts.Holds && reservations != nil {
-		result = passWithReservation
-		findings = slices.Concat(reservations, reasons)
-	}
-	for i, finding := range findings {
+	for i, finding := range slices.Concat(reasons, reservations) {
 		label := alsoLabel
 		if i == 0 || (r.Answer == verdicts.Violated && i < len(reasons)) {
 			label = result
 		}
 		lines = append(lines, WatchHeadline{label, finding.Text})
+		if i == 0 {
+			for _, compared := range r.Compared {
+				lines = append(lines, WatchHeadline{comparedLabel, compared})
+			}
+		}
 		for _, effect := range finding.Effects {
 			lines = append(lines, WatchHeadline{effectLabel, effect})
 		}
@@ -151,6 +150,8 @@ func (p *printer) watchResult(r *WatchResult) {
 		switch headline.Label {
 		case effectLabel, remedyLabel: // a command must stay on one line
 			fmt.Fprintln(p, " ", headline)
+		case comparedLabel:
+			fmt.Fprintln(p, "  -", headline.Text)
 		case explanationLabel:
 			p.wrap("  ", 4, headline.String())
 		default:

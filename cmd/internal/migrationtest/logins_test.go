@@ -28,7 +28,7 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 	}
 	c.run("the least permissions give a pass that names the others", func(t *testing.T) {
 		watchAs(t, pass, watcherUser, kafkaZooKeeperUser).expectText(t, "broker configs, ACLs and quotas", "because this user lacks the ACL Read",
-			"PASS, but the ACLs and replicas on disk were not checked, because this user lacks the ACL Describe on the cluster",
+			"not checked: the ACLs and replicas on disk, because this user lacks the ACL Describe on the cluster",
 			"the voters of the quorum were not checked, because the controllers' login lacks the ACL Describe", "the ACL DescribeConfigs")
 	})
 	c.run("three more permissions leave nothing out", func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 		c.awaitZooKeeperCaughtUp()
 		r := watchAs(t, pass, watcherUser, kafkaZooKeeperUser)
 		r.expectReservations(t)
-		r.expectText(t, "the topic ids on disk, acting leaders, replicas on disk and in-sync replicas match", "they also agree on broker configs and ACLs")
+		r.expectText(t, "what the brokers do: topic ids on disk, acting leaders, replicas on disk, in-sync replicas", "- broker configs, ACLs")
 	})
 	c.run("a missing permission is no pass and no alarm", func(t *testing.T) {
 		watchAs(t, undecided, watcherUser, otherZooKeeperUser).expectText(t, "quotas were not compared: an ACL of ZooKeeper hides /config/users")

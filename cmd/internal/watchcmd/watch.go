@@ -58,15 +58,13 @@ func newWatchKafka() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "kafka --addr HOST:PORT",
 		Short: "Watch whether Kafka's brokers, ZooKeeper and metadata log agree",
-		Long: `Ask each broker once a second who leads each partition. The watch reports brokers
-that are behind, that went back to an old leader, or that serve a partition that
-they no longer lead.
+		Long: `Compare what Kafka's brokers know: topics, leaders, replicas, coordinators,
+configs, ACLs and quotas. The watch also checks that each broker acts on its
+metadata, and that there is one working controller.
 
-Usually you should add --all-metadata. It also compares coordinators, configs,
-ACLs and quotas, and checks that each broker acts on its metadata, and that there
-is an active controller. --zookeeper and --controllers do the same, and compare
-the brokers with ZooKeeper and with KRaft's metadata log. During a migration from
-ZooKeeper to KRaft, give both, and --once says what a rollback would lose.
+--zookeeper and --controllers compare the brokers with ZooKeeper and with KRaft's
+metadata log too. During a migration from ZooKeeper to KRaft, give both, and
+--once says whether the next step is safe.
 
 It only reads, and needs permission to describe topics. --controllers also needs
 ClusterAction on the cluster, and the result names what else is missing. It
@@ -77,8 +75,7 @@ supports Kafka 2.1 to 4.x.
 			cli.ExitViolated:  "the copies disagree, a broker acts against them or hangs, there is not exactly one controller, or a migration is unsafe",
 			cli.ExitUndecided: "undecided", cli.ExitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
 		}),
-		Example: `  stalemate watch kafka --addr broker1:9092 --all-metadata
-  stalemate watch kafka --addr broker1:9092 --all-metadata --once
+		Example: `  stalemate watch kafka --addr broker1:9092 --once
   stalemate watch kafka --addr broker1:9092 --once --zookeeper zk1:2181/kafka
   stalemate watch kafka --addr broker1:9092 --once --controllers c1:9093,c2:9093
   stalemate watch kafka --addr broker1:9092 --time 10m --listen :9404
@@ -102,7 +99,7 @@ supports Kafka 2.1 to 4.x.
 	f.bind(c)
 	f.bindReports(c)
 	f.copies.bind(c)
-	for _, name := range []string{"once", "all-metadata", "zookeeper", "controllers", "page-after", "topics", "listen", "notify"} {
+	for _, name := range []string{"once", "zookeeper", "controllers", "page-after", "topics", "listen", "notify"} {
 		cli.Annotate(fs.Lookup(name), cli.CommonAnnotation, "true")
 	}
 	return c
@@ -121,7 +118,7 @@ type kafkaWatcher struct {
 	hangs    hangAlarms
 	rounds   int
 	last     *watch.State
-	// copies compares all metadata beside the rounds. It is nil unless a flag asks for that.
+	// copies compares all metadata beside the rounds. It is nil with --all-metadata=false.
 	copies *copyWatch
 }
 
@@ -229,7 +226,7 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 		compared = w.copies.comparison.Verdict(!w.flags.once)
 		v.addComparison(compared)
 	} else {
-		v.notChecked = append(v.notChecked, "the rest of what the brokers know, what they do, and their controller (--all-metadata)")
+		v.notChecked = append(v.notChecked, "the rest of what the brokers know, what they do, and their controller (leave out --all-metadata=false)")
 	}
 	hung, mayHang := w.hangs.verdict()
 	v.undecided = slices.Concat(mayHang, v.undecided)

@@ -35,10 +35,14 @@ func TestEachDefectHasOneHeadline(t *testing.T) {
 	}
 }
 
-func TestAPassWithReservationsHasOneHeadline(t *testing.T) {
-	v := watchVerdict{holds: []string{"they agree"}}
-	v.details.Reservations = []reports.WatchReservation{{Text: "a voter is gone", Remedy: "Start it."}, {Text: "a log is stray"}}
-	if got := labelsOf(v.result()); got != "PASS, but, Remedy, Also, Also" {
+func TestAPassListsWhatWasCompared(t *testing.T) {
+	v := watchVerdict{holds: []string{"they agree"}, compared: []string{"topics", "configs"}}
+	v.details.Reservations = []reports.WatchReservation{{Text: "a replica catches up"}}
+	if got := labelsOf(v.result()); got != "PASS, Compared, Compared, Also" {
+		t.Errorf("got %q", got)
+	}
+	v.undecided = []string{"a broker does not answer"}
+	if got := labelsOf(v.result()); got != "UNDECIDED, Also" {
 		t.Errorf("got %q", got)
 	}
 }

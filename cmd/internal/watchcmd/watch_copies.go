@@ -16,8 +16,8 @@ import (
 )
 
 // This file connects "watch kafka" to package kafkacompare. The basic watch polls the brokers in
-// rounds, and compares only whom they name as partition leaders. With --all-metadata, --zookeeper
-// or --controllers, it also compares whole copies of the metadata: each broker's, ZooKeeper's, and
+// rounds, and compares only whom they name as partition leaders. Unless --all-metadata=false is
+// given, it also compares whole copies of the metadata: each broker's, ZooKeeper's, and
 // the KRaft metadata log.
 
 // copyWatch runs that comparison in its own goroutine, because reading a large ZooKeeper takes far
@@ -120,7 +120,8 @@ func (w *copyWatch) close() {
 
 // addComparison merges the comparison's verdict into v, the verdict of the rounds, apart from what is wrong.
 func (v *watchVerdict) addComparison(compared kafkacompare.Verdict) {
-	v.holds = compared.Holds // replaces the rounds' statement, since the comparison covers leaders too
+	v.holds = []string{compared.Holds} // replaces the rounds' statement, since the comparison covers leaders too
+	v.compared = compared.Compared
 	v.undecided = append(compared.Open, v.undecided...)
 	v.notChecked = append(compared.NotChecked, v.notChecked...)
 	v.details.Phase = string(compared.Phase)

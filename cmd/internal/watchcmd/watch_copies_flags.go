@@ -42,14 +42,14 @@ type copyFlags struct {
 
 func (f *copyFlags) bind(c *cobra.Command) {
 	fs := c.Flags()
-	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare all metadata among the brokers and with what they do, and examine the controller")
-	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at these `addresses`, host:port,…[/chroot] as in zookeeper.connect; implies --all-metadata")
-	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…; implies --all-metadata")
+	fs.BoolVar(&f.allMetadata, "all-metadata", true, "compare all metadata that the login may read; --all-metadata=false compares only the leaders of partitions")
+	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at these `addresses`, host:port,…[/chroot] as in zookeeper.connect")
+	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…")
 	fs.Float64Var(&f.znodeRate, "compare-rate", kafkacompare.DefaultZnodeRate, "maximum number of requests per second to ZooKeeper")
 	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
 	cli.SetFlagGroup(fs, cli.GroupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
 	cli.SetFlagGroup(fs, systems.GroupConnection, "controller-config")
-	cli.ListFirstInGroup(fs, "all-metadata", "zookeeper", "controllers")
+	cli.ListFirstInGroup(fs, "zookeeper", "controllers", "all-metadata")
 	// --compare-rate is refused without --zookeeper, and --controller-config without --controllers.
 	cli.OnlyWith(fs, "--zookeeper", "", "compare-rate")
 	cli.OnlyWith(fs, "--controllers", "", "controller-config")
@@ -65,15 +65,18 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	cli.BindSettings(fs, nil, login)
 }
 
-// options validates the flags, and returns the options for the comparison, or nil if none was
-// requested. ClusterID is left for newCopyWatch to set.
+// options validates the flags, and returns the options for the comparison, or nil if only the
+// leaders are compared. ClusterID is left for newCopyWatch to set.
 func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions, hasClientSettings bool) (*kafkacompare.Options, error) {
 	// Test whether the flags were given, not whether they have a value. An empty value is usually a
 	// variable that a script forgot to set. It must be an error, since a pass without that copy
 	// would mislead.
 	hasZooKeeper := c.Flags().Changed("zookeeper")
 	hasControllers := c.Flags().Changed("controllers")
-	if !f.allMetadata && !hasZooKeeper && !hasControllers {
+	if !f.allMetadata && (hasZooKeeper || hasControllers) {
+		return nil, errors.New("--zookeeper and --controllers compare all metadata; leave out --all-metadata=false")
+	}
+	if !f.allMetadata {
 		return nil, nil
 	}
 	o := &kafkacompare.Options{

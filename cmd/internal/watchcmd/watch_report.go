@@ -47,6 +47,8 @@ type watchVerdict struct {
 	// The sentences say what was confirmed, what is wrong, what could not be decided, and what the
 	// watch did not look at. notChecked does not affect the answer.
 	holds, violations, undecided, notChecked []string
+	// compared lists what holds is about.
+	compared []string
 	// details has what a report shows besides these sentences.
 	details reports.WatchResult
 }
@@ -66,6 +68,7 @@ func (v watchVerdict) result() *reports.WatchResult {
 	default:
 		r.Answer = verdicts.Holds
 		r.Reasons = []string{strings.Join(v.holds, "; ")}
+		r.Compared = v.compared
 	}
 	r.ExitCode = r.Answer.ExitCode()
 	return &r

@@ -96,21 +96,17 @@ func TestJUnitOfAWatchPassesOnlyIfTheWatchDoes(t *testing.T) {
 func TestEveryReportOfAWatchHasItsReservations(t *testing.T) {
 	t.Parallel()
 	reservations := []reports.WatchReservation{{Kind: "voter-gone", Text: "the quorum has no spare voter", Remedy: "Start it."}}
-	pass := watchVerdict{holds: []string{"all agree"}, details: reports.WatchResult{Reservations: reservations}}
+	open := watchVerdict{undecided: []string{reservations[0].Text}, details: reports.WatchResult{Reservations: reservations}}
 	failure := verdictWithQuota()
 	failure.details.Reservations = reservations
 	for _, format := range []string{"html", "junit", "markdown"} {
-		report := string(writeWatchReport(t, format, pass))
-		but := strings.Index(report, "PASS, but")
-		if but < 0 || but > strings.Index(report, "all agree") || !strings.Contains(report, "Remedy: Start it.") {
-			t.Errorf("%s does not begin with the reservation:\n%s", format, report)
+		report := string(writeWatchReport(t, format, open))
+		if !strings.Contains(report, "UNDECIDED") || !strings.Contains(report, "Remedy: Start it.") {
+			t.Errorf("%s lacks the reservation:\n%s", format, report)
 		}
 		report = string(writeWatchReport(t, format, failure))
 		if strings.Contains(report, "PASS") || !strings.Contains(report, "no spare voter") {
 			t.Errorf("%s of a failure has the reservation wrong:\n%s", format, report)
 		}
-	}
-	if code := pass.result().ExitCode; code != cli.ExitHolds {
-		t.Errorf("a pass with a reservation has exit code %d", code)
 	}
 }

@@ -77,12 +77,7 @@ func newAlarms(maxDelay time.Duration) alarmTracker {
 // describeGaps returns what has kept the comparison from being complete for more than a moment, apart from brokers that the
 // roster knows to be silent.
 func (s *passStatus) describeGaps() []string {
-	return slices.Concat(errorTexts(s.failures), errorTexts(s.hidden), s.describeFailedChecks(minNoteworthyDuration))
-}
-
-// lastingReservations returns the checks that have not been made for more than a moment, but leave the result decided.
-func (s *passStatus) lastingReservations() []Reservation {
-	return slices.Concat(s.describeUnknown(kafkameta.NeedsReservation, minNoteworthyDuration), s.unchecked)
+	return slices.Concat(errorTexts(s.failures), errorTexts(s.hidden), s.describeFailedChecks(minNoteworthyDuration), s.unchecked.gaps)
 }
 
 func (s *passStatus) confirmedDifferences() []kafkameta.Difference {
@@ -194,11 +189,6 @@ func (a *alarmTracker) describeChanges(s *passStatus, changes *Changes) {
 	}
 	a.wasComplete = isComplete || (gaps == nil && a.wasComplete)
 	changes.Lines = append(changes.Lines, a.describeStuck(s)...)
-	if unchecked := s.lastingReservations(); len(unchecked) > len(before.lastingReservations()) {
-		for _, reservation := range unchecked {
-			changes.Lines = append(changes.Lines, reservation.Text)
-		}
-	}
 }
 
 // describeStuck returns a line when things of one kind get stuck or more of them do, and when none is left. Most kinds occur in

@@ -48,10 +48,11 @@ func BenchmarkWatchOnce(b *testing.B) {
 
 func measureWatch(b *testing.B, broker *fakeBroker, partitions int, flag string) {
 	address := fmt.Sprintf("--addr=%s:%d", broker.brokers[0].Host, broker.brokers[0].Port)
+	const allBehaviour = "what the brokers do: topic ids on disk, acting leaders, replicas on disk, "
 	for b.Loop() {
 		command := exec.CommandContext(b.Context(), "../../../bin/stalemate", "watch", "kafka", "--once", address, flag)
 		printed, err := command.CombinedOutput()
-		if err != nil || !strings.Contains(string(printed), fmt.Sprintf("(%d partitions); the topic ids on disk, acting leaders, replicas on disk and", partitions)) {
+		if err != nil || !strings.Contains(string(printed), fmt.Sprintf("of %d partitions", partitions)) || !strings.Contains(string(printed), allBehaviour) {
 			b.Fatalf("%v:\n%s", err, printed)
 		}
 		state := command.ProcessState

@@ -48,7 +48,7 @@ func (c *fakeKRaft) setTopicConfig(key, stored, parsed string) {
 }
 
 func TestWhatElseBrokersKnow(t *testing.T) {
-	const pass = "they also agree on topic configs, broker configs, ACLs and quotas"
+	const pass = "; topic configs, broker configs, ACLs, quotas;"
 	for _, test := range []struct {
 		name   string
 		change func(*fakeKRaft)
@@ -67,14 +67,14 @@ func TestWhatElseBrokersKnow(t *testing.T) {
 		{"no permission", func(c *fakeKRaft) {
 			c.b1().mayNotDescribeConfigs = true
 			c.b2().mayNotDescribeConfigs = true
-		}, "they also agree on ACLs and quotas", ""},
+		}, "; ACLs, quotas;", ""},
 	} {
 		for _, hasControllers := range []bool{true, false} {
 			inBubble(t, test.name, func(t *testing.T) {
 				c := newFakeKRaft(t, hasControllers)
 				test.change(c)
 				v := c.watchFor(50, c.tick)
-				got := strings.Join(v.Holds, "; ")
+				got := describePass(v)
 				if len(v.Causes) > 0 || v.Open != nil || v.Reservations != nil {
 					got = strings.Join(slices.Concat(v.Wrong, v.Open, kafkameta.Explanations(v.Differences)), "; ")
 				}

@@ -14,7 +14,7 @@
 //   - coverage.go keeps the account of the checks, reasons.go says why one is unknown, and judgement.go what a pass may claim.
 //   - cluster_hazards.go finds a missing or second controller, duplicates.go a second process of one broker, and
 //     restored.go a store that has gone back.
-//   - stuck.go and reservations.go have what a pass must not hide, and remedies.go decides when a remedy is safe.
+//   - stuck.go and reservations.go find and describe what is stuck, and remedies.go decides when a remedy is safe.
 //   - migration_hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
 //   - watch.go schedules the passes, alarms.go reports what changes, and verdict.go how the watch ended.
 //   - settled.go schedules the passes at the end of a run, and settled_quorum.go and settled_hangs.go add its hazards.

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
@@ -257,10 +258,13 @@ func (c *fakeCluster) watchFor(seconds int, beforeEachPass func()) Verdict {
 	return c.watch.Verdict(false)
 }
 
+// passWithout begins the outcome of a pass that names a check which it has not made.
+const passWithout = "PASS, without: "
+
 // expectOutcome checks a verdict by the line that the command would print first.
 func (c *fakeCluster) expectOutcome(v Verdict, want string) {
 	c.t.Helper()
-	got := "PASS: " + strings.Join(v.Holds, "; ")
+	got := "PASS: " + describePass(v)
 	switch {
 	case c.watch.Err() != nil:
 		got = "ERROR: " + c.watch.Err().Error()
@@ -269,12 +273,17 @@ func (c *fakeCluster) expectOutcome(v Verdict, want string) {
 	case v.Open != nil:
 		got = "UNDECIDED: " + strings.Join(v.Open, "; ")
 	case v.Reservations != nil:
-		got = "PASS, but " + v.Reservations[0].Text
+		got = "PASS, with the note: " + v.Reservations[0].Text
+	case strings.HasPrefix(want, passWithout):
+		got = passWithout + xslices.Find(v.NotChecked, func(text string) bool { return strings.HasPrefix(passWithout+text, want) })
 	}
 	if !strings.HasPrefix(got, want) {
 		c.t.Errorf("got %q, want it to begin with %q", got, want)
 	}
 }
+
+// describePass returns what a pass would claim, as one line.
+func describePass(v Verdict) string { return v.Holds + ": " + strings.Join(v.Compared, "; ") }
 
 // assign changes orders-0 in all copies.
 func (c *fakeCluster) assign(replicas, isr []int32) {

@@ -20,18 +20,16 @@ type judgement struct {
 	claims []kafkameta.Field
 	// gaps say what was not compared, and doubts what was compared without an answer. Both leave the result undecided.
 	gaps, doubts []string
-	// reservations and notes name the other checks that were not made.
-	reservations []Reservation
-	notes        []string
+	// notes name the other checks that were not made, such as those that the login may not make.
+	notes []string
 }
 
 // judge judges a status. It overlooks a difference that was last seen less than minAge ago.
 func (s *passStatus) judge(o Options, minAge time.Duration) judgement {
 	j := judgement{claims: s.claimableFields(func(kafkameta.Source) bool { return true })}
 	j.gaps = slices.Concat(errorTexts(s.failures), s.describeFailedChecks(0), xslices.ValuesByKey(s.unreadBrokers))
-	j.reservations = s.describeUnknown(kafkameta.NeedsReservation, 0)
-	for _, note := range s.describeUnknown(kafkameta.NeedsNote, 0) {
-		j.notes = append(j.notes, note.subject+", because "+note.reason)
+	for _, skipped := range s.describeUnknown(kafkameta.NeedsNote, 0) {
+		j.notes = append(j.notes, skipped.subject+", because "+skipped.reason)
 	}
 	if s.needsFullPass {
 		j.gaps = append(j.gaps, "the cluster changed just before the end, and was not compared in full again")
@@ -88,7 +86,7 @@ func errorTexts(errs []error) (texts []string) {
 
 func (s *passStatus) describeFailedChecks(minAge time.Duration) (texts []string) {
 	for _, failed := range s.describeUnknown(kafkameta.LeavesUndecided, minAge) {
-		texts = append(texts, failed.Text)
+		texts = append(texts, failed.sentence)
 	}
 	return texts
 }
@@ -101,8 +99,11 @@ type checksWithReason struct {
 	topics map[string]bool
 }
 
-// describeUnknown returns one sentence for each reason of a weight, among the checks that have been unknown for minAge.
-func (s *passStatus) describeUnknown(weight kafkameta.Weight, minAge time.Duration) (sentences []Reservation) {
+// unmadeChecks describes the unknown checks that have one reason. sentence has both subject and reason.
+type unmadeChecks struct{ subject, reason, sentence string }
+
+// describeUnknown returns one description for each reason of a weight, among the checks that have been unknown for minAge.
+func (s *passStatus) describeUnknown(weight kafkameta.Weight, minAge time.Duration) (sentences []unmadeChecks) {
 	byReason := map[kafkameta.Reason]checksWithReason{}
 	collect := func(reason kafkameta.Reason) checksWithReason {
 		if byReason[reason].fields == nil {
@@ -127,9 +128,9 @@ func (s *passStatus) describeUnknown(weight kafkameta.Weight, minAge time.Durati
 		if len(checks.fields) == 1 && checks.fields[wholeCopy] {
 			text = subject + " was not compared, because " + reason.Text
 		}
-		sentences = append(sentences, Reservation{Kind: Unchecked, Text: text, subject: subject, reason: reason.Text})
+		sentences = append(sentences, unmadeChecks{subject: subject, reason: reason.Text, sentence: text})
 	}
-	slices.SortFunc(sentences, func(a, b Reservation) int { return cmp.Compare(a.Text, b.Text) })
+	slices.SortFunc(sentences, func(a, b unmadeChecks) int { return cmp.Compare(a.sentence, b.sentence) })
 	return sentences
 }
 

@@ -29,7 +29,7 @@ type passStatus struct {
 	suspicions []suspicion
 	stuck      stuckThings
 	// unchecked are the checks of the controllers that could not be made, and needsRetry is set if another pass may be able to.
-	unchecked  []Reservation
+	unchecked  uncheckedControllers
 	needsRetry bool
 	// areVotersDenied means that the brokers have refused to describe the quorum.
 	areVotersDenied bool

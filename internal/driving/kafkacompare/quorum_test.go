@@ -124,12 +124,12 @@ func TestTheQuorumAndFencedBrokers(t *testing.T) {
 		{"healthy", func(*fakeKRaft) {}, "PASS: "},
 		{"an idle log that gets no empty records", func(c *fakeKRaft) { c.isStopped = true }, "PASS: "},
 		{"a controller is unregistered", func(c *fakeKRaft) { c.controller.commit(unregisterControllerRecord, kbin.AppendInt32(nil, 4)) }, "PASS: "},
-		{"a voter is gone", late(time.Hour, time.Hour, 3), "PASS, but the quorum has no spare voter: controller 3 has not fetched the log for at least 1h0m0s"},
-		{"a voter is behind", late(0, time.Hour, 3), "PASS, but the quorum has no spare voter: controller 3 has been behind for at least 1h0m0s"},
+		{"a voter is gone", late(time.Hour, time.Hour, 3), "UNDECIDED: the quorum has no spare voter: controller 3 has not fetched the log for at least 1h0m0s"},
+		{"a voter is behind", late(0, time.Hour, 3), "UNDECIDED: the quorum has no spare voter: controller 3 has been behind for at least 1h0m0s"},
 		{"one of five voters is gone", func(c *fakeKRaft) {
 			late(0, 0, 4, 5)(c)
 			late(time.Hour, time.Hour, 3)(c)
-		}, "PASS, but the quorum can lose only 1 more voter: controller 3"},
+		}, "UNDECIDED: the quorum can lose only 1 more voter: controller 3"},
 		{"a leader without a majority does not resign", func(c *fakeKRaft) {
 			late(time.Hour, time.Hour, 2, 3)(c)
 			c.isStopped = true
@@ -141,23 +141,23 @@ func TestTheQuorumAndFencedBrokers(t *testing.T) {
 		}, "FAIL: there is no active controller that the brokers reach"},
 		{"no broker fetches", func(c *fakeKRaft) { c.cutOff = []*fakeBroker{c.b1(), c.b2()} }, "FAIL: no broker follows the metadata log"},
 		{"the voters are hidden", func(c *fakeKRaft) { c.controller.mayNotDescribe = true },
-			"PASS, but the voters of the quorum were not checked, because "},
+			"PASS, without: the voters of the quorum, because "},
 		{"a fenced broker still leads", (*fakeKRaft).deposeBroker1, "FAIL: broker 1 is behind "},
 		{"a fenced broker is gone", func(c *fakeKRaft) {
 			c.register(4, "b4", true)
 			c.b1().registered = []kmsg.DescribeClusterResponseBroker{{NodeID: 4, Host: "b4", Port: 9092, IsFenced: true}}
-		}, "PASS, but broker 4 has been a registration without a broker for at least "},
+		}, "UNDECIDED: broker 4 has been a registration without a broker for at least "},
 		{"its address has passed to another broker", func(c *fakeKRaft) {
 			c.register(4, "b1", true)
 			c.b1().registered = []kmsg.DescribeClusterResponseBroker{{NodeID: 4, Host: "b1", Port: 9092, IsFenced: true}}
-		}, "PASS, but broker 4 has been a registration without a broker for at least "},
+		}, "UNDECIDED: broker 4 has been a registration without a broker for at least "},
 		{"KRaft leaves no stray log", func(c *fakeKRaft) { c.b2().logs["old"] = 0 }, "FAIL: divergent: broker 2 still has a replica of old-0, which was deleted"},
 		{"a fenced broker knows it", func(c *fakeKRaft) {
 			c.register(2, "b2", true)
 			c.setOrders(1, 4, []int32{1, 2}, []int32{1})
 			c.b1().brokers = c.b1().brokers[:1]
 			c.b2().brokers = c.b2().brokers[:1]
-		}, "PASS, but broker 2 has been fenced for at least"},
+		}, "UNDECIDED: broker 2 has been fenced for at least"},
 		{"a partition has no leader", func(c *fakeKRaft) { c.setOrders(-1, 5, []int32{1, 2}, []int32{}) }, "UNDECIDED: orders-0 has had no leader for at least "},
 	} {
 		for _, hasControllers := range []bool{true, false} {

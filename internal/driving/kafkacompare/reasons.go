@@ -19,7 +19,7 @@ var (
 )
 
 var (
-	lacksDescribeOnCluster = kafkameta.Reason{Text: errQuorumDenied.Error(), Weight: kafkameta.NeedsReservation}
+	lacksDescribeOnCluster = reasonForNote(errQuorumDenied.Error())
 	lacksDescribeConfigs   = reasonForNote("this user lacks the ACL DescribeConfigs on the cluster and on topics")
 
 	// missingPermissions has the reason for each field whose request was denied.
@@ -52,9 +52,9 @@ func reasonFor(field kafkameta.Field, err error) kafkameta.Reason {
 	case isDenial(err) && needsPermission:
 		return permission
 	case errors.Is(err, kerr.KafkaStorageError):
-		return kafkameta.Reason{Text: "a log folder is offline", Weight: kafkameta.NeedsReservation}
+		return kafkameta.Reason{Text: "a log folder is offline", Weight: kafkameta.LeavesUndecided}
 	case errors.Is(err, errThrottled):
-		return kafkameta.Reason{Text: err.Error(), Weight: kafkameta.NeedsReservation}
+		return kafkameta.Reason{Text: err.Error(), Weight: kafkameta.LeavesUndecided}
 	case field == kafkameta.FieldACL && errors.Is(err, kerr.SecurityDisabled):
 		return kafkameta.Reason{Weight: kafkameta.NeedsNoMention} // there is no authorizer
 	case errors.Is(err, errUnsupported), field.IsSetting() && isAnyOf(err, kerr.UnsupportedVersion, kerr.InvalidRequest, kerr.PolicyViolation):
@@ -66,7 +66,7 @@ func reasonFor(field kafkameta.Field, err error) kafkameta.Reason {
 	}
 	// Kafka gives this answer while it creates a replica, but the followers of other products always do.
 	if field == kafkameta.FieldReplicaTopicID && errors.Is(err, kerr.NotLeaderForPartition) {
-		reason.Weight = kafkameta.NeedsReservation
+		reason.Weight = kafkameta.NeedsNote
 	}
 	return reason
 }

@@ -33,7 +33,7 @@ func TestWhatBrokersDoWhileTheirMetadataAgrees(t *testing.T) {
 			c.b2().logs = nil
 			c.b2().ledTopic = "orders"
 		}, "FAIL: divergent: broker 2 still acts as the leader"},
-		{"a stray log", func(c *fakeCluster) { c.b2().logs["old"] = 0 }, "PASS, but broker 2 has kept a log of old-0 for at least 1m10s"},
+		{"a stray log", func(c *fakeCluster) { c.b2().logs["old"] = 0 }, "PASS, with the note: broker 2 has kept a log of old-0 for at least 1m10s"},
 		{"a missing log", func(c *fakeCluster) { c.b2().logs = map[string]int64{} }, "FAIL: divergent: broker 2 has not created the assigned replica of orders-0"},
 		{"another topic id", func(c *fakeCluster) { c.b2().hasOtherID = true }, "FAIL: divergent: broker 2 has another topic id on disk for orders-0"},
 		{"a short ISR", func(c *fakeCluster) { c.assign([]int32{1, 2}, []int32{1}) }, "FAIL: divergent: broker 2 is up, but never joined the ISR of orders-0"},
@@ -41,7 +41,7 @@ func TestWhatBrokersDoWhileTheirMetadataAgrees(t *testing.T) {
 		{"an observer", func(c *fakeCluster) {
 			c.assign([]int32{1, 2}, []int32{1})
 			c.b2().isConfluent = true
-		}, "PASS, but broker 2 is outside the ISR of orders-0, although it has all records"},
+		}, "PASS, with the note: broker 2 is outside the ISR of orders-0, although it has all records"},
 		{"an observer that copies nothing", func(c *fakeCluster) {
 			c.assign([]int32{1, 2}, []int32{1})
 			c.b2().isConfluent = true
@@ -50,17 +50,17 @@ func TestWhatBrokersDoWhileTheirMetadataAgrees(t *testing.T) {
 		{"a refusal that looks like no logs", func(c *fakeCluster) {
 			c.b1().listsNoLogs = true
 			c.b2().listsNoLogs = true
-		}, "PASS, but the replicas on disk were not checked, because this user lacks the ACL Describe"},
+		}, "PASS, without: the replicas on disk, because this user lacks the ACL Describe"},
 		{"the log of a hidden topic is not stray", func(c *fakeCluster) {
 			c.b2().logs["secret"] = 0
 			c.b2().denied = "secret"
 		}, "UNDECIDED: this user may not describe 1 topic, such as secret"},
-		{"hidden logs", func(c *fakeCluster) { c.b1().logs = nil }, "PASS, but the replicas on disk of broker 1 were not checked, because this user lacks the ACL Describe"},
+		{"hidden logs", func(c *fakeCluster) { c.b1().logs = nil }, "PASS, without: the replicas on disk of broker 1, because this user lacks the ACL Describe"},
 		{"a failed disk that the metadata knows of", func(c *fakeCluster) {
 			c.assign([]int32{1, 2}, []int32{1})
 			c.b2().hasOfflineFolder = true
 			c.b2().topics[0].Partitions[0].OfflineReplicas = []int32{2}
-		}, "PASS, but the replicas on disk of broker 2 were not checked, because a log folder is offline"},
+		}, "UNDECIDED: the replicas on disk of broker 2 were not checked, because a log folder is offline"},
 	} {
 		for suffix, configure := range map[string]func(*Options){"": nil, " without ZooKeeper": withoutZooKeeper} {
 			inBubble(t, test.name+suffix, func(t *testing.T) {
@@ -103,7 +103,7 @@ func TestARefusedCheckIsNamedAndNotRepeated(t *testing.T) {
 		for range 5 {
 			v = c.watchFor(1, nil)
 		}
-		holds := strings.Join(v.Holds, "; ")
+		holds := describePass(v)
 		isNamed := slices.Contains(v.NotChecked, "the topic ids on disk of 1 topic in broker 1, because this user lacks the ACL Read")
 		if strings.Contains(holds, "on disk") || !strings.Contains(holds, "acting leaders") || !isNamed || c.b1().refusals != 2 {
 			t.Errorf("got %q and %q after %d refusals", holds, v.NotChecked, c.b1().refusals)
@@ -127,7 +127,7 @@ func TestABrokerThatCatchesUpInTurnsRaisesNoAlarmUntilItStops(t *testing.T) {
 		c.assign([]int32{1, 2}, []int32{1})
 		c.addSecondTopic("waits-for-its-turn")
 		v := c.watchFor(200, func() { c.b2().logs["orders"]++ })
-		c.expectOutcome(v, "PASS, but broker 2 is still catching up on orders-0 and waits-for-its-turn-0")
+		c.expectOutcome(v, "PASS, with the note: broker 2 is still catching up on orders-0 and waits-for-its-turn-0")
 		if !c.watch.IsReady() {
 			t.Error("--once would wait for the end of the reassignment")
 		}
@@ -151,7 +151,7 @@ func TestAQuotaDelaysTheCheckOfTopicIDsOrIsNamed(t *testing.T) {
 			b.hasOtherID = true
 		},
 		"PASS: 2 brokers agree": func(b *fakeBroker) { b.fetchQuota = 80 },
-		"PASS, but the topic ids on disk of broker 1 were not checked, because a quota throttles this client": func(b *fakeBroker) { b.fetchQuota = 1 },
+		"UNDECIDED: the topic ids on disk of broker 1 were not checked, because a quota throttles this client": func(b *fakeBroker) { b.fetchQuota = 1 },
 	} {
 		inBubble(t, want, func(t *testing.T) {
 			c := newFakeCluster(t)

@@ -12,14 +12,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Reservation is something that a pass must not hide: a thing that is stuck, or a check that could not be made.
+// Reservation names the things that are stuck in one way. It leaves the result undecided, unless its kind is normal.
 type Reservation struct {
 	Kind ReservationKind
-	// Text can follow "PASS, but". Explanation and Remedy are as in kafkameta.Cause, and may be empty.
+	// Text is a sentence. Explanation and Remedy are as in kafkameta.Cause, and may be empty.
 	Text, Explanation, Remedy string
 	Items                     []StuckItem
-	// subject and reason are the two parts of Text, for checks that were not made.
-	subject, reason string
 }
 
 // StuckItem is a partition, a topic or a node, with how long it has been stuck at least.
@@ -31,9 +29,9 @@ type StuckItem struct {
 // ReservationKind is the kind of a Reservation. Its text appears in JSON and in metrics.
 type ReservationKind string
 
-// The kinds of reservations. All but Unchecked are about things that are stuck.
+// The kinds of reservations.
 const (
-	NoLeader     ReservationKind = "no-leader"     // A partition has no leader. This leaves the result undecided.
+	NoLeader     ReservationKind = "no-leader"     // A partition has no leader.
 	VoterGone    ReservationKind = "voter-gone"    // A controller of the quorum does not fetch the log.
 	VoterBehind  ReservationKind = "voter-behind"  // A controller of the quorum fetches the log, but does not reach its end.
 	Reassignment ReservationKind = "reassignment"  // A reassignment waits for a broker that is not alive.
@@ -44,8 +42,11 @@ const (
 	StrayLog     ReservationKind = "stray-log"     // A broker with ZooKeeper keeps a replica that is not assigned to it.
 	CatchingUp   ReservationKind = "catching-up"   // A replica is out of sync, but its broker is copying records.
 	Observer     ReservationKind = "observer"      // A replica has all records, but stays outside the ISR, as Confluent's observers do.
-	Unchecked    ReservationKind = "unchecked"     // A check could not be made, for example because a permission is missing.
 )
+
+// isNormal reports whether a healthy cluster can stay in such a state for hours. For example, a controller with ZooKeeper
+// never tells a broker to delete a replica that was moved away while the broker was down.
+func (k ReservationKind) isNormal() bool { return k == StrayLog || k == CatchingUp || k == Observer }
 
 // stuckKinds are in the order of a result.
 var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, StrayLog, CatchingUp, Observer}
@@ -102,8 +103,7 @@ var stuckExplanations = map[ReservationKind]string{
 // reservationFor returns the reservation for some things that are stuck in one way.
 func reservationFor(way stuckThing, items []StuckItem) Reservation {
 	r := Reservation{Kind: way.kind, Text: describeStuck(way, items), Explanation: stuckExplanations[way.kind], Items: items}
-	mayBeNormal := way.kind == CatchingUp || way.kind == Observer
-	if !mayBeNormal {
+	if !way.kind.isNormal() {
 		r.Remedy = cmp.Or(way.remedy, kafkameta.NoSafeRemedy)
 	}
 	return r
@@ -134,24 +134,25 @@ func describeStuck(way stuckThing, items []StuckItem) string {
 	return strings.NewReplacer("{names}", english.List(abbreviateNames(names)), "{detail}", way.detail, "{age}", "for at least "+age.Round(time.Second).String()).Replace(sentence)
 }
 
-// findUncheckedControllers returns the checks of the controllers that a pass could not make.
-func (r *passData) findUncheckedControllers() (reservations []Reservation) {
-	add := func(format, detail string) {
-		reservations = append(reservations, Reservation{Kind: Unchecked, Text: fmt.Sprintf(format, detail)})
-	}
-	if errors.Is(r.quorumErr, errQuorumDenied) && r.log != nil {
-		add("the voters of the quorum were not checked, because %s", "the controllers' login lacks the ACL Describe on the cluster")
-	}
-	if r.hasUnexplainedQuorumError() || errors.Is(r.quorumErr, errQuorumUnsupported) {
-		add("the voters of the quorum were not checked: %s", r.quorumErr.Error())
+// uncheckedControllers are the checks of the controllers that a pass could not make. Only gaps leave a watch undecided.
+type uncheckedControllers struct{ gaps, notes []string }
+
+func (r *passData) findUncheckedControllers() (unchecked uncheckedControllers) {
+	switch {
+	case errors.Is(r.quorumErr, errQuorumDenied) && r.log != nil:
+		unchecked.notes = []string{"the voters of the quorum, because the controllers' login lacks the ACL Describe on the cluster"}
+	case errors.Is(r.quorumErr, errQuorumUnsupported):
+		unchecked.notes = []string{fmt.Sprintf("the voters of the quorum (%v)", r.quorumErr)}
+	case r.hasUnexplainedQuorumError():
+		unchecked.gaps = []string{fmt.Sprintf("the voters of the quorum were not checked: %v", r.quorumErr)}
 	}
 	// If the leader has described its voters, they show better than this whether a controller is missing.
 	if r.quorum == nil && r.log != nil {
 		for _, address := range r.controllers.unread() {
-			add("the controller at %s gave no usable answer", address)
+			unchecked.gaps = append(unchecked.gaps, "the controller at "+address+" gave no usable answer")
 		}
 	}
-	return reservations
+	return unchecked
 }
 
 func (r *passData) hasUnexplainedQuorumError() bool {

@@ -189,9 +189,6 @@ func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkam
 	if len(unconfirmed) > 0 {
 		result.Gaps = append(result.Gaps, "the copies never agreed on the "+unconfirmed[0].Item.String()+", but kept changing")
 	}
-	for _, reservation := range j.reservations {
-		result.NotCompared = append(result.NotCompared, reservation.subject+", because "+reservation.reason)
-	}
 	result.NotCompared = append(result.NotCompared, j.notes...)
 	s.addHangs()
 	s.addQuorumResult(r, status)

@@ -146,8 +146,8 @@ var brokenClusters = []brokenCluster{
 	{"replicas on disk", true, func(c *fakeKRaft) { c.b2().logs["old"] = 0 }},
 	{"replicas on disk", false, func(c *fakeKRaft) { c.b2().logs = map[string]int64{} }},
 	{"in-sync replicas", true, func(c *fakeKRaft) { c.setOrders(1, 4, []int32{1, 2}, []int32{1}) }},
-	{"agree on topics", false, func(c *fakeKRaft) { c.b2().addTopic("old") }},
-	{"agree on topics", true, func(c *fakeKRaft) { c.b2().topics[0].Partitions[0].LeaderEpoch-- }},
+	{"topics", false, func(c *fakeKRaft) { c.b2().addTopic("old") }},
+	{"topics", true, func(c *fakeKRaft) { c.b2().topics[0].Partitions[0].LeaderEpoch-- }},
 	{"broker configs", false, func(c *fakeKRaft) { c.setFetchers(c.b2()) }},
 	{"topic configs", true, func(c *fakeKRaft) {
 		c.setTopicConfig("retention.ms", "5", "5")
@@ -229,7 +229,7 @@ func TestNoReplacedResponseLetsAWatchClaimWhatIsBroken(t *testing.T) {
 		c := broken.start(t, tamper)
 		c.endsWhenReady = true
 		v := c.watchFor(12, c.tick)
-		if holds := strings.Join(v.Holds, "; "); c.watch.Err() == nil && v.Wrong == nil && v.Open == nil && strings.Contains(holds, broken.claim) {
+		if holds := describePass(v); c.watch.Err() == nil && v.Wrong == nil && v.Open == nil && strings.Contains(holds, broken.claim) {
 			t.Errorf("PASS: %s", holds)
 		}
 	})
@@ -249,7 +249,7 @@ func TestNoReplacedResponseLetsARunClaimWhatIsBroken(t *testing.T) {
 			return
 		}
 		isClaimed := func(field kafkameta.Field) bool {
-			return strings.TrimPrefix(broken.claim, "agree on ") == field.Plural()
+			return broken.claim == field.Plural()
 		}
 		if slices.ContainsFunc(settled.Fields, isClaimed) || (broken.claim == "voters" && settled.NotCompared == nil) {
 			t.Errorf("PASS with %v, without %v", settled.Fields, settled.NotCompared)

@@ -15,14 +15,15 @@ import (
 // busy cluster always has younger ones.
 const minNoteworthyDuration = 3 * time.Second
 
-// Verdict is how a watch ended. If Wrong and Open are empty, Holds says what agrees.
+// Verdict is how a watch ended. If Wrong and Open are empty, Holds says which copies agree, and Compared on what.
 type Verdict struct {
-	Holds, Wrong, Open, NotChecked []string
+	Holds                             string
+	Compared, Wrong, Open, NotChecked []string
 	// Causes has the sentences of Wrong, grouped by the defect that explains them.
 	Causes []kafkameta.Cause
 	// Gaps are the part of Open that says which copies could not be read.
 	Gaps []string
-	// NamesListener means that Holds says through which listener the brokers were asked.
+	// NamesListener means that Compared says through which listener the brokers were asked.
 	NamesListener bool
 	Phase         Phase
 	Differences   []kafkameta.Difference
@@ -46,8 +47,10 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 		minAge = minNoteworthyDuration
 	}
 	j := s.judge(w.options, minAge)
-	v := Verdict{Phase: s.phase, Rollback: describeRollback(s), Holds: describeAgreement(s, j.claims), Gaps: j.gaps, NamesListener: s.listener != ""}
-	v.NotChecked = slices.Concat(j.notes, describeUnchecked(s, w.options))
+	v := Verdict{Phase: s.phase, Rollback: describeRollback(s), Compared: describeAgreement(s, j.claims), NamesListener: s.listener != ""}
+	v.Holds = fmt.Sprintf("%s agree on the metadata of %s", kafkameta.NameCopies(s.copies), english.Count(s.partitions, "partition"))
+	v.Gaps = slices.Concat(j.gaps, s.unchecked.gaps)
+	v.NotChecked = slices.Concat(j.notes, s.unchecked.notes, describeUnchecked(s, w.options))
 	w.addFindings(&v, sinceStart)
 	if v.Gaps == nil && len(s.copies) < 2 {
 		v.Gaps = []string{"only one copy of the metadata was read, so there was nothing to compare"}
@@ -61,7 +64,12 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 		}
 		return false
 	})
-	v.Reservations = slices.Concat(s.stuck.reservations(), j.reservations, s.unchecked)
+	v.Reservations = s.stuck.reservations()
+	for _, stuck := range v.Reservations {
+		if !stuck.Kind.isNormal() && !slices.Contains(v.Open, stuck.Text) {
+			v.Open = append(v.Open, stuck.Text)
+		}
+	}
 	for _, suspected := range s.suspicions {
 		if suspected.lasted >= minAge {
 			v.Open = slices.Insert(v.Open, 0, suspected.Text) // it is the cause of any gap
@@ -148,7 +156,7 @@ func (w *Watch) Progress() string {
 	return fmt.Sprintf("%s; waiting to see whether that lasts for %s (--page-after)", finding, w.options.MaxDelay)
 }
 
-// describeAgreement names only the fields of which every check was made, with the copies that had them.
+// describeAgreement lists what was compared, in a few lines. It names only the fields of which every check was made, with the copies that had them.
 func describeAgreement(s *passStatus, claims []kafkameta.Field) (sentences []string) {
 	var common, settings, behaviour []string
 	for _, field := range claims {
@@ -162,12 +170,12 @@ func describeAgreement(s *passStatus, claims []kafkameta.Field) (sentences []str
 			common = append(common, field.Plural())
 		}
 	}
-	sentences = append(sentences, fmt.Sprintf("%s agree on %s (%s)", kafkameta.NameCopies(s.copies), english.List(common), english.Count(s.partitions, "partition")))
-	if behaviour != nil {
-		sentences = append(sentences, "the "+english.List(behaviour)+" match that")
-	}
+	sentences = []string{strings.Join(common, ", ")}
 	if settings != nil {
-		sentences = append(sentences, "they also agree on "+english.List(settings))
+		sentences = append(sentences, strings.Join(settings, ", "))
+	}
+	if behaviour != nil {
+		sentences = append(sentences, "what the brokers do: "+strings.Join(behaviour, ", "))
 	}
 	var onlyInStores []string
 	for _, field := range s.claimableFields(func(source kafkameta.Source) bool { return source.Kind != kafkameta.Broker }) {
@@ -176,7 +184,7 @@ func describeAgreement(s *passStatus, claims []kafkameta.Field) (sentences []str
 		}
 	}
 	if onlyInStores != nil {
-		sentences = append(sentences, "ZooKeeper and the log also agree on "+english.List(onlyInStores))
+		sentences = append(sentences, "in ZooKeeper and the log: "+strings.Join(onlyInStores, ", "))
 	}
 	if s.controller != "" {
 		sentences = append(sentences, s.controller)

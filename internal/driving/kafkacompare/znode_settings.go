@@ -53,7 +53,7 @@ func (s *zooKeeperState) readSettings(ctx context.Context, t *znodeTree, within 
 			s.hidden = append(s.hidden, fmt.Errorf("%s were not compared: %w", field.Plural(), err))
 			s.Reasons[kafkameta.Subject{Field: field}] = reasonForNote("an ACL of ZooKeeper hides them; only Kafka's own user may read them (--user)")
 		case isBrokenStore(err) && !s.isCopiedToLog():
-			s.Reasons[kafkameta.Subject{Field: field}] = kafkameta.Reason{Text: err.Error(), Weight: kafkameta.NeedsReservation}
+			s.Reasons[kafkameta.Subject{Field: field}] = reasonForNote(err.Error())
 		case err != nil:
 			return err
 		default:

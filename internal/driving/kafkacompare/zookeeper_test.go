@@ -25,13 +25,13 @@ func TestZooKeeperAgainstTheBrokers(t *testing.T) {
 		change func(*fakeCluster)
 		want   string
 	}{
-		{"healthy", func(*fakeCluster) {}, "PASS: ZooKeeper and 2 brokers agree on topics, topic ids, partition counts, leaders, replicas, ISRs and brokers (1 partition)"},
+		{"healthy", func(*fakeCluster) {}, "PASS: ZooKeeper and 2 brokers agree on the metadata of 1 partition: topics, topic ids, partition counts, leaders, replicas, ISRs, brokers;"},
 		{"all brokers are wrong", setZnode(ordersState, `{"controller_epoch":3,"leader":2,"leader_epoch":5,"isr":[1,2]}`), "FAIL: broker 1 and broker 2 are behind ZooKeeper"},
 		{"no topic id", setZnode("/brokers/topics/orders", `{"partitions":{"0":[1,2]}}`), "FAIL: divergent"},
 		{"another address", setZnode("/brokers/ids/2", `{"endpoints":["CLIENT://[::1]:9092"]}`), "FAIL: divergent"},
 		{"a topic that no broker has", setZnode("/brokers/topics/new", `{"partitions":{"0":[1]}}`), "FAIL: divergent"},
 		{"a state znode is gone", func(c *fakeCluster) { delete(c.zooKeeper.data, ordersState) }, "FAIL: divergent"},
-		{"a topic waits for its first replica", setZnode("/brokers/topics/new", `{"partitions":{"0":[7]}}`), "PASS"},
+		{"a topic waits for its first replica", setZnode("/brokers/topics/new", `{"partitions":{"0":[7]}}`), "UNDECIDED: the creation of new has been open"},
 		{"a deletion is under way", func(c *fakeCluster) {
 			c.zooKeeper.data["/brokers/topics/old"] = `{"partitions":{"0":[1]}}`
 			c.zooKeeper.data["/admin/delete_topics/old"] = ""

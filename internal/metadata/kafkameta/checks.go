@@ -26,7 +26,6 @@ type Weight uint8
 // The weights, the heaviest first.
 const (
 	LeavesUndecided Weight = iota
-	NeedsReservation
 	NeedsNote
 	// NeedsNoMention is for a check that only follows from another finding, or that does not apply to this cluster.
 	NeedsNoMention
@@ -75,7 +74,7 @@ func (c *comparison) noteUnanswered(held *Copy, item Item) {
 	}
 	// Plugins and managed services fail requests for settings in ways of their own, which must not stop a healthy cluster.
 	if item.Field.IsSetting() {
-		reason.Weight = max(reason.Weight, NeedsReservation)
+		reason.Weight = max(reason.Weight, NeedsNote)
 	}
 	c.noteUnknown(held, item, reason)
 }
