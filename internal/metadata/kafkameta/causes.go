@@ -13,14 +13,24 @@ import (
 // Cause is one defect, with the findings that follow from it.
 type Cause struct {
 	Text        string   `json:"text"`                  // The defect, in words.
+	Nodes       []string `json:"nodes,omitempty"`       // The nodes at fault. There are none if the defect is of the whole cluster.
 	Explanation string   `json:"explanation,omitempty"` // What is known of its cause or its danger.
 	Remedy      string   `json:"remedy,omitempty"`      // A tested remedy, or that no safe remedy is known.
 	Effects     []string `json:"effects,omitempty"`     // The other findings that the defect explains.
+
+	// Roots are the symptoms that show the defect itself, and Consequences are the symptoms that follow from it.
+	Roots, Consequences []Symptom `json:"-"`
+	// IsHazard means that the defect was found by itself, and not inferred from the way in which copies differ.
+	IsHazard bool `json:"-"`
+	// Examples are the first differences that the defect explains.
+	Examples []Difference `json:"-"`
 
 	// suspects are the copies that the defect makes wrong about topics or leaders. explainsAll is set if any may be.
 	suspects    []Source
 	explainsAll bool
 }
+
+const maxExamples = 20
 
 // IsOfMetadata reports whether the defect makes brokers wrong about topics or leaders.
 func (c *Cause) IsOfMetadata() bool { return c.explainsAll || c.suspects != nil }
@@ -37,12 +47,16 @@ func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 	for _, h := range hazards {
 		if h.ExplainsDifferences && root >= 0 {
 			causes[root].Effects = append(causes[root].Effects, h.Text)
+			causes[root].Consequences = append(causes[root].Consequences, h.Symptoms()...)
 			continue
 		}
 		if h.ExplainsDifferences {
 			root = len(causes)
 		}
-		causes = append(causes, Cause{Text: h.Text, Explanation: h.Explanation, Remedy: cmp.Or(h.Remedy, NoSafeRemedy), explainsAll: h.ExplainsDifferences})
+		causes = append(causes, Cause{
+			Text: h.Text, Nodes: h.Nodes, Explanation: h.Explanation, Remedy: cmp.Or(h.Remedy, NoSafeRemedy),
+			Roots: h.Symptoms(), IsHazard: true, explainsAll: h.ExplainsDifferences,
+		})
 	}
 	var explained, others []Difference
 	for _, d := range differences {
@@ -54,11 +68,17 @@ func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
 	}
 	if root >= 0 {
 		causes[root].Effects = append(causes[root].Effects, Summaries(explained)...)
+		causes[root].Consequences = addSymptoms(causes[root].Consequences, explained)
+		causes[root].Examples = firstExamples(explained)
 	}
 	for _, found := range groupByDefect(others) {
 		causes = append(causes, found.asCause())
 	}
 	return causes
+}
+
+func firstExamples(differences []Difference) []Difference {
+	return slices.Clone(differences[:min(len(differences), maxExamples)])
 }
 
 // Explanations returns the explanations of some differences, each once. It leaves out the differences that one of the hazards explains.
@@ -150,6 +170,14 @@ func (f *defect) asCause() Cause {
 	slices.SortFunc(f.suspects, compareSources)
 	sentences := append(Summaries(f.roots), Summaries(f.effects)...)
 	cause := Cause{Text: sentences[0], Explanation: explanations[f.kind], Remedy: NoSafeRemedy, Effects: sentences[1:]}
+	cause.Roots = addSymptoms(nil, f.roots)
+	cause.Consequences = addSymptoms(nil, f.effects)
+	cause.Examples = firstExamples(append(firstExamples(f.roots), firstExamples(f.effects)...))
+	cause.Nodes = xslices.ConvertAll(f.suspects, func(s Source) string { return s.Name })
+	// What all brokers have wrong is the fault of none of them.
+	if f.isOfMetadata && f.isOfAllBrokers && len(f.suspects) > 1 {
+		cause.blame("")
+	}
 	if f.isOfMetadata || f.roots[0].Item.Field == FieldActingLeader {
 		cause.suspects = f.suspects
 		cause.explainsAll = f.kind == tie
@@ -160,6 +188,17 @@ func (f *defect) asCause() Cause {
 	if hasOneLeader && len(f.suspects) > 1 {
 		cause.Text = "divergent: " + nameSources(f.suspects) + " copy no records from their leader, " + leader.Name
 		cause.Effects = sentences
+		cause.blame(leader.Name)
 	}
 	return cause
+}
+
+// blame puts another node in the place of the nodes that differ, whose symptoms become consequences. "" blames no node.
+func (c *Cause) blame(node string) {
+	c.Nodes = nil
+	if node != "" {
+		c.Nodes = []string{node}
+	}
+	c.Consequences = append(c.Consequences, c.Roots...)
+	c.Roots = []Symptom{{Kind: c.Roots[0].Kind, Node: node}}
 }

@@ -1,6 +1,6 @@
 package kafkameta
 
-// HazardKind is the kind of a Hazard. Its text is also the key of its alarm. In Go, package kafkacompare has the kinds.
+// HazardKind is the kind of a Hazard. Its text also begins the key of its alarm. In Go, package kafkacompare has the kinds.
 type HazardKind string
 
 // Hazard is a state that breaks the cluster, a migration or its rollback, although all copies may agree.

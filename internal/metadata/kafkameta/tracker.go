@@ -2,6 +2,7 @@ package kafkameta
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -55,6 +56,7 @@ type trackedDeviation struct {
 	sightings   int
 	proofs      int // sightings in a row that proved a divergence
 	isConfirmed bool
+	isUnapplied bool
 	// wasConfirmed stays set if the copy changes to another wrong value, which has to be confirmed anew.
 	wasConfirmed bool
 }
@@ -84,6 +86,7 @@ func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 			}
 			tracked.reference = cmp.Or(d.witness, d.Reference)
 			tracked.seenAt = ended
+			tracked.isUnapplied = v.cause == notApplied
 			open[key] = tracked
 		}
 		t.countSighting(d, open, began)
@@ -207,4 +210,13 @@ func (t *Tracker) OpenItems() map[Item]bool {
 		items[key.item] = items[key.item] || tracked.wasConfirmed
 	}
 	return items
+}
+
+// OpenSymptoms returns the symptoms of all that has differed and was not seen to agree again, whether it is confirmed or not.
+func (t *Tracker) OpenSymptoms() []Symptom {
+	symptoms := map[Symptom]bool{}
+	for key, tracked := range t.open {
+		symptoms[Symptom{Kind: symptomKind(key.item.Field, tracked.isUnapplied), Node: key.source.Name}] = true
+	}
+	return slices.Collect(maps.Keys(symptoms))
 }
