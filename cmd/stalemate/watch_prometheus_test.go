@@ -131,10 +131,11 @@ func prometheusReads(t *testing.T, bootstrap string) {
 		t.Errorf("%s: Prometheus answers %s", what, said)
 	}
 	for _, query := range exampleQueries(t) {
-		await(query, "/api/v1/query?query="+url.QueryEscape(query), func(answer string) bool { return strings.Contains(answer, `"value":[`) })
+		needsAlarm := strings.Contains(query, "stalemate_kafka_alarm")
+		await(query, "/api/v1/query?query="+url.QueryEscape(query), func(answer string) bool { return needsAlarm || strings.Contains(answer, `"value":[`) })
 	}
 	await("alerts", "/api/v1/rules", func(answer string) bool {
-		return strings.Count(answer, `"health":"ok"`) == strings.Count(answer, `"type":"alerting"`) && strings.Contains(answer, "KafkaBrokerStale")
+		return strings.Count(answer, `"health":"ok"`) == strings.Count(answer, `"type":"alerting"`) && strings.Contains(answer, "KafkaDefect")
 	})
 	if r, err := http.Get("http://" + metrics + "/healthz"); err != nil || r.StatusCode != http.StatusOK {
 		t.Errorf("/healthz: %v, %v", r, err)

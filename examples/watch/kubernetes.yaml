@@ -52,12 +52,11 @@ spec:
             - kafka
             - --addr=kafka-bootstrap:9093
             - --command-config=/etc/stalemate/client.properties
-            - --all-metadata
             - --listen=:9404
             - --store=/evidence
           ports:
             - {name: metrics, containerPort: 9404}
-          startupProbe: # it waits for the first answers
+          startupProbe: # it succeeds also while no broker answers
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 2
             failureThreshold: 60

@@ -19,16 +19,18 @@ import (
 
 // watched is a watch of brokers that say what a test lets them say, one round a second.
 type watched struct {
-	t        *testing.T
-	judge    watch.Judge
-	alarms   watch.Alarms
+	t     *testing.T
+	judge watch.Judge
+	story watch.Story
+	// open has the keys of the alarms that have begun.
+	open     map[string]bool
 	evidence *KafkaEvidence
 	rounds   []watch.Round
 }
 
 func newWatched(t *testing.T, pageAfter time.Duration) *watched {
 	w := &watched{
-		t: t, judge: watch.Judge{PageAfter: pageAfter}, alarms: watch.Alarms{PageAfter: pageAfter},
+		t: t, judge: watch.Judge{PageAfter: pageAfter}, open: map[string]bool{},
 		evidence: NewKafkaEvidence(t.TempDir(), &kafka.Watcher{Cluster: "c", Began: time.Now()}, pageAfter),
 	}
 	return w
@@ -42,11 +44,32 @@ func (w *watched) say(answers ...watch.Answer) map[string]string {
 	w.rounds = append(w.rounds, r)
 	w.evidence.Heard(r)
 	s := w.judge.Round(r.Asked, r.Arrived, answers)
-	folders, err := w.evidence.Next(w.t.Context(), s, w.alarms.Next(s))
+	folders, err := w.evidence.Next(w.t.Context(), s, w.changedAlarms(s))
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	return folders
+}
+
+// changedAlarms gives each broker one alarm for all its findings.
+func (w *watched) changedAlarms(s *watch.State) (changed []watch.Alarm) {
+	w.story.Next(s)
+	open := map[string]bool{}
+	for _, f := range w.story.Unresolved() {
+		key := fmt.Sprint("broker-", f.Broker)
+		if !w.open[key] && !open[key] {
+			own := slices.DeleteFunc(w.story.Confirmed(), func(other watch.Finding) bool { return other.Broker != f.Broker })
+			changed = append(changed, watch.Alarm{Key: key, Text: f.String(), Findings: own})
+		}
+		open[key] = true
+	}
+	for key := range w.open {
+		if !open[key] {
+			changed = append(changed, watch.Alarm{Key: key, Over: true})
+		}
+	}
+	w.open = open
+	return changed
 }
 
 // verdict ends the evidence and checks the newest run.

@@ -25,6 +25,12 @@ type Notice struct {
 	Cluster string `json:"cluster"`
 	// Text says in a sentence what changed. Chat services expect a field of this name.
 	Text string `json:"text"`
+	// Nodes are the nodes at fault. Explanation is what is known of the cause or its danger, and Remedy what is safe to do.
+	Nodes       []string `json:"nodes,omitempty"`
+	Explanation string   `json:"explanation,omitempty"`
+	Remedy      string   `json:"remedy,omitempty"`
+	// Effects are the other findings that the cause explains.
+	Effects []string `json:"effects,omitempty"`
 	// Proof is an example of what was seen.
 	Proof string    `json:"proof,omitempty"`
 	Time  time.Time `json:"time"`
@@ -148,6 +154,7 @@ func (x *Notice) environment() []string {
 		"STALEMATE_EVENT=" + string(x.Event), "STALEMATE_KEY=" + x.Key, "STALEMATE_SYSTEM=" + x.System,
 		"STALEMATE_CLUSTER=" + x.Cluster, "STALEMATE_TEXT=" + x.Text, "STALEMATE_PROOF=" + x.Proof,
 		"STALEMATE_TIME=" + x.Time.Format(time.RFC3339), "STALEMATE_FOLDER=" + x.Folder,
+		"STALEMATE_NODES=" + strings.Join(x.Nodes, ", "), "STALEMATE_EXPLANATION=" + x.Explanation, "STALEMATE_REMEDY=" + x.Remedy,
 	}
 }
 

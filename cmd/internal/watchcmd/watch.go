@@ -1,27 +1,19 @@
 package watchcmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
-	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
-	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/kafka"
-	"github.com/stalemate-io/stalemate/internal/systems/kafka/watch"
-	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 )
 
 func NewWatch(all []systems.System) *cobra.Command {
@@ -105,161 +97,21 @@ supports Kafka 2.1 to 4.x.
 	return c
 }
 
-// onceAtLeast is the number of rounds that --once needs for an answer.
-const onceAtLeast = 3
-
-// kafkaWatcher takes a step after each round of requests to the brokers.
-type kafkaWatcher struct {
-	flags    *watchFlags
-	brokers  *kafka.Watcher
-	evidence *experiment.KafkaEvidence
-	story    watch.Story
-	alarms   watch.Alarms
-	hangs    hangAlarms
-	rounds   int
-	last     *watch.State
-	// copies compares all metadata beside the rounds. It is nil with --all-metadata=false.
-	copies *copyWatch
-}
-
-func (f *watchFlags) watch(c *cobra.Command) (err error) {
-	w := &kafkaWatcher{flags: f, alarms: watch.Alarms{PageAfter: f.options.PageAfter}}
-	if f.store != "" {
-		f.options.Heard = func(r watch.Round) { w.evidence.Heard(r) }
-	}
+func (f *watchFlags) watch(c *cobra.Command) error {
 	f.options.Gate = inflight.New()
 	comparison, err := f.check(c)
 	if err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)
 	}
-	if w.brokers, err = kafka.NewWatcher(c.Context(), f.options); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
-	}
-	if comparison != nil {
-		w.copies = newCopyWatch(*comparison, w.brokers)
-		f.patient = true
-	}
-	w.hangs = hangAlarms{
-		gate: f.options.Gate, pageAfter: f.options.PageAfter, system: "kafka", cluster: w.brokers.Cluster, nameOf: w.nameOfNode,
-		metricsWriter: func(to io.Writer) *prometheus.Writer {
-			return prometheus.NewWriter(to, "stalemate_kafka_", "cluster", w.hangs.cluster)
-		},
-	}
-	w.evidence = experiment.NewKafkaEvidence(f.store, w.brokers, f.options.PageAfter)
-	return f.watchWith(c, w)
-}
-
-// nameOfNode returns the name of a broker, and the address of any other node.
-func (w *kafkaWatcher) nameOfNode(address string) string {
-	if id, isBroker := w.brokers.BrokerAt(address); isBroker {
-		return fmt.Sprint("broker ", id)
-	}
-	return address
-}
-
-func (w *kafkaWatcher) run(ctx context.Context, next func(step) bool) {
-	w.brokers.Run(ctx, func(s *watch.State) bool { return next(w.step(ctx, s)) })
-}
-
-func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
-	w.last = s
-	w.rounds++
-	if w.copies != nil {
-		w.copies.afterRound(ctx, s)
-	}
-	now := step{
-		lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending, isPending: s.Pending,
-		screen:  func(lasted time.Duration) string { return screen(w.brokers, s, lasted) },
-		metrics: func(to io.Writer) error { return s.WriteMetrics(to, w.brokers.Cluster, w.brokers.Began.Add(s.At)) },
-	}
-	changed := w.alarms.Next(s)
-	var folders map[string]string
-	if w.flags.store != "" {
-		var err error
-		if folders, err = w.evidence.Next(ctx, s, changed); err != nil {
-			now.lines = append(now.lines, "--store failed: "+err.Error())
+	f.patient = comparison != nil
+	w := newKafkaWatcher(f, comparison)
+	// A script that waits for a result should learn at once that no broker answers. A service must outlast the outage.
+	if f.ends() {
+		if err := w.connect(c.Context(), nil); err != nil {
+			return cli.ExitWith(cli.ExitFailed, err)
 		}
 	}
-	for _, a := range changed {
-		now.tell(noticeOf(w.brokers.Cluster, a), folders)
-	}
-	if w.copies != nil {
-		w.copies.addToStep(&now, s.At)
-	}
-	w.hangs.addToStep(&now)
-	return now
-}
-
-func (w *kafkaWatcher) close(c *cobra.Command) {
-	if failed := w.evidence.Close(context.WithoutCancel(c.Context())); failed != nil {
-		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
-	}
-	if w.copies != nil {
-		w.copies.close()
-	}
-	_ = w.brokers.Close()
-}
-
-func (w *kafkaWatcher) verdict() watchVerdict {
-	v := watchVerdict{
-		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(w.last.Brokers), w.last.Partitions)},
-		notChecked: []string{"the records in the partitions, and topics that this user may not describe"},
-	}
-	comparesOtherCopy := w.copies != nil && w.copies.hasOtherCopy
-	if comparesOtherCopy { // that copy reveals the topics that the user may not describe
-		v.notChecked = []string{"the records in the partitions"}
-	}
-	if w.flags.topics != "" {
-		v.notChecked = append(v.notChecked, "topics that do not match "+w.flags.topics)
-	}
-	findings := w.story.Paged()
-	_, v.undecided = w.story.Verdict()
-	if w.flags.once {
-		findings = w.last.Findings
-		_, v.undecided = w.last.Verdict()
-	} else {
-		v.notChecked = append(v.notChecked, w.story.Silences()...)
-	}
-	v.details.Cluster = w.brokers.Cluster
-	var compared kafkacompare.Verdict
-	if w.copies != nil {
-		compared = w.copies.comparison.Verdict(!w.flags.once)
-		v.addComparison(compared)
-	} else {
-		v.notChecked = append(v.notChecked, "the rest of what the brokers know, what they do, and their controller (leave out --all-metadata=false)")
-	}
-	hung, mayHang := w.hangs.verdict()
-	v.undecided = slices.Concat(mayHang, v.undecided)
-	v.setCauses(slices.Concat(v.addHangs(hung), addFindings(compared.Causes, findings)))
-	// A failure does not print what is undecided.
-	if len(v.violations) > 0 {
-		v.notChecked = slices.Concat(mayHang, compared.Gaps, v.notChecked)
-	}
-	if w.flags.copies.isPasswordRefused.Load() {
-		v.notChecked = append(v.notChecked, "znodes that need a login with SASL, because ZooKeeper has refused the password of --user")
-	}
-	if !compared.NamesListener {
-		v.notChecked = append(v.notChecked, "other listeners than the one at "+w.flags.options.Bootstrap[0])
-	}
-	if !comparesOtherCopy {
-		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper) or with the metadata log (--controllers)")
-	}
-	return v
-}
-
-// noticeOf returns what a user's command is told about an alarm.
-func noticeOf(cluster string, a watch.Alarm) notify.Notice {
-	x := notify.Notice{Event: notify.Alarm, Key: a.Key, System: "kafka", Cluster: cluster, Text: a.Text, Proof: a.Proof, Time: time.Now()}
-	if len(a.Findings) > 0 {
-		x.Details = a.Findings
-	}
-	switch {
-	case a.Over:
-		x.Event = notify.Resolved
-	case len(a.Findings) == 0:
-		x.Event = notify.Unknown
-	}
-	return x
+	return f.watchWith(c, w)
 }
 
 // check completes the options from the flags. It returns the options for comparing all metadata, or nil.
@@ -286,23 +138,4 @@ func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error
 	}
 	hasClientSettings := f.commandConfig != "" || len(f.properties) > 0
 	return f.copies.options(c, f.options, hasClientSettings)
-}
-
-// screen returns the text for a terminal.
-func screen(w *kafka.Watcher, s *watch.State, lasted time.Duration) string {
-	mode := "ZooKeeper"
-	if w.KRaft {
-		mode = "KRaft"
-	}
-	lines := []string{
-		"", s.Headline(),
-		fmt.Sprintf("cluster: %s (%s), brokers: %d, topics: %d, partitions: %d, watched for %v", w.Cluster, mode, len(s.Brokers), s.Topics, s.Partitions, lasted.Round(time.Second)),
-	}
-	for _, f := range s.Findings {
-		lines = append(lines, "  "+f.String())
-		if proof := f.Proof(); proof != "" {
-			lines = append(lines, "    "+proof)
-		}
-	}
-	return strings.Join(lines, "\n")
 }

@@ -126,7 +126,8 @@ type storeWatcher struct {
 	// key is that of the keyProbe, or nil.
 	key          *experiment.Canary
 	comparesData bool
-	hangs        hangAlarms
+	hangs        hangFinder
+	hangAlarms   alarmTracker
 }
 
 // watchStore watches a system with registers. compare is nil unless that is ZooKeeper.
@@ -147,12 +148,7 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 		}
 		w.probes = append(w.probes, keyProbe{w.key})
 	}
-	w.hangs = hangAlarms{
-		gate: gate, pageAfter: defaultPageAfter, system: w.system, nameOf: func(node string) string { return node },
-		metricsWriter: func(to io.Writer) *prometheus.Writer {
-			return prometheus.NewWriter(to, "stalemate_canary_", "system", w.system)
-		},
-	}
+	w.hangs = hangFinder{gate: gate, pageAfter: defaultPageAfter, nameOf: func(node string) string { return node }}
 	if compare != nil {
 		data, err := compare.open(c.Context(), gate)
 		if err != nil {
@@ -174,9 +170,10 @@ func (w *storeWatcher) verdict() (all watchVerdict) {
 			all.holds = append(all.holds, text)
 		}
 	}
-	hung, mayHang := w.hangs.verdict()
-	all.violations = append(all.violations, hung...)
-	all.undecided = append(all.undecided, mayHang...)
+	for _, hang := range w.hangs.sinceStart() {
+		all.violations = append(all.violations, hang.Text)
+	}
+	all.undecided = append(all.undecided, w.hangs.suspected...)
 	if !w.comparesData {
 		all.notChecked = append(all.notChecked, "whether the nodes hold the same data in other keys")
 	}
@@ -212,12 +209,32 @@ func (w *storeWatcher) run(ctx context.Context, next func(step) bool) {
 			return
 		case <-ticker.C:
 			now := stepOf(ctx, w.system, w.probes)
-			w.hangs.addToStep(&now)
+			w.addHangs(&now)
 			if next(now) {
 				close(stop)
 				return
 			}
 		}
+	}
+}
+
+// addHangs adds the hangs to what a watch shows after a round.
+func (w *storeWatcher) addHangs(current *step) {
+	w.hangs.update()
+	w.hangs.delay(current)
+	hangs := w.hangs.present()
+	now := time.Now()
+	announcer{system: w.system, now: now}.announce(current, w.hangAlarms.next(now, diagnosis{causes: hangs}))
+	others := *current
+	current.metrics = func(to io.Writer) error {
+		return errors.Join(others.metrics(to), writeHungNodes(prometheus.NewWriter(to, "stalemate_canary_", "system", w.system), len(hangs)))
+	}
+	current.screen = func(lasted time.Duration) string {
+		text := others.screen(lasted)
+		for _, hang := range hangs {
+			text += "\n  " + hang.Text
+		}
+		return text
 	}
 }
 

@@ -1,6 +1,7 @@
 package watchcmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,11 +17,31 @@ const (
 		"This watch sends no further one, but each new watch would block one more handler."
 )
 
-// addHangs adds a hazard for each hang, and returns their causes.
-func (v *watchVerdict) addHangs(texts []string) (causes []kafkameta.Cause) {
-	for _, text := range texts {
-		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(kafkacompare.HungNode), Text: text, Remedy: kafkameta.NoSafeRemedy})
-		causes = append(causes, kafkameta.Cause{Text: text, Explanation: hangExplanation, Remedy: kafkameta.NoSafeRemedy})
+// These are the kinds of symptoms that the comparison does not find.
+const (
+	hungRequest        = "hung-request"
+	misroutedAddress   = "misrouted-address"
+	conflictingLeaders = "conflicting-leaders"
+)
+
+func symptomOf(f watch.Finding) kafkameta.Symptom {
+	node := fmt.Sprint("broker ", f.Broker)
+	switch {
+	case f.Broker == watch.None:
+		return kafkameta.Symptom{Kind: conflictingLeaders}
+	case f.Kind == watch.Misrouted:
+		return kafkameta.Symptom{Kind: misroutedAddress, Node: node}
+	}
+	return kafkameta.Symptom{Kind: kafkameta.WrongMetadata, Node: node}
+}
+
+// addHangs adds a hazard for each hang, and returns their causes with what is known of a hang in Kafka.
+func (v *watchVerdict) addHangs(hangs []kafkameta.Cause) (causes []kafkameta.Cause) {
+	for _, cause := range hangs {
+		cause.Explanation = hangExplanation
+		cause.Remedy = kafkameta.NoSafeRemedy
+		causes = append(causes, cause)
+		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(kafkacompare.HungNode), Text: cause.Text, Remedy: cause.Remedy})
 	}
 	return causes
 }
@@ -42,15 +63,29 @@ func addFindings(compared []kafkameta.Cause, findings []watch.Finding) []kafkame
 		}
 		switch {
 		case f.Kind == watch.Misrouted:
-			causes = append(causes, kafkameta.Cause{Text: f.String(), Explanation: misroutedExplanation, Remedy: kafkameta.NoSafeRemedy})
+			causes = append(causes, causeOf(f))
 		case position >= 0:
-			causes[position].Effects = append(slices.Clone(causes[position].Effects), f.String())
+			causes[position] = withEffect(causes[position], f)
 		default:
 			causeOfBroker[f.Broker] = len(causes)
-			causes = append(causes, kafkameta.Cause{Text: f.String(), Remedy: kafkameta.NoSafeRemedy})
+			causes = append(causes, causeOf(f))
 		}
 	}
 	return causes
+}
+
+var explanationOfFinding = map[watch.Kind]string{watch.Misrouted: misroutedExplanation, watch.DeposedServes: kafkameta.DeposedLeaderExplanation}
+
+func causeOf(f watch.Finding) kafkameta.Cause {
+	roots := []kafkameta.Symptom{symptomOf(f)}
+	return kafkameta.Cause{Text: f.String(), Nodes: nodesOf(roots), Explanation: explanationOfFinding[f.Kind], Remedy: kafkameta.NoSafeRemedy, Roots: roots}
+}
+
+func withEffect(cause kafkameta.Cause, f watch.Finding) kafkameta.Cause {
+	cause.Effects = append(slices.Clone(cause.Effects), f.String())
+	cause.Consequences = append(slices.Clone(cause.Consequences), symptomOf(f))
+	cause.Explanation = cmp.Or(cause.Explanation, explanationOfFinding[f.Kind])
+	return cause
 }
 
 func (v *watchVerdict) setCauses(causes []kafkameta.Cause) {

@@ -21,9 +21,9 @@ func TestEachDefectHasOneHeadline(t *testing.T) {
 		findings []watch.Finding
 		want     string
 	}{
-		{nil, []watch.Finding{deposed, behind}, "FAIL, Effect, Remedy"},
-		{nil, []watch.Finding{deposed, behind, otherBehind}, "FAIL, Effect, Remedy, FAIL, Remedy"},
-		{noController, []watch.Finding{deposed, otherBehind}, "FAIL, Effect, Effect, Remedy"},
+		{nil, []watch.Finding{deposed, behind}, "FAIL, Effect, Note, Remedy"},
+		{nil, []watch.Finding{deposed, behind, otherBehind}, "FAIL, Effect, Note, Remedy, FAIL, Remedy"},
+		{noController, []watch.Finding{deposed, otherBehind}, "FAIL, Effect, Effect, Note, Remedy"},
 		{noController, []watch.Finding{misrouted}, "FAIL, Remedy, FAIL, Note, Remedy"},
 	} {
 		var v watchVerdict

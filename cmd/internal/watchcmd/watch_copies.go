@@ -1,12 +1,11 @@
 package watchcmd
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"io"
+	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
@@ -74,15 +73,10 @@ func (w *copyWatch) exchangeBrokers(s *watch.State) {
 	w.comparison.SetRoster(roster)
 }
 
-// addToStep adds the comparison's results to current, which holds what the watch is about to show
-// after a round: new lines, alarms, metrics and the status screen. lasted is how long the watch has
-// been running.
-func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
-	changes := w.comparison.TakeChanges()
-	current.lines = append(current.lines, changes.Lines...)
-	for _, notice := range changes.Notices {
-		current.notices = append(current.notices, w.noticeOf(notice))
-	}
+// addToStep adds the comparison's lines and its progress to what the watch is about to show after a round, and returns what
+// the comparison knows. lasted is how long the watch has been running.
+func (w *copyWatch) addToStep(current *step, lasted time.Duration) *kafkacompare.Present {
+	current.lines = append(current.lines, w.comparison.TakeLines()...)
 	// With --once, the watch prints its verdict as soon as the field ready is true. That needs both
 	// the rounds and the comparison to be done. The rounds count as done after onceAtMost at the
 	// latest. The comparison has no such limit, so the field waiting tells the user how far it is.
@@ -91,25 +85,7 @@ func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
 	current.isPending = current.isPending || w.comparison.IsPending()
 	current.waiting = w.comparison.Progress()
 	current.err = w.comparison.Err()
-	// Append the comparison's metrics and screen to the rounds' own. The new functions call the old
-	// ones through a copy of the step, since they would otherwise call themselves.
-	rounds := *current
-	current.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
-	current.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
-}
-
-// noticeOf converts an alarm of the comparison to the input for the user's --notify command.
-func (w *copyWatch) noticeOf(n kafkacompare.Notice) notify.Notice {
-	notice := notify.Notice{
-		Event: notify.Event(n.Event), Key: n.Key, System: "kafka", Cluster: w.brokers.Cluster, Text: n.Text, Proof: n.Proof, Time: time.Now(),
-	}
-	switch {
-	case n.Differences != nil:
-		notice.Details = n.Differences
-	case n.Hazards != nil:
-		notice.Details = n.Hazards
-	}
-	return notice
+	return w.comparison.Present()
 }
 
 func (w *copyWatch) close() {
@@ -122,14 +98,14 @@ func (w *copyWatch) close() {
 func (v *watchVerdict) addComparison(compared kafkacompare.Verdict) {
 	v.holds = []string{compared.Holds} // replaces the rounds' statement, since the comparison covers leaders too
 	v.compared = compared.Compared
-	v.undecided = append(compared.Open, v.undecided...)
-	v.notChecked = append(compared.NotChecked, v.notChecked...)
+	v.undecided = slices.Concat(compared.Open, v.undecided)
+	v.notChecked = slices.Concat(compared.NotChecked, v.notChecked)
 	v.details.Phase = string(compared.Phase)
 	v.details.PhaseDescription = compared.Phase.Description()
 	v.details.Rollback = compared.Rollback
 	v.details.Differences = compared.Differences
 	for _, h := range compared.Hazards {
-		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: kafkameta.NoSafeRemedy})
+		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: cmp.Or(h.Remedy, kafkameta.NoSafeRemedy)})
 	}
 	for _, r := range compared.Reservations {
 		reservation := reports.WatchReservation{Kind: string(r.Kind), Text: r.Text, Explanation: r.Explanation, Remedy: r.Remedy}

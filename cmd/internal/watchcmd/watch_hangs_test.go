@@ -11,23 +11,20 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
-	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 )
 
 func TestAHangRaisesOneAlarmOnceItHasLasted(t *testing.T) {
 	for hangTime, wantNotices := range map[time.Duration][]string{
 		30 * time.Second: nil,
-		90 * time.Second: {"alarm hung-broker-2", "resolved hung-broker-2"},
+		90 * time.Second: {"alarm hung-request-broker-2", "resolved hung-request-broker-2"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			alarms := hangAlarms{
-				gate: inflight.New(), pageAfter: defaultPageAfter, nameOf: func(string) string { return "broker 2" },
-				metricsWriter: func(to io.Writer) *prometheus.Writer { return prometheus.NewWriter(to, "", "cluster", "c1") },
-			}
-			defer alarms.gate.Close()
+			w := storeWatcher{system: "etcd"}
+			w.hangs = hangFinder{gate: inflight.New(), pageAfter: defaultPageAfter, nameOf: func(string) string { return "broker 2" }}
+			defer w.hangs.gate.Close()
 			send := func(kind string, takes time.Duration) {
 				request := inflight.Request{Node: "b2:9092", Kind: kind, Timeout: time.Second}
-				_, _ = inflight.Send(t.Context(), alarms.gate, request, func(context.Context) (struct{}, error) {
+				_, _ = inflight.Send(t.Context(), w.hangs.gate, request, func(context.Context) (struct{}, error) {
 					time.Sleep(takes)
 					return struct{}{}, nil
 				})
@@ -39,7 +36,7 @@ func TestAHangRaisesOneAlarmOnceItHasLasted(t *testing.T) {
 			for range 100 {
 				send("cheap", 0)
 				current := step{ready: true, metrics: func(io.Writer) error { return nil }}
-				alarms.addToStep(&current)
+				w.addHangs(&current)
 				for _, notice := range current.notices {
 					notices = append(notices, fmt.Sprint(notice.Event, " ", notice.Key))
 				}
@@ -49,8 +46,8 @@ func TestAHangRaisesOneAlarmOnceItHasLasted(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 			}
-			wrong, open := alarms.verdict()
-			isInMetrics := strings.Contains(metrics.String(), `hung_nodes{cluster="c1"} 1`)
+			wrong, open := w.verdict().violations, w.verdict().undecided
+			isInMetrics := strings.Contains(metrics.String(), `hung_nodes{system="etcd"} 1`)
 			if !slices.Equal(notices, wantNotices) || !wasPending {
 				t.Errorf("after %v: the notices are %q; --once has waited: %t", hangTime, notices, wasPending)
 			}

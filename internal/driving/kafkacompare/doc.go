@@ -16,6 +16,7 @@
 //     restored.go a store that has gone back.
 //   - stuck.go and reservations.go find and describe what is stuck, and remedies.go decides when a remedy is safe.
 //   - migration_hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
-//   - watch.go schedules the passes, alarms.go reports what changes, and verdict.go how the watch ended.
+//   - watch.go schedules the passes, and history.go reports what changes. verdict.go says how the watch ended, and present.go
+//     what it knows while it runs.
 //   - settled.go schedules the passes at the end of a run, and settled_quorum.go and settled_hangs.go add its hazards.
 package kafkacompare

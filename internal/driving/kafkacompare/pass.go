@@ -40,6 +40,8 @@ type passStatus struct {
 	hasQuorum bool
 	// openItems are the items that differ, or did when their copies were last read, and whether each is confirmed.
 	openItems map[kafkameta.Item]bool
+	// openSymptoms are the symptoms of the openItems.
+	openSymptoms []kafkameta.Symptom
 	// failures say why ZooKeeper, the log or the quorum was not read in this pass, and unreadBrokers why each of some brokers was not asked.
 	failures      []error
 	unreadBrokers map[int32]string
@@ -208,6 +210,7 @@ func (c *comparer) compare(r *passData) (*passStatus, kafkameta.Result) {
 	s.differences = result.Differences
 	s.unverified = result.Unverified
 	s.openItems = c.tracker.OpenItems()
+	s.openSymptoms = c.tracker.OpenSymptoms()
 	read := xslices.ConvertAll(observation.Copies, func(held *kafkameta.Copy) kafkameta.Source { return held.Source })
 	s.unknown = c.last.unknown.after(r, read, result.Unknown)
 	// A copy that falls silent takes its unknown checks with it, so it needs a full pass when it is back.

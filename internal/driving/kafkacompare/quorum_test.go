@@ -234,12 +234,8 @@ func TestASecondLeaderRaisesAnAlarmOnlyIfItStays(t *testing.T) {
 		c.expectOutcome(c.watchFor(40, c.tick), "FAIL: "+finding)
 		deposed.follows = &kmsg.FetchResponseBroker{NodeID: 1}
 		c.expectOutcome(c.watchFor(1, c.tick), "PASS: ")
-		var notices []string
-		for _, n := range c.watch.TakeChanges().Notices {
-			notices = append(notices, string(n.Event)+" "+n.Key)
-		}
-		if want := []string{"alarm several-active-controllers", "unknown metadata-state", "resolved metadata-state", "resolved several-active-controllers"}; !slices.Equal(notices, want) {
-			t.Errorf("got %v, want %v", notices, want)
+		if got := c.describeSymptoms(); got != "causes: [], unresolved: []" {
+			t.Error(got)
 		}
 	})
 }
@@ -304,7 +300,7 @@ func TestARunningWatchTellsOnceOfWhatIsStuck(t *testing.T) {
 		expectLines := func(seconds int, want ...string) {
 			t.Helper()
 			c.watchFor(seconds, c.tick)
-			lines := c.watch.TakeChanges().Lines
+			lines := c.watch.TakeLines()
 			if !slices.EqualFunc(lines, want, strings.HasPrefix) {
 				t.Errorf("got %q, want %q", lines, want)
 			}

@@ -72,7 +72,7 @@ func TestWhatBrokersDoWhileTheirMetadataAgrees(t *testing.T) {
 				if len(v.Differences) > 1 {
 					t.Errorf("one cause has several differences: %v", v.Wrong)
 				}
-				hasAlarm := slices.ContainsFunc(c.watch.TakeChanges().Notices, func(n Notice) bool { return n.Event == Alarm })
+				hasAlarm := c.watch.Verdict(true).Wrong != nil
 				if hasAlarm != (v.Wrong != nil) {
 					t.Errorf("alarm: %t, but the verdict has %v", hasAlarm, v.Wrong)
 				}

@@ -262,20 +262,18 @@ func TestNoReplacedResponseEndsAnAlarm(t *testing.T) {
 	forEachTampering(t, func(t *testing.T, broken brokenCluster, tamper *tampering) {
 		tamper.count.Store(-1)
 		c := broken.start(t, tamper)
-		var alarms []string
-		for len(alarms) == 0 {
+		var roots []kafkameta.Symptom
+		for len(roots) == 0 {
 			c.watchFor(0, c.tick)
 			time.Sleep(20 * time.Second) // a short ISR takes more than a minute
-			for _, n := range c.watch.TakeChanges().Notices {
-				alarms = append(alarms, n.Key)
-			}
+			roots = c.rootSymptoms()
 		}
 		tamper.count.Store(0)
-		c.watchFor(2, c.tick)
-		c.watchFor(1, c.tick)
-		for _, n := range c.watch.TakeChanges().Notices {
-			if n.Event == Resolved && slices.Contains(alarms, n.Key) {
-				t.Errorf("%s: %s", n.Key, n.Text)
+		hasSameKind := func(s kafkameta.Symptom) bool { return s.Kind == roots[0].Kind && (s == roots[0] || roots[0].Node == "") }
+		for _, seconds := range []int{0, 1, 1} {
+			c.watchFor(seconds, c.tick)
+			if !slices.ContainsFunc(c.remainingSymptoms(), hasSameKind) {
+				t.Errorf("%v has ended: %s", roots, c.describeSymptoms())
 			}
 		}
 	})
@@ -297,8 +295,8 @@ func TestAnAlarmEndsOnceItsDefectIsGone(t *testing.T) {
 			c.setTopicConfig("retention.ms", "5", "5")
 			c.watchFor(1, c.tick)
 			c.expectOutcome(c.watchFor(1, c.tick), "PASS: ")
-			if len(c.watch.alarms.open) > 0 {
-				t.Errorf("still open: %v", c.watch.alarms.open)
+			if remaining := c.remainingSymptoms(); len(remaining) > 0 {
+				t.Errorf("still open: %v", remaining)
 			}
 		})
 	}
@@ -312,9 +310,9 @@ func TestACheckThatKeepsFailingIsReported(t *testing.T) {
 		c.expectOutcome(c.watchFor(20, c.tick), "UNDECIDED: the replicas on disk of 1 topic in broker 2 were not checked, because the request failed")
 		var metrics strings.Builder
 		err := c.watch.WriteMetrics(&metrics)
-		notices := c.watch.TakeChanges().Notices
-		if err != nil || len(notices) != 1 || notices[0].Event != Unknown || !strings.Contains(metrics.String(), `comparison_complete{cluster="cluster-1"} 0`) {
-			t.Errorf("got %+v and %v, with the metrics\n%s", notices, err, &metrics)
+		gaps := c.watch.Present().Gaps
+		if err != nil || len(gaps) != 1 || !strings.Contains(metrics.String(), `comparison_complete{cluster="cluster-1"} 0`) {
+			t.Errorf("got %+v and %v, with the metrics\n%s", gaps, err, &metrics)
 		}
 	})
 }

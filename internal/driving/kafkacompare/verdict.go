@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -37,14 +38,26 @@ type Verdict struct {
 func (w *Watch) Verdict(sinceStart bool) Verdict {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	minAge := time.Duration(0)
+	if sinceStart && w.passes > idlePasses {
+		minAge = minNoteworthyDuration
+	}
+	v := w.judgeConfirmed(sinceStart, minAge)
+	if w.last != nil {
+		w.last.addPending(&v, minAge)
+	}
+	if len(v.Open) == 0 {
+		v.Open = nil
+	}
+	return v
+}
+
+// judgeConfirmed returns a verdict that leaves out what is still waiting for the time limit. The caller must hold w.mu.
+func (w *Watch) judgeConfirmed(sinceStart bool, minAge time.Duration) Verdict {
 	s := w.last
 	if s == nil {
 		gaps := []string{"the first comparison of all metadata has not ended yet"}
 		return Verdict{Open: gaps, Gaps: gaps}
-	}
-	minAge := time.Duration(0)
-	if sinceStart && w.passes > idlePasses {
-		minAge = minNoteworthyDuration
 	}
 	j := s.judge(w.options, minAge)
 	v := Verdict{Phase: s.phase, Rollback: describeRollback(s), Compared: describeAgreement(s, j.claims), NamesListener: s.listener != ""}
@@ -70,13 +83,18 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 			v.Open = append(v.Open, stuck.Text)
 		}
 	}
+	if sinceStart && w.history.longGap != "" && s.describeGaps() == nil {
+		v.Open = append(v.Open, w.history.longGap)
+	}
+	return v
+}
+
+// addPending adds what was still waiting for the time limit when a watch ended, and had lasted for minAge.
+func (s *passStatus) addPending(v *Verdict, minAge time.Duration) {
 	for _, suspected := range s.suspicions {
 		if suspected.lasted >= minAge {
 			v.Open = slices.Insert(v.Open, 0, suspected.Text) // it is the cause of any gap
 		}
-	}
-	if sinceStart && w.alarms.longGap != "" && s.describeGaps() == nil {
-		v.Open = append(v.Open, w.alarms.longGap)
 	}
 	pending := slices.DeleteFunc(s.pendingDifferences(), func(d kafkameta.Difference) bool { return d.For < minAge })
 	if len(pending) > 0 && v.Wrong == nil {
@@ -86,25 +104,21 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 	if s.stall == offsetMayStand {
 		v.Open = append(v.Open, "the offset in /migration had not moved when the watch ended")
 	}
-	if len(v.Open) == 0 {
-		v.Open = nil
-	}
-	return v
 }
 
-// addFindings adds what is wrong now, or with sinceStart all that has raised an alarm. The caller must hold w.mu.
+// addFindings adds what is wrong now, or with sinceStart all that was confirmed. The caller must hold w.mu.
 func (w *Watch) addFindings(v *Verdict, sinceStart bool) {
 	s := w.last
 	v.Differences = s.confirmedDifferences()
 	v.Hazards = s.hazards
 	v.Causes = kafkameta.Causes(v.Hazards, v.Differences)
 	if sinceStart {
-		v.Differences = slices.SortedFunc(maps.Values(w.alarms.differences), kafkameta.CompareDifferences)
-		v.Hazards = slices.Collect(maps.Values(w.alarms.hazards))
+		v.Differences = slices.SortedFunc(maps.Values(w.history.differences), kafkameta.CompareDifferences)
+		v.Hazards = slices.Concat(xslices.ValuesByKey(w.history.hazards)...)
 		sortByDepth(v.Hazards)
 		// A hazard explains only the differences of its own time.
 		selectDifferences := func(wasBesideHazard bool) []kafkameta.Difference {
-			return slices.DeleteFunc(slices.Clone(v.Differences), func(d kafkameta.Difference) bool { return w.alarms.wasBesideRootHazard[d.Item] != wasBesideHazard })
+			return slices.DeleteFunc(slices.Clone(v.Differences), func(d kafkameta.Difference) bool { return w.history.wasBesideRootHazard[d.Item] != wasBesideHazard })
 		}
 		v.Causes = append(kafkameta.Causes(v.Hazards, selectDifferences(true)), kafkameta.Causes(nil, selectDifferences(false))...)
 	}
@@ -121,22 +135,6 @@ func (w *Watch) addFindings(v *Verdict, sinceStart bool) {
 }
 
 func describeCount(differences int) string { return english.Count(differences, "item") + " differed" }
-
-// Screen returns the present state in a few lines, for a terminal.
-func (w *Watch) Screen() string {
-	v := w.Verdict(false)
-	lines := v.Wrong
-	if lines == nil {
-		lines = v.Gaps
-	}
-	for _, reservation := range v.Reservations {
-		lines = append(lines, reservation.Text)
-	}
-	if lines == nil {
-		return "metadata: no lasting difference"
-	}
-	return "metadata:\n  " + strings.Join(lines, "\n  ")
-}
 
 // Progress says what the watch is waiting for, or returns "".
 func (w *Watch) Progress() string {

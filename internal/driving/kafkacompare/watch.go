@@ -2,6 +2,7 @@ package kafkacompare
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -28,20 +29,26 @@ type Watch struct {
 	// first and last are nil until a pass has ended.
 	first, last *passStatus
 	passes      int
-	alarms      alarmTracker
-	changes     Changes
-	err         error
+	history     history
+	// lines are those that TakeLines has not returned yet.
+	lines []string
+	// present is what Present has returned, until the next pass or a change of the roster.
+	present *Present
+	err     error
 }
 
 // NewWatch returns a watch that has not started.
 func NewWatch(o Options) *Watch {
-	return &Watch{options: o, alarms: newAlarms(o.MaxDelay)}
+	return &Watch{options: o, history: newHistory(o.MaxDelay)}
 }
 
 // SetRoster says which brokers the next pass asks.
 func (w *Watch) SetRoster(roster Roster) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if !maps.Equal(roster.Addresses, w.roster.Addresses) {
+		w.present = nil
+	}
 	w.roster = roster
 }
 
@@ -103,7 +110,8 @@ func (w *Watch) publishStatus(s *passStatus) bool {
 	}
 	w.last = s
 	w.passes++
-	w.alarms.next(s, &w.changes)
+	w.present = nil
+	w.lines = append(w.lines, w.history.next(s)...)
 	return true
 }
 
@@ -114,13 +122,13 @@ func (w *Watch) Err() error {
 	return w.err
 }
 
-// TakeChanges returns what has happened since it was last called.
-func (w *Watch) TakeChanges() Changes {
+// TakeLines returns what has changed since it was last called, apart from the causes.
+func (w *Watch) TakeLines() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	changes := w.changes
-	w.changes = Changes{}
-	return changes
+	lines := w.lines
+	w.lines = nil
+	return lines
 }
 
 // awaitsVoters reports whether a voter that was stopped just before the watch could still look healthy. Only Run may call it

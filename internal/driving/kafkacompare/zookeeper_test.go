@@ -98,7 +98,7 @@ func TestAMigrationWithZooKeeperAlone(t *testing.T) {
 			})
 			c.expectOutcome(v, test.want)
 			if hasAlarmed := c.watch.Verdict(true).Wrong != nil; hasAlarmed != (v.Wrong != nil) {
-				t.Errorf("there was an alarm on the way: %v", c.watch.TakeChanges().Lines)
+				t.Errorf("there was an alarm on the way: %v", c.watch.Verdict(true).Wrong)
 			}
 		})
 	}
@@ -117,27 +117,23 @@ func TestAnAlarmEndsOnlyWhenTheCopiesAreSeenToAgree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(t)
 		healthy := c.zooKeeper.data[ordersState]
-		expect := func(wantNotices, wantMetric string) {
+		expect := func(wantSymptoms, wantMetric string) {
 			t.Helper()
 			c.watchFor(50, nil)
-			var notices []string
-			for _, n := range c.watch.TakeChanges().Notices {
-				notices = append(notices, string(n.Event)+" "+n.Key)
-			}
 			var metrics strings.Builder
 			err := c.watch.WriteMetrics(&metrics)
-			if got := strings.Join(notices, ", "); err != nil || got != wantNotices || !strings.Contains(metrics.String(), wantMetric) {
-				t.Errorf("got %q and %v, want %q and %s in:\n%s", got, err, wantNotices, wantMetric, &metrics)
+			if got := c.describeSymptoms(); err != nil || got != wantSymptoms || !strings.Contains(metrics.String(), wantMetric) {
+				t.Errorf("got %q and %v, want %q and %s in:\n%s", got, err, wantSymptoms, wantMetric, &metrics)
 			}
 		}
-		expect("", `field="leader"} 0`)
+		expect("causes: [], unresolved: []", `field="leader"} 0`)
 		c.zooKeeper.data[ordersState] = `{"controller_epoch":3,"leader":2,"leader_epoch":5,"isr":[1,2]}`
-		expect("alarm metadata-leader", `field="leader"} 1`)
+		expect("causes: [metadata], unresolved: [broker-1 broker-2]", `field="leader"} 1`)
 		c.zooKeeper.isDown = true
-		expect("unknown metadata-state", `field="leader"} 1`)
+		expect("causes: [], unresolved: [broker-1 broker-2]", `field="leader"} 1`)
 		c.zooKeeper.isDown = false
 		c.zooKeeper.data[ordersState] = healthy
-		expect("resolved metadata-leader, resolved metadata-state", `field="leader"} 0`)
+		expect("causes: [], unresolved: []", `field="leader"} 0`)
 		c.expectOutcome(c.watch.Verdict(false), "PASS")
 		c.expectOutcome(c.watch.Verdict(true), "FAIL: broker 1 and broker 2 are behind")
 	})

@@ -43,6 +43,9 @@ type WatchOptions struct {
 	// Heard, if not nil, receives the answers of each round before it is judged. They do not
 	// change any more.
 	Heard func(watch.Round)
+	// Retry, if not nil, is called whenever no broker has answered at the start, unless one has refused the client. NewWatcher
+	// tries again for as long as it returns true.
+	Retry func(error) bool
 }
 
 // Watcher asks each broker of a live cluster separately who leads. It only reads.
@@ -97,12 +100,7 @@ func NewWatcher(ctx context.Context, o WatchOptions) (*Watcher, error) {
 		o.Gate = inflight.New()
 	}
 	w := &Watcher{options: o, judge: watch.Judge{PageAfter: o.PageAfter}, Began: time.Now(), brokers: map[int32]*watched{}}
-	err := w.find(ctx, 0)
-	// A busy broker, or one with very many partitions, needs longer.
-	if errors.Is(err, protocol.ErrTimeout) {
-		err = w.find(ctx, startTimeout)
-	}
-	if err != nil {
+	if err := w.findFirst(ctx); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
 	for address, ids := range w.sharing() {
@@ -110,6 +108,27 @@ func NewWatcher(ctx context.Context, o WatchOptions) (*Watcher, error) {
 			"port-forward: use a listener that gives each broker an address of its own", ids[0], ids[1], address), w.Close())
 	}
 	return w, nil
+}
+
+// errNoBroker means that no bootstrap address has answered, which may change by itself.
+var errNoBroker = errors.New("no broker answers")
+
+// findFirst finds the brokers at the start. All attempts share the gate, so a broker that hangs gets only one request.
+func (w *Watcher) findFirst(ctx context.Context) error {
+	for {
+		err := w.find(ctx, 0)
+		// A busy broker, or one with very many partitions, needs longer.
+		if errors.Is(err, protocol.ErrTimeout) {
+			err = w.find(ctx, startTimeout)
+		}
+		mayPass := errors.Is(err, errNoBroker) && !errors.Is(err, errControllerListener)
+		if !mayPass || w.options.Retry == nil {
+			return err
+		}
+		if !w.options.Retry(err) || !sleep.For(ctx, w.options.Interval) {
+			return err
+		}
+	}
 }
 
 // sharing returns addresses that several brokers have. An answer does not say which broker
@@ -170,7 +189,7 @@ func (w *Watcher) find(ctx context.Context, patience time.Duration) error {
 			return err
 		}
 	}
-	return fmt.Errorf("no broker answers: %w", errors.Join(errs...))
+	return fmt.Errorf("%w: %w", errNoBroker, errors.Join(errs...))
 }
 
 func (w *Watcher) newBroker(address string) *gatedNode {

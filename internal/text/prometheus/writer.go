@@ -37,3 +37,11 @@ func (w *Writer) Put(value float64, labels ...string) {
 
 // Flush writes what is left, and returns the first error.
 func (w *Writer) Flush() error { return w.w.Flush() }
+
+// OneIf returns the value of a gauge that says whether something is true.
+func OneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}

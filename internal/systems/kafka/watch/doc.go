@@ -11,6 +11,6 @@
 // no clock: the same answers result in the same states. For each partition and broker it keeps a
 // few numbers, however long the watch runs.
 //
-// Alarms turns states into alarms that begin and end, and Recent keeps the answers of the last
+// A Story tells what changes from state to state, and Recent keeps the answers of the last
 // minutes. The tests use simulated brokers that apply one log with arbitrary delays.
 package watch

@@ -5,13 +5,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestMetrics(t *testing.T) {
 	_, s := talk(t, &Judge{}, 12, "1@5+10 1@5+10 1@5+10 -", "2@6+12 1@5+10 2@6+12 -", "63x 2@6+15 1@5+10 2@6+15 -")
 	var text strings.Builder
-	if err := s.WriteMetrics(&text, `c"1`, time.Unix(100, 5e8)); err != nil {
+	if err := s.WriteMetrics(&text, `c"1`); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(text.String()), "\n")
@@ -25,7 +24,6 @@ func TestMetrics(t *testing.T) {
 		`stalemate_kafka_broker_partitions{cluster="c\"1",broker="2",state="behind"} 1`,
 		`stalemate_kafka_partitions_two_leaders{cluster="c\"1"} 0`,
 		`stalemate_kafka_topics_visible{cluster="c\"1"} 1`,
-		`stalemate_kafka_last_round_timestamp_seconds{cluster="c\"1"} 100.5`,
 		`stalemate_kafka_findings_total{cluster="c\"1",kind="behind"} 1`,
 		`# TYPE stalemate_kafka_findings_total counter`,
 	} {

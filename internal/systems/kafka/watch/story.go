@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
@@ -15,6 +16,9 @@ import (
 type Story struct {
 	last  *State
 	paged []Finding // what caused an alarm, one of each kind and broker
+	// unresolved has the findings that have lasted long enough for an alarm and were not seen to end, with all others about
+	// their brokers.
+	unresolved []Finding
 	// Since when the answer is unknown, the longest such time, and why.
 	blind, longest time.Duration
 	why            string
@@ -22,7 +26,7 @@ type Story struct {
 	silentFor map[int32]time.Duration
 }
 
-// Next returns a line for each change since the previous state.
+// Next returns a line for each change since the previous state, apart from what raises an alarm.
 func (s *Story) Next(now *State) (lines []string) {
 	before := s.last
 	if s.last = now; before == nil {
@@ -49,15 +53,11 @@ func (s *Story) Next(now *State) (lines []string) {
 		}
 	}
 	for _, f := range now.Findings {
-		was := before.find(f)
-		text := f.String()
-		if proof := f.Proof(); proof != "" {
-			text += " (" + proof + ")"
-		}
-		switch {
-		case f.Page && (was == nil || !was.Page):
-			lines = append(lines, "ALARM: "+text)
-		case was == nil:
+		if before.find(f) == nil && !f.Page {
+			text := f.String()
+			if proof := f.Proof(); proof != "" {
+				text += " (" + proof + ")"
+			}
 			lines = append(lines, text)
 		}
 		if f.Page {
@@ -75,9 +75,11 @@ func (s *Story) Next(now *State) (lines []string) {
 	if n := now.Restored - before.Restored; n > 0 {
 		lines = append(lines, fmt.Sprintf("all brokers went back to old leaders at once, on %s: was the metadata restored from a backup? They are judged anew from here on", english.Count(n, "partition")))
 	}
-	if h := now.Headline(); len(now.Findings) == 0 && h != before.Headline() || before.Brokers == nil {
+	// That all brokers agree on the leaders is too little to announce.
+	if h := now.Headline(); len(now.Findings) == 0 && now.Doubts() != nil && h != before.Headline() {
 		lines = append(lines, h)
 	}
+	s.unresolved = now.findUnresolved(s.unresolved)
 	if now.Blind == "" || before.Blind == "" {
 		s.blind = now.At
 	}
@@ -86,6 +88,32 @@ func (s *Story) Next(now *State) (lines []string) {
 	}
 	return slices.Compact(lines)
 }
+
+// findUnresolved returns the next value of Story.unresolved.
+func (s *State) findUnresolved(before []Finding) (unresolved []Finding) {
+	for _, f := range s.Findings {
+		isDue := func(other Finding) bool { return other.Page && other.sameSubject(f) }
+		if slices.ContainsFunc(s.Findings, isDue) || slices.ContainsFunc(before, f.sameSubject) {
+			unresolved = append(unresolved, f)
+		}
+	}
+	for _, f := range before {
+		// A broker that does not answer may be as wrong as before, and one that has returned has to be asked several times.
+		mayStillHold := s.Pending || s.Topics == 0 || s.silences(f.By)
+		if mayStillHold && !slices.ContainsFunc(s.Findings, f.sameSubject) {
+			unresolved = append(unresolved, f)
+		}
+	}
+	return unresolved
+}
+
+// Confirmed returns what is wrong now with the brokers that have been wrong for long enough for an alarm, the worst first.
+func (s *Story) Confirmed() []Finding {
+	return xslices.Filter(s.last.Findings, func(f Finding) bool { return slices.ContainsFunc(s.unresolved, f.same) })
+}
+
+// Unresolved is like Confirmed, but also has the findings that the last answers neither repeat nor rule out.
+func (s *Story) Unresolved() []Finding { return slices.Clone(s.unresolved) }
 
 // silences reports whether nothing is known about a broker: it does not answer, or too few do to
 // compare its answer with.
@@ -109,6 +137,11 @@ func (s *State) stillOld(f Finding) bool {
 
 func (f Finding) same(g Finding) bool { return f.Kind == g.Kind && f.Broker == g.Broker }
 
+// sameSubject reports whether two findings are both about what one broker knows, or both about its address.
+func (f Finding) sameSubject(g Finding) bool {
+	return f.Broker == g.Broker && (f.Kind == Misrouted) == (g.Kind == Misrouted)
+}
+
 // find returns the finding of the same kind about the same broker.
 func (s *State) find(f Finding) *Finding {
 	i := slices.IndexFunc(s.Findings, f.same)
@@ -123,13 +156,14 @@ func (s *State) Verdict() (wrong, open []string) {
 	for _, f := range s.Findings {
 		wrong = append(wrong, f.String())
 	}
-	if open = s.open(); s.Pending {
+	if open = s.Doubts(); s.Pending {
 		open = append(open, "some answers were wrong, but not for long enough to count")
 	}
 	return wrong, open
 }
 
-func (s *State) open() (open []string) {
+// Doubts says which brokers could not be compared, and why.
+func (s *State) Doubts() (open []string) {
 	if s.Blind != "" {
 		open = append(open, s.Blind)
 	}
@@ -163,7 +197,7 @@ func (s *Story) Verdict() (wrong, open []string) {
 			open = append(open, f.String()+" when the time was over")
 		}
 	}
-	open = append(open, s.last.open()...)
+	open = append(open, s.last.Doubts()...)
 	if s.last.LastingPending {
 		open = append(open, "some answers were wrong when the time was over, but not for long enough to count")
 	}

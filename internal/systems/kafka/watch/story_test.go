@@ -32,38 +32,35 @@ func TestWhatIsTold(t *testing.T) {
 		want        string
 		wrong, open string // the verdict
 	}{
-		{"agreement", []string{"5x 1@5 1@5"}, "brokers agree\n", "", ""},
+		{"agreement", []string{"5x 1@5 1@5"}, "", "", ""},
 		{"a broker that is behind until it is an alarm",
 			[]string{"1@5,2@3,1@1 1@5,2@3,1@1", "1@6,1@4,1@2 1@5,2@3,1@1", "60x 1@6,1@4,1@2 1@5,2@3,1@1", "1@6,1@4,1@2 1@6,1@4,1@2"},
-			`brokers agree
-broker 2 has been behind for 2s on 3 partitions (t-1: it names broker 2 (epoch 3); the leader is broker 1 (epoch 4); clients are sent to the wrong broker for 1 partition)
-ALARM: broker 2 has been behind for 45s on 3 partitions (t-1: it names broker 2 (epoch 3); the leader is broker 1 (epoch 4); clients are sent to the wrong broker for 1 partition)
+			`broker 2 has been behind for 2s on 3 partitions (t-1: it names broker 2 (epoch 3); the leader is broker 1 (epoch 4); clients are sent to the wrong broker for 1 partition)
 broker 2 has caught up, after 59s
-brokers agree
 `, "broker 2 has been behind for 59s on 3 partitions", ""},
 		{"a short lag at the end", []string{"1@5 1@5", "1@6 1@5", "4x 1@6 1@5"},
-			"brokers agree\nbroker 2 has been behind for 2s on 1 partition (t-0: it names broker 1 (epoch 5); the leader is broker 1 (epoch 6); clients still find the right brokers)\n",
+			"broker 2 has been behind for 2s on 1 partition (t-0: it names broker 1 (epoch 5); the leader is broker 1 (epoch 6); clients still find the right brokers)\n",
 			"", "broker 2 has been behind for 3s on 1 partition when the time was over"},
 		{"two leaders", []string{"3x 1@5 2@5"},
-			"brokers agree\nALARM: brokers have named two leaders for one epoch for 1s on 1 partition (t-0: broker 2 names broker 2 (epoch 5), another broker 1 (epoch 5))\n",
+			"",
 			"brokers have named two leaders for one epoch for 2s on 1 partition", ""},
 		{"a broker that is behind while the others are gone", []string{"1@5 1@5", "1@6 1@5", "3x 1@6 1@5", "- 1@5"},
-			"brokers agree\nbroker 2 has been behind for 2s on 1 partition (t-0: it names broker 1 (epoch 5); the leader is broker 1 (epoch 6); clients still find the right brokers)\n" +
+			"broker 2 has been behind for 2s on 1 partition (t-0: it names broker 1 (epoch 5); the leader is broker 1 (epoch 6); clients still find the right brokers)\n" +
 				"broker 1 does not answer: gone\ncannot tell: only one broker answers, and there is nothing to compare it with\n",
 			"", "only one broker answers, and there is nothing to compare it with; broker 1 does not answer"},
 		{"one that went back and is still behind", []string{"1@9,1@5 1@9,1@5", "1@9,1@6 1@8,1@5", "3x 1@9,1@6 1@8,1@5", "1@9,1@6 1@9,1@5"},
-			"brokers agree\nbroker 2 went back to old leaders 2s ago on 1 partition (t-0: it names broker 1 (epoch 8); the leader is broker 1 (epoch 9); clients still find the right brokers)\n" +
+			"broker 2 went back to old leaders 2s ago on 1 partition (t-0: it names broker 1 (epoch 8); the leader is broker 1 (epoch 9); clients still find the right brokers)\n" +
 				"broker 2 has been behind for 2s on 1 partition (t-1: it names broker 1 (epoch 5); the leader is broker 1 (epoch 6); clients still find the right brokers)\n",
 			"", "broker 2 has been behind for 3s on 1 partition when the time was over"},
 		{"a restart", []string{"1@5 1@5 1@5", "2x 1@5 1@5 -", "1@5 1@5 1@5"},
-			"brokers agree\nbroker 3 does not answer: gone\nthe other brokers agree; broker 3 does not answer\nbroker 3 answers again\nbrokers agree\n", "", ""},
+			"broker 3 does not answer: gone\nthe other brokers agree; broker 3 does not answer\nbroker 3 answers again\n", "", ""},
 		{"one that does not return", []string{"1@5 1@5 1@5", "1@5 1@5 -"},
-			"brokers agree\nbroker 3 does not answer: gone\nthe other brokers agree; broker 3 does not answer\n", "", "broker 3 does not answer"},
+			"broker 3 does not answer: gone\nthe other brokers agree; broker 3 does not answer\n", "", "broker 3 does not answer"},
 		{"a backup", []string{"1@5 1@5", "3x 1@2 1@2"},
-			"brokers agree\nall brokers went back to old leaders at once, on 1 partition: was the metadata restored from a backup? They are judged anew from here on\n",
+			"all brokers went back to old leaders at once, on 1 partition: was the metadata restored from a backup? They are judged anew from here on\n",
 			"", "all brokers went back to old leaders at once"},
 		{"a time in which nobody could tell", []string{"1@5 1@5", "50x none none", "1@5 1@5"},
-			"brokers agree\ncannot tell: no topic is visible; is there one, and may this user describe topics?\nbrokers agree\n",
+			"cannot tell: no topic is visible; is there one, and may this user describe topics?\n",
 			"", "for 49s nobody could tell: no topic is visible; is there one, and may this user describe topics?"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
