@@ -41,7 +41,7 @@ func TestResultsOfWatchingTheToysBrokers(t *testing.T) {
 		}
 	}
 	watch("PASS: ", exitHolds, "--once")
-	watch("brokers agree\nPASS: ", exitHolds, "--time=1s", "--listen=127.0.0.1:0", "--all-metadata=false")
+	watch(" brokers agree on who leads; partitions: ", exitHolds, "--time=1s", "--listen=127.0.0.1:0", "--all-metadata=false")
 	watch("\n  - topics, topic ids, ", exitHolds, "--once")
 	watch("\n  - topics, topic ids, ", exitHolds, "--once", "--all-metadata")
 	watch("not checked: the rest of what the brokers know, what they do, and their controller (leave out --all-metadata=false)", exitHolds, "--once", "--all-metadata=false")
