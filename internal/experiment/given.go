@@ -17,7 +17,8 @@ import (
 //     a trouble that is given too.
 //   - Unless its seed is given, a simulation uses the first seed that triggers the race of its trouble.
 //   - The user's containers get the workload and the faults of [Experiment.UseContainerDefaults].
-//   - The trouble last-replica gives the run's topic two replicas, of which one must be in sync. This changes System.
+//   - The trouble last-replica gives the run's topic two replicas, of which one must be in sync, unless that topic
+//     is like one of the user's. This changes System.
 //   - Unless its time is given, the run is as long as [Experiment.FitLoad] says.
 func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 	if x.Place == systems.Simulator && given("faults") {

@@ -3,6 +3,7 @@ package experiment
 import (
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -69,6 +70,20 @@ func TestGivenFaultsStayInContainers(t *testing.T) {
 	x.UseContainerDefaults(func(string) bool { return false })
 	if x.Faults != want || x.optionalFaults {
 		t.Errorf("the faults %s became %s; optional: %v", want, x.Faults, x.optionalFaults)
+	}
+}
+
+func TestLastReplicaLeavesTheSettingsOfACopiedTopicAlone(t *testing.T) {
+	x := New(Named("kafka"))
+	x.Trouble = troubles.LastReplica
+	x.Compose = "compose.yml"
+	likeTopic := xslices.Find(x.System.Settings(), func(s systems.Setting) bool { return s.Name == "like-topic" })
+	if err := likeTopic.Set("orders"); err != nil {
+		t.Fatal(err)
+	}
+	x.AdjustToGiven(func(setting string) bool { return setting == "like-topic" })
+	if got := x.effective(); got["replication-factor"] == "2" || got["min-insync-replicas"] == "1" {
+		t.Errorf("got %v", got)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 )
@@ -58,9 +59,11 @@ func (x *Experiment) checkTrouble() error {
 	return nil
 }
 
-// useTopicSettingsOfTrouble changes those settings of the system that the trouble has other defaults for, unless they are given.
+// useTopicSettingsOfTrouble changes those settings of the system that the trouble has other defaults for, unless they are given
+// or copied from the user's topic.
 func (x *Experiment) useTopicSettingsOfTrouble(given func(setting string) bool) {
-	if !x.hasRealTrouble() {
+	copiesTopic := slices.ContainsFunc(x.System.Settings(), func(s systems.Setting) bool { return s.Name == known.LikeTopicFlag && s.String() != "" })
+	if !x.hasRealTrouble() || copiesTopic {
 		return
 	}
 	trouble, _ := troubles.Named(x.Trouble)

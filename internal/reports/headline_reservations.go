@@ -3,6 +3,7 @@ package reports
 import (
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"slices"
 )
 
 // This file collects Opening.Reservations: what a reader of the first line must also know, such as that a server crashed.
@@ -64,7 +65,7 @@ func (j *Judged) mentionsOutagesBeside(f *finding.Finding) bool {
 
 // IsInOpening reports whether a warning is so important that every report shows it in its opening.
 func IsInOpening(n verdicts.Note) bool {
-	return n.Code == verdicts.CodeMaybeLost || n.Code == verdicts.CodeDeposedController || n.Code == verdicts.CodeAssumed
+	return slices.Contains([]verdicts.Code{verdicts.CodeMaybeLost, verdicts.CodeDeposedController, verdicts.CodeAssumed, verdicts.CodeNotLikeDefaults}, n.Code)
 }
 
 // assumptionSentences returns a sentence for each assumption about how to read an ambiguous input file. Another

@@ -124,6 +124,8 @@ type ClusterAbilities struct {
 	TopicRemarks func() []string
 	// InheritedSettings returns the values that the user's cluster gives to settings which no flag has set, by the name of their flag.
 	InheritedSettings func() map[string]string
+	// DifferenceFromDefaults says how the run's data is kept otherwise than the user's, or returns "". The result begins with it.
+	DifferenceFromDefaults func() string
 	// RemoveTopic removes what Topic has created in a cluster that outlives the run.
 	RemoveTopic func(context.Context) error
 	// TopicAdmin changes topics while clients work, as operators do. It may be called once the topic of the

@@ -26,6 +26,15 @@ import (
 //
 // The history shows only that the first fault has ended, and not that b1 has registered again.
 func (tl *timeline) findLastReplicaCutOff(first Fault) string {
+	return tl.findSuccessorCutOff(first, false)
+}
+
+// findLastOrSpareReplicaCutOff also accepts that a third replica takes over from b2. See Trouble.OnTopic.
+func (tl *timeline) findLastOrSpareReplicaCutOff(first Fault) string {
+	return tl.findSuccessorCutOff(first, true)
+}
+
+func (tl *timeline) findSuccessorCutOff(first Fault, acceptsThirdReplica bool) string {
 	if first.Effect != CutOff {
 		return ""
 	}
@@ -39,14 +48,16 @@ func (tl *timeline) findLastReplicaCutOff(first Fault) string {
 			if !ok || write.broker != second.Node || write.answered > second.From {
 				continue
 			}
+			text := fmt.Sprintf("%s was cut off at %s, after it had taken over %s, and %s came back at %s without the writes since",
+				second.Node, timetext.Time(second.From), tl.displayName(partition), first.Node, timetext.Time(first.To))
 			// If a third broker takes over, the successor was not the last replica in sync.
 			next := tl.partitionSuccessorDuring(partition, second)
-			if next != "" && next != first.Node {
-				continue
+			hasThirdReplica := next != "" && next != first.Node
+			if hasThirdReplica && acceptsThirdReplica {
+				return text + "; the third replica, " + next + ", took over"
 			}
-			if tl.wasGivenUp(second, first.To, write.answered-first.From) {
-				return fmt.Sprintf("%s was cut off at %s, after it had taken over %s, and %s came back at %s without the writes since",
-					second.Node, timetext.Time(second.From), tl.displayName(partition), first.Node, timetext.Time(first.To))
+			if !hasThirdReplica && tl.wasGivenUp(second, first.To, write.answered-first.From) {
+				return text
 			}
 		}
 	}

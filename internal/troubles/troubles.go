@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 )
 
 // Trouble describes one scenario.
@@ -125,7 +126,7 @@ var lastReplica = Trouble{
 	Moment:           "the last in-sync replica of a partition is cut off while the former leader comes back",
 	ProducesMessages: true,
 	// With two replicas, one fault leaves a single replica in sync, which must go on taking writes.
-	TopicSettings: map[string]string{"replication-factor": "2", "min-insync-replicas": "1"},
+	TopicSettings: map[string]string{known.ReplicationFactorFlag: "2", known.MinInSyncFlag: "1"},
 	round:         cutOffLastReplica,
 	minWait:       45 * time.Second, // the machines of CI are often busy
 	findMoment:    (*timeline).findLastReplicaCutOff,

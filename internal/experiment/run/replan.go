@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -50,6 +52,14 @@ func (r *activeRun) fitToCluster(ctx context.Context) error {
 	info.Settings = now.Settings
 	if inherited := r.cluster.Can.InheritedSettings; inherited != nil {
 		info.Inherited = inherited()
+	}
+	if trouble, ok := r.RealTrouble(); ok {
+		if err := trouble.CheckTopic(info.SettingsInForce()); err != nil {
+			return err
+		}
+	}
+	if difference := r.cluster.Can.DifferenceFromDefaults; difference != nil && difference() != "" {
+		info.Notes = append(info.Notes, folder.Notes(verdicts.CodeNotLikeDefaults, difference())...)
 	}
 	info.Promises = now.Promises
 	info.SessionTimeout = r.Usual(r.Site.System).Session

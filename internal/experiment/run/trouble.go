@@ -16,7 +16,7 @@ func (r *activeRun) confirmTrouble() error {
 	if err != nil {
 		return err
 	}
-	result := trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)
+	result := trouble.OnTopic(r.run.Info.SettingsInForce()).Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)
 	if !result.MomentCame && r.writesTimedOut != "" {
 		result.Text += "; " + r.nameOfWrites() + " timed out, so try a longer --op-timeout"
 	}
@@ -41,7 +41,7 @@ func (r *activeRun) earlyEndCondition() func() bool {
 		if err != nil { // which the end of the run reports
 			return true
 		}
-		came := trouble.Confirm(events, troubles.FaultsIn(events), "").MomentCame
+		came := trouble.OnTopic(r.run.Info.SettingsInForce()).Confirm(events, troubles.FaultsIn(events), "").MomentCame
 		if !came {
 			r.watch.printProgress("the faults have missed the moment of %s; trying again", trouble.Name)
 		}

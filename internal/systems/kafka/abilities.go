@@ -74,7 +74,8 @@ func (e *existing) Abilities() systems.ClusterAbilities {
 		TopicRemarks: e.Remarks,
 		RemoveTopic:  e.Remove,
 
-		InheritedSettings: e.InheritedSettings,
+		InheritedSettings:      e.InheritedSettings,
+		DifferenceFromDefaults: e.DifferenceFromDefaults,
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
@@ -31,11 +32,13 @@ import (
 // topic of their own.
 type Existing struct {
 	Options
-	bootstrap     []string
-	commandConfig string
-	properties    systems.Repeated
-	unclean       string   // in the cluster that was connected to last
-	timeouts      timeouts // of the cluster that was adopted last
+	bootstrap        []string
+	commandConfig    string
+	properties       systems.Repeated
+	likeTopic        string
+	hasGivenReplicas bool
+	unclean          string   // in the cluster that was connected to last
+	timeouts         timeouts // of the cluster that was adopted last
 
 	mu       sync.Mutex
 	read     *Access // see access
@@ -95,6 +98,9 @@ leads your existing topics, use "stalemate watch kafka".`,
   # The job for CI: fail if the cluster can lose acknowledged messages.
   stalemate run kafka --compose compose.yml --trouble last-replica
 
+  # The same job, with the replication and the configs of your topic orders.
+  stalemate run kafka --compose compose.yml --trouble last-replica --like-topic orders
+
   # Hold back what the controller tells a broker. With ZooKeeper it diverges; with KRaft it only lags.
   stalemate run kafka --compose compose.yml --trouble reordered-push
 
@@ -123,11 +129,15 @@ func (k *Existing) Settings() []systems.Setting {
 		if s := &messages[i]; s.To == &k.MinInSync || s.To == &k.UncleanElection {
 			s.Usage, s.Unsaid = s.Usage+" (default: the cluster's setting)", true
 		}
+		if s := &messages[i]; s.To == &k.Replicas {
+			s.Given = &k.hasGivenReplicas
+		}
 	}
 	return append([]systems.Setting{
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &k.bootstrap, Usage: "host:port of one or more brokers, separated by commas"},
 		{Name: "command-config", Group: systems.GroupConnection, To: &k.commandConfig, Usage: "`file` with the client's settings, as for Kafka's own tools"},
 		{Name: "property", Group: systems.GroupConnection, Short: "X", To: &k.properties, Usage: "client setting as `key=value`, as for kcat; repeatable; give a secret as ${NAME} of the environment"},
+		{Name: known.LikeTopicFlag, Group: systems.GroupCluster, Usual: true, To: &k.likeTopic, Usage: "give the run's topic the replication factor and the configs of your `topic`, which is not changed"},
 	}, messages...)
 }
 
@@ -204,6 +214,9 @@ type existing struct {
 	topic    *ownTopic // the one from Topic or Logs
 	unclean  string    // see queryUncleanElection
 	admin    *admin
+	// model is nil without --like-topic, and defaults is known only then.
+	model    *modelTopic
+	defaults durability
 
 	insistsOnTransactions bool // the user has asked for them
 	keepsTopics           bool // see askKeepsTopics
@@ -265,6 +278,13 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string, given *Acces
 		e.roles = false // its partitions never leave epoch 0, in which a broker names no leader
 	}
 	e.admin = &admin{seeds: slices.Sorted(maps.Values(e.at)), access: access}
+	if k.likeTopic == "" {
+		e.defaults = e.queryDefaults(ctx)
+	} else if err := e.copyTopic(ctx, k.likeTopic, k.hasGivenReplicas); err != nil {
+		e.admin.close()
+		return nil, err
+	}
+	k.Replicas = e.options.Replicas // which the run stores
 	e.unclean = e.queryUncleanElection(ctx)
 	e.keepsTopics = e.askKeepsTopics(ctx)
 	k.unclean = e.unclean
@@ -469,13 +489,17 @@ func (e *existing) changeMillis() int32 {
 }
 
 // createTopic creates a topic, or only asks what it would be like.
-func (e *existing) createTopic(ctx context.Context, name string, partitions int, onlyAsk bool) (made kmsg.CreateTopicsResponseTopic, err error) {
+func (e *existing) createTopic(ctx context.Context, name string, partitions int, onlyAsk bool) (kmsg.CreateTopicsResponseTopic, error) {
+	of := kmsg.NewCreateTopicsRequestTopic()
+	of.Topic, of.NumPartitions, of.ReplicationFactor = name, int32(partitions), int16(e.copies())
+	of.Configs = e.topicConfigs()
+	return e.sendCreateTopic(ctx, of, onlyAsk)
+}
+
+func (e *existing) sendCreateTopic(ctx context.Context, of kmsg.CreateTopicsRequestTopic, onlyAsk bool) (made kmsg.CreateTopicsResponseTopic, err error) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.TimeoutMillis = e.changeMillis()
 	q.ValidateOnly = onlyAsk
-	of := kmsg.NewCreateTopicsRequestTopic()
-	of.Topic, of.NumPartitions, of.ReplicationFactor = name, int32(partitions), int16(e.copies())
-	of.Configs = e.options.topicSettings()
 	q.Topics = append(q.Topics, of)
 	r, err := e.request(ctx, q)
 	if err != nil {

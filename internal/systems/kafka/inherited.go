@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -52,21 +54,30 @@ func (e *existing) queryUncleanElection(ctx context.Context) string {
 	// Errors are reported later, when the real topic is created.
 	const partitions, validateOnly = 1, true
 	made, _ := e.createTopic(ctx, ownPrefix+"any", partitions, validateOnly)
+	return cmp.Or(uncleanElectionOf(made), e.options.UncleanElection)
+}
+
+// uncleanElectionOf returns the value of unclean.leader.election.enable in a response about a new topic, or "".
+func uncleanElectionOf(made kmsg.CreateTopicsResponseTopic) string {
 	for _, c := range made.Configs {
 		if c.Name == uncleanElectionSetting && c.Value != nil {
 			return *c.Value
 		}
 	}
-	return e.options.UncleanElection
+	return ""
 }
 
-// InheritedSettings implements systems.ClusterAbilities.InheritedSettings. It leaves out a setting that the cluster ignores.
+// InheritedSettings implements systems.ClusterAbilities.InheritedSettings. A cluster that ignores the setting has no
+// unclean elections.
 func (e *existing) InheritedSettings() map[string]string {
-	isInherited := e.options.UncleanElection == "" && e.unclean != ""
-	if !isInherited || e.ignoresUnclean {
-		return nil
+	inherited := map[string]string{}
+	if e.options.UncleanElection == "" && e.unclean != "" {
+		inherited[known.UncleanElectionFlag] = strconv.FormatBool(e.unclean == "true" && !e.ignoresUnclean)
 	}
-	return map[string]string{known.UncleanElectionFlag: e.unclean}
+	if e.options.MinInSync == 0 && e.model != nil {
+		inherited[known.MinInSyncFlag] = e.model.minInSync
+	}
+	return inherited
 }
 
 // queryMinInSync returns the topic's min.insync.replicas, or "" if it cannot be read. It queries a
@@ -91,10 +102,14 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 // Remarks implements systems.DataAbilities.Remarks. It reports the topic's effective settings, where each came
 // from, and any clients that were left out.
 func (t *ownTopic) Remarks() []string {
+	model := t.cluster.model
 	describe := func(setting, value string, isInherited bool) string {
 		origin := "set by this run" // by a flag, or by the trouble
 		if isInherited {
 			origin = "from the cluster"
+		}
+		if isInherited && model != nil {
+			origin = "as in " + model.name
 		}
 		return fmt.Sprintf("%s=%s (%s)", setting, cmp.Or(value, "unknown"), origin)
 	}
@@ -102,10 +117,15 @@ func (t *ownTopic) Remarks() []string {
 	inheritsUnclean := t.cluster.options.UncleanElection == ""
 	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s and %s", t.cluster.copies(),
 		describe(minInSyncSetting, t.minInSync, inheritsMinInSync), describe(uncleanElectionSetting, t.cluster.unclean, inheritsUnclean))}
+	if model != nil && model.notCopied != nil {
+		remarks[0] += "; these configs of " + model.name + " do not suit a test, and were not copied: " + strings.Join(model.notCopied, ", ")
+	}
 	switch {
 	case t.cluster.unclean != "true":
 	case t.cluster.ignoresUnclean:
 		remarks = append(remarks, ignoredUncleanAdvice)
+	case inheritsUnclean && model != nil && model.configs[uncleanElectionSetting] != "":
+		remarks = append(remarks, "the topic "+model.name+" itself sets "+uncleanElectionSetting+"=true, so change it there")
 	case inheritsUnclean:
 		remarks = append(remarks, uncleanAdvice)
 	}

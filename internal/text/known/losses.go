@@ -90,5 +90,10 @@ func kafkaLossAdvice(r lossyRun) string {
 	return "Search the controller's log for the partition's changes of leader and of in-sync replicas, and the brokers' logs for truncations."
 }
 
-// UncleanElectionFlag is the name under which a run's settings have Kafka's unclean.leader.election.enable.
-const UncleanElectionFlag = "unclean-leader-election-enable"
+// The names under which a run's settings describe its topic in Kafka.
+const (
+	UncleanElectionFlag   = "unclean-leader-election-enable"
+	MinInSyncFlag         = "min-insync-replicas"
+	ReplicationFactorFlag = "replication-factor"
+	LikeTopicFlag         = "like-topic"
+)
