@@ -12,6 +12,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -65,16 +66,20 @@ func Values(p []byte) (values []int64, err error) {
 	return values, nil
 }
 
+var decompressor = kgo.DefaultDecompressor()
+
 func appendBatch(values []int64, b *kmsg.RecordBatch, checked []byte) ([]int64, error) {
 	switch {
 	case b.Magic != format:
 		return nil, fmt.Errorf("format %d: expected %d, which clients use since Kafka 0.11", b.Magic, format)
 	case crc32.Checksum(checked, castagnoli) != uint32(b.CRC):
 		return nil, errors.New("checksum does not match")
-	case b.Attributes&compressed != 0:
-		return nil, errors.New("compressed: expected no compression")
 	}
-	rest := b.Records
+	// A broker compresses the batches of a topic that sets compression.type.
+	rest, err := decompressor.Decompress(b.Records, kgo.CompressionCodecType(b.Attributes&compressed))
+	if err != nil {
+		return nil, fmt.Errorf("compressed records: %w", err)
+	}
 	for i := range b.NumRecords {
 		length, n := binary.Varint(rest)
 		if n <= 0 || length < 0 || length > int64(len(rest)-n) {
