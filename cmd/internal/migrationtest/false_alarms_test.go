@@ -7,7 +7,9 @@ import (
 	"time"
 )
 
-// churnTime returns how long each test of this file keeps a cluster busy, at least.
+// churnTime returns how long each test of this file keeps a cluster busy, at least. To run one for half an hour:
+//
+//	STALEMATE_PROVIDED=Kafka STALEMATE_MIGRATION_TIME=30m go test -v -timeout 1h -run TestNoFalseAlarmWithKRaft ./cmd/internal/migrationtest
 func churnTime(t *testing.T) time.Duration {
 	text := os.Getenv("STALEMATE_MIGRATION_TIME")
 	if text == "" {
@@ -28,12 +30,17 @@ func (c *cluster) restartBrokersFor(duration time.Duration) (restarts int) {
 	return restarts
 }
 
-// expectNoAlarm also checks that the watch has seen some phases, so that a watch that compares nothing cannot pass.
+// expectNoAlarm also checks that the watch has seen some phases and an agreement, so that a watch that compares nothing cannot
+// pass. An unknown state is no false alarm, since a restart can take longer than the time limit on a busy machine.
 func expectNoAlarm(t *testing.T, printed string, phases ...string) {
 	t.Helper()
 	if strings.Contains(printed, "ALARM") {
 		t.Error("a healthy cluster raised an alarm")
 	}
+	if !strings.Contains(printed, " agree on the metadata of ") {
+		t.Error("the watch never saw a healthy cluster")
+	}
+	t.Logf("the state was unknown %d times", strings.Count(printed, "UNKNOWN"))
 	for _, phase := range phases {
 		if !strings.Contains(printed, "phase: "+phase) {
 			t.Errorf("the watch did not see the phase %s", phase)
@@ -45,7 +52,7 @@ func TestNoFalseAlarmWithZooKeeper(t *testing.T) {
 	c := start(t, options{})
 	c.createInternalTopic(groupKey)
 	stopWatch := startWatch(t, c.addrFlag(), c.zooKeeperFlag())
-	stopWatchOfBrokers := startWatch(t, c.addrFlag(), "--all-metadata")
+	stopWatchOfBrokers := startWatch(t, c.addrFlag())
 	stopChurn := c.startChurn()
 	restarts := c.restartBrokersFor(churnTime(t))
 	t.Logf("%d restarts of brokers, and %v", restarts, stopChurn())
@@ -77,7 +84,7 @@ func TestNoFalseAlarmWithKRaft(t *testing.T) {
 	c := startKRaft(t, 3)
 	c.createInternalTopic(groupKey)
 	stopWatch := startWatch(t, c.addrFlag(), "--controllers="+c.controllers[0].address)
-	stopWatchOfBrokers := startWatch(t, c.addrFlag(), "--all-metadata")
+	stopWatchOfBrokers := startWatch(t, c.addrFlag())
 	stopChurn := c.startChurn()
 	restarts := c.restartBrokersFor(churnTime(t) / 3)
 	c.addVoter(c.spareController())
