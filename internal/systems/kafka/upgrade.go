@@ -30,7 +30,9 @@ const (
 )
 
 // laterDefaults has the features that a release supports before its upgrade switches them on, with the first release that does.
-var laterDefaults = map[string]string{"kraft.version": "4.1", "share.version": "4.2", "streams.version": "4.2"}
+var laterDefaults = map[string]string{
+	"eligible.leader.replicas.version": "4.1", "kraft.version": "4.1", "share.version": "4.2", "streams.version": "4.2",
+}
 
 // upgrade is the version that nodes are upgraded to, and how far that has come.
 type upgrade struct {

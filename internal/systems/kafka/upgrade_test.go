@@ -48,8 +48,9 @@ func TestAnUpgradeIsNotCompleteUntilItIsFinalized(t *testing.T) {
 func TestAnUpgradeRaisesTheFeaturesThatItsReleaseHasByDefault(t *testing.T) {
 	versions := &kmsg.ApiVersionsResponse{SupportedFeatures: []kmsg.ApiVersionsResponseSupportedFeature{
 		{Name: "metadata.version", MaxVersion: 25}, {Name: "kraft.version", MaxVersion: 1}, {Name: "share.version", MaxVersion: 1}, {Name: "unused.version"},
+		{Name: "eligible.leader.replicas.version", MaxVersion: 1},
 	}}
-	for release, want := range map[string]int{"4.0.1": 1, "4.1.0": 2, "4.3.1": 3} {
+	for release, want := range map[string]int{"4.0.1": 1, "4.1.0": 3, "4.3.1": 4} {
 		if got := featuresOfRelease(versions, release); len(got) != want || got[0].MaxVersionLevel != 25 {
 			t.Errorf("%s: got %+v, want %d features", release, got, want)
 		}
