@@ -32,6 +32,8 @@ type WatchResult struct {
 	Hazards []WatchHazard `json:"hazards,omitempty"`
 	// Differences has every item on which copies disagree, also those that a table groups or leaves out.
 	Differences []kafkameta.Difference `json:"differences,omitempty"`
+	// LostTopics has the brokers' copy of each topic that ZooKeeper has lost, or has in an older state, as after a restore.
+	LostTopics []kafkameta.SavedTopic `json:"lost_topics,omitempty"`
 	// Reservations are the things that are stuck. Those that a healthy cluster does not have leave the result undecided.
 	Reservations []WatchReservation `json:"reservations,omitempty"`
 }

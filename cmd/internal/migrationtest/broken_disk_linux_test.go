@@ -22,7 +22,7 @@ func TestBrokenByAHungDisk(t *testing.T) {
 	c.must("create a FIFO", syscall.Mkfifo(filepath.Join(folder, "partition.metadata"), 0o600))
 	c.createPartition("new", 1, 2)
 
-	r := watchOnce(t, fail, c.viaBroker1("--all-metadata", shortDelay)...)
+	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
 	r.expectText(t, "FAIL: broker 2 hangs: it has left a request for ListOffsets unanswered")
 	r.expectNoSafeRemedy(t)
 	c.produce(sick, "calm", kgo.AllISRAcks(), 1)

@@ -11,13 +11,14 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Each test of this file breaks a cluster with KRaft, sees the watch name the defect, repairs it, and sees the watch pass.
 
-// viaBroker1 returns the flags of a watch that is told of no other broker.
+// viaBroker1 returns the flags of a watch that is told of no other broker. Without more flags, that is the shortest command.
 func (c *cluster) viaBroker1(more ...string) []string {
 	return append([]string{"--addr=" + c.broker(1).address}, more...)
 }
@@ -25,10 +26,10 @@ func (c *cluster) viaBroker1(more ...string) []string {
 // firstControllerFlag names one controller, which need not be the active one.
 func (c *cluster) firstControllerFlag() string { return "--controllers=" + c.controllers[0].address }
 
-// bothWays calls a test with the flags for the controllers, and again with the flags for the brokers alone.
+// bothWays calls a test with the flags for the controllers, and again with the shortest command.
 func (c *cluster) bothWays(test func(flags ...string)) {
 	test(c.viaBroker1(c.firstControllerFlag())...)
-	test(c.viaBroker1("--all-metadata")...)
+	test(c.viaBroker1()...)
 }
 
 func (c *cluster) expectCleanPasses() {
@@ -46,7 +47,8 @@ func TestBrokenLinks(t *testing.T) {
 		deposed := difference{"acting-leader", "contested", "lag", []string{"broker 3"}}
 		c.produce(c.broker(3), "contested", kgo.LeaderAck(), 1)
 		watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...).expectDifference(t, deposed)
-		watchOnce(t, undecided, c.viaBroker1()...).expectText(t, "broker 3 was not asked")
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectDifference(t, deposed)
+		watchOnce(t, undecided, c.viaBroker1("--all-metadata=false")...).expectText(t, "broker 3 was not asked")
 
 		// No other broker names broker 3 once its replicas are gone.
 		c.moveReplicasOffBroker3()
@@ -64,7 +66,7 @@ func TestBrokenLinks(t *testing.T) {
 	c.run("a registration is left over", func(t *testing.T) {
 		c.stopBroker(3)
 		c.bothWays(func(flags ...string) {
-			r := watchOnce(t, pass, flags...)
+			r := watchOnce(t, undecided, flags...)
 			r.expectReservations(t, "registration")
 			r.expectText(t, "kafka-cluster.sh unregister --bootstrap-server "+c.broker(1).address+" --id 3")
 		})
@@ -74,7 +76,7 @@ func TestBrokenLinks(t *testing.T) {
 	})
 	c.run("no broker reaches the controller", func(t *testing.T) {
 		heal := cut(slices.Concat(c.broker(1).toControllers, c.broker(2).toControllers, c.broker(3).toControllers)...)
-		watchOnce(t, fail, c.viaBroker1("--all-metadata", shortDelay)...).expectHazards(t, "no-active-controller")
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectHazards(t, "no-active-controller")
 		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
 		r.expectHazards(t, "log-not-followed")
 		r.expectNoSafeRemedy(t)
@@ -87,7 +89,7 @@ func TestBrokenLinks(t *testing.T) {
 		heal := cut(c.broker(3).toBrokers...)
 		c.produce(c.broker(1), "unreplicated", kgo.LeaderAck(), 1)
 		c.awaitPartition(c.broker(1), "unreplicated", func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) == 1 })
-		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag())...)
+		r := watchOnce(t, fail, c.viaBroker1()...)
 		r.expectDifference(t, difference{"short-isr", "unreplicated", "divergent", []string{"broker 3"}})
 		r.expectNoSafeRemedy(t)
 		heal()
@@ -121,8 +123,8 @@ func TestBrokenQuorum(t *testing.T) {
 	c.run("voters are paused", func(t *testing.T) {
 		c.must("pause a follower", followers[0].process.Pause())
 		c.bothWays(func(flags ...string) {
-			r := watchOnce(t, pass, flags...)
-			r.expectText(t, fmt.Sprintf("PASS, but the quorum has no spare voter: controller %d has not fetched", followers[0].id))
+			r := watchOnce(t, undecided, flags...)
+			r.expectText(t, fmt.Sprintf("UNDECIDED: the quorum has no spare voter: controller %d has not fetched", followers[0].id))
 			r.expectNoSafeRemedy(t)
 		})
 		c.must("pause the other follower", followers[1].process.Pause())
@@ -153,8 +155,35 @@ func TestBrokenQuorum(t *testing.T) {
 		r := watchOnce(t, fail, c.viaBroker1(c.controllersFlag(), shortDelay)...)
 		r.expectHazards(t, "several-active-controllers")
 		r.expectNoSafeRemedy(t)
+		expectCleanPass(t, c.viaBroker1()...) // no broker knows of that controller
 		c.stopController(spare.id)
 		expectCleanPass(t, c.viaBroker1(c.controllersFlag())...)
+	})
+	c.run("a voter has lost its disk", func(t *testing.T) {
+		lost := c.controller(c.awaitQuorum().leaderID)
+		c.killController(lost.id)
+		c.awaitQuorum()
+		c.must("remove its data", os.RemoveAll(lost.dataDir()))
+		settings := c.writeSettings(lost.node, c.controllerProperties(lost))
+		c.runTool(storageTool, "format", "--cluster-id", kraftClusterID, "--config", settings, "--standalone")
+		c.startController(lost.id)
+		c.await("the controller to follow the others", func(ctx context.Context) error {
+			if _, err := lost.quorumStateIfLeader(ctx); !errors.Is(err, kerr.NotLeaderForPartition) {
+				return fmt.Errorf("it answers %v", err)
+			}
+			return nil
+		})
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, fail, append(flags, shortDelay)...)
+			r.expectCauses(t, fmt.Sprintf("controller %d cannot vote, because it has a new directory id", lost.id))
+			r.expectText(t, "the quorum knows it as "+directoryID(lost.id))
+			r.expectReservations(t)
+			r.expectNoSafeRemedy(t)
+		})
+		c.stopController(lost.id)
+		c.removeVoter(lost)
+		c.addVoter(lost)
+		c.expectCleanPasses()
 	})
 }
 
@@ -182,8 +211,8 @@ func TestBrokenDiskAndAReplacedVoter(t *testing.T) {
 		c.awaitLeaderOnAllBrokers(strings.TrimSuffix(partition, "-0"), 0, -1)
 		c.bothWays(func(flags ...string) {
 			r := watchOnce(t, undecided, flags...)
-			r.expectReservations(t, "no-leader", "unchecked")
-			r.expectText(t, "UNDECIDED: "+partition, "had no leader for at least")
+			r.expectReservations(t, "no-leader")
+			r.expectText(t, partition, "had no leader for at least", "a log folder is offline")
 			r.expectNoSafeRemedy(t)
 		})
 		c.whileStopped(owner.id, func(*broker) {
@@ -258,6 +287,39 @@ func TestBrokenByAReplacedBrokerThatStillRuns(t *testing.T) {
 	r := watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectHazards(t, "duplicate-broker")
 	r.expectNoSafeRemedy(t)
+	expectCleanPass(t, c.viaBroker1()...) // no broker names the old address
 	c.kill(old.node)
 	expectCleanPass(t, flags...)
+}
+
+// Broker 2 was deployed without the listener EXTERNAL.
+func TestBrokenByAMissingListener(t *testing.T) {
+	c := newKRaft(t, 1)
+	addListener := func(b *broker) (address string) {
+		address = c.unusedAddress()
+		b.overrides["listener.security.protocol.map"] = "CONTROLLER:PLAINTEXT,INTERNAL:PLAINTEXT,CLIENT:PLAINTEXT,EXTERNAL:PLAINTEXT"
+		b.overrides["listeners"] = fmt.Sprintf("INTERNAL://%s,CLIENT://%s,EXTERNAL://%s", b.internalAddress, b.address, address)
+		b.overrides["advertised.listeners"] += ",EXTERNAL://" + address
+		return address
+	}
+	external := addListener(c.broker(1))
+	addListener(c.broker(3))
+	c.startVoters()
+	c.startAllBrokers()
+	c.createInitialMetadata()
+	c.createPartition("hidden", 2, 1)
+	eachWay := func(test func(flags ...string)) {
+		c.bothWays(test)
+		test("--addr=" + external)
+		test("--addr="+external, c.firstControllerFlag())
+	}
+	eachWay(func(flags ...string) {
+		r := watchOnce(t, fail, append(flags, shortDelay)...)
+		r.expectCauses(t, "broker 2 lacks the listener EXTERNAL")
+		r.expectReservations(t)
+		r.expectNoSafeRemedy(t)
+	})
+	addListener(c.broker(2))
+	c.restartBroker(2)
+	eachWay(func(flags ...string) { expectCleanPass(t, flags...) })
 }

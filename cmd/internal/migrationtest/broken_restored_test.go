@@ -1,6 +1,7 @@
 package migrationtest
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // In the tests of this file, the store or an address is wrong, and the brokers are not.
@@ -41,17 +45,17 @@ func TestBrokenByARestoredZooKeeper(t *testing.T) {
 	c.createPartition("invoices", 1, 2)
 	c.produce(c.broker(1), "invoices", kgo.AllISRAcks(), 1)
 	c.moveLeader("orders", 0)
-	invoices, _, err := c.zooKeeper.Get("/brokers/topics/invoices")
-	c.must("read the topic", err)
 	c.saveData(c.zooKeeperServer, "new")
 
 	c.restoreZooKeeper("old")
+	expectCleanPass(t, c.viaBroker1()...) // this ZooKeeper has begun a new epoch, so the controller keeps its session and notices nothing
 	r := watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic invoices and the newest leader of orders-0")
 	r.expectNoSafeRemedy(t)
 	c.restoreZooKeeper("new")
 	c.awaitFullISRs()
 	expectCleanPass(t, flags...)
+	expectCleanPass(t, c.viaBroker1()...)
 
 	// The operator has no newer data, and has already restarted a broker.
 	c.restoreZooKeeper("old")
@@ -60,10 +64,18 @@ func TestBrokenByARestoredZooKeeper(t *testing.T) {
 	r = watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic invoices")
 	r.expectNoSafeRemedy(t)
+	watchOnce(t, fail, c.viaBroker1(shortDelay)...)
 	for _, b := range c.brokers {
 		c.kill(b.node)
 	}
-	c.createZnode("/brokers/topics/invoices", string(invoices))
+	// The result has all that the topic's znode needs.
+	invoices := xslices.Find(r.LostTopics, func(topic kafkameta.SavedTopic) bool { return topic.Name == "invoices" })
+	if len(invoices.Partitions) != 1 {
+		t.Fatalf("the lost topics are %+v", r.LostTopics)
+	}
+	replicas, err := json.Marshal(invoices.Partitions[0].Replicas)
+	c.must("encode the replicas", err)
+	c.createZnode("/brokers/topics/invoices", fmt.Sprintf(`{"version":3,"topic_id":%q,"partitions":{"0":%s}}`, invoices.ID, replicas))
 	c.setZnodeField(partitionStatePath("orders", 0), "leader_epoch", "20")
 	c.startAllBrokers()
 	c.awaitFullISRs()
@@ -72,6 +84,34 @@ func TestBrokenByARestoredZooKeeper(t *testing.T) {
 	if end, _ := ends.Lookup("invoices", 0); err != nil || end.Offset != 1 {
 		t.Errorf("the acknowledged message is gone: %+v, %v", end, err)
 	}
+}
+
+// ZooKeeper refuses a client that has seen a later transaction than it has. The controller still believes that it is active.
+func TestBrokenByARestoredZooKeeperThatRefusesTheBrokers(t *testing.T) {
+	c := start(t, options{})
+	c.saveData(c.zooKeeperServer, "old")
+	for range 2 { // each start begins an epoch
+		c.kill(c.zooKeeperServer)
+		c.startZooKeeper()
+	}
+	controller := c.broker(c.zooKeeperController())
+	c.createPartition("calm", controller.id)
+	c.saveData(c.zooKeeperServer, "new")
+
+	c.restoreZooKeeper("old")
+	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
+	r.expectCauses(t, fmt.Sprintf("there is no working controller: broker %d gets no answer from ZooKeeper", controller.id))
+	r.expectNoSafeRemedy(t)
+	c.produce(controller, "calm", kgo.AllISRAcks(), 1)
+	r = watchOnce(t, fail, c.viaBroker1(c.zooKeeperFlag(), shortDelay)...)
+	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic calm")
+	if len(r.LostTopics) != 1 || r.LostTopics[0].ID == "" {
+		t.Errorf("the lost topics are %+v", r.LostTopics)
+	}
+	c.restoreZooKeeper("new")
+	c.awaitFullISRs()
+	expectCleanPass(t, c.viaBroker1()...)
+	expectCleanPass(t, c.viaBroker1(c.zooKeeperFlag())...)
 }
 
 // A broker halts if a leader tells it to drop committed records. It stays up only if it ignores that leader for its old epoch.
@@ -92,6 +132,7 @@ func TestBrokenByARestoredMetadataLog(t *testing.T) {
 	r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
 	r.expectCauses(t, "the metadata log has gone back")
 	r.expectNoSafeRemedy(t)
+	watchOnce(t, fail, c.viaBroker1(shortDelay)...)
 	c.killController(voter.id)
 	c.restoreData(voter.node, "new")
 	c.startController(voter.id)

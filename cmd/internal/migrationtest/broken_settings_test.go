@@ -10,7 +10,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/systems/kafka"
 )
 
 // Each test of this file makes brokers differ in what they know besides topics, repairs that, and sees the watch pass.
@@ -76,7 +79,7 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 		c.broker(3).overrides["log.retention.hours"] = "100"
 		c.restartBroker(3)
 		c.bothWays(func(flags ...string) {
-			watchOnce(t, pass, flags...).expectText(t, "they also agree on topic configs, broker configs, ACLs, quotas and coordinators")
+			watchOnce(t, pass, flags...).expectText(t, "topic configs, broker configs, ACLs, quotas, coordinators", "group coordinators, transaction coordinators")
 		})
 	})
 	c.run("KAFKA-14418 and KAFKA-20890", func(t *testing.T) {
@@ -118,9 +121,7 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 		allClients := kadm.ClientQuotaEntity{{Type: "client-id"}}
 		c.setQuota(allClients, consumerByteRate, 1)
 		c.awaitQuotasOnAllBrokers(2)
-		r := watchOnce(t, pass, c.viaBroker1("--all-metadata")...)
-		r.expectReservations(t, "unchecked")
-		r.expectText(t, "a quota throttles this client")
+		watchOnce(t, undecided, c.viaBroker1()...).expectText(t, "a quota throttles this client")
 		c.setQuota(allClients, consumerByteRate, 1<<20)
 		c.expectCleanPasses()
 	})
@@ -171,7 +172,7 @@ func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
 	flags := []string{c.addrFlag(), c.zooKeeperFlag()}
 	c.createInternalTopic(groupKey)
 	c.setDefaultConfig("log.retention.ms", "99999999")
-	watchOnce(t, pass, flags...).expectText(t, "they also agree on broker configs, ACLs and coordinators", "not checked: the topic configs and quotas")
+	watchOnce(t, pass, flags...).expectText(t, "broker configs, ACLs, coordinators", "group coordinators", "not checked: the topic configs and quotas")
 
 	c.must("delete an ACL", c.zooKeeper.Delete("/kafka-acl/Topic/orders", anyVersion))
 	c.setZnodeField("/config/brokers/<default>", "config", `{"log.retention.ms":"88888888"}`)
@@ -179,8 +180,9 @@ func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
 	r.expectDifference(t, difference{"acl", "", "divergent", allBrokers})
 	r.expectDifference(t, difference{"broker-config", "", "divergent", allBrokers})
 	r.expectNoSafeRemedy(t)
+	expectCleanPass(t, c.viaBroker1()...) // no broker has read the edited znodes
 	c.restartBroker(1)
-	watchOnce(t, fail, c.addrFlag(), "--all-metadata", shortDelay).expectText(t, "Allow User:alice Read")
+	watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectText(t, "Allow User:alice Read")
 	c.restartBroker(2)
 	c.restartBroker(3)
 	expectCleanPass(t, flags...)
@@ -202,4 +204,75 @@ func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
 		c.awaitLogLine(c.broker(1).node, "Processing override for entityPath: clients/<default>")
 		watchOnce(t, fail, append(flags, shortDelay)...).expectDifference(t, difference{"replica-topic-id", "wide", "divergent", []string{"broker 1"}})
 	})
+}
+
+// An unreadable record keeps the next leader from loading a partition. KAFKA-19862 leaves a broker in the same state.
+func TestBrokenByACoordinatorThatFailedToLoad(t *testing.T) {
+	c := startKRaft(t, 1)
+	c.createInternalTopic(groupKey)
+	c.createInternalTopic(transactionKey)
+	c.run("coordinators move in a rolling restart", func(t *testing.T) {
+		stopWatch := startWatch(t, c.viaBroker1()...)
+		for _, b := range c.brokers {
+			c.restartBroker(b.id)
+		}
+		watchOnce(t, pass, c.viaBroker1()...).expectText(t, "group coordinators, transaction coordinators")
+		expectNoAlarm(t, stopWatch())
+	})
+	// Only a client of this name may write to an internal topic.
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.broker(1).address), kgo.ClientID("__admin_client"), kgo.DisableIdempotentWrite())
+	c.must("create a producer", err)
+	defer client.Close()
+	unreadable := &kgo.Record{Topic: offsetsTopic, Key: []byte{0, 1, 0, 9}, Value: []byte{0, 3}}
+	c.must("write the record", client.ProduceSync(t.Context(), unreadable).FirstErr())
+	failed := c.broker(c.moveLeader(offsetsTopic, 0).newLeader)
+	c.awaitLogLine(failed.node, "Failed to load")
+	c.bothWays(func(flags ...string) {
+		r := watchOnce(t, fail, append(flags, shortDelay)...)
+		r.expectCauses(t, fmt.Sprintf("broker %d leads __consumer_offsets-0, but refuses to coordinate its groups", failed.id))
+		r.expectNoSafeRemedy(t)
+	})
+}
+
+// The static limit is lowered after a dynamic config was set.
+func TestAConfigThatIsCappedByDesignPasses(t *testing.T) {
+	c := startKRaft(t, 1)
+	c.setDefaultConfig("group.consumer.assignment.interval.ms", "10000")
+	c.broker(2).overrides["group.consumer.max.assignment.interval.ms"] = "5000"
+	c.restartBroker(2)
+	c.bothWays(func(flags ...string) {
+		r := watchOnce(t, pass, flags...)
+		r.expectReservations(t, "capped-config")
+		r.expectText(t, "broker 2 caps the stored config group.consumer.assignment.interval.ms from 10000 to 5000")
+	})
+}
+
+// Kafka 3.9 stores two configs that Kafka 4 no longer accepts.
+func startWithIgnoredConfigs(t *testing.T) remedyCase {
+	c := newKRaft(t, 1)
+	upgraded := c.installation
+	old, err := kafka.Find(t.Context(), kafka.ZooKeeper, "", "") // this version has both modes
+	c.must("find Kafka 3.9", err)
+	c.installation = old
+	c.startVoters()
+	c.startAllBrokers()
+	c.createInitialMetadata()
+	c.fill(1, 2, 3)
+	c.setDefaultConfig("log.segment.bytes", "500000")
+	listeners := kadm.AlterConfig{Name: "advertised.listeners", Value: new(c.broker(2).overrides["advertised.listeners"])}
+	c.must("set the listeners", configError(c.admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{listeners}, 2)))
+	c.expectCleanPasses()
+
+	c.installation = upgraded
+	c.restartController(c.controllers[0].id)
+	c.restartBroker(3)
+	flags := c.viaBroker1(c.firstControllerFlag())
+	r := watchOnce(t, fail, append(flags, shortDelay)...)
+	r.expectCauses(t, "broker 3 ignores the stored value of the config log.segment.bytes")
+	r.expectNoSafeRemedy(t)
+	watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectText(t, "ignores a stored value")
+	c.restartBroker(2)
+	c.restartBroker(1)
+	expectCleanPass(t, c.viaBroker1()...) // no broker shows what it ignores
+	return remedyCase{c, flags, fail}
 }

@@ -66,7 +66,7 @@ func TestBrokenTopicIDs(t *testing.T) {
 			c.awaitLogLine(b.node, "does not match the topic ID")
 		}
 		mismatch := difference{"replica-topic-id", "orders", "divergent", allBrokers}
-		watchOnce(t, fail, c.addrFlag(), "--all-metadata", shortDelay).expectDifference(t, mismatch)
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectDifference(t, mismatch)
 		c.whileStopped(3, func(*broker) {})
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, mismatch)
@@ -82,7 +82,9 @@ func TestBrokenTopicIDs(t *testing.T) {
 			c.writeFile(c.inFolders(b, "events-0/partition.metadata")[0], "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg")
 		})
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
-		r.expectDifference(t, difference{"replica-topic-id", "events", "divergent", []string{"broker 3"}})
+		mismatch := difference{"replica-topic-id", "events", "divergent", []string{"broker 3"}}
+		r.expectDifference(t, mismatch)
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectDifference(t, mismatch)
 		r.expectNoSafeRemedy(t)
 		c.whileStopped(3, c.removeFiles("events-*"))
 		expectCleanPass(t, flags...)
@@ -100,11 +102,11 @@ func TestBrokenZnodes(t *testing.T) {
 		r.expectDifference(t, difference{"replicas", "edited", "divergent", allBrokers})
 		r.expectDifference(t, difference{"isr", "edited", "divergent", allBrokers})
 		r.expectNoSafeRemedy(t)
+		expectCleanPass(t, c.viaBroker1()...) // no broker has read the edited znodes
 		c.restartBroker(c.zooKeeperController())
 
 		r = watchOnce(t, pass, flags...)
-		r.expectText(t, "PASS, but broker 3 has kept a log of edited-0")
-		r.expectNoSafeRemedy(t)
+		r.expectText(t, "broker 3 has kept a log of edited-0")
 		c.whileStopped(3, c.removeFiles("edited-0"))
 		expectCleanPass(t, flags...)
 	})
@@ -118,6 +120,7 @@ func TestBrokenZnodes(t *testing.T) {
 		r := watchOnce(t, undecided, flags...)
 		r.expectReservations(t, "registration")
 		r.expectNoSafeRemedy(t)
+		watchOnce(t, undecided, c.viaBroker1()...).expectText(t, "broker 8")
 		c.must("delete the registration", c.zooKeeper.Delete("/brokers/ids/8", anyVersion))
 		c.awaitUnlisted(8)
 		expectCleanPass(t, flags...)
@@ -128,6 +131,7 @@ func TestBrokenZnodes(t *testing.T) {
 		c.must("replace /controller", err)
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectHazards(t, "no-active-controller")
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectCauses(t, "which does not act as the controller")
 		r.expectNoSafeRemedy(t)
 		c.must("delete /controller", c.zooKeeper.Delete("/controller", anyVersion))
 		expectCleanPass(t, flags...)
@@ -143,6 +147,7 @@ func TestBrokenZnodes(t *testing.T) {
 		r.expectReservations(t, "reassignment", "deletion")
 		r.expectText(t, "broker 9 was not asked", "and waits for broker 9")
 		r.expectNoSafeRemedy(t)
+		watchOnce(t, undecided, c.viaBroker1()...).expectText(t, "broker 9")
 		empty := c.newBroker(9, c.unusedAddress(), c.unusedAddress())
 		c.launchBroker(empty)
 		c.awaitBroker(empty)
@@ -177,7 +182,9 @@ func TestBrokenRoles(t *testing.T) {
 		c.must("send LeaderAndIsr", err)
 		c.must("apply LeaderAndIsr", kerr.ErrorForCode(response.ErrorCode))
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
-		r.expectDifference(t, difference{"acting-leader", "contested", "divergent", []string{"broker 2"}})
+		second := difference{"acting-leader", "contested", "divergent", []string{"broker 2"}}
+		r.expectDifference(t, second)
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectDifference(t, second)
 		r.expectNoSafeRemedy(t)
 		c.restartBroker(2)
 		expectCleanPass(t, flags...)
@@ -196,6 +203,7 @@ func TestBrokenRoles(t *testing.T) {
 		c.must("apply UpdateMetadata", kerr.ErrorForCode(response.ErrorCode))
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectHazards(t, "several-active-controllers")
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectCauses(t, "the brokers name different controllers")
 		r.expectNoSafeRemedy(t)
 		c.restartBroker(claimant.id)
 		expectCleanPass(t, flags...)
@@ -204,7 +212,7 @@ func TestBrokenRoles(t *testing.T) {
 		c.whileStopped(3, func(b *broker) {
 			c.must("create a folder", os.Mkdir(filepath.Join(b.dataDir(), "forgotten-0"), 0o700))
 		})
-		watchOnce(t, pass, c.addrFlag(), "--all-metadata").expectReservations(t, "stray-log")
+		watchOnce(t, pass, c.viaBroker1()...).expectReservations(t, "stray-log")
 		expectCleanPass(t, append(flags, "--topics=^orders$")...)
 	})
 }
@@ -216,4 +224,16 @@ func (c *cluster) endpoint(listener, address string) kmsg.UpdateMetadataRequestL
 	port, err := strconv.ParseInt(portText, 10, 32)
 	c.must("parse "+address, err)
 	return kmsg.UpdateMetadataRequestLiveBrokerEndpoint{ListenerName: listener, Host: host, Port: int32(port)}
+}
+
+// Kafka deletes the notification of a revoked ACL while broker 2 is paused.
+func TestBrokenByMissedNotifications(t *testing.T) {
+	c := startWithARevokedACL(t)
+	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
+	r.expectDifference(t, difference{"acl", "", "divergent", []string{"broker 2"}})
+	r.expectNoSafeRemedy(t)
+	r = watchOnce(t, fail, append(c.flags, shortDelay)...)
+	r.expectText(t, "Remedy: Restart broker 2")
+	c.restartBroker(2)
+	expectCleanPass(t, c.viaBroker1()...)
 }

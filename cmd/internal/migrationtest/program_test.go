@@ -35,6 +35,7 @@ type result struct {
 	Differences  []difference
 	Reservations []struct{ Kind string }
 	Causes       []struct{ Text string }
+	LostTopics   []kafkameta.SavedTopic `json:"lost_topics"`
 	printed      string
 	exitCode     int
 }

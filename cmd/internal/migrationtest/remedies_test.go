@@ -27,8 +27,9 @@ type remedyCase struct {
 
 // remedyCases has a case for each row of the table of remedies.
 var remedyCases = map[kafkameta.Remedy]func(*testing.T) remedyCase{
-	kafkameta.RestartToReloadACLs: startWithARevokedACL,
-	kafkameta.UnregisterBroker:    startWithALeftoverRegistration,
+	kafkameta.RestartToReloadACLs:  startWithARevokedACL,
+	kafkameta.UnregisterBroker:     startWithALeftoverRegistration,
+	kafkameta.DeleteIgnoredConfigs: startWithIgnoredConfigs,
 }
 
 func TestEveryRemedyHasACase(t *testing.T) {
@@ -65,9 +66,9 @@ func isTextOf(remedy kafkameta.Remedy, text string) bool {
 
 var (
 	restartText = regexp.MustCompile(`^Restart broker (\d+), with a controlled shutdown\.$`)
-	commandText = regexp.MustCompile(`run: (\S+) (.*)$`)
+	commandText = regexp.MustCompile(`run: (.*)$`)
 	// mainClasses has what Kafka's scripts run.
-	mainClasses = map[string]string{"kafka-cluster.sh": clusterTool}
+	mainClasses = map[string]string{"kafka-cluster.sh": clusterTool, "kafka-configs.sh": "kafka.admin.ConfigCommand"}
 )
 
 // follow does what the text of a remedy says, and nothing else.
@@ -81,7 +82,10 @@ func (c *cluster) follow(remedy string) {
 		c.must("parse the broker's id", err)
 		c.restartBroker(int32(id))
 	case command != nil:
-		c.runTool(mainClasses[command[1]], strings.Fields(command[2])...)
+		for line := range strings.SplitSeq(command[1], " && ") {
+			words := strings.Fields(line)
+			c.runTool(mainClasses[words[0]], words[1:]...)
+		}
 	default:
 		c.t.Fatalf("%q is neither a restart nor a command", remedy)
 	}
@@ -130,5 +134,5 @@ func startWithALeftoverRegistration(t *testing.T) remedyCase {
 	c.fill(1, 2)
 	c.moveReplicasOffBroker3()
 	c.stopBroker(3)
-	return remedyCase{c, c.viaBroker1(c.firstControllerFlag()), pass}
+	return remedyCase{c, c.viaBroker1(c.firstControllerFlag()), undecided}
 }

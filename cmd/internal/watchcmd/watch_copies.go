@@ -104,6 +104,7 @@ func (v *watchVerdict) addComparison(compared kafkacompare.Verdict) {
 	v.details.PhaseDescription = compared.Phase.Description()
 	v.details.Rollback = compared.Rollback
 	v.details.Differences = compared.Differences
+	v.details.LostTopics = compared.LostTopics
 	for _, h := range compared.Hazards {
 		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: cmp.Or(h.Remedy, kafkameta.NoSafeRemedy)})
 	}

@@ -3,7 +3,9 @@ package kafkacompare
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,12 +29,15 @@ const (
 	bytesPerConfig = 48
 )
 
-// brokerTraits is what a broker's static configs say about other checks. Its zero value is for a broker that has not told.
+// brokerTraits is what a broker's configs say about other checks. Its zero value is for a broker that has not told.
 type brokerTraits struct {
 	// hasOwnAuthorizer means that its authorizer is not among builtInAuthorizers.
 	hasOwnAuthorizer bool
 	// lacksObservers means that its product has no replicas that stay outside the ISR by design.
 	lacksObservers bool
+	listeners      listeners
+	// cappedConfigs names each dynamic config that it caps by design, with the stored value and the limit.
+	cappedConfigs []string
 }
 
 // Kafka's own authorizers. Another one may keep its ACLs anywhere.
@@ -131,9 +136,9 @@ func (b *brokerSession) readBrokerConfigs(ctx context.Context) error {
 			b.held.Settings[item] = configValue(item, config.Value)
 		}
 	}
-	*b.traits = brokerTraits{lacksObservers: true}
+	*b.traits = brokerTraits{lacksObservers: true, listeners: parseListeners(results[id].configs)}
 	for _, config := range results[id].configs {
-		b.addOwnConfig(&config)
+		b.addOwnConfig(&config, results[id].configs)
 		switch config.Name {
 		case "authorizer.class.name":
 			b.traits.hasOwnAuthorizer = config.Value != nil && !slices.Contains(builtInAuthorizers, *config.Value)
@@ -146,8 +151,8 @@ func (b *brokerSession) readBrokerConfigs(ctx context.Context) error {
 }
 
 // addOwnConfig takes one config of this broker. Its value is the one that the broker runs with, and its first synonym is the
-// one that the broker was told to use. They differ if the broker has refused a change (KAFKA-20890).
-func (b *brokerSession) addOwnConfig(config *kmsg.DescribeConfigsResponseResourceConfig) {
+// one that the broker was told to use. They differ if the broker has refused a change (KAFKA-20890), or caps the value.
+func (b *brokerSession) addOwnConfig(config *kmsg.DescribeConfigsResponseResourceConfig, all []kmsg.DescribeConfigsResponseResourceConfig) {
 	if len(config.ConfigSynonyms) == 0 || config.ConfigSynonyms[0].Name != config.Name {
 		return
 	}
@@ -163,10 +168,47 @@ func (b *brokerSession) addOwnConfig(config *kmsg.DescribeConfigsResponseResourc
 	}
 	// A config provider replaces a value such as ${file:…} before the broker uses it.
 	isComparable := told.Value != nil && config.Value != nil && !strings.Contains(*told.Value, "${")
-	if isComparable && kafkameta.NormalizeConfig(*told.Value) != kafkameta.NormalizeConfig(*config.Value) {
-		b.held.Unapplied[item] = configValue(item, told.Value)
-		b.held.Settings[item] = configValue(item, config.Value)
+	if !isComparable || kafkameta.NormalizeConfig(*told.Value) == kafkameta.NormalizeConfig(*config.Value) {
+		return
 	}
+	if limit := findCap(config, *told.Value, all); limit != "" {
+		b.traits.cappedConfigs = append(b.traits.cappedConfigs, fmt.Sprintf("%s from %s to %s, its %s", config.Name, *told.Value, *config.Value, limit))
+		return
+	}
+	b.held.Unapplied[item] = configValue(item, told.Value)
+	b.held.Settings[item] = configValue(item, config.Value)
+}
+
+// groupConfig matches a config of a kind of group, such as group.consumer.assignment.interval.ms.
+var groupConfig = regexp.MustCompile(`^(group\.\w+\.)(.+)$`)
+
+// findCap returns the name of the limit that a broker uses in place of a stored value beyond it, or "". From Kafka 4.3, a broker
+// keeps some configs of groups between a static minimum and maximum (GroupCoordinatorConfig.clampDynamicConfigs).
+func findCap(config *kmsg.DescribeConfigsResponseResourceConfig, stored string, all []kmsg.DescribeConfigsResponseResourceConfig) string {
+	parts := groupConfig.FindStringSubmatch(config.Name)
+	storedNumber, storedErr := strconv.Atoi(strings.TrimSpace(stored))
+	usedNumber, usedErr := strconv.Atoi(*config.Value)
+	if parts == nil || storedErr != nil || usedErr != nil {
+		return ""
+	}
+	limit := parts[1] + "max." + parts[2]
+	if storedNumber < usedNumber {
+		limit = parts[1] + "min." + parts[2]
+	}
+	if valueOfConfig(all, limit) != *config.Value {
+		return ""
+	}
+	return limit
+}
+
+// valueOfConfig returns "" for a config that is missing or hidden.
+func valueOfConfig(configs []kmsg.DescribeConfigsResponseResourceConfig, name string) string {
+	for i := range configs {
+		if configs[i].Name == name && configs[i].Value != nil {
+			return *configs[i].Value
+		}
+	}
+	return ""
 }
 
 func (b *brokerSession) readTopicConfigs(ctx context.Context, isSelected func(topic string) bool) error {

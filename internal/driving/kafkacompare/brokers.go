@@ -76,6 +76,7 @@ type brokerSession struct {
 	controller int32
 	// offline has the broker's own replicas that its metadata shows in a failed log folder.
 	offline partitionSet
+	hidden  hiddenBrokers
 	// denials are this broker's part of brokerReader.denials.
 	denials map[kafkameta.Subject]kafkameta.Reason
 	traits  *brokerTraits
@@ -195,6 +196,7 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 	}
 	r.traits[id] = cmp.Or(r.traits[id], &brokerTraits{})
 	broker := &brokerSession{Connection: r.connect(address), id: id, address: address, offline: partitionSet{}, denials: r.denials[id], traits: r.traits[id]}
+	broker.hidden = hiddenBrokers{topics: map[int32]string{}, led: partitionSet{}}
 	broker.held = &kafkameta.Copy{
 		Source: r.options.brokerSource(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull,
 		Settings: map[kafkameta.Item]string{}, Unapplied: map[kafkameta.Item]string{}, Described: map[kafkameta.Subject]bool{},
@@ -230,6 +232,7 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 	}
 	r.readSettings(ctx, broker, within)
 	r.readReplicas(ctx, broker, within)
+	broker.probeCoordinators(ctx, r.options.comparesReplicas)
 	if within.isFull {
 		err = r.readUnlistedTopics(ctx, answers, broker, expected)
 	}
@@ -300,6 +303,7 @@ func (r *brokerReader) readMetadata(ctx context.Context, answers *brokerAnswers,
 		case code == 0:
 			held.Topics[name] = answers.deduplicateTopic(name, convertTopic(described, request.Version))
 			broker.noteOfflineReplicas(described)
+			broker.noteHiddenBrokers(described)
 		case code == kerr.TopicAuthorizationFailed.Code:
 			answers.deniedTopics[name] = true
 		// Before Kafka 2.8, the last of these is the answer about an internal topic that the broker lacks.

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -17,9 +19,10 @@ import (
 // The kinds of hazards that any cluster can have.
 const (
 	// NoActiveController means that no controller answers the brokers, or that the leader of the quorum lacks a majority.
-	// With ZooKeeper, it means that the znode /controller names no live controller.
+	// With ZooKeeper, it means that no live broker has the role, or that this broker hangs or has lost ZooKeeper.
 	NoActiveController HazardKind = "no-active-controller"
-	// SeveralActiveControllers means that two controllers claim to lead. Only --zookeeper or --controllers lets a watch see that.
+	// SeveralActiveControllers means that two controllers claim to lead, or that brokers with ZooKeeper name different ones.
+	// With KRaft, only --controllers lets a watch see that.
 	SeveralActiveControllers HazardKind = "several-active-controllers"
 	// LogNotFollowed means that the metadata log grows, but no broker's copy of it does.
 	LogNotFollowed HazardKind = "log-not-followed"
@@ -27,9 +30,13 @@ const (
 	DuplicateBroker HazardKind = "duplicate-broker"
 	// StoreWentBack means that ZooKeeper or the metadata log lacks what the brokers once learned from it, as after a restore.
 	StoreWentBack HazardKind = "store-went-back"
+	// ReformattedVoter means that a controller runs with another directory id than the quorum has for it, so it cannot vote.
+	ReformattedVoter HazardKind = "reformatted-voter"
+	// MissingListener means that a live broker lacks a listener that other brokers have.
+	MissingListener HazardKind = "missing-listener"
 )
 
-var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker, StoreWentBack}
+var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker, StoreWentBack, ReformattedVoter, MissingListener}
 
 // rootHazardKinds keep changes from reaching the copies. Each can cause those after it.
 var rootHazardKinds = []HazardKind{StoreWentBack, SeveralActiveControllers, NoActiveController, MigrationStalled, LogNotFollowed}
@@ -62,16 +69,24 @@ type suspicion struct {
 	since, lasted time.Duration
 	// canTell reports whether a later pass would show the hazard if it still existed. Until one does, the suspicion stays.
 	canTell func(later *passData) bool
+	// topic and field, unless they are empty, are what a partial pass must read for that.
+	topic string
+	field kafkameta.Field
+	// hasJustBegun means that the hazard of earlier passes has ended in between. A controller that is only slow leaves one
+	// request after another unanswered for a while, but answers each in the end.
+	hasJustBegun bool
 }
 
 // next returns the hazards that a pass shows, and the earlier ones that it cannot rule out.
-func (w *hazardWatcher) next(r *passData) (suspicions []suspicion) {
+func (w *hazardWatcher) next(r *passData, o Options, authority *kafkameta.Copy) (suspicions []suspicion) {
 	offset := r.brokers.highestOffset()
 	// An active controller appends a record twice a second. So brokers that advance have one, whatever else fails.
 	brokersStandStill := offset > 0 && (w.brokerOffset == 0 || offset == w.brokerOffset)
 	r.brokersAdvance = w.brokerOffset > 0 && offset > w.brokerOffset
 	w.brokerOffset = cmp.Or(offset, w.brokerOffset)
-	found := []*suspicion{r.findSeveralLeaders(), r.findDuplicateHazard()}
+	found := []*suspicion{r.findSeveralLeaders(), r.findDuplicateHazard(), r.findReformattedVoter(), r.findMissingListener(o, authority)}
+	// Of two suspicions of one kind the later counts, and the quorum and ZooKeeper tell more than the probe.
+	found = append(found, r.probe.hazard)
 	if brokersStandStill {
 		found = append(found, r.findMissingQuorum(), r.findUnfollowedLog(), r.findRestoredLog(w.outdatedLogEnd))
 	}
@@ -87,7 +102,7 @@ func (w *hazardWatcher) next(r *passData) (suspicions []suspicion) {
 	}
 	for _, s := range slices.DeleteFunc(found, func(s *suspicion) bool { return s == nil }) {
 		s.since = r.ended
-		if old, isOld := w.open[s.Kind]; isOld {
+		if old, isOld := w.open[s.Kind]; isOld && !s.hasJustBegun {
 			s.since = old.since
 		}
 		s.lasted = max(0, r.began-s.since)
@@ -135,6 +150,27 @@ func (r *passData) findMissingQuorum() *suspicion {
 	return found
 }
 
+func (r *passData) findReformattedVoter() *suspicion {
+	if r.quorum == nil {
+		return nil
+	}
+	var names, findings []string
+	for _, v := range r.quorum.voters {
+		if v.newDirectory != "" {
+			names = append(names, v.name())
+			findings = append(findings, fmt.Sprintf("%s cannot vote, because it has a new directory id: it runs with %s, but the quorum knows it as %s",
+				v.name(), v.newDirectory, v.directory))
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	hazard := Hazard{Kind: ReformattedVoter, Text: strings.Join(findings, "; "), Nodes: names}
+	hazard.Explanation = "Its metadata folder was formatted again, as after the loss of a disk. It copies the log only as an observer, " +
+		"and a restart does not change that. So the quorum tolerates one failure less."
+	return &suspicion{Hazard: hazard, canTell: func(later *passData) bool { return later.quorum != nil }}
+}
+
 func (r *passData) findUnfollowedLog() *suspicion {
 	committed := int64(0)
 	switch {
@@ -167,13 +203,14 @@ func (r *passData) findZooKeeperControllerHazard() *suspicion {
 	for _, broker := range r.brokers.sessions {
 		if broker.id == elected && broker.controller != elected {
 			found.Text = fmt.Sprintf("there is no active controller: /controller names broker %d, which does not claim that role", elected)
+			found.Nodes = []string{broker.held.Name}
 			return found
 		}
 	}
 	for _, broker := range r.brokers.sessions {
 		if claimant := broker.id; claimant != elected && broker.controller == claimant {
 			text := fmt.Sprintf("there is more than one active controller: broker %d claims that role, but /controller names broker %d", claimant, elected)
-			found.Hazard = Hazard{Kind: SeveralActiveControllers, Text: text}
+			found.Hazard = Hazard{Kind: SeveralActiveControllers, Text: text, Nodes: []string{broker.held.Name}}
 			found.canTell = func(later *passData) bool { return later.zooKeeperErr == nil && !later.brokers.isUnread(claimant) }
 			return found
 		}

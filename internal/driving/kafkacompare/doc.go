@@ -10,6 +10,7 @@
 //   - log_fetch.go follows the metadata log, and log_records.go, log_settings.go and log_waits.go apply its records.
 //   - brokers.go asks the brokers for their metadata, and broker_settings.go and coordinators.go for the rest of what they know.
 //   - replicas.go and roles.go ask what they do, identity.go finds out who answers, and registrations.go finds the fenced ones.
+//   - controller_probe.go asks whether the controller works, and listeners.go finds a broker that lacks a listener.
 //   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
 //   - coverage.go keeps the account of the checks, reasons.go says why one is unknown, and judgement.go what a pass may claim.
 //   - cluster_hazards.go finds a missing or second controller, duplicates.go a second process of one broker, and

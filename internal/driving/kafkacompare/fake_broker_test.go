@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
 
@@ -42,6 +43,13 @@ type fakeBroker struct {
 	fetchQuota int
 	// listsNoLogs makes it list a folder without logs, as Redpanda does for a user without the permission.
 	listsNoLogs bool
+	// These are about a broker with ZooKeeper that names itself as the controller. probeErr is the error of each request to its queue.
+	hasResigned, hasLostZooKeeper bool
+	probeErr                      error
+	// isMigrating gives it the migration flag, with which it passes requests on to quorum.
+	isMigrating bool
+	// mayNotDescribeCluster refuses the requests that probe the controller.
+	mayNotDescribeCluster bool
 }
 
 func (b *fakeBroker) Close() error { return nil }
@@ -54,6 +62,8 @@ func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error
 	if !b.onlyMetadata {
 		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeLogDirs: 4, kmsg.ListOffsets: 7, kmsg.Fetch: 13})
 		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeConfigs: 4, kmsg.DescribeACLs: 3, kmsg.DescribeClientQuotas: 1, kmsg.FindCoordinator: 4})
+		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeGroups: 5, kmsg.DescribeTransactions: 0})
+		maps.Copy(versions, map[kmsg.Key]int16{kmsg.ListPartitionReassignments: 0, kmsg.DescribeUserSCRAMCredentials: 0})
 	}
 	if b.registered != nil {
 		versions[kmsg.DescribeCluster] = 2
@@ -62,6 +72,9 @@ func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error
 	if b.offset > 0 {
 		versions[kmsg.DescribeQuorum] = 2
 		response.FinalizedFeaturesEpoch = b.offset
+	} else if !b.onlyMetadata {
+		versions[kmsg.LeaderAndISR] = 7
+		response.ZkMigrationReady = b.isMigrating
 	}
 	for key, version := range versions {
 		response.ApiKeys = append(response.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: version})
@@ -87,8 +100,36 @@ func (b *fakeBroker) Request(ctx context.Context, request kmsg.Request) (kmsg.Re
 		}
 		<-ctx.Done()
 		return nil, ctx.Err()
+	case *kmsg.ListPartitionReassignmentsRequest:
+		return b.listReassignments()
+	case *kmsg.DescribeUserSCRAMCredentialsRequest:
+		if b.hasLostZooKeeper {
+			return nil, errHeldBack
+		}
+		unknown := kmsg.DescribeUserSCRAMCredentialsResponseResult{ErrorCode: kerr.ResourceNotFound.Code}
+		return &kmsg.DescribeUserSCRAMCredentialsResponse{Results: []kmsg.DescribeUserSCRAMCredentialsResponseResult{unknown}}, nil
 	}
 	return b.answerAboutSettings(request)
+}
+
+// errHeldBack is what the gate returns while an earlier request is unanswered.
+var errHeldBack = inflight.UnansweredError{Err: inflight.ErrHeldBack}
+
+func (b *fakeBroker) listReassignments() (kmsg.Response, error) {
+	response := kmsg.NewPtrListPartitionReassignmentsResponse()
+	isForwarded := b.offset > 0 || b.isMigrating
+	switch {
+	case b.mayNotDescribeCluster:
+		b.refusals++
+		response.ErrorCode = kerr.ClusterAuthorizationFailed.Code
+	case b.probeErr != nil:
+		return nil, b.probeErr
+	case isForwarded && (b.quorum == nil || b.quorum.isBlocked):
+		return nil, errHeldBack
+	case !isForwarded && (b.controller != b.id || b.hasResigned):
+		response.ErrorCode = kerr.NotController.Code
+	}
+	return response, nil
 }
 
 func (b *fakeBroker) topicsByName() map[string]kmsg.MetadataResponseTopic {

@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -8,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // fakeSettings is what a fakeBroker knows besides topics.
@@ -22,6 +25,10 @@ type fakeSettings struct {
 	offsetsPartitions     int
 	mayNotDescribeConfigs bool
 	isConfluent           bool
+	// static has further configs from the broker's own file.
+	static map[string]string
+	// coordinatorError is its answer about every group and transactional id, if it is not 0.
+	coordinatorError int16
 }
 
 func (b *fakeBroker) answerAboutSettings(request kmsg.Request) (kmsg.Response, error) {
@@ -46,16 +53,41 @@ func (b *fakeBroker) answerAboutSettings(request kmsg.Request) (kmsg.Response, e
 			batch.Values = []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "producer_byte_rate", Value: b.quota}}
 		}
 		return &kmsg.DescribeClientQuotasResponse{Entries: []kmsg.DescribeClientQuotasResponseEntry{batch}}, nil
+	case *kmsg.DescribeGroupsRequest:
+		response := kmsg.NewPtrDescribeGroupsResponse()
+		for _, name := range asked.Groups {
+			response.Groups = append(response.Groups, kmsg.DescribeGroupsResponseGroup{Group: name, ErrorCode: b.describeKey(0, name, kerr.GroupIDNotFound)})
+		}
+		return response, nil
+	case *kmsg.DescribeTransactionsRequest:
+		response := kmsg.NewPtrDescribeTransactionsResponse()
+		for _, id := range asked.TransactionalIDs {
+			state := kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id, ErrorCode: b.describeKey(1, id, kerr.TransactionalIDNotFound)}
+			response.TransactionStates = append(response.TransactionStates, state)
+		}
+		return response, nil
 	case *kmsg.FindCoordinatorRequest:
 		response := kmsg.NewPtrFindCoordinatorResponse()
-		partitions := b.topicsByName()["__consumer_offsets"].Partitions // this panics where Kafka would create the topic
 		for _, key := range asked.CoordinatorKeys {
-			leader := partitions[partitionOfKey(key, b.offsetsPartitions)].Leader
+			leader := b.coordinatorOf(asked.CoordinatorType, key)
 			response.Coordinators = append(response.Coordinators, kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: leader})
 		}
 		return response, nil
 	}
 	return nil, errors.New("unexpected request")
+}
+
+// coordinatorOf panics where Kafka would create the topic.
+func (b *fakeBroker) coordinatorOf(keyType int8, key string) int32 {
+	topic := b.topicsByName()[kafkameta.CoordinatorKinds()[keyType].Topic]
+	return topic.Partitions[partitionOfKey(key, b.offsetsPartitions)].Leader
+}
+
+func (b *fakeBroker) describeKey(keyType int8, key string, notFound *kerr.Error) int16 {
+	if b.coordinatorOf(keyType, key) != b.id {
+		return kerr.NotCoordinator.Code
+	}
+	return cmp.Or(b.coordinatorError, notFound.Code)
 }
 
 func (b *fakeBroker) describeConfigs(asked kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
@@ -84,6 +116,7 @@ func (b *fakeBroker) describeConfigs(asked kmsg.DescribeConfigsRequestResource) 
 		add(b.defaults, nil, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
 	case asked.ResourceName == strconv.Itoa(int(b.id)):
 		add(map[string]string{"broker.id": asked.ResourceName}, nil, kmsg.ConfigSourceStaticBrokerConfig)
+		add(b.static, nil, kmsg.ConfigSourceStaticBrokerConfig)
 		add(b.defaults, b.runsWith, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
 		if b.isConfluent {
 			add(map[string]string{"confluent.log.placement.constraints": ""}, nil, kmsg.ConfigSourceDefaultConfig)
@@ -95,11 +128,13 @@ func (b *fakeBroker) describeConfigs(asked kmsg.DescribeConfigsRequestResource) 
 }
 
 // addOffsetsTopic gives the brokers an offsets topic of two partitions. Each broker leads one.
-func (c *fakeCluster) addOffsetsTopic() {
+func (c *fakeCluster) addOffsetsTopic() { c.addInternalTopic("__consumer_offsets") }
+
+func (c *fakeCluster) addInternalTopic(name string) {
 	for _, broker := range c.brokers {
 		broker.followsMetadata = true
 		broker.offsetsPartitions = 2
-		broker.topics = append(broker.topics, kmsg.MetadataResponseTopic{Topic: new("__consumer_offsets"), Partitions: []kmsg.MetadataResponseTopicPartition{
+		broker.topics = append(broker.topics, kmsg.MetadataResponseTopic{Topic: &name, Partitions: []kmsg.MetadataResponseTopicPartition{
 			{Partition: 0, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}, {Partition: 1, Leader: 2, Replicas: []int32{2}, ISR: []int32{2}},
 		}})
 	}

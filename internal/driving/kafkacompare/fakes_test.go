@@ -87,6 +87,10 @@ type fakeController struct {
 	voters         map[int32][2]time.Duration
 	mayNotDescribe bool
 	isDown         bool
+	// isBlocked stops the thread that serves all requests but Raft's own.
+	isBlocked bool
+	// observers are the nodes that fetch the log without a vote.
+	observers []kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 }
 
 func (c *fakeController) Close() error { return nil }
@@ -96,6 +100,7 @@ func (c *fakeController) Versions(context.Context) (*kmsg.ApiVersionsResponse, e
 		return nil, protocol.ErrUnreachable
 	}
 	keys := []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Fetch.Int16(), MaxVersion: 17}, {ApiKey: kmsg.FetchSnapshot.Int16()}}
+	keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.ListPartitionReassignments.Int16()})
 	if c.voters != nil {
 		keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.DescribeQuorum.Int16(), MaxVersion: 2})
 	}
@@ -105,6 +110,12 @@ func (c *fakeController) Versions(context.Context) (*kmsg.ApiVersionsResponse, e
 func (c *fakeController) Request(_ context.Context, request kmsg.Request) (kmsg.Response, error) {
 	if request.Key() == kmsg.DescribeQuorum.Int16() {
 		return c.describeQuorum(), nil
+	}
+	if request.Key() == kmsg.ListPartitionReassignments.Int16() {
+		if c.isBlocked {
+			return nil, errHeldBack
+		}
+		return request.ResponseKind(), nil
 	}
 	fetch, isFetch := request.(*kmsg.FetchRequest)
 	if !isFetch || fetch.ReplicaID != -1 || *fetch.ClusterID != testClusterID {
@@ -137,6 +148,7 @@ func (c *fakeController) describeQuorum() *kmsg.DescribeQuorumResponse {
 		return &kmsg.DescribeQuorumResponse{ErrorCode: kerr.ClusterAuthorizationFailed.Code}
 	}
 	partition := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: c.id, LeaderEpoch: c.epoch, HighWatermark: c.highWatermark}
+	partition.Observers = c.observers
 	for id, ago := range c.voters {
 		partition.CurrentVoters = append(partition.CurrentVoters, kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
 			ReplicaID: id, LastFetchTimestamp: time.Now().Add(-ago[0]).UnixMilli(), LastCaughtUpTimestamp: time.Now().Add(-ago[1]).UnixMilli(),

@@ -26,7 +26,7 @@ type judgement struct {
 
 // judge judges a status. It overlooks a difference that was last seen less than minAge ago.
 func (s *passStatus) judge(o Options, minAge time.Duration) judgement {
-	j := judgement{claims: s.claimableFields(func(kafkameta.Source) bool { return true })}
+	j := judgement{claims: s.claimableFields(isAnyCopy)}
 	j.gaps = slices.Concat(errorTexts(s.failures), s.describeFailedChecks(0), xslices.ValuesByKey(s.unreadBrokers))
 	for _, skipped := range s.describeUnknown(kafkameta.NeedsNote, 0) {
 		j.notes = append(j.notes, skipped.subject+", because "+skipped.reason)
@@ -67,6 +67,8 @@ func (s *passStatus) findDoubts(o Options, minAge time.Duration) (doubts []strin
 	}
 	return doubts
 }
+
+func isAnyCopy(kafkameta.Source) bool { return true }
 
 // claimableFields returns the fields that were compared, and of which no check of the selected copies is unknown.
 func (s *passStatus) claimableFields(isSelected func(kafkameta.Source) bool) []kafkameta.Field {
@@ -154,7 +156,9 @@ func (s *passStatus) nameChecks(checks checksWithReason) string {
 	slices.Sort(sources)
 	text := "the " + english.List(fields)
 	preposition := " of "
-	if len(fields) == 1 && len(checks.topics) > 0 && !checks.topics[""] && !checks.fields[kafkameta.FieldCoordinator] {
+	isOfCoordinators := slices.ContainsFunc(slices.Collect(maps.Keys(checks.fields)), kafkameta.Field.IsOfCoordinators)
+	isOfSomeTopics := len(checks.topics) > 0 && !checks.topics[""]
+	if len(fields) == 1 && isOfSomeTopics && !isOfCoordinators {
 		text += " of " + english.Count(len(checks.topics), "topic")
 		preposition = " in "
 	}

@@ -28,6 +28,8 @@ type passStatus struct {
 	// suspicions are the hazards that have not lasted long enough yet.
 	suspicions []suspicion
 	stuck      stuckThings
+	// lostTopics has the topics that ZooKeeper has lost, or has in an older state.
+	lostTopics []kafkameta.SavedTopic
 	// unchecked are the checks of the controllers that could not be made, and needsRetry is set if another pass may be able to.
 	unchecked  uncheckedControllers
 	needsRetry bool
@@ -36,6 +38,8 @@ type passStatus struct {
 	// controller says which controller is active, if that is known. unreadControllers did not say whether they lead too.
 	controller        string
 	unreadControllers []string
+	// brokerAddress is where a broker has answered, if one has.
+	brokerAddress string
 	// hasQuorum is set if the active controller has described its voters.
 	hasQuorum bool
 	// openItems are the items that differ, or did when their copies were last read, and whether each is confirmed.
@@ -115,6 +119,14 @@ func (c *comparer) openScope() passScope {
 			within.partitions[kafkameta.PartitionName{Topic: item.Topic, Index: item.Number}] = true
 		}
 	}
+	for _, suspected := range c.hazardWatcher.open {
+		if suspected.topic != "" {
+			within.topics[suspected.topic] = true
+		}
+		if suspected.field != "" {
+			within.fields[suspected.field] = true
+		}
+	}
 	for thing := range c.last.stuck {
 		if thing.partition.Topic != "" {
 			within.topics[thing.partition.Topic] = true
@@ -145,12 +157,14 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 // examine is the second half of a pass. Beyond comparing the copies, it examines the controller and what is stuck.
 func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	r.readQuorum(ctx)
+	r.probe = r.probeController(ctx, c.options, c.hazardWatcher.brokerOffset)
 	if c.log != nil && r.quorum != nil {
 		c.controllers.namedByBrokers = r.quorum.leaderAddresses
 	}
 	s, result := c.compare(r)
 	c.findRestoredZooKeeper(r, s)
-	for _, suspected := range c.hazardWatcher.next(r) {
+	authority := r.buildObservation(c.options).Authority
+	for _, suspected := range c.hazardWatcher.next(r, c.options, authority) {
 		if suspected.lasted >= c.options.MaxDelay {
 			s.hazards = append(s.hazards, suspected.Hazard)
 		} else {
@@ -158,7 +172,7 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 		}
 	}
 	sortByDepth(s.hazards)
-	stuck := r.findStuck(c.options, r.buildObservation(c.options).Authority, c.unlisted)
+	stuck := r.findStuck(c.options, authority, c.unlisted)
 	addCatchingUp(stuck, s.differences)
 	addReplicas(stuck, StrayLog, result.StrayLogs)
 	addReplicas(stuck, Observer, result.Observers)
@@ -166,11 +180,14 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	s.isFull = r.scope.isFull
 	s.unchecked = r.findUncheckedControllers()
 	s.areVotersDenied = errors.Is(r.quorumErr, errQuorumDenied) && r.log == nil
-	s.needsRetry = r.hasUnexplainedQuorumError()
+	s.needsRetry = r.hasUnexplainedQuorumError() || r.probe.err != nil
 	s.controller = r.describeController()
 	s.hasQuorum = r.quorum != nil
 	if s.hasQuorum && r.log != nil {
 		s.unreadControllers = r.controllers.unread()
+	}
+	if len(r.brokers.sessions) > 0 {
+		s.brokerAddress = r.brokers.sessions[0].address
 	}
 	s.unlisted = *c.unlisted
 	c.last = *s
@@ -185,7 +202,8 @@ func (c *comparer) findRestoredZooKeeper(r *passData, s *passStatus) {
 	}
 	c.lostInZooKeeper = lost
 	if len(lost) > 0 {
-		s.hazards = append(s.hazards, restoredZooKeeperHazard(lost))
+		s.hazards = append(s.hazards, restoredZooKeeperHazard(lost, c.options))
+		s.lostTopics = r.brokers.saveTopics(lost, c.last.lostTopics)
 	}
 }
 

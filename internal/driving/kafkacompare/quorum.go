@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 const (
@@ -44,7 +45,12 @@ type voter struct {
 	isGone, isBehind bool
 	// age is for how long that has been so, at least.
 	age time.Duration
+	// directory is the id of the metadata folder with which it has joined. newDirectory is set if it is gone, but a node with its
+	// id fetches the log into another folder.
+	directory, newDirectory string
 }
+
+func (v voter) name() string { return fmt.Sprint("controller ", v.id) }
 
 // countVoters returns the number of voters that fetch the log, and of those that also keep up with it.
 func (q *quorum) countVoters() (fetching, upToDate int) {
@@ -131,10 +137,17 @@ func convertQuorum(described *kmsg.DescribeQuorumResponseTopicPartition, nodes [
 		return age, age > maxVoterDelay
 	}
 	for _, replica := range described.CurrentVoters {
-		v := voter{id: replica.ReplicaID}
+		v := voter{id: replica.ReplicaID, directory: kafkameta.FormatTopicID(replica.ReplicaDirectoryID)}
 		v.age, v.isGone = since(replica.LastFetchTimestamp)
 		if !v.isGone {
 			v.age, v.isBehind = since(replica.LastCaughtUpTimestamp)
+		}
+		for _, observer := range described.Observers {
+			_, isGone := since(observer.LastFetchTimestamp)
+			isOtherFolder := observer.ReplicaID == v.id && observer.ReplicaDirectoryID != replica.ReplicaDirectoryID
+			if v.isGone && isOtherFolder && !isGone {
+				v.newDirectory = kafkameta.FormatTopicID(observer.ReplicaDirectoryID)
+			}
 		}
 		q.voters = append(q.voters, v)
 	}
@@ -181,7 +194,7 @@ func (r *passData) describeController() string {
 	case errors.Is(r.quorumErr, errQuorumDenied): // brokers pass the request on unchecked
 		return "a controller answers the brokers"
 	}
-	return ""
+	return r.probe.description
 }
 
 func (r *passData) usesZooKeeperController() bool {

@@ -38,6 +38,7 @@ type passData struct {
 	// activeController is the one among controllers that the log was requested from, or nil.
 	controllers      controllerViews
 	activeController *controllerView
+	probe            controllerProbe
 	brokers          *brokerAnswers
 	duplicates       []duplicate
 	// silentRegistrations are the brokers that are registered, but are not in the roster and do not answer.

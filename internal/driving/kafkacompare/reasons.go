@@ -16,21 +16,26 @@ var (
 	errUnsupported = errors.New("not all brokers can tell")
 	errThrottled   = errors.New("a quota throttles this client")
 	errLeftOut     = errors.New("the response was empty")
+	// A broker does that for a moment when a leader changes, and for good if it has counted the partitions before they grew.
+	errOtherCoordinator = errors.New("a broker names other coordinators than the leaders of their partitions")
 )
 
 var (
 	lacksDescribeOnCluster = reasonForNote(errQuorumDenied.Error())
 	lacksDescribeConfigs   = reasonForNote("this user lacks the ACL DescribeConfigs on the cluster and on topics")
+	lacksDescribeOnKeys    = reasonForNote("this user lacks the ACL Describe on groups and transactional ids that begin with " + coordinatorKeyPrefix)
 
 	// missingPermissions has the reason for each field whose request was denied.
 	missingPermissions = map[kafkameta.Field]kafkameta.Reason{
-		kafkameta.FieldReplicaLog:     lacksDescribeOnCluster,
-		kafkameta.FieldACL:            lacksDescribeOnCluster,
-		kafkameta.FieldTopicConfig:    lacksDescribeConfigs,
-		kafkameta.FieldBrokerConfig:   lacksDescribeConfigs,
-		kafkameta.FieldQuota:          lacksDescribeConfigs,
-		kafkameta.FieldReplicaTopicID: reasonForNote("this user lacks the ACL Read"),
-		kafkameta.FieldCoordinator:    reasonForNote("this user lacks the ACL Describe on groups and transactional ids that begin with " + coordinatorKeyPrefix),
+		kafkameta.FieldReplicaLog:             lacksDescribeOnCluster,
+		kafkameta.FieldACL:                    lacksDescribeOnCluster,
+		kafkameta.FieldTopicConfig:            lacksDescribeConfigs,
+		kafkameta.FieldBrokerConfig:           lacksDescribeConfigs,
+		kafkameta.FieldQuota:                  lacksDescribeConfigs,
+		kafkameta.FieldReplicaTopicID:         reasonForNote("this user lacks the ACL Read"),
+		kafkameta.FieldCoordinator:            lacksDescribeOnKeys,
+		kafkameta.FieldGroupCoordinator:       lacksDescribeOnKeys,
+		kafkameta.FieldTransactionCoordinator: lacksDescribeOnKeys,
 	}
 )
 
@@ -55,6 +60,8 @@ func reasonFor(field kafkameta.Field, err error) kafkameta.Reason {
 		return kafkameta.Reason{Text: "a log folder is offline", Weight: kafkameta.LeavesUndecided}
 	case errors.Is(err, errThrottled):
 		return kafkameta.Reason{Text: err.Error(), Weight: kafkameta.LeavesUndecided}
+	case errors.Is(err, errOtherCoordinator):
+		return kafkameta.Reason{Text: err.Error(), Weight: kafkameta.NeedsNote, IsTemporary: true}
 	case field == kafkameta.FieldACL && errors.Is(err, kerr.SecurityDisabled):
 		return kafkameta.Reason{Weight: kafkameta.NeedsNoMention} // there is no authorizer
 	case errors.Is(err, errUnsupported), field.IsSetting() && isAnyOf(err, kerr.UnsupportedVersion, kerr.InvalidRequest, kerr.PolicyViolation):

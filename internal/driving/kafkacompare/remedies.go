@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -10,6 +11,35 @@ import (
 
 // This file decides when a row of kafkameta's table of remedies applies. Each condition keeps it to the situation that its
 // test has followed.
+
+// remedyForDifferences returns a remedy that ends all differences of a pass, or "".
+func (s *passStatus) remedyForDifferences(o Options) string {
+	return cmp.Or(s.remedyForStaleACLs(o), s.remedyForIgnoredConfigs(o))
+}
+
+// remedyForIgnoredConfigs returns the commands that delete stored configs, or "". Every broker must be seen to ignore them, so
+// that the deletion changes nothing for any. In the middle of an upgrade, the older brokers still use them.
+func (s *passStatus) remedyForIgnoredConfigs(o Options) string {
+	isSettled := s.hazards == nil && s.suspicions == nil && !s.isIncomplete()
+	usesOnlyKRaft := s.phase == PhaseKRaft || s.phase == PhaseFinalized
+	hasReadAllBrokers := len(s.unlisted.silent) == 0 && slices.Contains(s.claimableFields(isAnyCopy), kafkameta.FieldBrokerConfig)
+	switch {
+	case len(s.differences) == 0, o.HasClientSettings:
+		return ""
+	case !isSettled, !usesOnlyKRaft, !hasReadAllBrokers:
+		return ""
+	}
+	var items []kafkameta.Item
+	for _, d := range s.differences {
+		isIgnoredByAll := d.IsIgnored && len(d.Differing) == len(d.Cells)-1
+		// The user could not set a password again from what the result shows.
+		if !isIgnoredByAll || d.ValueIn(d.Reference) == kafkameta.HiddenValue {
+			return ""
+		}
+		items = append(items, d.Item)
+	}
+	return kafkameta.DeleteIgnoredConfigs.Text(kafkameta.DeleteConfigsCommands(items, s.brokerAddress), "")
+}
 
 // remedyForStaleACLs returns the restart of a broker, or "".
 //

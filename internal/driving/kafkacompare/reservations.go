@@ -42,14 +42,17 @@ const (
 	StrayLog     ReservationKind = "stray-log"     // A broker with ZooKeeper keeps a replica that is not assigned to it.
 	CatchingUp   ReservationKind = "catching-up"   // A replica is out of sync, but its broker is copying records.
 	Observer     ReservationKind = "observer"      // A replica has all records, but stays outside the ISR, as Confluent's observers do.
+	CappedConfig ReservationKind = "capped-config" // A broker uses its static limit in place of a dynamic config beyond it, by design.
 )
 
 // isNormal reports whether a healthy cluster can stay in such a state for hours. For example, a controller with ZooKeeper
 // never tells a broker to delete a replica that was moved away while the broker was down.
-func (k ReservationKind) isNormal() bool { return k == StrayLog || k == CatchingUp || k == Observer }
+func (k ReservationKind) isNormal() bool {
+	return slices.Contains([]ReservationKind{StrayLog, CatchingUp, Observer, CappedConfig}, k)
+}
 
 // stuckKinds are in the order of a result.
-var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, StrayLog, CatchingUp, Observer}
+var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, StrayLog, CatchingUp, Observer, CappedConfig}
 
 // stuckSentences has the sentences for one thing and for several, and what is said when there are none any more.
 var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
@@ -92,6 +95,7 @@ var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
 		"{detail} is outside the ISRs of {names}, although it has all records; that is normal only for an observer",
 		"no replica with all records is outside its ISR any more",
 	},
+	CappedConfig: {"by design, {names} caps the stored config {detail}", "by design, {names} cap the stored config {detail}", "no broker caps a stored config any more"},
 }
 
 // stuckExplanations say what is known of the cause or the danger of some kinds.
@@ -145,6 +149,12 @@ func (r *passData) findUncheckedControllers() (unchecked uncheckedControllers) {
 		unchecked.notes = []string{fmt.Sprintf("the voters of the quorum (%v)", r.quorumErr)}
 	case r.hasUnexplainedQuorumError():
 		unchecked.gaps = []string{fmt.Sprintf("the voters of the quorum were not checked: %v", r.quorumErr)}
+	}
+	if r.probe.note != "" {
+		unchecked.notes = append(unchecked.notes, r.probe.note)
+	}
+	if r.probe.err != nil {
+		unchecked.gaps = append(unchecked.gaps, r.probe.err.Error())
 	}
 	// If the leader has described its voters, they show better than this whether a controller is missing.
 	if r.quorum == nil && r.log != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -68,7 +69,7 @@ func (a *brokerAnswers) haveAllReplicas(name string, topic *kafkameta.Topic) boo
 	})
 }
 
-func restoredZooKeeperHazard(lost []kafkameta.Item) Hazard {
+func restoredZooKeeperHazard(lost []kafkameta.Item, o Options) Hazard {
 	var names []string
 	for _, item := range lost {
 		if item.Field == kafkameta.FieldTopic {
@@ -78,7 +79,29 @@ func restoredZooKeeperHazard(lost []kafkameta.Item) Hazard {
 		}
 	}
 	text := "ZooKeeper has gone back, as after a restore: it lacks " + english.List(abbreviateNames(names))
-	return Hazard{Kind: StoreWentBack, Text: text, Explanation: restoredZooKeeperExplanation}
+	hazard := Hazard{Kind: StoreWentBack, Text: text, Explanation: restoredZooKeeperExplanation}
+	if !o.isRun() {
+		hazard.Explanation += " With --once and --json, the field lost_topics has the ids, replicas and epochs that they know."
+	}
+	return hazard
+}
+
+// saveTopics returns the brokers' newest copy of the topic of each item. It keeps an earlier copy if no broker has the topic now.
+func (a *brokerAnswers) saveTopics(lost []kafkameta.Item, earlier []kafkameta.SavedTopic) []kafkameta.SavedTopic {
+	saved := map[string]kafkameta.SavedTopic{}
+	for _, topic := range earlier {
+		saved[topic.Name] = topic
+	}
+	names := map[string]bool{}
+	for _, item := range lost {
+		names[item.Topic] = true
+	}
+	for name := range names {
+		if topic, isKnown := kafkameta.SaveTopic(name, a.copies); isKnown {
+			saved[name] = topic
+		}
+	}
+	return xslices.ValuesByKey(saved)
 }
 
 // findRestoredLog reports a log that grows, but ends before the offset of every broker. A controller that is merely deposed

@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -64,6 +65,12 @@ func (s *settledComparison) addQuorumResult(r *passData, status *passStatus) {
 			result.Gaps = append(result.Gaps, problem.Text)
 		}
 	}
+	if r.probe.note != "" {
+		result.NotCompared = append(result.NotCompared, r.probe.note)
+	}
+	if r.probe.err != nil {
+		result.Gaps = append(result.Gaps, r.probe.err.Error())
+	}
 	switch {
 	case status.areVotersDenied: // the judgement names that
 	case errors.Is(r.quorumErr, errQuorumDenied), errors.Is(r.quorumErr, errQuorumUnsupported):
@@ -88,7 +95,7 @@ func (s *settledComparison) awaitedQuorumProblem(r *passData, status *passStatus
 		}
 	}
 	if status.needsRetry && status.at < s.options.MaxDelay {
-		return r.quorumErr.Error()
+		return cmp.Or(r.probe.err, r.quorumErr).Error()
 	}
 	return ""
 }

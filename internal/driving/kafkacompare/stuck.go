@@ -89,6 +89,7 @@ func (r *passData) findStuck(o Options, authority *kafkameta.Copy, unlisted *unl
 	r.addLeaderless(found, o, authority, &since)
 	r.addRegistrations(found, o, &since, unlisted)
 	r.addLateVoters(found)
+	r.addCappedConfigs(found)
 	if authority != nil {
 		addReassignments(found, o, authority, &since)
 	}
@@ -112,7 +113,10 @@ func (r *passData) addLeaderless(found stuckThings, o Options, authority *kafkam
 			other := held.Topics[name.Topic].Partition(name.Index)
 			return other != nil && other.Leader >= 0
 		}
-		if p.Leader == kafkameta.NoLeader && !slices.ContainsFunc(copies, knowsLeader) {
+		if p.Leader != kafkameta.NoLeader || (authority == nil && r.brokers.hasHiddenLeader(name)) {
+			continue
+		}
+		if !slices.ContainsFunc(copies, knowsLeader) {
 			found[stuckThing{kind: NoLeader, name: name.String(), partition: name}] = since.age(since.leaderless[name])
 		}
 	}
@@ -211,12 +215,20 @@ func (r *passData) addLateVoters(found stuckThings) {
 		detail = "the quorum has lost its majority"
 	}
 	for _, v := range r.quorum.voters {
-		thing := stuckThing{kind: VoterGone, name: fmt.Sprint("controller ", v.id), detail: detail}
+		thing := stuckThing{kind: VoterGone, name: v.name(), detail: detail}
 		if v.isBehind {
 			thing.kind = VoterBehind
 		}
-		if v.isGone || v.isBehind {
+		if (v.isGone || v.isBehind) && v.newDirectory == "" { // which is a hazard
 			found[thing] = v.age
+		}
+	}
+}
+
+func (r *passData) addCappedConfigs(found stuckThings) {
+	for _, broker := range r.brokers.sessions {
+		for _, config := range broker.traits.cappedConfigs {
+			found[stuckThing{kind: CappedConfig, name: broker.held.Name, detail: config}] = 0
 		}
 	}
 }
@@ -241,9 +253,9 @@ func addReplicas(found stuckThings, kind ReservationKind, replicas []kafkameta.R
 }
 
 // isNamed reports whether a thing has been stuck for long enough to be named. A replica that is outside its ISR always is,
-// since a pass would otherwise claim that all are in sync.
+// since a pass would otherwise claim that all are in sync. So is a capped config, which does not go away by itself.
 func (t stuckThing) isNamed(age time.Duration) bool {
-	return age >= minNoteworthyDuration || t.kind == CatchingUp || t.kind == Observer
+	return age >= minNoteworthyDuration || slices.Contains([]ReservationKind{CatchingUp, Observer, CappedConfig}, t.kind)
 }
 
 // hasYoungThing reports whether something may be over before it is worth naming.

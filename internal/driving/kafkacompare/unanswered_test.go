@@ -165,6 +165,10 @@ var brokenClusters = []brokenCluster{
 		c.addOffsetsTopic()
 		c.b1().offsetsPartitions = 1
 	}},
+	{"group coordinators", false, func(c *fakeKRaft) {
+		c.addOffsetsTopic()
+		c.b2().coordinatorError = kerr.NotCoordinator.Code
+	}},
 	{"voters", true, func(c *fakeKRaft) { c.cutOff = []*fakeBroker{c.b1(), c.b2()} }},
 }
 

@@ -30,6 +30,8 @@ type Verdict struct {
 	Differences   []kafkameta.Difference
 	Hazards       []Hazard
 	Reservations  []Reservation
+	// LostTopics has the brokers' copy of each topic that ZooKeeper has lost, or has in an older state.
+	LostTopics []kafkameta.SavedTopic
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string
 }
@@ -111,6 +113,7 @@ func (w *Watch) addFindings(v *Verdict, sinceStart bool) {
 	s := w.last
 	v.Differences = s.confirmedDifferences()
 	v.Hazards = s.hazards
+	v.LostTopics = s.lostTopics
 	v.Causes = kafkameta.Causes(v.Hazards, v.Differences)
 	if sinceStart {
 		v.Differences = slices.SortedFunc(maps.Values(w.history.differences), kafkameta.CompareDifferences)
@@ -122,8 +125,11 @@ func (w *Watch) addFindings(v *Verdict, sinceStart bool) {
 		}
 		v.Causes = append(kafkameta.Causes(v.Hazards, selectDifferences(true)), kafkameta.Causes(nil, selectDifferences(false))...)
 	}
-	if remedy := s.remedyForStaleACLs(w.options); remedy != "" && len(v.Causes) == 1 {
-		v.Causes[0].Remedy = remedy
+	// The remedy is for the present differences, so no cause may be one that is over.
+	if remedy := s.remedyForDifferences(w.options); remedy != "" && len(v.Causes) == len(kafkameta.Causes(nil, s.differences)) {
+		for i := range v.Causes {
+			v.Causes[i].Remedy = remedy
+		}
 	}
 	isOver := s.hazards == nil && !slices.Contains(slices.Collect(maps.Values(s.openItems)), true)
 	for i := range v.Causes {

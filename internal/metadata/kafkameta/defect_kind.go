@@ -9,6 +9,10 @@ const (
 	otherDefect defectKind = iota
 	oldCoordinators
 	unappliedConfig
+	ignoredConfig
+	configOnSomeBrokers
+	failedCoordinator
+	loadingCoordinator
 	tie
 	controllerHasOtherLog
 	brokerHasOtherLog
@@ -37,6 +41,14 @@ var explanations = map[defectKind]string{
 		"A restart moves groups and transactions to partitions that have neither their offsets nor their state.",
 	unappliedConfig: "The broker's server.log says under DynamicBrokerConfig why it refused the value. " +
 		"One known cause is a value too far from the static one (KAFKA-20890).",
+	ignoredConfig: "A broker ignores a stored value that is invalid or not dynamic in its version of Kafka, as happens after an upgrade. " +
+		"It uses its static value or the default, and its server.log says why under DynamicBrokerConfig.",
+	configOnSomeBrokers: "A broker has missed a change, or ignores a stored value that its version of Kafka no longer accepts. " +
+		"ZooKeeper or the metadata log would show which.",
+	failedCoordinator: "Clients whose group or transactional id belongs to that partition cannot join or commit. " +
+		"The broker's server.log says why it has not loaded the partition. Known causes are an unreadable record and KAFKA-19862.",
+	loadingCoordinator: "Clients whose group or transactional id belongs to that partition cannot join or commit until it is loaded. " +
+		"That takes long if the partition is large, as when the log cleaner has stopped.",
 	tie:                   "The cause is unknown, because nothing shows which broker is right. ZooKeeper or the metadata log would show that.",
 	controllerHasOtherLog: "This controller has lost its log, or leads another quorum than the brokers followed. The brokers may have the only copy of that metadata.",
 	brokerHasOtherLog:     "The broker has kept other records in its __cluster_metadata-0 than the controllers have, and a restart does not replace them.",
@@ -52,7 +64,10 @@ var explanations = map[defectKind]string{
 }
 
 func (d *Difference) defectKind() defectKind {
-	lacksID := d.Item.Field == FieldTopicID && slices.ContainsFunc(d.Cells, func(c Cell) bool { return c.Value == NoTopicID })
+	hasValue := func(value string) bool {
+		return slices.ContainsFunc(d.Cells, func(c Cell) bool { return c.Value == value })
+	}
+	lacksID := d.Item.Field == FieldTopicID && hasValue(NoTopicID)
 	differs := func(kind Kind) bool {
 		return slices.ContainsFunc(d.Differing, func(s Source) bool { return s.Kind == kind })
 	}
@@ -61,6 +76,14 @@ func (d *Difference) defectKind() defectKind {
 		return oldCoordinators
 	case d.IsUnapplied:
 		return unappliedConfig
+	case d.IsIgnored:
+		return ignoredConfig
+	case d.Item.Field == FieldBrokerConfig && d.Reference.Kind == Broker && hasValue(Missing):
+		return configOnSomeBrokers
+	case d.Item.Field.IsOfCoordinators() && hasValue(string(CoordinatorLoads)):
+		return loadingCoordinator
+	case d.Item.Field.IsOfCoordinators() && hasValue(string(CoordinatorRefuses)):
+		return failedCoordinator
 	case d.isTie():
 		return tie
 	case d.HasOtherLog && d.allBrokersDiffer():

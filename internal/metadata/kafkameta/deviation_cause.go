@@ -11,6 +11,7 @@ const (
 	neverCaughtUp
 	neverInSync
 	neverApplied
+	ignored
 	olderEpoch
 	olderVersion
 	earlierInLog
@@ -19,6 +20,7 @@ const (
 	aheadOfAuthority
 	outOfSync
 	notApplied
+	mayBeIgnored
 	orderUnknown
 )
 
@@ -33,6 +35,8 @@ var causes = [...]struct {
 	neverCaughtUp:     {Divergent, "the copy has stayed behind, although all faults were healed"},
 	neverInSync:       {Divergent, "the replica copies no records, although its broker and the leader are up"},
 	neverApplied:      {Divergent, "the broker knows the right value, but uses another"},
+	ignored:           {Divergent, "the broker has read the stored value, but does not accept it"},
+	mayBeIgnored:      {Undecided, "the broker may be about to use the stored value"},
 	notApplied:        {Undecided, "the broker may be about to use the value that it knows"},
 	outOfSync:         {Undecided, "the replica may still be catching up"},
 	olderVersion:      {Lag, "the version of the znode is an older one"},
@@ -94,6 +98,7 @@ func namesAnotherLeaderInSameEpoch(a, b copyValue) bool {
 // item had from there on. For example, /migration says 10, and records 11 and 12 set a quota to 1 and then to 2.
 // ZooKeeper may then have the quota of offset 10, or 1, or 2, but not a quota that record 9 removed.
 func (c *comparison) findCauseInLog(item Item, v copyValue, past *replacedValues) deviationCause {
+	isMissingBrokerConfig := item.Field == FieldBrokerConfig && v.value == Missing
 	switch {
 	case past.hadSince(item, v.value, c.listener, v.NextOffset):
 		return earlierInLog
@@ -108,6 +113,8 @@ func (c *comparison) findCauseInLog(item Item, v copyValue, past *replacedValues
 	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, v.NextOffset):
 		// ZooKeeper gets the assignment of a new partition before its state.
 		return behindInLog
+	case v.Kind == Broker && isMissingBrokerConfig && v.NextOffset >= past.start:
+		return mayBeIgnored
 	case v.Kind == Broker && item.Field.IsSetting():
 		// A broker reports an offset before it has applied the settings up to that offset, so this is no proof yet.
 		return orderUnknown

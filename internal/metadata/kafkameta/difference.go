@@ -47,6 +47,8 @@ type Difference struct {
 	HasOtherLog bool
 	// IsUnapplied means that a broker differs although its own metadata is right: see Copy.Unapplied.
 	IsUnapplied bool
+	// IsIgnored means that a broker lacks a broker config, although it has applied the record that has set the config.
+	IsIgnored bool
 	// Leader is the broker that the replicas should follow, in a difference of FieldShortISR.
 	Leader Source
 
@@ -77,6 +79,7 @@ func (d *Difference) classifyByWorstDeviation() {
 	d.Class = causes[worst.cause].class
 	d.Reason = causes[worst.cause].reason
 	d.IsUnapplied = worst.cause == notApplied || worst.cause == neverApplied
+	d.IsIgnored = worst.cause == ignored
 	d.Differing = nil
 	for _, v := range d.deviations {
 		if causes[v.cause].class == d.Class {

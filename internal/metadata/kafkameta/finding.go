@@ -38,6 +38,14 @@ func (d *Difference) Finding() string {
 		return say("lists", "list", "%s of topic %s, but %s has %s", english.Count(count, "partition"), subject, reference, expected)
 	case field == FieldCoordinator:
 		return say("names", "name", "another coordinator of %s than %s, which is a split brain", subject, reference)
+	case field.IsOfCoordinators() && value == string(CoordinatorLoads):
+		return say("is", "are", "still loading %s as its coordinator", subject)
+	case field == FieldGroupCoordinator:
+		return say("leads", "lead", "%s, but refuses to coordinate its groups", subject)
+	case field == FieldTransactionCoordinator:
+		return say("leads", "lead", "%s, but refuses to coordinate its transactions", subject)
+	case d.IsIgnored:
+		return say("ignores", "ignore", "the stored value of %s", d.itemInSentence())
 	case d.IsUnapplied:
 		return say("runs", "run", "with %s as %s, but %s has %s", value, d.itemInSentence(), reference, expected)
 	case field == FieldReplicaTopicID:

@@ -28,16 +28,18 @@ const (
 
 // These fields compare what brokers do with what the metadata assigns to them: see Observation.ComparesReplicas.
 const (
-	FieldReplicaTopicID Field = "replica-topic-id" // whether the logs of a partition have the id of its topic
-	FieldActingLeader   Field = "acting-leader"    // which brokers serve a partition as its leader
-	FieldReplicaLog     Field = "replica-log"      // which brokers have a log of a partition
-	FieldShortISR       Field = "short-isr"        // which replicas are in sync
+	FieldReplicaTopicID         Field = "replica-topic-id"        // whether the logs of a partition have the id of its topic
+	FieldActingLeader           Field = "acting-leader"           // which brokers serve a partition as its leader
+	FieldReplicaLog             Field = "replica-log"             // which brokers have a log of a partition
+	FieldShortISR               Field = "short-isr"               // which replicas are in sync
+	FieldGroupCoordinator       Field = "group-coordinator"       // whether the leader of a partition of __consumer_offsets serves its groups
+	FieldTransactionCoordinator Field = "transaction-coordinator" // whether the leader of a partition of __transaction_state serves its transactions
 )
 
 // ReplicaFields returns the fields that compare what brokers do with their assignment. In a table they
 // follow all others.
 func ReplicaFields() []Field {
-	return []Field{FieldReplicaTopicID, FieldActingLeader, FieldReplicaLog, FieldShortISR}
+	return []Field{FieldReplicaTopicID, FieldActingLeader, FieldReplicaLog, FieldShortISR, FieldGroupCoordinator, FieldTransactionCoordinator}
 }
 
 // AllFields returns Fields and ReplicaFields.
@@ -58,22 +60,24 @@ func SettingFields() []Field {
 
 // fieldNames has what a field is called in a sentence, as the name of one item and of all of them.
 var fieldNames = map[Field]struct{ one, all string }{
-	FieldTopic:          {"topic", "topics"},
-	FieldTopicID:        {"topic id", "topic ids"},
-	FieldPartitionCount: {"partition count", "partition counts"},
-	FieldLeader:         {"leader", "leaders"},
-	FieldReplicas:       {"replicas", "replicas"},
-	FieldISR:            {"ISR", "ISRs"},
-	FieldBroker:         {"broker", "brokers"},
-	FieldTopicConfig:    {"config", "topic configs"},
-	FieldBrokerConfig:   {"config", "broker configs"},
-	FieldACL:            {"ACL", "ACLs"},
-	FieldQuota:          {"quota", "quotas"},
-	FieldCoordinator:    {"coordinator", "coordinators"},
-	FieldReplicaTopicID: {"topic id on disk", "topic ids on disk"},
-	FieldActingLeader:   {"acting leader", "acting leaders"},
-	FieldReplicaLog:     {"log", "replicas on disk"},
-	FieldShortISR:       {"in-sync replicas", "in-sync replicas"},
+	FieldTopic:                  {"topic", "topics"},
+	FieldTopicID:                {"topic id", "topic ids"},
+	FieldPartitionCount:         {"partition count", "partition counts"},
+	FieldLeader:                 {"leader", "leaders"},
+	FieldReplicas:               {"replicas", "replicas"},
+	FieldISR:                    {"ISR", "ISRs"},
+	FieldBroker:                 {"broker", "brokers"},
+	FieldTopicConfig:            {"config", "topic configs"},
+	FieldBrokerConfig:           {"config", "broker configs"},
+	FieldACL:                    {"ACL", "ACLs"},
+	FieldQuota:                  {"quota", "quotas"},
+	FieldCoordinator:            {"coordinator", "coordinators"},
+	FieldReplicaTopicID:         {"topic id on disk", "topic ids on disk"},
+	FieldActingLeader:           {"acting leader", "acting leaders"},
+	FieldReplicaLog:             {"log", "replicas on disk"},
+	FieldShortISR:               {"in-sync replicas", "in-sync replicas"},
+	FieldGroupCoordinator:       {"coordinator", "group coordinators"},
+	FieldTransactionCoordinator: {"coordinator", "transaction coordinators"},
 }
 
 // Plural returns the name of all items of the field, such as "topic ids".
@@ -81,6 +85,11 @@ func (f Field) Plural() string { return fieldNames[f].all }
 
 // IsSetting reports whether a copy keeps the field in its Settings.
 func (f Field) IsSetting() bool { return f == FieldCoordinator || slices.Contains(SettingFields(), f) }
+
+// IsOfCoordinators reports whether the field is about who coordinates, or about whether that broker works.
+func (f Field) IsOfCoordinators() bool {
+	return f == FieldCoordinator || f == FieldGroupCoordinator || f == FieldTransactionCoordinator
+}
 
 func (f Field) isOfPartition() bool {
 	return f == FieldLeader || f == FieldReplicas || f == FieldISR || f.isOfReplica()

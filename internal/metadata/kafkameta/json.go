@@ -30,6 +30,7 @@ type differenceJSON struct {
 	Confirmed bool     `json:"confirmed,omitempty"` // It has lasted too long for a healthy cluster, or its proof was seen twice.
 	OtherLog  bool     `json:"other_log,omitempty"` // A broker has applied as many records as the others, so it has kept another log.
 	Unapplied bool     `json:"unapplied,omitempty"` // A broker knows the right value, but uses another.
+	Ignored   bool     `json:"ignored,omitempty"`   // A broker has read a stored config, but ignores it.
 	Leader    Source   `json:"leader,omitzero"`     // The broker that the replicas should follow, if they are out of sync.
 	Reference Source   `json:"reference"`           // The copy with which the others were compared.
 	Differing []Source `json:"differing"`           // The copies that disagree with Reference.
@@ -41,7 +42,7 @@ func (d Difference) MarshalJSON() ([]byte, error) {
 	x := differenceJSON{
 		Item: d.Item.String(), Field: d.Item.Field, Topic: d.Item.Topic, Owner: d.Item.Owner, Key: d.Item.Key, Class: d.Class, Reason: d.Reason,
 		Seconds: d.For.Round(time.Millisecond).Seconds(), Confirmed: d.IsConfirmed, Reference: d.Reference, Differing: d.Differing, Values: d.Cells,
-		Alias: d.Item.Alias, OtherLog: d.HasOtherLog, Unapplied: d.IsUnapplied, Leader: d.Leader,
+		Alias: d.Item.Alias, OtherLog: d.HasOtherLog, Unapplied: d.IsUnapplied, Ignored: d.IsIgnored, Leader: d.Leader,
 	}
 	if d.Item.Field.isOfPartition() {
 		x.Partition = &d.Item.Number
@@ -61,7 +62,7 @@ func (d *Difference) UnmarshalJSON(text []byte) error {
 	*d = Difference{
 		Item: Item{Field: x.Field, Topic: x.Topic, Owner: x.Owner, Key: x.Key, Alias: x.Alias}, Cells: x.Values, Reference: x.Reference, Differing: x.Differing,
 		Class: x.Class, Reason: x.Reason, For: time.Duration(x.Seconds * float64(time.Second)), IsConfirmed: x.Confirmed, HasOtherLog: x.OtherLog,
-		IsUnapplied: x.Unapplied, Leader: x.Leader,
+		IsUnapplied: x.Unapplied, IsIgnored: x.Ignored, Leader: x.Leader,
 	}
 	if x.Partition != nil {
 		d.Item.Number = *x.Partition

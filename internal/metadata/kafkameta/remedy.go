@@ -1,9 +1,12 @@
 package kafkameta
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
 // This file has every remedy that stalemate prints for Kafka. A wrong one can lose messages or open access, so the rules are
@@ -23,17 +26,38 @@ const (
 	RestartToReloadACLs Remedy = "restart-to-reload-acls"
 	// UnregisterBroker takes the id of a KRaft broker that has no replicas.
 	UnregisterBroker Remedy = "unregister-broker"
+	// DeleteIgnoredConfigs takes the commands of DeleteConfigsCommands, for stored configs that no broker uses.
+	DeleteIgnoredConfigs Remedy = "delete-ignored-configs"
 )
 
 var remedyTexts = map[Remedy]string{
-	RestartToReloadACLs: "Restart {broker}, with a controlled shutdown.",
-	UnregisterBroker:    "If broker {broker} is gone for good, run: kafka-cluster.sh unregister --bootstrap-server {address} --id {broker}",
+	RestartToReloadACLs:  "Restart {subject}, with a controlled shutdown.",
+	UnregisterBroker:     "If broker {subject} is gone for good, run: kafka-cluster.sh unregister --bootstrap-server {address} --id {subject}",
+	DeleteIgnoredConfigs: "To delete what no broker uses, run: {subject}",
 }
 
 // AllRemedies returns the rows of the table.
 func AllRemedies() []Remedy { return slices.Sorted(maps.Keys(remedyTexts)) }
 
-// Text returns the remedy for a broker. address is where a command reaches the cluster.
-func (r Remedy) Text(broker, address string) string {
-	return strings.NewReplacer("{broker}", broker, "{address}", address).Replace(remedyTexts[r])
+// Text returns the remedy for what the remedy takes. address is where a command reaches the cluster.
+func (r Remedy) Text(subject, address string) string {
+	return strings.NewReplacer("{subject}", subject, "{address}", address).Replace(remedyTexts[r])
+}
+
+// DeleteConfigsCommands returns a line for a shell that deletes some items of FieldBrokerConfig, with a command for each owner.
+func DeleteConfigsCommands(items []Item, address string) string {
+	keys := map[string][]string{}
+	for _, item := range items {
+		keys[item.Owner] = append(keys[item.Owner], item.Key)
+	}
+	var commands []string
+	for _, owner := range slices.Sorted(maps.Keys(keys)) {
+		entity := "--entity-default"
+		if owner != allBrokers {
+			entity = "--entity-name " + strings.TrimPrefix(owner, oneBrokerPrefix)
+		}
+		commands = append(commands, fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers %s --delete-config %s",
+			shell.Word(address), entity, shell.Word(strings.Join(keys[owner], ","))))
+	}
+	return strings.Join(commands, " && ")
 }

@@ -32,6 +32,8 @@ type Replicas struct {
 	HasSameTopicID map[PartitionName]bool
 	// EndOffsets has the end of the log on each replica that is out of sync, and on its leader. It is -1 for a replica that is not running.
 	EndOffsets map[PartitionName]int64
+	// Coordinators has the state of each partition of a CoordinatorKind's topic that the broker leads.
+	Coordinators map[PartitionName]CoordinatorState
 	// Offline has the replicas that the metadata knows to be in a failed log folder. Nothing is expected of them.
 	Offline map[PartitionName]bool
 	// IsFenced means that the broker is not expected to be in any ISR.
@@ -105,6 +107,7 @@ func indexByPartition(differences []Difference) metadataDifferences {
 func (c *comparison) compareReplicas() {
 	brokers := slices.DeleteFunc(slices.Clone(c.Copies), func(held *Copy) bool { return held.Replicas == nil })
 	differences := indexByPartition(c.result.Differences)
+	coordinatorKinds := CoordinatorKinds()
 	for name := range c.partitionsWithReplicas(brokers) {
 		assigned := c.findAssignment(name, slices.Concat(differences[PartitionName{name.Topic, wholeTopic}], differences[name]), brokers[0])
 		// Kafka ignores the controller's orders for a replica with another topic id, so its role would only repeat that.
@@ -112,6 +115,11 @@ func (c *comparison) compareReplicas() {
 		leader := c.compareActingLeaders(assigned, brokers, idsAgree)
 		c.compareLogs(assigned, brokers)
 		c.compareISR(assigned, brokers, leader)
+		for _, kind := range coordinatorKinds {
+			if kind.Topic == name.Topic {
+				c.compareCoordinator(kind.Field, assigned, brokers, leader)
+			}
+		}
 	}
 }
 
@@ -310,6 +318,22 @@ func (c *comparison) compareISR(assigned assignment, brokers []*Copy, leader *Co
 			return replicaCheck{state: checkNotOwed}
 		}
 		return replicaCheck{state: checkDiffers, value: notInSync, deviation: deviation{cause: outOfSync, progress: end}}
+	})
+}
+
+// compareCoordinator checks the elected leader of a partition of an internal topic, once that broker is seen to lead.
+func (c *comparison) compareCoordinator(field Field, assigned assignment, brokers []*Copy, leader *Copy) {
+	c.checkEachBroker(assigned.newDifference(field, string(CoordinatorWorks)), brokers, func(held *Copy) replicaCheck {
+		state, isKnown := held.Replicas.Coordinators[assigned.PartitionName]
+		switch {
+		case assigned.state == nil || assigned.state.Leader != held.Replicas.Broker:
+			return replicaCheck{state: checkNotOwed}
+		case held != leader, assigned.hasMisinformed(held):
+			return replicaCheck{state: checkPostponed}
+		case isKnown:
+			return answeredCheck(string(state), state == CoordinatorWorks)
+		}
+		return replicaCheck{}
 	})
 }
 

@@ -18,14 +18,18 @@ func TopicConfig(topic, key string) Item {
 	return Item{Field: FieldTopicConfig, Topic: topic, Key: key}
 }
 
-const allBrokers = "all brokers"
+// The owners of broker configs.
+const (
+	allBrokers      = "all brokers"
+	oneBrokerPrefix = "broker "
+)
 
 // BrokerConfig returns the item of a broker's dynamic config. An empty broker stands for the default of all brokers.
 func BrokerConfig(broker, key string) Item {
 	if broker == "" {
 		return Item{Field: FieldBrokerConfig, Owner: allBrokers, Key: key}
 	}
-	return Item{Field: FieldBrokerConfig, Owner: "broker " + broker, Key: key}
+	return Item{Field: FieldBrokerConfig, Owner: oneBrokerPrefix + broker, Key: key}
 }
 
 // encryptedConfigs are the configs that Kafka encrypts in ZooKeeper, and keeps in plain text in the metadata log.
@@ -90,12 +94,27 @@ type CoordinatorKind struct {
 	// KeyName says what they coordinate, and KeyType is its number in a FindCoordinator request.
 	KeyName string
 	KeyType int8
+	// Field has the items that say whether they work.
+	Field Field
 }
 
 // CoordinatorKinds returns both kinds.
 func CoordinatorKinds() []CoordinatorKind {
-	return []CoordinatorKind{{"__consumer_offsets", "group", 0}, {"__transaction_state", "transactional id", 1}}
+	return []CoordinatorKind{
+		{"__consumer_offsets", "group", 0, FieldGroupCoordinator},
+		{"__transaction_state", "transactional id", 1, FieldTransactionCoordinator},
+	}
 }
+
+// CoordinatorState is how the leader of a partition of such a topic answers about a key that belongs to the partition.
+type CoordinatorState string
+
+// The states.
+const (
+	CoordinatorWorks   CoordinatorState = "works"
+	CoordinatorLoads   CoordinatorState = "loading"
+	CoordinatorRefuses CoordinatorState = "refuses"
+)
 
 // Item returns the item of the coordinator of one group or transactional id.
 func (k CoordinatorKind) Item(key string) Item {

@@ -96,14 +96,18 @@ func Summaries(differences []Difference) (sentences []string) {
 
 // isOfBehaviour reports whether a difference is about what a broker does, and not about what it knows.
 func (d *Difference) isOfBehaviour() bool {
-	return d.Item.Field.isOfReplica() || d.Item.Field == FieldCoordinator || d.IsUnapplied
+	return d.Item.Field.isOfReplica() || d.Item.Field == FieldCoordinator || d.isOfUnusedValue()
+}
+
+func (d *Difference) isOfUnusedValue() bool {
+	return d.IsUnapplied || d.IsIgnored
 }
 
 func addToGroup(groups [][]Difference, d Difference) [][]Difference {
 	position := slices.IndexFunc(groups, func(group []Difference) bool {
 		first := &group[0]
 		isSameWay := !d.Item.Field.isOfReplica() || first.ValueIn(first.Differing[0]) == d.ValueIn(d.Differing[0])
-		isSameKind := !d.isOfBehaviour() || (first.Item.Field == d.Item.Field && isSameWay)
+		isSameKind := !d.isOfBehaviour() || (first.Item.Field == d.Item.Field && first.IsIgnored == d.IsIgnored && isSameWay)
 		return isSameKind && first.Class == d.Class && first.Reference == d.Reference && slices.Equal(first.Differing, d.Differing)
 	})
 	if position < 0 {
@@ -135,7 +139,9 @@ func (d *Difference) withDurationAndClass(sentence string) string {
 	if d.For >= minDurationInText {
 		sentence += ", for at least " + d.For.Round(time.Second).String()
 	}
-	if d.Class == Divergent {
+	// The headlines of these say what is wrong, and no copy of the metadata has gone its own way.
+	isOfOneBroker := d.IsIgnored || (d.Item.Field.IsOfCoordinators() && d.Item.Field.isOfReplica())
+	if d.Class == Divergent && !isOfOneBroker {
 		return "divergent: " + sentence
 	}
 	return sentence

@@ -184,6 +184,8 @@ func (t *Tracker) lastingCause(first deviationCause) deviationCause {
 		return neverInSync
 	case first == notApplied:
 		return neverApplied
+	case first == mayBeIgnored:
+		return ignored
 	case first == orderUnknown, first == aheadOfAuthority, t.IsHealed && first == beforeLogStart:
 		return outlastedDelay
 	case t.IsHealed && causes[first].class == Lag:

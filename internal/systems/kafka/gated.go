@@ -47,14 +47,15 @@ func newGatedNode(gate *inflight.Gate, address string, access *Access, timeout t
 }
 
 // describeForGate decides the kind of a request. A node answers ApiVersions and Metadata from a snapshot, without a lock. It
-// queues DescribeQuorum for the controller's thread, without occupying a handler. All other requests are of one kind, since
-// several of them take the locks of partitions. So they block at most one handler in all.
+// queues DescribeQuorum and ListPartitionReassignments for the controller's thread, without occupying a handler. For
+// DescribeUserScramCredentials, a handler waits for ZooKeeper. All other requests are of one kind, since several of them take
+// the locks of partitions. So they block at most one handler in all.
 func (n *gatedNode) describeForGate(key kmsg.Key) inflight.Request {
 	r := inflight.Request{Node: n.address, Kind: key.Name(), Name: "a request for " + key.Name(), Timeout: n.timeout}
 	switch key {
 	case kmsg.ApiVersions, kmsg.Metadata:
 		r.MayOverlap = true
-	case kmsg.DescribeQuorum:
+	case kmsg.DescribeQuorum, kmsg.ListPartitionReassignments, kmsg.DescribeUserSCRAMCredentials:
 		r.IsForwarded = true
 	default:
 		r.Kind = "other"
@@ -120,8 +121,9 @@ func (n *gatedNode) send(ctx context.Context, request kmsg.Request, try attempt)
 		}
 		_ = c.Close() // the failure is already reported
 		wasAccepted := time.Since(sentAt) > maxRefusalTime
+		occupiesHandler := !described.IsForwarded || key == kmsg.DescribeUserSCRAMCredentials
 		switch {
-		case !errors.Is(err, protocol.ErrReset), described.IsForwarded:
+		case !errors.Is(err, protocol.ErrReset), !occupiesHandler:
 		case key == kmsg.ApiVersions && (wasAccepted || try == secondAttempt):
 			// This request never blocks, so the whole node is gone. A proxy accepts connections even then.
 			err = inflight.UnreachableError{Err: err}

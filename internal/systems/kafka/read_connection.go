@@ -76,6 +76,8 @@ func (c *ReadConnection) isReadOnly(request kmsg.Request) bool {
 		return true
 	case *kmsg.DescribeConfigsRequest, *kmsg.DescribeACLsRequest, *kmsg.DescribeClientQuotasRequest:
 		return true
+	case *kmsg.DescribeGroupsRequest, *kmsg.DescribeTransactionsRequest, *kmsg.ListPartitionReassignmentsRequest, *kmsg.DescribeUserSCRAMCredentialsRequest:
+		return true
 	case *kmsg.FindCoordinatorRequest:
 		// That request creates the coordinators' topic if the broker lacks it.
 		return slices.ContainsFunc(kafkameta.CoordinatorKinds(), func(kind kafkameta.CoordinatorKind) bool {

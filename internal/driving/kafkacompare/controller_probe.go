@@ -1,0 +1,288 @@
+package kafkacompare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// Brokers go on naming a controller that has resigned, hangs, or has lost ZooKeeper. This file finds out whether it works,
+// with two requests that only read:
+//
+//   - ListPartitionReassignments waits in the controller's queue of events, and only the active controller answers it.
+//   - DescribeUserScramCredentials makes a broker read one znode. A controller that cannot reach ZooKeeper never learns that
+//     its session has expired, so it still answers the first request.
+
+const (
+	// probeName is the topic and the user that the requests are about. Neither needs to exist.
+	probeName = coordinatorKeyPrefix + "probe"
+	// fieldController stands for both requests in the denials of a broker.
+	fieldController = "controller"
+
+	lostZooKeeperExplanation = "ZooKeeper is down, or refuses the brokers, as it does after a restore. The brokers may then have the only copy " +
+		"of the newest metadata, and a restart would discard it. Repeat this command only with --zookeeper, which shows that: " +
+		"without it, each new watch occupies one more request handler of this broker until ZooKeeper answers."
+)
+
+// controllerProbe is what the requests have shown. Its zero value means that nothing is known.
+type controllerProbe struct {
+	// hazard is set if the cluster lacks one working controller, and description otherwise.
+	hazard      *suspicion
+	description string
+	// note names what the login or this Kafka has kept from being checked. err is any other reason for that.
+	note string
+	err  error
+}
+
+// probeController needs the quorum of the pass. previousOffset is the highest offset that a broker had in the previous pass.
+func (r *passData) probeController(ctx context.Context, o Options, previousOffset int64) controllerProbe {
+	if r.quorum != nil || r.brokers.hasKRaftBroker() {
+		return r.probeKRaftController(ctx, previousOffset)
+	}
+	if r.phase.writesToBoth() { // a controller that does not work leaves the migration stalled
+		return controllerProbe{}
+	}
+	brokers := slices.DeleteFunc(slices.Clone(r.brokers.sessions), func(b *brokerSession) bool { return !b.obeysZooKeeperController() })
+	migrating := slices.DeleteFunc(slices.Clone(brokers), func(b *brokerSession) bool { return !b.supported.ZkMigrationReady })
+	var probe controllerProbe
+	var witness *brokerSession
+	switch {
+	case len(migrating) > 0:
+		probe = probeThrough(ctx, migrating)
+		witness = migrating[0]
+	case len(brokers) > 0:
+		probe, witness = r.probeNamedControllers(ctx, o, brokers)
+	}
+	// ZooKeeper itself shows the controller's session, without occupying a broker's request handler.
+	if probe.description == "" || probe.note != "" || o.ConnectZooKeeper != nil {
+		return probe
+	}
+	return probe.withZooKeeperOf(ctx, witness)
+}
+
+// obeysZooKeeperController tells Kafka with ZooKeeper from other products, in which the named controller may mean nothing.
+func (b *brokerSession) obeysZooKeeperController() bool {
+	return NewestVersion(b.supported, kmsg.LeaderAndISR) >= 0
+}
+
+// probeKRaftController tells an idle log from a controller that hangs. Raft has its own thread, which describes the quorum even then.
+func (r *passData) probeKRaftController(ctx context.Context, previousOffset int64) controllerProbe {
+	if r.quorum == nil || previousOffset == 0 || r.brokers.highestOffset() != previousOffset {
+		return controllerProbe{}
+	}
+	var err error
+	if r.log != nil {
+		err = listReassignments(ctx, r.activeController, r.activeController.supported)
+	} else {
+		err = listReassignmentsThrough(ctx, r.brokers.kraftBrokers())
+	}
+	if !reachedNoController(err) {
+		return controllerProbe{description: r.describeController()}
+	}
+	name := fmt.Sprint("controller ", r.quorum.leader)
+	return withoutController(name+" leads the quorum, but serves no request, and the metadata stands still", name)
+}
+
+// probeThrough is for brokers with the migration flag. They pass the request on, and under KRaft each names a random controller.
+func probeThrough(ctx context.Context, brokers []*brokerSession) controllerProbe {
+	err := listReassignmentsThrough(ctx, brokers)
+	if reachedNoController(err) {
+		return withoutController("none answers the brokers")
+	}
+	return controllerProbe{description: "a controller answers the brokers"}.withError("whether a controller works", err)
+}
+
+// probeNamedControllers asks each broker that some broker names as the controller. It also returns the one that acts as such.
+func (r *passData) probeNamedControllers(ctx context.Context, o Options, brokers []*brokerSession) (controllerProbe, *brokerSession) {
+	isNamed := func(id int32) bool {
+		return slices.ContainsFunc(brokers, func(b *brokerSession) bool { return b.controller == id })
+	}
+	named := slices.DeleteFunc(slices.Clone(brokers), func(b *brokerSession) bool { return !isNamed(b.id) })
+	errs := background.Map(named, func(b *brokerSession) error { return b.probe(ctx, listReassignments) })
+	var acting []*brokerSession
+	var actingErr error
+	for i, broker := range named {
+		// Without an answer to the request, a broker that names itself is taken at its word.
+		if errs[i] == nil || (!reachedNoController(errs[i]) && broker.controller == broker.id) {
+			acting = append(acting, broker)
+			actingErr = errs[i]
+		}
+	}
+	switch {
+	case len(acting) > 1:
+		names := namesOfBrokers(acting)
+		return withSeveralControllers("there is more than one active controller: "+english.List(names)+" claim that role", names), nil
+	case len(acting) == 1:
+		return checkAgreementOn(acting[0], o, brokers).withError("whether the controller works", actingErr), acting[0]
+	case slices.ContainsFunc(brokers, func(b *brokerSession) bool { return r.brokers.isUnread(b.controller) }):
+		return controllerProbe{}, nil
+	case len(named) > 0:
+		return withIdleController(named[0], errs[0]), nil
+	}
+	newest := slices.MaxFunc(brokers, func(a, b *brokerSession) int { return cmp.Compare(a.controller, b.controller) }).controller
+	if newest < 0 {
+		return withoutController("the brokers name none"), nil
+	}
+	return withoutController("the brokers name " + o.brokerSource(newest).Name + ", which they do not list as alive"), nil
+}
+
+// checkAgreementOn leaves out the brokers that the controller counts as dead. The differences show what is wrong with them.
+func checkAgreementOn(active *brokerSession, o Options, brokers []*brokerSession) controllerProbe {
+	dissenters := slices.DeleteFunc(slices.Clone(brokers), func(b *brokerSession) bool {
+		_, isAlive := active.held.Brokers[b.id]
+		return !isAlive || b.controller == active.id
+	})
+	if len(dissenters) == 0 {
+		return controllerProbe{description: active.held.Name + " is the controller"}
+	}
+	other := "none"
+	if dissenters[0].controller >= 0 {
+		other = o.brokerSource(dissenters[0].controller).Name
+	}
+	text := fmt.Sprintf("the brokers name different controllers: %s has that role, but %s names %s", active.held.Name, dissenters[0].held.Name, other)
+	return withSeveralControllers(text, namesOfBrokers(dissenters))
+}
+
+// withIdleController describes a broker that is named as the controller, by the error of its request.
+func withIdleController(broker *brokerSession, err error) controllerProbe {
+	name := broker.held.Name
+	if !errors.Is(err, errNoAnswerInTime) {
+		return withoutController("the brokers name "+name+", which does not act as the controller", name)
+	}
+	probe := withoutController(name+" has that role, but serves no request", name)
+	probe.hazard.Explanation = "The controller's thread is blocked, most often because ZooKeeper does not answer. --zookeeper shows whether it does."
+	probe.hazard.hasJustBegun = !errors.Is(err, inflight.ErrHeldBack)
+	return probe
+}
+
+// withZooKeeperOf returns the probe after a broker has been asked to read from ZooKeeper.
+func (p controllerProbe) withZooKeeperOf(ctx context.Context, broker *brokerSession) controllerProbe {
+	err := broker.probe(ctx, readUserFromZooKeeper)
+	if !errors.Is(err, errNoAnswerInTime) {
+		return p.withError("whether the controller reaches ZooKeeper", err)
+	}
+	name := broker.held.Name
+	probe := withoutController(name+" gets no answer from ZooKeeper", name)
+	probe.hazard.Explanation = lostZooKeeperExplanation
+	probe.hazard.hasJustBegun = !errors.Is(err, inflight.ErrHeldBack)
+	return probe
+}
+
+// withError returns the probe after the request for one check has ended with an error, which may be nil.
+func (p controllerProbe) withError(check string, err error) controllerProbe {
+	switch {
+	case err == nil, p.hazard != nil:
+	case isDenial(err):
+		p.note = check + ", because " + lacksDescribeOnCluster.Text
+	case isAnyOf(err, errUnsupported, kerr.UnsupportedVersion, kerr.InvalidRequest, kerr.PolicyViolation):
+		p.note = check + ", because this Kafka cannot tell"
+	default:
+		return controllerProbe{err: fmt.Errorf("%s was not checked: %w", check, err)}
+	}
+	return p
+}
+
+func withoutController(evidence string, nodes ...string) controllerProbe {
+	hazard := Hazard{Kind: NoActiveController, Text: "there is no working controller: " + evidence, Nodes: nodes}
+	return controllerProbe{hazard: &suspicion{Hazard: hazard, canTell: (*passData).showsWhetherControllerWorks}}
+}
+
+func withSeveralControllers(text string, nodes []string) controllerProbe {
+	hazard := Hazard{Kind: SeveralActiveControllers, Text: text, Nodes: nodes}
+	return controllerProbe{hazard: &suspicion{Hazard: hazard, canTell: (*passData).showsWhetherControllerWorks}}
+}
+
+func (r *passData) showsWhetherControllerWorks() bool {
+	hasMovedToKRaft := r.phase.writesToBoth() && !r.brokers.hasKRaftBroker()
+	return r.probe.hazard != nil || r.probe.description != "" || r.brokersAdvance || hasMovedToKRaft
+}
+
+func namesOfBrokers(brokers []*brokerSession) []string {
+	return xslices.ConvertAll(brokers, func(b *brokerSession) string { return b.held.Name })
+}
+
+// probeRequest sends one of the two requests to a node.
+type probeRequest func(context.Context, Connection, *kmsg.ApiVersionsResponse) error
+
+// probe sends a request, unless the broker has lately denied one. Both need the ACL Describe on the cluster.
+func (b *brokerSession) probe(ctx context.Context, send probeRequest) error {
+	if b.wasDenied(fieldController, "") {
+		return kerr.ClusterAuthorizationFailed
+	}
+	err := send(ctx, b, b.supported)
+	if isDenial(err) {
+		b.denials[kafkameta.Subject{Field: fieldController}] = lacksDescribeOnCluster
+	}
+	return err
+}
+
+// listReassignmentsThrough asks several brokers at once, because one of them may be cut off.
+func listReassignmentsThrough(ctx context.Context, brokers []*brokerSession) error {
+	brokers = brokers[:min(len(brokers), maxBrokersAskedForQuorum)]
+	errs := background.Map(brokers, func(b *brokerSession) error { return b.probe(ctx, listReassignments) })
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return errs[0]
+}
+
+// listReassignments returns errNoAnswerInTime or errNotActive if the request has reached no working controller.
+func listReassignments(ctx context.Context, node Connection, supported *kmsg.ApiVersionsResponse) error {
+	if NewestVersion(supported, kmsg.ListPartitionReassignments) < 0 {
+		return errUnsupported
+	}
+	request := kmsg.NewPtrListPartitionReassignmentsRequest()
+	// KRaft would answer about an empty list without its queue of events.
+	request.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{{Topic: probeName, Partitions: []int32{0}}}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	response, err := request.RequestWith(ctx, node)
+	switch {
+	case err != nil:
+		return explainProbeError(ctx, err)
+	case response.ErrorCode == kerr.NotController.Code, response.ErrorCode == kerr.RequestTimedOut.Code:
+		return errNotActive
+	}
+	return kerr.ErrorForCode(response.ErrorCode)
+}
+
+// readUserFromZooKeeper returns errNoAnswerInTime if the broker waits for ZooKeeper. No response has a password or a key.
+func readUserFromZooKeeper(ctx context.Context, broker Connection, supported *kmsg.ApiVersionsResponse) error {
+	if NewestVersion(supported, kmsg.DescribeUserSCRAMCredentials) < 0 {
+		return errUnsupported
+	}
+	request := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
+	request.Users = []kmsg.DescribeUserSCRAMCredentialsRequestUser{{Name: probeName}}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	response, err := request.RequestWith(ctx, broker)
+	switch {
+	case err != nil:
+		return explainProbeError(ctx, err)
+	case response.ErrorCode != 0:
+		return kerr.ErrorForCode(response.ErrorCode)
+	case len(response.Results) == 0:
+		return errLeftOut
+	case response.Results[0].ErrorCode == kerr.ResourceNotFound.Code:
+		return nil
+	}
+	return kerr.ErrorForCode(response.Results[0].ErrorCode)
+}
+
+func explainProbeError(ctx context.Context, err error) error {
+	if ctx.Err() != nil || inflight.IsUnanswered(err) {
+		return errors.Join(errNoAnswerInTime, err)
+	}
+	return err
+}
