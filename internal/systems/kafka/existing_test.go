@@ -57,6 +57,7 @@ func TestForeignBrokers(t *testing.T) {
 			must(t, err)
 			sendAndPoll(ctx, t, foreign)
 			moveAndAsk(ctx, t, foreign.(*existing))
+			copyATopic(ctx, t, c)
 			inheritAndRemove(ctx, t, c)
 		})
 	}

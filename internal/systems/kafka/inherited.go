@@ -75,7 +75,7 @@ func (e *existing) InheritedSettings() map[string]string {
 		inherited[known.UncleanElectionFlag] = strconv.FormatBool(e.unclean == "true" && !e.ignoresUnclean)
 	}
 	if e.options.MinInSync == 0 && e.model != nil {
-		inherited[known.MinInSyncFlag] = e.model.minInSync
+		inherited[known.MinInSyncFlag] = e.model.inForce.minInSync
 	}
 	return inherited
 }

@@ -27,8 +27,8 @@ type modelTopic struct {
 	// configs are those that are set on the topic itself, and notCopied the names of the others among them.
 	configs   map[string]string
 	notCopied []string
-	// minInSync is the value in force, which may be a default of the brokers.
-	minInSync string
+	// inForce has its own values, or else the brokers' defaults.
+	inForce durability
 }
 
 // configsNotCopied has the beginnings of the names of configs that do not suit a test.
@@ -85,7 +85,8 @@ func newModelTopic(name string, replicas int, described *kmsg.DescribeConfigsRes
 	if err != nil {
 		return nil, err
 	}
-	model := &modelTopic{name: name, replicas: replicas, configs: map[string]string{}, minInSync: inForce[minInSyncSetting]}
+	model := &modelTopic{name: name, replicas: replicas, configs: map[string]string{}}
+	model.inForce = durability{replicas: strconv.Itoa(replicas), minInSync: inForce[minInSyncSetting], unclean: inForce[uncleanElectionSetting]}
 	for _, resource := range described.Resources {
 		for _, config := range resource.Configs {
 			isUnsuitable := slices.ContainsFunc(configsNotCopied, func(prefix string) bool { return strings.HasPrefix(config.Name, prefix) })
@@ -165,39 +166,45 @@ func (e *existing) queryDefaults(ctx context.Context) (defaults durability) {
 	return defaults
 }
 
-// DifferenceFromDefaults implements systems.ClusterAbilities.DifferenceFromDefaults.
+// DifferenceFromDefaults implements systems.ClusterAbilities.DifferenceFromDefaults. With --like-topic, that topic takes
+// the place of the defaults, and only a flag makes a difference.
 func (e *existing) DifferenceFromDefaults() string {
-	if e.model != nil {
-		return ""
-	}
 	chosen := durability{replicas: strconv.Itoa(e.copies()), unclean: e.options.UncleanElection}
 	if e.options.MinInSync > 0 {
 		chosen.minInSync = strconv.Itoa(e.options.MinInSync)
 	}
-	return describeDifference(chosen, e.defaults)
+	if e.model != nil {
+		return describeDifference(chosen, e.model.inForce, "the value of "+e.model.name)
+	}
+	difference := describeDifference(chosen, e.defaults, "the cluster's default")
+	if difference == "" {
+		return ""
+	}
+	return difference + ". To test a topic like one of yours, add --like-topic NAME"
 }
 
-// describeDifference compares the settings that a run has chosen with the defaults. A setting that it has not chosen is "".
-func describeDifference(chosen, defaults durability) string {
+// describeDifference compares the settings that a run has chosen with the user's, or returns "" if they are the same. A
+// setting that the run has not chosen is "". origin is what the text calls one of the user's values.
+func describeDifference(chosen, users durability, origin string) string {
 	var differences []string
-	compare := func(prefix, value, byDefault string) {
+	compare := func(prefix, value, usersValue string) {
 		switch {
-		case value == "" || value == byDefault:
-		case byDefault == "":
-			differences = append(differences, prefix+value+" (the cluster's default could not be read)")
+		case value == "" || value == usersValue:
+		case usersValue == "":
+			differences = append(differences, fmt.Sprintf("%s%s (%s could not be read)", prefix, value, origin))
 		default:
-			differences = append(differences, prefix+value+" (the cluster's default is "+byDefault+")")
+			differences = append(differences, fmt.Sprintf("%s%s (%s is %s)", prefix, value, origin, usersValue))
 		}
 	}
-	compare("replication factor ", chosen.replicas, defaults.replicas)
-	compare(minInSyncSetting+"=", chosen.minInSync, defaults.minInSync)
-	compare(uncleanElectionSetting+"=", chosen.unclean, defaults.unclean)
+	compare("replication factor ", chosen.replicas, users.replicas)
+	compare(minInSyncSetting+"=", chosen.minInSync, users.minInSync)
+	compare(uncleanElectionSetting+"=", chosen.unclean, users.unclean)
 	if differences == nil {
 		return ""
 	}
 	text := "the tested topic has " + english.List(differences)
-	if defaults.replicas == "1" {
+	if users.replicas == "1" {
 		text += ". A topic with one replica loses its messages with that broker's disk"
 	}
-	return text + ". To test a topic like one of yours, add --like-topic NAME"
+	return text
 }
