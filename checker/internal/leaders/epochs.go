@@ -113,7 +113,8 @@ func (x *indexedHistory) isAnsweredUpTo(t *Term, op *histories.Operation) bool {
 	epoch, hasEpoch := t.Epoch.Get()
 	// If the next term has no higher epoch, it may share this one.
 	endsEpoch := t.next == nil || t.epochsUntilNext() > 0
-	return hasAnswered && hasEpoch && (answered < epoch || (answered == epoch && endsEpoch))
+	isWithinTerm := answered < epoch || (answered == epoch && endsEpoch)
+	return hasAnswered && hasEpoch && isWithinTerm
 }
 
 // deposedTermOf returns the replaced term in which an answer from a deposed side was given, or nil.

@@ -90,7 +90,7 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 		return unproven
 	case f.isSystemWrite(write): // the system itself committed it, so no old leader accepted it
 		return replaced
-	case f.termOfAnswer(t.node.leadership, write).isAfter(t): // its epoch is that of a later leader
+	case f.termOfAnswer(t.node.leadership, write).isAfter(t): // it has a later leader's epoch
 		return replaced
 	case write.Node == 0:
 		// The write names no node, so the old leader may have accepted it. Assume that it went to the

@@ -73,7 +73,8 @@ func (t *termTracer) sawEpoch(s sighting) {
 		t.lacksEpoch = false
 		return
 	}
-	if winner == "" && len(t.elections) > 0 && t.elections[0].Epoch == (histories.Version{}) && mayHaveHappened(t.elections[0], s) {
+	nextElectionLacksEpoch := len(t.elections) > 0 && t.elections[0].Epoch == (histories.Version{})
+	if winner == "" && nextElectionLacksEpoch && mayHaveHappened(t.elections[0], s) {
 		winner = t.elections[0].Node
 	}
 	n := t.node(winner)
@@ -85,7 +86,7 @@ func (t *termTracer) sawEpoch(s sighting) {
 	n.wasNamed = true
 }
 
-// electInSkippedEpoch adds the election of a node that answers as leader in an epoch between those of two terms. It does
+// electInSkippedEpoch adds the election of a node that answers as leader in an epoch between two terms' epochs. It does
 // nothing for any other epoch.
 //
 //	a answers as leader in epoch 1

@@ -158,7 +158,9 @@ func findWitnesses(scopes *Scopes, hasLeaderAnswer bool) map[histories.Value]map
 		}
 		// A poll that names a leader is hearsay already. And if no node names itself, the leader may be spelled in another
 		// way than its node, whose answers would then all pass for a follower's.
-		if s.Leader != "" && (scopes.valuesAreLeaders || (!hasLeaderAnswer && !slices.Contains(h.Nodes, s.Leader))) {
+		namesUnknownNode := s.Leader != "" && !hasLeaderAnswer && !slices.Contains(h.Nodes, s.Leader)
+		isHearsay := s.Leader != "" && scopes.valuesAreLeaders
+		if isHearsay || namesUnknownNode {
 			continue
 		}
 		key, isKnown := ledKeyOfAnswer(scopes, s)

@@ -94,7 +94,7 @@ func findEarlyReads(h *histories.History) (found []shownWrite) {
 	return found
 }
 
-// firstWriteAfter returns the first operation that shows a write under a later leader than that of an office, or nil.
+// firstWriteAfter returns the first operation that shows a write under a later leader than an office's, or nil.
 func (l *Leaders) firstWriteAfter(o *office) *histories.Operation {
 	if o.successor == nil {
 		return nil
@@ -167,13 +167,15 @@ func (l *Leaders) wentToLaterLeader(write *histories.Operation, o *office) bool 
 	epoch, hasEpoch := l.h.RoleAnswerOf(write).Epoch.Get()
 	own, hasOwn := o.epoch.Get()
 	isEpochShared := o.next != nil && o.next.Epoch == histories.Version{}
-	if hasEpoch && hasOwn && (epoch != own || !isEpochShared) {
+	isEpochAmbiguous := epoch == own && isEpochShared
+	if hasEpoch && hasOwn && !isEpochAmbiguous {
 		return epoch > own
 	}
 	if node == "" {
 		return true
 	}
 	t := l.tenures[o.led].at(node, write.Completed)
-	keptOlderRole := t.began < o.began && !t.hadEnded(write.Invoked, write.Call) && (t.claimedUntil >= write.Call || l.isLeadersAnswer(write))
+	showsRole := t.claimedUntil >= write.Call || l.isLeadersAnswer(write)
+	keptOlderRole := t.began < o.began && !t.hadEnded(write.Invoked, write.Call) && showsRole
 	return node != o.node && !keptOlderRole
 }

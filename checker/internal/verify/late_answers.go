@@ -42,7 +42,7 @@ type epochOffice struct {
 // lateAnswer is an answer that a deposed leader may have given.
 type lateAnswer struct {
 	*histories.Operation
-	// index is that of the operation in History.Operations.
+	// index is the operation's index in History.Operations.
 	index int32
 	// office is the one from which the leader was deposed. tenure is the last one of the node that may have answered.
 	office *office
@@ -185,7 +185,8 @@ func (l *Leaders) isLeadersAnswer(op *histories.Operation) bool {
 	if l.of(op) == readService {
 		isLeaderOnly = slices.Contains(l.leaderOnly.Paths, l.h.Paths[op.Path])
 	}
-	return (isLeaderOnly && wasAnswered(op) && op.Node != 0) || l.h.RoleAnswerOf(op).Role == histories.LeaderRole
+	servedAsOnlyLeadersDo := isLeaderOnly && wasAnswered(op) && op.Node != 0
+	return servedAsOnlyLeadersDo || l.h.RoleAnswerOf(op).Role == histories.LeaderRole
 }
 
 // showsOldRole reports whether the history shows that the node of a late answer gave it with the role of its old term.
@@ -198,7 +199,8 @@ func (l *Leaders) showsOldRole(a lateAnswer) bool {
 	}
 	// A claim that may be about the node's next term shows nothing.
 	next := a.office.reelection
-	mayClaimNextTerm := a.tenure.end == nil && next != nil && next.isDated && a.tenure.claimedUntil >= next.Began.Earliest-electionTime
+	isReelectionDated := next != nil && next.isDated
+	mayClaimNextTerm := a.tenure.end == nil && isReelectionDated && a.tenure.claimedUntil >= next.Began.Earliest-electionTime
 	if a.tenure.claimedUntil > a.Return && !mayClaimNextTerm {
 		return true
 	}
