@@ -2,6 +2,8 @@ package main
 
 import (
 	"errors"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -75,11 +77,30 @@ func TestWatchesThatAreRefused(t *testing.T) {
 		{"a login for ZooKeeper without it", []string{"--addr=127.0.0.1:1", "--user=alice"}, exitUsage, "--zookeeper"},
 		{"only leaders, but a store", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--all-metadata=false"}, exitUsage, "leave out --all-metadata=false"},
 		{"no rate", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--compare-rate=0"}, exitUsage, "at least 1"},
+		{"nobody there for some time", []string{"--addr=127.0.0.1:1", "--time=1h"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
 		{"nobody there", []string{"--addr=127.0.0.1:1", "--once"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
 	} {
 		out, code := stalemate(t, "", append([]string{"watch", "kafka"}, test.args...)...)
 		if code != test.code || !strings.Contains(out, test.want) {
 			t.Errorf("%s: exit code %d: %s", test.rule, code, out)
+		}
+	}
+}
+
+func TestAWatchOfKafkaWithoutAnEndOutlastsAnOutage(t *testing.T) {
+	t.Parallel()
+	address := freeAddress(t)
+	w := startWatch(t, "kafka", "--addr=127.0.0.1:1", "--interval=20ms", "--page-after=50ms", "--listen", address)
+	defer w.stop()
+	w.await("unknown state")
+	for path, want := range map[string]string{"/healthz": "ok", "/metrics": `stalemate_kafka_verdict{cluster="",answer="undecided"} 1`} {
+		response, err := http.Get("http://" + address + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, err := io.ReadAll(response.Body)
+		if errors.Join(err, response.Body.Close()) != nil || !strings.Contains(string(body), want) {
+			t.Errorf("%s: %v\n%s", path, err, body)
 		}
 	}
 }

@@ -76,11 +76,17 @@ func TestServiceOnCall(t *testing.T) {
 	s.stop()
 }
 
-func TestServiceOutlastsZooKeeperButNotAWrongChroot(t *testing.T) {
+func TestServiceOutlastsZooKeeperButNotWrongFlags(t *testing.T) {
 	c := start(t, options{})
-	wrongChroot := watchCommand(t, c.addrFlag(), c.zooKeeperFlag()+"/wrong")
-	if printed, _ := wrongChroot.CombinedOutput(); wrongChroot.ProcessState.ExitCode() != unusable {
-		t.Errorf("with a wrong chroot, the watch ended with %v:\n%s", wrongChroot.ProcessState, printed)
+	wrongChroot := []string{c.zooKeeperFlag() + "/wrong"}
+	refusedLogin := []string{"-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN", "-X", "sasl.username=a", "-X", "sasl.password=b"}
+	for _, flags := range [][]string{wrongChroot, refusedLogin} {
+		command := watchCommand(t, append(flags, c.addrFlag())...)
+		printed, _ := command.CombinedOutput()
+		t.Logf("%s", printed)
+		if command.ProcessState.ExitCode() != unusable {
+			t.Errorf("with %q, the watch ended with %v", flags, command.ProcessState)
+		}
 	}
 	c.stopZooKeeper()
 	s := c.startService(c.addrFlag(), c.zooKeeperFlag())

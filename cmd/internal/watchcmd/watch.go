@@ -65,7 +65,7 @@ supports Kafka 2.1 to 4.x.
 ` + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
 			cli.ExitViolated:  "the copies disagree, a broker acts against them or hangs, there is not exactly one controller, or a migration is unsafe",
-			cli.ExitUndecided: "undecided", cli.ExitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
+			cli.ExitUndecided: "undecided", cli.ExitFailed: "a login was refused, --zookeeper or --controllers cannot be used, or no broker answered at the start of --once or --time",
 		}),
 		Example: `  stalemate watch kafka --addr broker1:9092 --once
   stalemate watch kafka --addr broker1:9092 --once --zookeeper zk1:2181/kafka
@@ -84,7 +84,7 @@ supports Kafka 2.1 to 4.x.
 	fs.StringVar(&f.commandConfig, "command-config", "", "`file` with the client's settings, as for Kafka's own tools")
 	fs.StringArrayVarP(&f.properties, "property", "X", nil, "client setting as `key=value`, as for kcat; repeatable")
 	fs.DurationVar(&f.options.Interval, "interval", time.Second, "time between two requests to a broker")
-	fs.DurationVar(&f.options.PageAfter, "page-after", defaultPageAfter, "how long a broker or another copy may be behind or hang before an alarm is raised")
+	fs.DurationVar(&f.options.PageAfter, "page-after", defaultPageAfter, "how long a broker or another copy may be behind, hang or give no answer before that is announced")
 	fs.StringVar(&f.topics, "topics", "", "watch only the topics that match this `regexp`")
 	cli.SetFlagGroup(fs, systems.GroupConnection, "addr", "command-config", "property")
 	cli.SetFlagGroup(fs, cli.GroupWatch, "interval", "page-after", "topics")

@@ -73,9 +73,9 @@ func (w *copyWatch) exchangeBrokers(s *watch.State) {
 	w.comparison.SetRoster(roster)
 }
 
-// addToStep adds the comparison's lines and its progress to what the watch is about to show after a round, and returns what
-// the comparison knows. lasted is how long the watch has been running.
-func (w *copyWatch) addToStep(current *step, lasted time.Duration) *kafkacompare.Present {
+// addToStep adds the comparison's lines and its progress to what the watch is about to show after a round. lasted
+// is how long the watch has been running.
+func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
 	current.lines = append(current.lines, w.comparison.TakeLines()...)
 	// With --once, the watch prints its verdict as soon as the field ready is true. That needs both
 	// the rounds and the comparison to be done. The rounds count as done after onceAtMost at the
@@ -85,7 +85,6 @@ func (w *copyWatch) addToStep(current *step, lasted time.Duration) *kafkacompare
 	current.isPending = current.isPending || w.comparison.IsPending()
 	current.waiting = w.comparison.Progress()
 	current.err = w.comparison.Err()
-	return w.comparison.Present()
 }
 
 func (w *copyWatch) close() {

@@ -116,13 +116,25 @@ func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 		w.copies.afterRound(ctx, s)
 	}
 	now := step{lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending, isPending: s.Pending}
-	compared := &kafkacompare.Present{HasCompared: true}
 	if w.copies != nil {
-		compared = w.copies.addToStep(&now, s.At)
+		w.copies.addToStep(&now, s.At)
 	}
 	w.hangs.update()
 	w.hangs.delay(&now)
+	// Nobody would see the status, which takes time and memory if a large cluster has many differences.
+	if w.flags.once && w.flags.listen == "" {
+		return now
+	}
+	return w.withStatus(ctx, now)
+}
 
+// withStatus adds all that follows from the present verdict to a step: alarms, the screen and the metrics.
+func (w *kafkaWatcher) withStatus(ctx context.Context, now step) step {
+	s := w.last
+	compared := &kafkacompare.Present{HasCompared: true}
+	if w.copies != nil {
+		compared = w.copies.comparison.Present()
+	}
 	present, changes := w.status.next(w.observe(compared, now))
 	folders, err := w.record(ctx, changes.alarmChanges)
 	if err != nil {

@@ -66,13 +66,15 @@ func (s *passStatus) hasHazard(kind HazardKind) bool {
 
 // isPending reports whether something may still turn out to be wrong.
 func (s *passStatus) isPending() bool {
-	return s.stall == offsetMayStand || s.suspicions != nil || len(s.pendingDifferences()) > 0
+	return s.stall == offsetMayStand || s.suspicions != nil || slices.ContainsFunc(s.differences, isPendingDifference)
 }
 
-// pendingDifferences leaves out the replicas that are seen to catch up, which may rightly take hours.
 func (s *passStatus) pendingDifferences() []kafkameta.Difference {
-	return slices.DeleteFunc(slices.Clone(s.differences), func(d kafkameta.Difference) bool { return d.IsConfirmed || d.IsCatchingUp })
+	return xslices.Filter(s.differences, isPendingDifference)
 }
+
+// isPendingDifference leaves out the replicas that are seen to catch up, which may rightly take hours.
+func isPendingDifference(d kafkameta.Difference) bool { return !d.IsConfirmed && !d.IsCatchingUp }
 
 // isIncomplete reports whether a node has not answered, which it may do soon.
 func (s *passStatus) isIncomplete() bool {
