@@ -66,6 +66,7 @@ func TestNoFalseAlarmThroughAMigration(t *testing.T) {
 	c := start(t, options{EarlySnapshots: true})
 	c.startControllers()
 	stopWatch := startWatch(t, c.allCopies()...)
+	stopWatchOfBrokers := startWatch(t, c.viaBroker1()...)
 	stopChurn := c.startChurn()
 	restarts := 0
 	for _, step := range []func(){c.enterHybrid, c.enterDualWrite, c.finalize} {
@@ -76,6 +77,7 @@ func TestNoFalseAlarmThroughAMigration(t *testing.T) {
 	c.awaitFullISRs()
 	watchOnce(t, pass, c.allCopies()...)
 	expectNoAlarm(t, stopWatch(), "waiting", "hybrid", "dual-write", "finalized")
+	expectNoAlarm(t, stopWatchOfBrokers())
 }
 
 // The voters change after a third of the time and after two thirds. The watch is told only of the first controller, which is

@@ -53,14 +53,13 @@ func (r *passData) probeController(ctx context.Context, o Options, previousOffse
 	if r.phase.writesToBoth() { // a controller that does not work leaves the migration stalled
 		return controllerProbe{}
 	}
-	brokers := slices.DeleteFunc(slices.Clone(r.brokers.sessions), func(b *brokerSession) bool { return !b.obeysZooKeeperController() })
-	migrating := slices.DeleteFunc(slices.Clone(brokers), func(b *brokerSession) bool { return !b.supported.ZkMigrationReady })
+	brokers := xslices.Filter(r.brokers.sessions, (*brokerSession).obeysZooKeeperController)
 	var probe controllerProbe
-	var witness *brokerSession
+	// witness is the broker that must reach ZooKeeper.
+	witness := xslices.Find(brokers, func(b *brokerSession) bool { return b.supported.ZkMigrationReady })
 	switch {
-	case len(migrating) > 0:
-		probe = probeThrough(ctx, migrating)
-		witness = migrating[0]
+	case witness != nil:
+		probe = r.probeDuringMigration(ctx, witness)
 	case len(brokers) > 0:
 		probe, witness = r.probeNamedControllers(ctx, o, brokers)
 	}
@@ -94,9 +93,18 @@ func (r *passData) probeKRaftController(ctx context.Context, previousOffset int6
 	return withoutController(name+" leads the quorum, but serves no request, and the metadata stands still", name)
 }
 
-// probeThrough is for brokers with the migration flag. They pass the request on, and under KRaft each names a random controller.
-func probeThrough(ctx context.Context, brokers []*brokerSession) controllerProbe {
-	err := listReassignmentsThrough(ctx, brokers)
+// probeDuringMigration asks the controller that a broker with the migration flag names. Under KRaft's controller, that is a
+// random broker, which passes the request on. So the brokers need not agree on it.
+func (r *passData) probeDuringMigration(ctx context.Context, migrating *brokerSession) controllerProbe {
+	if r.brokers.isUnread(migrating.controller) {
+		return controllerProbe{}
+	}
+	err := errNotActive
+	for _, broker := range r.brokers.sessions {
+		if broker.id == migrating.controller {
+			err = broker.probe(ctx, listReassignments)
+		}
+	}
 	if reachedNoController(err) {
 		return withoutController("none answers the brokers")
 	}
@@ -108,7 +116,7 @@ func (r *passData) probeNamedControllers(ctx context.Context, o Options, brokers
 	isNamed := func(id int32) bool {
 		return slices.ContainsFunc(brokers, func(b *brokerSession) bool { return b.controller == id })
 	}
-	named := slices.DeleteFunc(slices.Clone(brokers), func(b *brokerSession) bool { return !isNamed(b.id) })
+	named := xslices.Filter(brokers, func(b *brokerSession) bool { return isNamed(b.id) })
 	errs := background.Map(named, func(b *brokerSession) error { return b.probe(ctx, listReassignments) })
 	var acting []*brokerSession
 	var actingErr error
@@ -130,18 +138,18 @@ func (r *passData) probeNamedControllers(ctx context.Context, o Options, brokers
 	case len(named) > 0:
 		return withIdleController(named[0], errs[0]), nil
 	}
-	newest := slices.MaxFunc(brokers, func(a, b *brokerSession) int { return cmp.Compare(a.controller, b.controller) }).controller
-	if newest < 0 {
+	absent := slices.MaxFunc(brokers, func(a, b *brokerSession) int { return cmp.Compare(a.controller, b.controller) }).controller
+	if absent < 0 {
 		return withoutController("the brokers name none"), nil
 	}
-	return withoutController("the brokers name " + o.brokerSource(newest).Name + ", which they do not list as alive"), nil
+	return withoutController("the brokers name " + o.brokerSource(absent).Name + ", which they do not list as alive"), nil
 }
 
 // checkAgreementOn leaves out the brokers that the controller counts as dead. The differences show what is wrong with them.
 func checkAgreementOn(active *brokerSession, o Options, brokers []*brokerSession) controllerProbe {
-	dissenters := slices.DeleteFunc(slices.Clone(brokers), func(b *brokerSession) bool {
+	dissenters := xslices.Filter(brokers, func(b *brokerSession) bool {
 		_, isAlive := active.held.Brokers[b.id]
-		return !isAlive || b.controller == active.id
+		return isAlive && b.controller != active.id
 	})
 	if len(dissenters) == 0 {
 		return controllerProbe{description: active.held.Name + " is the controller"}

@@ -73,6 +73,7 @@ func TestTheBrokersAloneShowWhetherTheirControllerWorks(t *testing.T) {
 			c.b1().mayNotDescribeCluster = true
 			c.b2().mayNotDescribeCluster = true
 		}, "FAIL: there is more than one active controller"},
+		{"the first broker has the migration flag", func(c *fakeCluster) { c.b2().isMigrating = true }, "PASS: "},
 		{"in a migration, the names are random", func(c *fakeCluster) { migrate(c, &fakeController{}) }, "PASS: "},
 		{"and KRaft's controller is gone", func(c *fakeCluster) { migrate(c, nil) }, none + "none answers the brokers"},
 		{"another product", func(c *fakeCluster) {
