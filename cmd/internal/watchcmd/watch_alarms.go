@@ -110,6 +110,10 @@ func (t *alarmTracker) assign(now time.Time, cause kafkameta.Cause, found diagno
 
 // growsInto reports whether a cause with new root symptoms is only a fuller picture of the alarm's defect.
 func (a *alarm) growsInto(cause kafkameta.Cause, newRoots []kafkameta.Symptom, isRecent bool, found diagnosis) bool {
+	// A cluster has only one hazard of a kind that explains all differences, although the nodes that show it may change.
+	if cause.IsHazard && cause.IsOfMetadata() && a.roots[0].Kind == newRoots[0].Kind {
+		return true
+	}
 	if overlap(a.roots, cause.Roots) {
 		isOnOtherNode := func(root kafkameta.Symptom) bool { return !slices.Contains(nodesOf(a.roots), root.Node) }
 		return isRecent || !slices.ContainsFunc(newRoots, isOnOtherNode)

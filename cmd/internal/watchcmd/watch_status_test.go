@@ -150,7 +150,12 @@ func TestEachCauseHasOneAlarm(t *testing.T) {
 			{seconds: 5, findings: deposed},
 			healthy,
 		}, "10 alarm no-active-controller, 115 resolved no-active-controller"},
-		"but not for ever": {[]phase{{seconds: 100, findings: deposed, awaitsRootCause: true}}, "45 alarm broker-3"},
+		"other evidence for the loss of the controller": {[]phase{
+			{seconds: 100, hazards: noController},
+			{seconds: 100, hazards: []kafkameta.Hazard{{Kind: "no-active-controller", Nodes: []string{"broker 1"}, ExplainsDifferences: true}}},
+			{seconds: 100, hazards: noController},
+		}, "0 alarm no-active-controller"},
+		"an effect does not wait for ever": {[]phase{{seconds: 100, findings: deposed, awaitsRootCause: true}}, "45 alarm broker-3"},
 		"a defect that cannot be checked has not ended": {[]phase{
 			{seconds: 10, differences: differences{oldLeader}},
 			{seconds: 100, unresolved: onBroker(3)},
@@ -188,7 +193,9 @@ func TestAResultThatStaysUndecidedIsAnnounced(t *testing.T) {
 		"an obstacle that an alarm explains": {[]phase{
 			{seconds: 55, obstacles: []string{"log"}, pending: []string{"no controller"}},
 			{seconds: 1000, obstacles: []string{"log"}, hazards: noController},
-		}, "55 alarm no-active-controller"},
+			down(2, "log"),
+			down(5),
+		}, "55 alarm no-active-controller, 1055 resolved no-active-controller"},
 		"and a later one": {[]phase{
 			{seconds: 100, hazards: noController},
 			{seconds: 100, obstacles: []string{"1"}, hazards: noController},

@@ -21,13 +21,19 @@ type unknownTracker struct {
 	// decidedAt is the last time at which the answer was not undecided, or else the start.
 	decidedAt time.Time
 	// beganAt is when the state became unknown. It is zero unless that has been announced.
-	beganAt time.Time
+	beganAt  time.Time
+	hadAlarm bool
 }
 
 func (t *unknownTracker) isOpen() bool { return !t.beganAt.IsZero() }
 
 // next follows the status after a round.
 func (t *unknownTracker) next(s *status) {
+	// The obstacles that an alarm has stood for may take a moment longer to end than its cause.
+	if t.hadAlarm && len(s.alarms) == 0 {
+		t.since = nil
+	}
+	t.hadAlarm = len(s.alarms) > 0
 	since := map[string]time.Time{}
 	for _, obstacle := range s.obstacles {
 		began, isOld := t.since[obstacle]
