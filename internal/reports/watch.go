@@ -26,6 +26,12 @@ type WatchResult struct {
 	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either.
 	Phase            string `json:"phase,omitempty"`
 	PhaseDescription string `json:"-"`
+	// Brokers has the mode of each broker during a migration.
+	Brokers []kafkameta.BrokerStatus `json:"brokers,omitempty"`
+	// NextStep is the next step of a migration. It is absent if there is none, or if a defect must be repaired first.
+	NextStep *WatchStep `json:"next_step,omitempty"`
+	// RollbackStep is the next step of a rollback, if that differs. The result does not say whether it is safe.
+	RollbackStep *kafkameta.Step `json:"rollback_step,omitempty"`
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string `json:"rollback,omitempty"`
 	// Hazards are states that break the cluster, a migration or its rollback.
@@ -126,11 +132,12 @@ func (r *WatchResult) Table() (table *Table, notes []string) {
 	return differencesTable(r.Differences, nil)
 }
 
-// Context returns the lines with which a report ends: the phase, the effects of a rollback, and what was not checked.
+// Context returns the lines with which a report ends: the phase, the next step, the effects of a rollback, and what was not checked.
 func (r *WatchResult) Context() (lines []string) {
 	if r.Phase != "" {
 		lines = append(lines, fmt.Sprintf("phase: %s (%s)", r.Phase, r.PhaseDescription))
 	}
+	lines = append(lines, r.stepLines()...)
 	for _, effect := range r.Rollback {
 		lines = append(lines, "a rollback now "+effect)
 	}
@@ -161,7 +168,11 @@ func (p *printer) watchResult(r *WatchResult) {
 		}
 	}
 	p.writeDifferences(r.Differences, nil)
-	if len(r.Differences) > 0 {
+	if r.Brokers != nil {
+		p.WriteByte('\n')
+		p.table(r.BrokerTable())
+	}
+	if len(r.Differences) > 0 || r.Brokers != nil {
 		p.WriteByte('\n')
 	}
 	for _, line := range r.Context() {
@@ -178,6 +189,7 @@ func WatchMarkdown(w io.Writer, r *WatchResult) error {
 		m.part(inline(headline.String()) + "\n\n")
 	}
 	m.writeDifferences(r.Differences, nil)
+	m.table(r.BrokerTable())
 	m.part("- cluster: " + inline(r.Cluster) + "\n")
 	for _, line := range r.Context() {
 		m.part("- " + inline(line) + "\n")
@@ -191,10 +203,12 @@ func WatchJUnit(w io.Writer, r *WatchResult) error {
 	text.watchResult(r)
 	outcome := &junit.Result{Type: string(r.Answer), Message: clean(strings.Join(r.Reasons, "; ")), Text: text.String()}
 	testCase := junit.Case{Name: "the copies of the metadata agree", Class: "stalemate.watch.kafka"}
-	suite := junit.Suite{
-		Name:       "stalemate watch kafka",
-		Properties: junit.NewProperties([]junit.Property{{Name: "cluster", Value: r.Cluster}, {Name: "phase", Value: r.Phase}}),
+	properties := []junit.Property{{Name: "cluster", Value: r.Cluster}, {Name: "phase", Value: r.Phase}}
+	if r.NextStep != nil && !r.NextStep.IsOptional {
+		testCase.Name += ", and the next step of the migration is safe"
+		properties = append(properties, junit.Property{Name: "next_step", Value: string(r.NextStep.Kind)})
 	}
+	suite := junit.Suite{Name: "stalemate watch kafka", Properties: junit.NewProperties(properties)}
 	switch r.Answer {
 	case verdicts.Holds:
 		suite.Out = text.String()

@@ -47,8 +47,8 @@ func TestDivergencesUpToTheHybridPhase(t *testing.T) {
 	c.awaitSnapshot()
 	c.run("healthy in the hybrid phase", func(t *testing.T) {
 		watchOnce(t, pass, c.allCopies()...).expectPhase(t, "hybrid")
-		watchOnce(t, pass, c.addrFlag(), c.zooKeeperFlag()).expectPhase(t, "hybrid")
-		watchOnce(t, pass, c.addrFlag(), c.controllersFlag()).expectPhase(t, "hybrid")
+		watchOnce(t, undecided, c.addrFlag(), c.zooKeeperFlag()).expectPhase(t, "hybrid")
+		watchOnce(t, undecided, c.addrFlag(), c.controllersFlag()).expectPhase(t, "hybrid")
 	})
 	c.run("only quota removed", func(t *testing.T) {
 		t.Log(c.removeOnlyQuota())

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/places/local"
 )
@@ -193,4 +194,16 @@ func (c *cluster) awaitLogLine(n *node, text string) {
 		}
 		return nil
 	})
+}
+
+// freeAddress returns an address at which nothing listens, and which is the test's until it ends.
+func freeAddress(t *testing.T) string {
+	t.Helper()
+	ports, err := local.ReservePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(ports.Release)
+	ports.HandOver()
+	return loopbackAddress(ports.Numbers[0])
 }

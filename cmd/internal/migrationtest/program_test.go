@@ -35,7 +35,9 @@ type result struct {
 	Differences  []difference
 	Reservations []struct{ Kind string }
 	Causes       []struct{ Text string }
-	LostTopics   []kafkameta.SavedTopic `json:"lost_topics"`
+	LostTopics   []kafkameta.SavedTopic   `json:"lost_topics"`
+	NextStep     struct{ kafkameta.Step } `json:"next_step"`
+	RollbackStep kafkameta.Step           `json:"rollback_step"`
 	printed      string
 	exitCode     int
 }

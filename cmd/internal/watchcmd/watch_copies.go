@@ -101,6 +101,7 @@ func (v *watchVerdict) addComparison(compared kafkacompare.Verdict) {
 	v.notChecked = slices.Concat(compared.NotChecked, v.notChecked)
 	v.details.Phase = string(compared.Phase)
 	v.details.PhaseDescription = compared.Phase.Description()
+	v.migration = compared.Migration
 	v.details.Rollback = compared.Rollback
 	v.details.Differences = compared.Differences
 	v.details.LostTopics = compared.LostTopics

@@ -15,7 +15,7 @@ const metricsPrefix = "stalemate_kafka_"
 
 // alarmLabels identify an alarm in the metrics.
 type alarmLabels struct {
-	event           notify.Event
+	event            notify.Event
 	key, kind, nodes string
 }
 

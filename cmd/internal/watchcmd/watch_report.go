@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/html"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -50,7 +51,8 @@ type watchVerdict struct {
 	// compared lists what holds is about.
 	compared []string
 	// details has what a report shows besides these sentences.
-	details reports.WatchResult
+	details   reports.WatchResult
+	migration kafkacompare.Migration
 }
 
 // result decides the answer. Any violation fails the watch. Otherwise anything undecided makes it
@@ -71,6 +73,7 @@ func (v watchVerdict) result() *reports.WatchResult {
 		r.Compared = v.compared
 	}
 	r.ExitCode = r.Answer.ExitCode()
+	addMigration(&r, v.migration)
 	return &r
 }
 

@@ -35,7 +35,7 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 		parts.silences = w.story.Silences()
 	}
 	if w.copies != nil {
-		parts.compared = w.copies.comparison.Verdict(!w.flags.once)
+		parts.compared = w.copies.comparison.Verdict(!w.flags.once).Gated()
 	}
 	return w.judge(parts)
 }
@@ -110,6 +110,9 @@ func (w *kafkaWatcher) judge(parts verdictParts) watchVerdict {
 		v.addComparison(compared)
 	} else {
 		v.notChecked = append(v.notChecked, "the rest of what the brokers know, what they do, and their controller (leave out --all-metadata=false)")
+	}
+	if compared.HasNoCommonStore {
+		parts.findings = nil // the rounds have compared brokers of different stores
 	}
 	v.undecided = slices.Concat(parts.mayHang, v.undecided)
 	v.setCauses(slices.Concat(v.addHangs(parts.hangs), addFindings(compared.Causes, parts.findings)))

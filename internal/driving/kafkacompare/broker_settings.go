@@ -38,6 +38,7 @@ type brokerTraits struct {
 	listeners      listeners
 	// cappedConfigs names each dynamic config that it caps by design, with the stored value and the limit.
 	cappedConfigs []string
+	config        *nodeConfig
 }
 
 // Kafka's own authorizers. Another one may keep its ACLs anywhere.
@@ -136,7 +137,7 @@ func (b *brokerSession) readBrokerConfigs(ctx context.Context) error {
 			b.held.Settings[item] = configValue(item, config.Value)
 		}
 	}
-	*b.traits = brokerTraits{lacksObservers: true, listeners: parseListeners(results[id].configs)}
+	*b.traits = brokerTraits{lacksObservers: true, listeners: parseListeners(results[id].configs), config: newNodeConfig(results[id].configs)}
 	for _, config := range results[id].configs {
 		b.addOwnConfig(&config, results[id].configs)
 		switch config.Name {

@@ -36,10 +36,14 @@ const (
 	MissingListener HazardKind = "missing-listener"
 )
 
-var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker, StoreWentBack, ReformattedVoter, MissingListener}
+var clusterHazardKinds = []HazardKind{
+	NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker, StoreWentBack, ReformattedVoter, MissingListener, WrongStore, SeveralStores,
+}
 
 // rootHazardKinds keep changes from reaching the copies. Each can cause those after it.
-var rootHazardKinds = []HazardKind{StoreWentBack, SeveralActiveControllers, NoActiveController, MigrationStalled, LogNotFollowed}
+var rootHazardKinds = []HazardKind{
+	WrongStore, SeveralStores, ControllerLeftover, MigrationZnodeMissing, StoreWentBack, SeveralActiveControllers, NoActiveController, MigrationStalled, LogNotFollowed,
+}
 
 // sortByDepth puts hazards in the order that kafkameta.Causes needs, and marks those that explain differences.
 func sortByDepth(hazards []Hazard) {

@@ -11,13 +11,16 @@
 //   - brokers.go asks the brokers for their metadata, and broker_settings.go and coordinators.go for the rest of what they know.
 //   - replicas.go and roles.go ask what they do, identity.go finds out who answers, and registrations.go finds the fenced ones.
 //   - controller_probe.go asks whether the controller works, and listeners.go finds a broker that lacks a listener.
-//   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
+//   - reading.go puts these together, and members.go finds out which store each broker follows. phase.go decides which store
+//     governs, wrong_store.go finds the brokers that follow another one, and pass.go compares the copies if there are none.
 //   - coverage.go keeps the account of the checks, reasons.go says why one is unknown, and judgement.go what a pass may claim.
 //   - cluster_hazards.go finds a missing or second controller, duplicates.go a second process of one broker, and
 //     restored.go a store that has gone back.
 //   - stuck.go and reservations.go find and describe what is stuck, and remedies.go decides when a remedy is safe.
-//   - migration_hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
 //   - watch.go schedules the passes, and history.go reports what changes. verdict.go says how the watch ended, and present.go
 //     what it knows while it runs.
+//   - migration_watcher.go follows a migration from ZooKeeper to KRaft. steps.go names its next step, step_checks.go and
+//     rollback_checks.go find what blocks that step, with node_configs.go and metadata_version.go, and gate.go adds it to a verdict.
+//   - migration_hazards.go and rollback.go say what a rollback would lose or break.
 //   - settled.go schedules the passes at the end of a run, and settled_quorum.go and settled_hangs.go add its hazards.
 package kafkacompare

@@ -85,6 +85,9 @@ func (h *history) describeChanges(s *passStatus) (lines []string) {
 	if s.phase != before.phase && s.phase != PhaseUnknown {
 		lines = append(lines, fmt.Sprintf("phase: %s (%s)", s.phase, s.phase.Description()))
 	}
+	if blockers := s.migration.lastingBlockers; len(blockers) > len(before.migration.lastingBlockers) && !s.migration.isOptional {
+		lines = append(lines, "the next step of the migration is blocked: "+strings.Join(blockers, "; "))
+	}
 	// The texts of errors change from pass to pass, so only their number is compared.
 	gaps := s.describeGaps()
 	if len(gaps) > len(before.describeGaps()) {

@@ -2,6 +2,8 @@ package kafkacompare
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kbin"
 
@@ -20,6 +22,7 @@ const (
 	fenceBrokerRecord      = 7
 	unfenceBrokerRecord    = 8
 	removeTopicRecord      = 9
+	featureLevelRecord     = 12
 	quotaRecord            = 14
 	brokerChangeRecord     = 17
 	aclRecord              = 18
@@ -28,6 +31,7 @@ const (
 	beginTransactionRecord = 23
 	endTransactionRecord   = 24
 	abortTransactionRecord = 25
+	controllerRecord       = 27
 )
 
 // maxRecordVersions has the newest version of each type of record up to Kafka 4.4. The types without a name are
@@ -36,7 +40,7 @@ var maxRecordVersions = map[uint32]uint32{
 	registerBrokerRecord: 4, unregisterBrokerRecord: 0, topicRecord: 0, partitionRecord: 2, configRecord: 0, partitionChangeRecord: 2,
 	fenceBrokerRecord: 0, unfenceBrokerRecord: 0, removeTopicRecord: 0, quotaRecord: 0, brokerChangeRecord: 3, aclRecord: 0,
 	removeACLRecord: 0, migrationStateRecord: 0, beginTransactionRecord: 0, endTransactionRecord: 0, abortTransactionRecord: 0,
-	10: 0, 11: 0, 12: 0, 15: 0, 20: 0, 22: 0, 26: 0, 27: 0, 28: 0, 29: 0,
+	featureLevelRecord: 0, controllerRecord: 0, 10: 0, 11: 0, 15: 0, 20: 0, 22: 0, 26: 0, 28: 0, 29: 0,
 }
 
 // migrationState is the value of the last ZkMigrationStateRecord.
@@ -53,7 +57,13 @@ const (
 type logState struct {
 	*kafkameta.Log
 	migration migrationState
-	since     waitingSince
+	// hasBegun is false until the first controller has written the records with which every log begins.
+	hasBegun bool
+	// usesZooKeeper says for each broker whether it used ZooKeeper when it last registered.
+	usesZooKeeper map[int32]bool
+	// controllers is empty before the metadata version 3.7.
+	controllers map[int32]controllerRegistration
+	since       waitingSince
 	// acls has each rule by its id. Two ids may stand for the same rule, so aclCounts says how many do.
 	acls      map[[16]byte]kafkameta.Item
 	aclCounts map[kafkameta.Item]int
@@ -66,8 +76,30 @@ type pendingChange struct {
 	apply  func()
 }
 
+// controllerRegistration is what a controller said of itself when it last started.
+type controllerRegistration struct {
+	hasFlag   bool
+	addresses []string
+}
+
 func newLogState() *logState {
-	return &logState{Log: kafkameta.NewLog(logSource.Name), since: newWaitingSince(), acls: map[[16]byte]kafkameta.Item{}, aclCounts: map[kafkameta.Item]int{}}
+	return &logState{
+		Log: kafkameta.NewLog(logSource.Name), since: newWaitingSince(), acls: map[[16]byte]kafkameta.Item{}, aclCounts: map[kafkameta.Item]int{},
+		usesZooKeeper: map[int32]bool{}, controllers: map[int32]controllerRegistration{},
+	}
+}
+
+// isOfNewCluster reports whether the log has begun without a migration.
+func (s *logState) isOfNewCluster() bool { return s.hasBegun && s.migration == neverMigrated }
+
+// controllerAt returns the controller that has registered an address, or unknownID.
+func (s *logState) controllerAt(address string) int32 {
+	for id, registration := range s.controllers {
+		if slices.Contains(registration.addresses, address) {
+			return id
+		}
+	}
+	return unknownID
 }
 
 // skipRecord passes a record that changes nothing, such as one of Raft's own.
@@ -150,6 +182,10 @@ func (s *logState) decode(recordType, version uint32, r *kbin.Reader) func() {
 	case removeACLRecord:
 		id := r.Uuid()
 		return func() { s.removeACL(id) }
+	case featureLevelRecord:
+		return func() { s.hasBegun = true }
+	case controllerRecord:
+		return s.decodeController(r)
 	case migrationStateRecord:
 		state := migrationState(r.Int8())
 		return func() { s.migration = state }
@@ -237,19 +273,10 @@ func (s *logState) decodePartitionChange(r *kbin.Reader) func() {
 
 func (s *logState) decodeRegistration(version uint32, r *kbin.Reader) func() {
 	id := r.Int32()
-	if version >= 2 {
-		r.Bool() // whether it still uses ZooKeeper
-	}
+	usesZooKeeper := version >= 2 && r.Bool()
 	r.Uuid()  // incarnation
 	r.Int64() // broker epoch
-	registration := kafkameta.Registration{Addresses: map[string]string{}}
-	for range r.CompactArrayLen() {
-		listener := r.CompactString()
-		host := r.CompactString()
-		registration.Addresses[listener] = joinAddress(host, int32(r.Uint16()))
-		r.Int16() // security protocol
-		readTaggedFields(r, nil)
-	}
+	registration := kafkameta.Registration{Addresses: readEndpoints(r)}
 	for range r.CompactArrayLen() { // features, each with a name and two versions
 		r.CompactString()
 		r.Int16()
@@ -260,8 +287,30 @@ func (s *logState) decodeRegistration(version uint32, r *kbin.Reader) func() {
 	registration.IsFenced = r.Bool()
 	return func() {
 		s.RegisterBroker(id, registration)
+		s.usesZooKeeper[id] = usesZooKeeper
 		s.noteBroker(id)
 	}
+}
+
+// readEndpoints returns host:port by the name of the listener.
+func readEndpoints(r *kbin.Reader) map[string]string {
+	addresses := map[string]string{}
+	for range r.CompactArrayLen() {
+		listener := r.CompactString()
+		host := r.CompactString()
+		addresses[listener] = joinAddress(host, int32(r.Uint16()))
+		r.Int16() // security protocol
+		readTaggedFields(r, nil)
+	}
+	return addresses
+}
+
+func (s *logState) decodeController(r *kbin.Reader) func() {
+	id := r.Int32()
+	r.Uuid() // incarnation
+	registration := controllerRegistration{hasFlag: r.Bool()}
+	registration.addresses = slices.Collect(maps.Values(readEndpoints(r)))
+	return func() { s.controllers[id] = registration }
 }
 
 func (s *logState) decodeBrokerChange(r *kbin.Reader) func() {

@@ -65,6 +65,8 @@ func TestALogThatCannotBeUsedGivesAnErrorWithoutItsContents(t *testing.T) {
 			c := newFakeCluster(t)
 			c.controller = &fakeController{t: t, epoch: 1}
 			c.controller.commit(migrationStateRecord, []byte{byte(migrating)})
+			c.moveBrokersToKRaft(1)
+			c.configure = func(o *Options) { o.ConnectZooKeeper = nil }
 			test.change(c.controller)
 			c.controller.highWatermark = c.controller.nextOffset
 			c.expectOutcome(c.watchFor(1, nil), "ERROR: the metadata log was not compared: c1:9093: "+test.want)

@@ -19,25 +19,14 @@ type (
 const (
 	// MigrationStalled means that the offset in the znode /migration stands still, so a rollback would lose every later change.
 	MigrationStalled HazardKind = "migration-stalled"
-	// MigrationLeftover means that the znode /migration has survived a rollback, so the next attempt would empty ZooKeeper.
-	MigrationLeftover HazardKind = "migration-leftover"
 	// ControllerEpochAhead means that partitions have a higher controller epoch than ZooKeeper's controller has, or would have
 	// after a rollback. That controller could not elect their leaders (KAFKA-20488).
 	ControllerEpochAhead HazardKind = "controller-epoch-ahead"
 )
 
-var migrationHazardKinds = []HazardKind{MigrationStalled, MigrationLeftover, ControllerEpochAhead}
-
-// findLeftover reports a /migration that no running migration owns.
-func findLeftover(z *zooKeeperState, phase Phase) *Hazard {
-	if !z.isCopiedToLog() || phase.writesToBoth() {
-		return nil
-	}
-	return &Hazard{
-		Kind: MigrationLeftover,
-		Text: fmt.Sprintf("/migration is left over from an earlier migration, with offset %d; "+
-			"a new KRaft controller would skip the copy, and overwrite ZooKeeper with its empty metadata", z.migrationOffset),
-	}
+var migrationHazardKinds = []HazardKind{
+	EmptyController, AbandonedQuorum, ControllerLeftover, MigrationZnodeMissing, MigrationStalled, MigrationLeftover, ControllerEpochAhead,
+	EarlyFinalization, ForeignController, MixedAuthorizers,
 }
 
 // findEpochAhead reports partitions that a controller with ZooKeeper refuses to change, because their znodes have a

@@ -50,8 +50,9 @@ type passStatus struct {
 	failures      []error
 	unreadBrokers map[int32]string
 	// unlisted is what this pass has learned about the brokers that have no address in the roster.
-	unlisted unlistedBrokers
-	stall    stallState
+	unlisted  unlistedBrokers
+	stall     stallState
+	migration migrationStatus
 	// copies lists the copies that both this pass and the last full pass have read.
 	copies []kafkameta.Source
 	// needsFullPass is set if the last full pass has not covered a copy, a phase, a list of logs or a denial that this one has met.
@@ -66,7 +67,8 @@ func (s *passStatus) hasHazard(kind HazardKind) bool {
 
 // isPending reports whether something may still turn out to be wrong.
 func (s *passStatus) isPending() bool {
-	return s.stall == offsetMayStand || s.suspicions != nil || slices.ContainsFunc(s.differences, isPendingDifference)
+	hasPendingHazard := s.stall == offsetMayStand || s.suspicions != nil || s.migration.isPending()
+	return hasPendingHazard || slices.ContainsFunc(s.differences, isPendingDifference)
 }
 
 func (s *passStatus) pendingDifferences() []kafkameta.Difference {
@@ -94,10 +96,11 @@ func (s *passStatus) awaitsAnswers() bool {
 // comparer does one pass after another.
 type comparer struct {
 	*copyReaders
-	tracker       kafkameta.Tracker
-	stall         stallDetector
-	hazardWatcher hazardWatcher
-	stuckWatcher  stuckWatcher
+	tracker          kafkameta.Tracker
+	stall            stallDetector
+	hazardWatcher    hazardWatcher
+	stuckWatcher     stuckWatcher
+	migrationWatcher migrationWatcher
 	// newestPartition is kept from the last full pass, because a partial pass reads few partitions.
 	newestPartition partitionStamp
 	// lostInZooKeeper has the open items that show that ZooKeeper has gone back.
@@ -163,7 +166,14 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	if c.log != nil && r.quorum != nil {
 		c.controllers.namedByBrokers = r.quorum.leaderAddresses
 	}
+	migration := c.migrationWatcher.next(ctx, r, c.options)
+	if migration.stopsComparison() {
+		c.last = c.statusWithoutComparison(r, migration)
+		return new(c.last)
+	}
 	s, result := c.compare(r)
+	s.migration = migration
+	s.hazards = append(s.hazards, migration.hazards...)
 	c.findRestoredZooKeeper(r, s)
 	authority := r.buildObservation(c.options).Authority
 	for _, suspected := range c.hazardWatcher.next(r, c.options, authority) {
@@ -193,6 +203,16 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	}
 	s.unlisted = *c.unlisted
 	c.last = *s
+	return s
+}
+
+// statusWithoutComparison is for a pass whose brokers have no common store. Alarms about items stay open, and the next
+// comparison begins with a full pass.
+func (c *comparer) statusWithoutComparison(r *passData, migration migrationStatus) passStatus {
+	s := passStatus{at: r.ended, phase: r.phase, migration: migration, hazards: migration.hazards, openItems: c.last.openItems, unlisted: *c.unlisted}
+	s.openSymptoms = c.last.openSymptoms
+	s.finishedAt = c.last.finishedAt
+	s.failures = append(r.readFailures(), errors.New("the metadata was not compared, because the brokers do not all follow the store that governs the cluster"))
 	return s
 }
 
@@ -255,7 +275,7 @@ func (c *comparer) findHazards(r *passData, s *passStatus) {
 	if z == nil {
 		c.stall.pause(r.ended)
 		if r.zooKeeperErr != nil { // what was wrong may still be
-			s.hazards = slices.DeleteFunc(slices.Clone(c.last.hazards), func(h Hazard) bool { return !slices.Contains(migrationHazardKinds, h.Kind) })
+			s.hazards = slices.DeleteFunc(slices.Clone(c.last.hazards), func(h Hazard) bool { return h.Kind != MigrationStalled && h.Kind != ControllerEpochAhead })
 		}
 		return
 	}
@@ -270,7 +290,7 @@ func (c *comparer) findHazards(r *passData, s *passStatus) {
 	if s.stall == stalledOrFinalized {
 		return
 	}
-	found := []*Hazard{findLeftover(z, r.phase)}
+	var found []*Hazard
 	if s.stall == offsetStands {
 		found = append(found, c.stall.stallHazard(r))
 	}

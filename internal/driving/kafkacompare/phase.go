@@ -23,7 +23,7 @@ const (
 	PhaseFinalized Phase = "finalized"
 	// PhaseKRaft is a cluster that never used ZooKeeper.
 	PhaseKRaft Phase = "kraft"
-	// PhaseUnknown is the phase if neither ZooKeeper nor the log could be read.
+	// PhaseUnknown is the phase if neither ZooKeeper nor the log was read, and the brokers do not show it.
 	PhaseUnknown Phase = ""
 )
 
@@ -44,44 +44,71 @@ func (p Phase) Description() string {
 // writesToBoth reports whether the log decides, and ZooKeeper has to follow it.
 func (p Phase) writesToBoth() bool { return p == PhaseHybrid || p == PhaseDualWrite }
 
-// findPhase takes the phase from ZooKeeper where it can, because after a rollback the controllers' log still says that
-// a migration is under way. Only the log shows that a migration is finalized.
-func (r *passData) findPhase() Phase {
-	if r.log != nil && r.log.migration == postMigration {
+func (p Phase) isGovernedByZooKeeper() bool { return p == PhaseZooKeeper || p == PhaseWaiting }
+
+// findPhase decides which store governs the cluster. It believes neither store alone. After a rollback, the log still says
+// that a migration is under way, and a controller that was started without the migration flag says that there never was one.
+// Only the log shows that a migration is finalized.
+func (r *passData) findPhase(o Options) Phase {
+	if r.log == nil {
+		return r.findPhaseWithoutLog(o)
+	}
+	switch r.log.migration {
+	case postMigration:
 		return PhaseFinalized
-	}
-	if r.log != nil && r.log.migration == neverMigrated {
-		return PhaseKRaft
-	}
-	if r.zooKeeper != nil {
-		return r.findPhaseInZooKeeper()
-	}
-	switch {
-	case r.log == nil:
-		return PhaseUnknown
-	case r.log.migration == preMigration:
+	case preMigration:
 		return PhaseWaiting
-	case r.hasZooKeeperBroker():
-		return PhaseHybrid
+	case neverMigrated:
+		return r.findPhaseOfNewLog()
 	}
-	return PhaseDualWrite
+	hasOnlyKRaftBrokers := r.members.hasMode(kafkameta.ModeKRaft) && !r.members.hasZooKeeperBroker()
+	if r.zooKeeper != nil && !r.zooKeeper.isClaimedByKRaft() && !hasOnlyKRaftBrokers {
+		return PhaseZooKeeper
+	}
+	return r.findPhaseAfterCopy()
 }
 
-func (r *passData) findPhaseInZooKeeper() Phase {
+// findPhaseOfNewLog is for a log without a trace of a migration.
+func (r *passData) findPhaseOfNewLog() Phase {
 	z := r.zooKeeper
-	logIsEmpty := r.log != nil && r.log.migration == preMigration
-	kraftDecides := z.isCopiedToLog() && !logIsEmpty && (z.kraftEpoch > 0 || r.brokers.hasKRaftBroker())
+	// The snapshots of Kafka 4 no longer say that there was a migration. Such a log goes on from the offset in /migration.
+	continuesMigration := z != nil && z.isCopiedToLog() && r.log.Copy().NextOffset > z.migrationOffset
 	switch {
-	case kraftDecides && len(z.Brokers) > 0:
-		return PhaseHybrid
-	case kraftDecides:
-		return PhaseDualWrite
-	case logIsEmpty || (z.hasMigration && !z.isCopiedToLog()):
+	case continuesMigration && z.isClaimedByKRaft() && r.members.hasMode(kafkameta.ModeKRaft):
+		return PhaseFinalized
+	case z != nil, r.members.hasZooKeeperBroker():
+		return PhaseZooKeeper
+	}
+	return PhaseKRaft
+}
+
+func (r *passData) findPhaseWithoutLog(o Options) Phase {
+	z := r.zooKeeper
+	hasKRaftBroker := r.members.hasMode(kafkameta.ModeKRaft)
+	if z == nil {
+		hasOnlyPlainBrokers := r.members.hasMode(kafkameta.ModeZooKeeper) && !hasKRaftBroker && !r.members.hasMode(kafkameta.ModeMigrating)
+		switch {
+		case r.zooKeeperErr != nil:
+		case hasKRaftBroker && r.members.hasMode(kafkameta.ModeMigrating):
+			return PhaseHybrid
+		case hasOnlyPlainBrokers && o.Controllers != nil:
+			return PhaseZooKeeper
+		}
+		return PhaseUnknown
+	}
+	hasOnlyKRaftBrokers := hasKRaftBroker && !r.members.hasZooKeeperBroker()
+	switch {
+	case z.isClaimedByKRaft() && (z.isCopiedToLog() || hasKRaftBroker), z.isCopiedToLog() && hasOnlyKRaftBrokers:
+		return r.findPhaseAfterCopy()
+	case z.hasMigration && !z.isCopiedToLog() && !r.controllers.areAllAbsent():
 		return PhaseWaiting
 	}
 	return PhaseZooKeeper
 }
 
-func (r *passData) hasZooKeeperBroker() bool {
-	return slices.ContainsFunc(r.brokers.copies, func(broker *kafkameta.Copy) bool { return broker.NextOffset == 0 })
+func (r *passData) findPhaseAfterCopy() Phase {
+	if slices.ContainsFunc(r.members, member.mayUseZooKeeper) {
+		return PhaseHybrid
+	}
+	return PhaseDualWrite
 }

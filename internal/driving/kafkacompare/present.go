@@ -48,6 +48,11 @@ func (s *passStatus) addUnconfirmed(p *Present) {
 			p.Pending = append(p.Pending, suspected.Text)
 		}
 	}
+	for _, found := range s.migration.awaitingAlarm() {
+		p.Unresolved = append(p.Unresolved, found.Symptoms()...)
+		p.AwaitsRootCause = p.AwaitsRootCause || found.ExplainsDifferences
+		p.Pending = append(p.Pending, found.Text)
+	}
 	lasting := xslices.Count(s.pendingDifferences(), func(d kafkameta.Difference) bool { return d.For >= minNoteworthyDuration })
 	if lasting > 0 {
 		p.Pending = append(p.Pending, "the copies differ on "+english.Count(lasting, "item")+", but not yet for long enough to count")

@@ -2,12 +2,12 @@ package kafkacompare
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -23,6 +23,10 @@ type copyReaders struct {
 	unlisted *unlistedBrokers
 	// duplicates are those of the previous pass.
 	duplicates []duplicate
+	// outsiders are those of the previous pass too.
+	outsiders []outsider
+	// isZooKeeperRetired means that ZooKeeper has failed to answer after the migration was finalized.
+	isZooKeeperRetired bool
 }
 
 // passData is what one pass has read.
@@ -40,7 +44,12 @@ type passData struct {
 	activeController *controllerView
 	probe            controllerProbe
 	brokers          *brokerAnswers
+	members          members
 	duplicates       []duplicate
+	// idleLogErr replaces logErr while ZooKeeper governs the cluster. The controllers need not exist then.
+	idleLogErr error
+	// hasAbandonedZooKeeper means that ZooKeeper has answered after the migration was finalized.
+	hasAbandonedZooKeeper bool
 	// silentRegistrations are the brokers that are registered, but are not in the roster and do not answer.
 	silentRegistrations []int32
 	// outdatedLogEnd is the NextOffset of a log that was dropped because it ends before another copy, or 0.
@@ -104,9 +113,8 @@ func (r *copyReaders) read(ctx context.Context, roster Roster, within passScope)
 	if r.log != nil {
 		r.findAndReadLog(ctx, result)
 	}
-	isFinalized := result.log != nil && result.log.migration == postMigration
-	if r.zooKeeper != nil && !isFinalized {
-		result.zooKeeper, result.zooKeeperErr = r.zooKeeper.read(ctx, within)
+	if r.zooKeeper != nil {
+		r.readZooKeeper(ctx, result)
 	}
 	r.readBrokers(ctx, roster, result)
 	result.brokers.discardEmptyListings()
@@ -116,11 +124,26 @@ func (r *copyReaders) read(ctx context.Context, roster Roster, within passScope)
 			r.findAndReadLog(ctx, result)
 		}
 	}
-	result.phase = result.findPhase()
+	result.members = result.findMembers(r.options, r.outsiders)
+	result.phase = result.findPhase(r.options)
 	result.dropOutdatedLog()
-	result.dropAbandonedZooKeeper()
+	result.dropIdleStore()
 	result.ended = time.Since(r.start)
 	return result
+}
+
+// readZooKeeper reads only the registrations once the migration is finalized. ZooKeeper may be gone by then, and each try
+// takes seconds, so after a failure only full passes try again.
+func (r *copyReaders) readZooKeeper(ctx context.Context, result *passData) {
+	if result.log == nil || result.log.migration != postMigration {
+		result.zooKeeper, result.zooKeeperErr = r.zooKeeper.read(ctx, result.scope)
+		return
+	}
+	if result.scope.isFull || !r.isZooKeeperRetired {
+		var err error
+		result.zooKeeper, err = r.zooKeeper.read(ctx, passScope{})
+		r.isZooKeeperRetired = err != nil
+	}
 }
 
 func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *passData) {
@@ -141,6 +164,11 @@ func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *pa
 	}
 	r.duplicates = r.brokers.findDuplicates(ctx, named, r.duplicates, result.brokers)
 	result.duplicates = r.duplicates
+	earlier := xslices.ConvertAll(r.outsiders, func(o outsider) string { return o.address })
+	r.outsiders = nil
+	if result.brokers.hasKRaftBroker() {
+		r.outsiders = r.brokers.findOutsiders(ctx, slices.Concat(named, earlier), result.brokers)
+	}
 }
 
 func (r *copyReaders) findAndReadLog(ctx context.Context, result *passData) {
@@ -184,7 +212,7 @@ func (r *passData) expectedTopics(o Options) map[string]bool {
 // dropOutdatedLog distrusts a log that ends before another copy. A controller that is cut off from the quorum goes on
 // serving its log for a while, and everything newer would look like a divergence.
 func (r *passData) dropOutdatedLog() {
-	if r.log == nil {
+	if r.log == nil || r.phase.isGovernedByZooKeeper() {
 		return
 	}
 	end := r.log.Copy().NextOffset
@@ -200,18 +228,16 @@ func (r *passData) dropOutdatedLog() {
 	}
 }
 
-// dropAbandonedZooKeeper leaves out a ZooKeeper that the cluster does not use. Its old contents are no divergence.
-func (r *passData) dropAbandonedZooKeeper() {
+// dropIdleStore leaves out the store that the phase does not use. Its contents are no divergence, and its absence is no gap.
+func (r *passData) dropIdleStore() {
 	switch {
-	case r.zooKeeper == nil:
 	case r.phase == PhaseFinalized:
+		r.hasAbandonedZooKeeper = r.zooKeeper != nil
 		r.zooKeeper = nil
-	case r.phase == PhaseKRaft || (r.brokers.hasKRaftBroker() && !r.phase.writesToBoth()):
-		r.zooKeeper = nil
-		r.zooKeeperErr = errors.New("the brokers use KRaft, and no migration writes to this ZooKeeper; leave out --zookeeper")
-		if r.phase != PhaseKRaft {
-			r.phase = PhaseUnknown
-		}
+		r.zooKeeperErr = nil
+	case r.phase.isGovernedByZooKeeper() && (isBrokenStore(r.logErr) || !isUnusable(r.logErr)):
+		r.idleLogErr = r.logErr
+		r.logErr = nil
 	}
 }
 
@@ -245,7 +271,7 @@ func (r *passData) buildObservation(o Options) kafkameta.Observation {
 	if r.logErr != nil {
 		observation.Unread = append(observation.Unread, logSource)
 	}
-	zooKeeperDecides := r.phase == PhaseZooKeeper || r.phase == PhaseWaiting
+	zooKeeperDecides := r.phase.isGovernedByZooKeeper()
 	if r.log != nil && !zooKeeperDecides {
 		observation.Authority = r.log.Copy()
 		observation.Copies = append(observation.Copies, r.log.Copy())

@@ -18,6 +18,8 @@ func describeRollback(s *passStatus) []string {
 	switch {
 	case s.phase == PhaseFinalized:
 		return []string{"is no longer possible"}
+	case s.migration.stopsComparison():
+		return nil
 	case s.phase == PhaseWaiting && s.hasRead(zooKeeperSource):
 		return []string{"would lose nothing, because ZooKeeper still decides"}
 	case !s.phase.writesToBoth():

@@ -273,7 +273,9 @@ func TestNoReplacedResponseEndsAnAlarm(t *testing.T) {
 			roots = c.rootSymptoms()
 		}
 		tamper.count.Store(0)
-		hasSameKind := func(s kafkameta.Symptom) bool { return s.Kind == roots[0].Kind && (s == roots[0] || roots[0].Node == "") }
+		hasSameKind := func(s kafkameta.Symptom) bool {
+			return s.Kind == roots[0].Kind && (s == roots[0] || roots[0].Node == "")
+		}
 		for _, seconds := range []int{0, 1, 1} {
 			c.watchFor(seconds, c.tick)
 			if !slices.ContainsFunc(c.remainingSymptoms(), hasSameKind) {

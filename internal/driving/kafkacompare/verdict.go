@@ -34,6 +34,11 @@ type Verdict struct {
 	LostTopics []kafkameta.SavedTopic
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string
+	// HasNoCommonStore means that the brokers follow different stores or the wrong one, so that they were not compared.
+	HasNoCommonStore bool
+	// Migration is zero until Gated has judged it.
+	Migration Migration
+	migration migrationStatus
 }
 
 // Verdict judges the present state. With sinceStart, it also counts alarms that have ended.
@@ -66,6 +71,8 @@ func (w *Watch) judgeConfirmed(sinceStart bool, minAge time.Duration) Verdict {
 	v.Holds = fmt.Sprintf("%s agree on the metadata of %s", kafkameta.NameCopies(s.copies), english.Count(s.partitions, "partition"))
 	v.Gaps = slices.Concat(j.gaps, s.unchecked.gaps)
 	v.NotChecked = slices.Concat(j.notes, s.unchecked.notes, describeUnchecked(s, w.options))
+	v.migration = s.migration
+	v.HasNoCommonStore = s.migration.stopsComparison()
 	w.addFindings(&v, sinceStart)
 	if v.Gaps == nil && len(s.copies) < 2 {
 		v.Gaps = []string{"only one copy of the metadata was read, so there was nothing to compare"}
@@ -154,6 +161,8 @@ func (w *Watch) Progress() string {
 	switch {
 	case w.last.suspicions != nil:
 		finding = w.last.suspicions[0].Text
+	case w.last.migration.isPending():
+		return w.last.migration.unconfirmed[0].Text + "; waiting to see whether that lasts"
 	case len(pending) > 0:
 		finding = describeCount(len(pending))
 	}

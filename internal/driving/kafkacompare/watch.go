@@ -144,6 +144,9 @@ func (w *Watch) IsReady() bool {
 	if w.last == nil {
 		return false
 	}
+	if w.last.migration.isDecided() {
+		return true
+	}
 	waited := w.last.at - w.first.at
 	if w.last.isPending() {
 		// Differences that keep changing are never confirmed. The verdict is then undecided.

@@ -27,6 +27,9 @@ type zooKeeperState struct {
 	// controller is the node that /controller names, or -1.
 	controller      int32
 	newestPartition partitionStamp
+	// electedAt is the transaction that has created /controller, and registeredAt the one that has registered each broker.
+	electedAt    int64
+	registeredAt map[int32]int64
 	// unsettledTopics are being deleted, or wait for their first live replica. Brokers need not know them.
 	unsettledTopics map[string]bool
 	// hidden has an error for each kind of setting that an ACL hides.
@@ -76,6 +79,9 @@ func readKafkaZnodes(ctx context.Context, t *znodeTree, o Options, within passSc
 
 // isCopiedToLog reports whether /migration says that a KRaft controller has taken over the metadata.
 func (s *zooKeeperState) isCopiedToLog() bool { return s.hasMigration && s.migrationOffset >= 0 }
+
+// isClaimedByKRaft reports whether /controller names a KRaft controller. That znode outlives its controller.
+func (s *zooKeeperState) isClaimedByKRaft() bool { return s.kraftEpoch > 0 }
 
 type clusterZnode struct {
 	ID string `json:"id"`
@@ -137,6 +143,7 @@ func (s *zooKeeperState) readMigration(ctx context.Context, t *znodeTree) error 
 	s.controller = -1
 	if stat != nil {
 		s.controller = controller.ID
+		s.electedAt = stat.Czxid
 	}
 	return err
 }
@@ -148,6 +155,7 @@ func (s *zooKeeperState) readBrokers(ctx context.Context, t *znodeTree) error {
 	}
 	s.HasAllBrokers = true
 	s.Brokers = map[int32]kafkameta.Registration{}
+	s.registeredAt = map[int32]int64{}
 	for _, name := range names {
 		path := "/brokers/ids/" + name
 		broker, stat, err := readJSON[struct {
@@ -164,6 +172,7 @@ func (s *zooKeeperState) readBrokers(ctx context.Context, t *znodeTree) error {
 			continue
 		}
 		s.Brokers[int32(id)] = kafkameta.Registration{Addresses: parseEndpoints(broker.Endpoints)}
+		s.registeredAt[int32(id)] = stat.Czxid
 		if stat.EphemeralOwner == 0 {
 			s.since.registrations[int32(id)] = time.UnixMilli(stat.Ctime)
 		}

@@ -64,6 +64,9 @@ func TestZooKeeperAgainstTheBrokers(t *testing.T) {
 func (c *fakeCluster) startMigration(epoch int, offset int64) {
 	c.zooKeeper.data["/controller"] = fmt.Sprintf(`{"version":2,"brokerid":11,"kraftControllerEpoch":%d}`, epoch)
 	c.zooKeeper.setMigrationOffset(offset)
+	for _, broker := range c.brokers {
+		broker.isMigrating = true
+	}
 }
 
 func TestAMigrationWithZooKeeperAlone(t *testing.T) {

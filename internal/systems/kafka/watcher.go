@@ -54,6 +54,8 @@ type Watcher struct {
 	judge   watch.Judge
 	brokers map[int32]*watched
 	turns   turns
+	// listsFencedBrokers is set if a bootstrap broker is in a migration to KRaft, in which brokers with ZooKeeper do that.
+	listsFencedBrokers bool
 	// Began is the moment from which the times of states are measured.
 	Began time.Time
 	// Cluster is the cluster's id, and KRaft reports whether its metadata is in a log of
@@ -102,6 +104,9 @@ func NewWatcher(ctx context.Context, o WatchOptions) (*Watcher, error) {
 	w := &Watcher{options: o, judge: watch.Judge{PageAfter: o.PageAfter}, Began: time.Now(), brokers: map[int32]*watched{}}
 	if err := w.findFirst(ctx); err != nil {
 		return nil, errors.Join(err, w.Close())
+	}
+	if w.listsFencedBrokers { // a broker that came back under another id shares its address with its old registration
+		return w, nil
 	}
 	for address, ids := range w.sharing() {
 		return nil, errors.Join(fmt.Errorf("brokers %d and %d both have the address %s, as behind a load balancer or a "+
@@ -173,6 +178,7 @@ func (w *Watcher) find(ctx context.Context, patience time.Duration) error {
 			return fmt.Errorf("%s belongs to the cluster %s, not to %s like the others: watch one cluster at a time", address, id, w.Cluster)
 		}
 		w.Cluster, w.KRaft = id, r.kraft
+		w.listsFencedBrokers = w.listsFencedBrokers || r.supported.ZkMigrationReady
 		if w.turns.names == nil { // the first round needs to know how much there is
 			w.turns.total = 0
 			for _, t := range r.metadata.Topics {

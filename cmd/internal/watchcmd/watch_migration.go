@@ -1,0 +1,30 @@
+package watchcmd
+
+import (
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+)
+
+// addMigration adds the state of a migration to a result that has its answer. A step is safe only if the whole result is a pass.
+func addMigration(r *reports.WatchResult, m kafkacompare.Migration) {
+	r.Brokers = m.Brokers
+	if m.Back.Kind != "" && !m.IsOptional {
+		r.RollbackStep = &m.Back
+	}
+	if m.Next.Kind == "" {
+		return
+	}
+	step := reports.WatchStep{Step: m.Next, Answer: r.Answer, IsOptional: m.IsOptional}
+	switch {
+	case m.Blockers != nil:
+		step.Answer = verdicts.Violated
+		step.Reasons = m.Blockers
+	case r.Answer != verdicts.Holds:
+		step.Reasons = r.Reasons
+	case m.MissingEvidence != nil:
+		step.Answer = verdicts.Undecided
+		step.Reasons = m.MissingEvidence
+	}
+	r.NextStep = &step
+}
