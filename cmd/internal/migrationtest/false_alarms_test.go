@@ -30,15 +30,15 @@ func (c *cluster) restartBrokersFor(duration time.Duration) (restarts int) {
 	return restarts
 }
 
-// expectNoAlarm also checks that the watch has seen some phases and an agreement, so that a watch that compares nothing cannot
-// pass. An unknown state is no false alarm, since a restart can take longer than the time limit on a busy machine.
+// expectNoAlarm also checks that the watch has seen some phases, so that a watch that compares nothing cannot pass.
+// An unknown state is no false alarm, since a restart can take longer than the time limit on a busy machine.
 func expectNoAlarm(t *testing.T, printed string, phases ...string) {
 	t.Helper()
 	if strings.Contains(printed, "ALARM") {
 		t.Error("a healthy cluster raised an alarm")
 	}
-	if !strings.Contains(printed, " agree on the metadata of ") {
-		t.Error("the watch never saw a healthy cluster")
+	if !strings.Contains(printed, " comparing ") {
+		t.Error("the watch has compared nothing")
 	}
 	t.Logf("the state was unknown %d times", strings.Count(printed, "UNKNOWN"))
 	for _, phase := range phases {

@@ -251,3 +251,18 @@ func TestARemedyIsGivenOnlyWhileItIsConfirmed(t *testing.T) {
 		t.Errorf("got %q and\n%s", r.lines, r.metrics(t))
 	}
 }
+
+func TestTheScreenAgreesWithTheAnswer(t *testing.T) {
+	hazard := kafkameta.Hazard{Kind: "new-kind", Text: "it is broken"}
+	broken := phase{seconds: 1, hazards: []kafkameta.Hazard{hazard}}
+	for want, phases := range map[string][]phase{
+		"PASS: ":                     {{seconds: 1}},
+		"UNDECIDED: the copies have": {{seconds: 1, isUnsettled: true}},
+		"UNDECIDED: it is behind":    {{seconds: 1, pending: []string{"it is behind"}}},
+		"FAIL: it is broken\nRemedy": {broken, {seconds: 1, unresolved: hazard.Symptoms()}},
+	} {
+		if got := replay(phases...).last.screen(); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want it to begin with %q", got, want)
+		}
+	}
+}
