@@ -29,7 +29,7 @@ func (r *WatchResult) stepLines() (lines []string) {
 		lines = []string{"next step: none is safe in this state"}
 	case step == nil:
 	case step.IsOptional:
-		return []string{"to migrate to KRaft, the first step " + r.judgeStep() + " (with --controllers, that decides the exit code)"}
+		return []string{"to migrate to KRaft, the first step " + r.judgeStep() + " (--controllers gives details, and makes the step decide the exit code)"}
 	default:
 		lines = []string{"next step: " + step.Text, "the next step " + r.judgeStep()}
 	}

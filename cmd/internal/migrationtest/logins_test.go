@@ -10,8 +10,6 @@ import (
 
 func TestLoginsPermissionsAndSecrets(t *testing.T) {
 	c := start(t, options{Secure: true})
-	c.startControllers()
-	c.enterHybrid()
 	secrets := c.secrets()
 	// watchAs runs a watch of all copies, and checks that it reveals no secret.
 	watchAs := func(t *testing.T, wantCode int, inKafka, inZooKeeper user, more ...string) result {
@@ -26,8 +24,21 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 		}
 		return r
 	}
-	c.run("the least permissions give a pass that names the others", func(t *testing.T) {
-		watchAs(t, pass, watcherUser, kafkaZooKeeperUser).expectText(t, "broker configs, ACLs and quotas", "because this user lacks the ACL Read",
+	c.run("a controller could not decrypt the passwords", func(t *testing.T) {
+		member := c.controllers[0]
+		settings := c.controllerProperties(member)
+		delete(settings, "password.encoder.secret")
+		c.formatController(member, c.clusterID())
+		c.launch(member.node, "kafka.Kafka", settings)
+		c.awaitQuorum()
+		watchAs(t, fail, superUser, kafkaZooKeeperUser).expectCauses(t, "controller 3000 lacks password.encoder.secret, but broker 1 has encrypted passwords")
+		c.stopControllers()
+	})
+	c.startControllers()
+	c.enterHybrid()
+	secrets = append(secrets, c.secrets()...)
+	c.run("the least permissions leave the next step open, and the result names the others", func(t *testing.T) {
+		watchAs(t, undecided, watcherUser, kafkaZooKeeperUser).expectText(t, "the next step cannot be judged", "because this user lacks the ACL Read",
 			"not checked: the ACLs and replicas on disk, because this user lacks the ACL Describe on the cluster",
 			"the voters of the quorum were not checked, because the controllers' login lacks the ACL Describe", "the ACL DescribeConfigs")
 	})
@@ -45,7 +56,7 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 		watchAs(t, unusable, limitedUser, kafkaZooKeeperUser).expectText(t, "ClusterAction")
 		forControllers := "--controller-config=" + c.clientProperties(watcherUser)
 		watchAs(t, undecided, limitedUser, kafkaZooKeeperUser, forControllers, shortDelay).expectText(t, "may not describe", "events")
-		watchAs(t, pass, limitedUser, kafkaZooKeeperUser, forControllers, "--topics=^orders$")
+		watchAs(t, undecided, limitedUser, kafkaZooKeeperUser, forControllers, "--topics=^orders$").expectText(t, "leave out --topics")
 		watchAs(t, unusable, watcherUser, user{kafkaZooKeeperUser.name, "wrong"}).expectText(t, "does not accept this user or password")
 		watchOnce(t, unusable, c.addrFlag(), c.zooKeeperFlag(), "--command-config="+c.clientProperties(watcherUser)).expectText(t, "requires a login")
 	})

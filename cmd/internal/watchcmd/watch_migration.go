@@ -12,7 +12,8 @@ func addMigration(r *reports.WatchResult, m kafkacompare.Migration) {
 	if m.Back.Kind != "" && !m.IsOptional {
 		r.RollbackStep = &m.Back
 	}
-	if m.Next.Kind == "" {
+	// Somebody who looks into a broken cluster has no use for a migration that nobody has asked about.
+	if m.Next.Kind == "" || (m.IsOptional && r.Answer != verdicts.Holds) {
 		return
 	}
 	step := reports.WatchStep{Step: m.Next, Answer: r.Answer, IsOptional: m.IsOptional}

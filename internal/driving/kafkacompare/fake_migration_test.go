@@ -72,7 +72,7 @@ func (b configuredBroker) Request(ctx context.Context, request kmsg.Request) (km
 	if described, isConfigs := response.(*kmsg.DescribeConfigsResponse); isConfigs {
 		for i := range described.Resources {
 			if resource := &described.Resources[i]; resource.ResourceType == kmsg.ConfigResourceTypeBroker && resource.ResourceName != "" {
-				resource.Configs = append(resource.Configs, staticConfigs(b.configs)...)
+				resource.Configs = append(staticConfigs(b.configs), resource.Configs...)
 			}
 		}
 	}

@@ -58,6 +58,9 @@ func (m member) mayUseZooKeeper() bool {
 	return m.usesZooKeeper() || (m.Mode == kafkameta.ModeUnknown && m.isLoggedWithZooKeeper)
 }
 
+// mayUseKRaft is also true of a broker that is down, unless it is known to have used ZooKeeper when it last ran.
+func (m member) mayUseKRaft() bool { return m.id != unknownID && !m.mayUseZooKeeper() }
+
 // lists reports whether the broker's metadata has a broker as alive.
 func (m member) lists(other member) bool {
 	if m.session == nil {

@@ -134,8 +134,11 @@ func (d *stallDetector) mayBeFinalized(r *passData) bool {
 
 func (d *stallDetector) stallHazard(r *passData) *Hazard {
 	text := fmt.Sprintf("the KRaft controller has stopped writing to ZooKeeper: /migration has stood at offset %d for %s", d.offset, (r.began - d.since).Round(time.Second))
+	explanation := "The active controller may not reach ZooKeeper, or there may be none."
 	if r.log != nil {
 		text += fmt.Sprintf(", while the log has reached %d", r.log.Copy().NextOffset-1)
+	} else {
+		explanation += " It may also have finalized the migration too early, which only the metadata log shows (--controllers)."
 	}
-	return &Hazard{Kind: MigrationStalled, Text: text, Explanation: "The active controller may not reach ZooKeeper, or there may be none."}
+	return &Hazard{Kind: MigrationStalled, Text: text, Explanation: explanation}
 }

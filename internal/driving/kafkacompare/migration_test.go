@@ -212,6 +212,9 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 		},
 		"a KRaft broker is down": {changes(enterDualWrite, (*fakeMigration).stopFollower), kafkameta.Finalize, kafkameta.ReturnBroker, "FAIL: the next step must wait for broker 2"},
 
+		"a KRaft broker is down before a rollback": {
+			changes(enterHybrid, restart(2, kafkameta.ModeKRaft), (*fakeMigration).stopFollower), kafkameta.MoveBroker, kafkameta.ReturnBroker, "FAIL: the next step must wait for broker 2",
+		},
 		"both znodes are forgotten": {changes(enterHybrid, stopController), kafkameta.MoveBroker, kafkameta.DeleteZnodes, "FAIL: there is no active controller: /controller still names"},
 		"/controller is forgotten": {
 			changes(enterHybrid, stopController, omitControllers, func(m *fakeMigration) { delete(m.zooKeeper.data, "/migration") }), kafkameta.AwaitCopy, kafkameta.DeleteZnodes,
@@ -232,6 +235,19 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 			isUnderWay := (test.next != "" || v.Wrong != nil) && !v.Migration.IsOptional
 			if isUnderWay != (v.Migration.Brokers != nil) {
 				t.Errorf("the brokers are %v", v.Migration.Brokers)
+			}
+		})
+	}
+}
+
+func TestAStepNamesTheSettingsThatItsBrokerNeeds(t *testing.T) {
+	for want, all := range map[string][]migrationChange{
+		"with broker.id=1":                    changes(startController, setConfig("b1:9092", "broker.id", "-1")),
+		"without control.plane.listener.name": changes(enterHybrid, setConfig("b1:9092", "control.plane.listener.name", "CONTROL")),
+	} {
+		inBubble(t, want, func(t *testing.T) {
+			if v, _ := newChangedMigration(t, all).watchOnce(); !strings.Contains(v.Migration.Next.Text, want) {
+				t.Errorf("got %q", v.Migration.Next.Text)
 			}
 		})
 	}

@@ -54,6 +54,7 @@ var migrationChecks = []func(*migrationView) *problem{
 	(*migrationView).findUnusableVersion,
 	(*migrationView).findOtherVoters,
 	(*migrationView).findLostAuthorizer,
+	(*migrationView).findMissingEncoderSecret,
 	(*migrationView).findMissingBrokers,
 	(*migrationView).findUnfinishedChanges,
 	(*migrationView).findUnjoinedBrokers,
@@ -239,7 +240,9 @@ func (w *migrationWatcher) observe(ctx context.Context, r *passData, o Options) 
 		return view
 	}
 	if r.scope.isFull {
-		w.controllerNodes = nil
+		w.controllerNodes = xslices.Filter(w.controllerNodes, func(node controllerNode) bool {
+			return isDenial(node.configErr) && r.ended-node.readAt < denialLifetime
+		})
 	}
 	if r.hasMigratingControllers() {
 		w.controllerNodes = r.readControllerNodes(ctx, w.controllerNodes)
@@ -262,7 +265,8 @@ func (r *passData) hasMigratingControllers() bool {
 	}
 	hasFlag := func(view controllerView) bool { return view.hasAnswered() && view.supported.ZkMigrationReady }
 	isMigrating := r.log.migration == preMigration || r.log.migration == migrating
-	return isMigrating || slices.ContainsFunc(r.controllers, hasFlag)
+	hasRegisteredFlag := slices.ContainsFunc(xslices.ValuesByKey(r.log.controllers), func(c controllerRegistration) bool { return c.hasFlag })
+	return isMigrating || hasRegisteredFlag || slices.ContainsFunc(r.controllers, hasFlag)
 }
 
 // readVoters also asks a quorum that does not govern yet, which readQuorum leaves out.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -29,8 +30,11 @@ type nodeConfig struct {
 	// protocolVersion is inter.broker.protocol.version.
 	protocolVersion string
 	// voters is controller.quorum.voters, which is "" in a quorum that is found through its bootstrap servers.
-	voters     string
-	logFolders int
+	voters                                  string
+	logFolders                              int
+	hasGeneratedID, hasControlPlaneListener bool
+	// hasEncryptedConfigs means that ZooKeeper has passwords for the broker, encrypted with its password.encoder.secret.
+	hasEncoderSecret, hasEncryptedConfigs bool
 }
 
 func newNodeConfig(configs []kmsg.DescribeConfigsResponseResourceConfig) *nodeConfig {
@@ -42,14 +46,25 @@ func newNodeConfig(configs []kmsg.DescribeConfigsResponseResourceConfig) *nodeCo
 		}
 		return ""
 	}
+	isEncoderSecret := func(config kmsg.DescribeConfigsResponseResourceConfig) bool {
+		return config.Name == "password.encoder.secret" && config.Source == kmsg.ConfigSourceStaticBrokerConfig
+	}
+	isEncrypted := func(config kmsg.DescribeConfigsResponseResourceConfig) bool {
+		return config.IsSensitive && config.Source == kmsg.ConfigSourceDynamicBrokerConfig
+	}
+	hasEncoderSecret := slices.ContainsFunc(configs, isEncoderSecret)
 	return &nodeConfig{
-		isKRaft:             valueOf("process.roles") != "",
-		authorizer:          valueOf("authorizer.class.name"),
-		zooKeeperConnect:    valueOf("zookeeper.connect"),
-		interBrokerListener: strings.ToUpper(valueOf("inter.broker.listener.name", "security.inter.broker.protocol")),
-		protocolVersion:     valueOf("inter.broker.protocol.version"),
-		voters:              valueOf("controller.quorum.voters"),
-		logFolders:          len(strings.Split(valueOf("log.dirs"), ",")),
+		hasEncoderSecret:        hasEncoderSecret,
+		hasEncryptedConfigs:     hasEncoderSecret && slices.ContainsFunc(configs, isEncrypted),
+		hasGeneratedID:          valueOf("broker.id") == "-1",
+		hasControlPlaneListener: valueOf("control.plane.listener.name") != "",
+		isKRaft:                 valueOf("process.roles") != "",
+		authorizer:              valueOf("authorizer.class.name"),
+		zooKeeperConnect:        valueOf("zookeeper.connect"),
+		interBrokerListener:     strings.ToUpper(valueOf("inter.broker.listener.name", "security.inter.broker.protocol")),
+		protocolVersion:         valueOf("inter.broker.protocol.version"),
+		voters:                  valueOf("controller.quorum.voters"),
+		logFolders:              len(strings.Split(valueOf("log.dirs"), ",")),
 	}
 }
 
@@ -89,6 +104,7 @@ type controllerNode struct {
 	// config is nil if configErr says why.
 	config    *nodeConfig
 	configErr error
+	readAt    time.Duration
 }
 
 var errUnidentified = errors.New("its id is not known, because it has registered under another address")
@@ -109,6 +125,7 @@ func (r *passData) readControllerNodes(ctx context.Context, earlier []controller
 		if i := slices.IndexFunc(earlier, func(old controllerNode) bool { return old.name == node.name && old.hasFlag == node.hasFlag }); i >= 0 {
 			return earlier[i]
 		}
+		node.readAt = r.ended
 		node.config, node.configErr = readControllerConfig(ctx, view, node.id)
 		return node
 	})

@@ -210,6 +210,9 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 // comparison begins with a full pass.
 func (c *comparer) statusWithoutComparison(r *passData, migration migrationStatus) passStatus {
 	s := passStatus{at: r.ended, phase: r.phase, migration: migration, hazards: migration.hazards, openItems: c.last.openItems, unlisted: *c.unlisted}
+	if r.zooKeeper == nil && r.log == nil {
+		s.phase = PhaseUnknown
+	}
 	s.openSymptoms = c.last.openSymptoms
 	s.finishedAt = c.last.finishedAt
 	s.failures = append(r.readFailures(), errors.New("the metadata was not compared, because the brokers do not all follow the store that governs the cluster"))

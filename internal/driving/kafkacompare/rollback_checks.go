@@ -92,10 +92,11 @@ func (v *migrationView) findMissingMigrationZnode() *problem {
 	if z == nil || !v.phase.writesToBoth() {
 		return nil
 	}
-	hasQuorum := v.log != nil || v.members.hasMode(kafkameta.ModeKRaft)
+	// Without the log, a cluster that has only KRaft brokers may be finalized.
+	isMigrating := v.log != nil || (v.members.hasMode(kafkameta.ModeKRaft) && v.members.hasZooKeeperBroker())
 	var finding string
 	switch {
-	case !hasQuorum:
+	case !isMigrating:
 		return nil
 	case !z.isCopiedToLog():
 		finding = "/migration was deleted or reset"

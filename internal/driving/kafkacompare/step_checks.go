@@ -125,6 +125,17 @@ func (v *migrationView) findLostAuthorizer() *problem {
 	return nil
 }
 
+// findMissingEncoderSecret cannot compare the secrets, since Kafka shows only whether one is set.
+func (v *migrationView) findMissingEncoderSecret() *problem {
+	encrypting := v.brokersWhoseConfig(func(c *nodeConfig) bool { return c.hasEncryptedConfigs })
+	lacking := v.controllersWhoseConfig(func(c *nodeConfig) bool { return !c.hasEncoderSecret })
+	if !v.awaitsCopy() || len(encrypting) == 0 || lacking == nil {
+		return nil
+	}
+	return blocker(fmt.Sprintf("%s password.encoder.secret, but %s encrypted passwords in ZooKeeper", withVerb(lacking, "lacks", "lack"), encrypting.with("has", "have")),
+		"The controller would copy the encrypted texts as if they were the passwords.")
+}
+
 func (v *migrationView) findForeignControllers() *problem {
 	var addresses []string
 	for _, view := range v.controllers {
@@ -202,7 +213,8 @@ func (v *migrationView) findOtherZooKeeper() *problem {
 		return nil
 	}
 	for _, node := range v.controllerNodes {
-		if node.hasFlag && node.config != nil && node.config.chroot() != v.options.Chroot {
+		usesZooKeeper := node.hasFlag && node.config != nil && node.config.zooKeeperConnect != ""
+		if usesZooKeeper && node.config.chroot() != v.options.Chroot {
 			return blocker(fmt.Sprintf("%s has zookeeper.connect=%s, but the cluster's znodes are below %s/", node.name, node.config.zooKeeperConnect, v.options.Chroot), danger)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -64,7 +65,9 @@ func (v *migrationView) makePlan() plan {
 		return p
 	}
 	p.missingEvidence = v.findMissingEvidence(p.next.Kind)
-	p.unchecked = v.describeUncheckedPoints(p.next.Kind)
+	if !p.isOptional {
+		p.unchecked = v.describeUncheckedPoints(p.next.Kind)
+	}
 	return p
 }
 
@@ -98,7 +101,7 @@ func (v *migrationView) findNextStep() kafkameta.Step {
 		return v.startControllersStep()
 	}
 	if unflagged := v.members.inMode(kafkameta.ModeZooKeeper); len(unflagged) > 0 {
-		return restartStep(kafkameta.EnableMigration, unflagged[0].Name, "with "+migrationFlag+"=true and the settings of the controllers' quorum")
+		return enableMigrationStep(unflagged[0])
 	}
 	return kafkameta.Step{Kind: kafkameta.AwaitCopy, Text: "wait until the controller has copied the metadata, before any broker moves to KRaft"}
 }
@@ -113,12 +116,19 @@ func (v *migrationView) needsControllers() bool {
 
 func (v *migrationView) startControllersStep() kafkameta.Step {
 	settings := "the cluster id " + v.options.ClusterID
-	for _, m := range v.brokersWhoseConfig(func(c *nodeConfig) bool { return parseProtocolVersion(c.protocolVersion) >= minVersionForMigration }) {
-		settings += fmt.Sprint(" and the release version ", parseProtocolVersion(m.config().protocolVersion))
-		break
+	if told := v.brokersWhoseConfig(func(c *nodeConfig) bool { return parseProtocolVersion(c.protocolVersion) >= minVersionForMigration }); len(told) > 0 {
+		settings += fmt.Sprint(" and the release version ", parseProtocolVersion(told[0].config().protocolVersion))
 	}
 	text := "format the KRaft controllers with " + settings + ", and start them with " + migrationFlag + "=true, the brokers' zookeeper.connect, and node ids that no broker has"
 	return kafkameta.Step{Kind: kafkameta.StartControllers, Text: text}
+}
+
+func enableMigrationStep(broker member) kafkameta.Step {
+	step := restartStep(kafkameta.EnableMigration, broker.Name, "with "+migrationFlag+"=true and the settings of the controllers' quorum")
+	if config := broker.config(); config != nil && config.hasGeneratedID {
+		step.Text += fmt.Sprintf(", and with broker.id=%d, which reserved.broker.max.id must allow", broker.id)
+	}
+	return step
 }
 
 func (v *migrationView) moveBrokerStep() kafkameta.Step {
@@ -130,12 +140,15 @@ func (v *migrationView) moveBrokerStep() kafkameta.Step {
 	if config := left[0].config(); config != nil && config.authorizer == zooKeeperAuthorizer {
 		step.Text += ", and with StandardAuthorizer in place of AclAuthorizer"
 	}
+	if config := left[0].config(); config != nil && config.hasControlPlaneListener {
+		step.Text += ", and without control.plane.listener.name"
+	}
 	return step
 }
 
 // findStepBack follows the table for reverting in Kafka's guide.
 func (v *migrationView) findStepBack() kafkameta.Step {
-	withKRaft := v.members.inMode(kafkameta.ModeKRaft)
+	withKRaft := v.members.where(func(m member) bool { return v.phase.writesToBoth() && m.mayUseKRaft() })
 	flagged := v.members.inMode(kafkameta.ModeMigrating)
 	z := v.zooKeeper
 	switch {
@@ -144,7 +157,7 @@ func (v *migrationView) findStepBack() kafkameta.Step {
 	case v.phase.writesToBoth() && v.controllersWithFlag(false) != nil:
 		unflagged := v.controllersWithFlag(false)[0]
 		return restartStep(kafkameta.RestoreController, unflagged, "with "+migrationFlag+"=true and zookeeper.connect, before it is elected")
-	case v.phase == PhaseDualWrite && v.log == nil: // it may be finalized
+	case len(withKRaft) > 0 && v.log == nil && !v.migrationMoves: // the migration may be finalized
 		return kafkameta.Step{}
 	case len(withKRaft) > 0:
 		how := fmt.Sprintf("with broker.id=%d, zookeeper.connect and %s=true, and without process.roles", withKRaft[0].id, migrationFlag)
@@ -165,49 +178,55 @@ func (v *migrationView) findStepBack() kafkameta.Step {
 
 // findMissingEvidence says which flag or permission a step needs. It leaves out a node that does not answer, which the
 // comparison reports.
-func (v *migrationView) findMissingEvidence(step kafkameta.StepKind) (missing []string) {
-	add := func(format string, args ...string) {
-		for _, arg := range args {
-			missing = append(missing, "the next step cannot be judged: "+fmt.Sprintf(format, arg))
-		}
-	}
-	if v.phase == PhaseFinalized {
-		return nil
-	}
-	needsControllers := v.options.Controllers == nil && step != kafkameta.StartControllers
-	switch {
-	case v.options.ConnectZooKeeper == nil && needsControllers:
-		add("give %s", "--zookeeper and --controllers")
-	case v.options.ConnectZooKeeper == nil:
-		add("give %s", "--zookeeper")
-	case needsControllers:
-		add("give %s", "--controllers")
+func (v *migrationView) findMissingEvidence(step kafkameta.StepKind) []string {
+	var missing []string
+	if v.phase != PhaseFinalized {
+		missing = slices.Concat(v.findMissingFlags(step), v.findUnreadConfigs())
 	}
 	if v.idleLogErr != nil && !v.controllers.areAllAbsent() {
-		add("the metadata log was not read: %s", v.idleLogErr.Error())
+		missing = append(missing, "the metadata log was not read: "+v.idleLogErr.Error())
+	}
+	if v.hasMigratingControllers() && v.voters == nil {
+		missing = append(missing, "the voters of the quorum were not read; that needs the ACL Describe on the cluster for the controllers' login")
+	}
+	if step == kafkameta.AwaitCopy && missing == nil {
+		return []string{"the controller has not ended the copy of the metadata"}
+	}
+	return xslices.ConvertAll(missing, func(text string) string { return "the next step cannot be judged: " + text })
+}
+
+func (v *migrationView) findMissingFlags(step kafkameta.StepKind) (missing []string) {
+	var flags []string
+	if v.options.ConnectZooKeeper == nil {
+		flags = append(flags, "--zookeeper")
+	}
+	if v.options.Controllers == nil && step != kafkameta.StartControllers {
+		flags = append(flags, "--controllers")
+	}
+	if flags != nil {
+		missing = append(missing, "give "+english.List(flags))
 	}
 	if v.options.Topics != nil {
-		add("leave out %s, because the step depends on all topics", "--topics")
+		missing = append(missing, "leave out --topics, because the step depends on all topics")
 	}
+	return missing
+}
+
+func (v *migrationView) findUnreadConfigs() (missing []string) {
+	const denied = " were not read; that needs the ACL DescribeConfigs on the cluster"
 	if untold := v.members.where(func(m member) bool { return m.session != nil && m.config() == nil }); len(untold) > 0 {
-		add("the configs of %s were not read; that needs the ACL DescribeConfigs on the cluster", untold.String())
+		missing = append(missing, "the configs of "+untold.String()+denied)
 	}
 	if unread := v.members.where(func(m member) bool { return m.session == nil && m.usesZooKeeper() }); len(unread) > 0 {
-		add("the metadata of %s was not read", unread.String())
-	}
-	if v.hasUsableQuorum() && v.voters == nil {
-		add("the voters of the quorum were not read; that needs the ACL %s on the cluster for the controllers' login", "Describe")
+		missing = append(missing, unread.with("uses", "use")+" ZooKeeper, but gave no metadata")
 	}
 	for _, node := range v.controllerNodes {
 		switch {
 		case isDenial(node.configErr):
-			add("the configs of %s were not read; that needs the ACL DescribeConfigs on the cluster for the controllers' login", node.name)
+			missing = append(missing, "the configs of "+node.name+denied+" for the controllers' login")
 		case node.configErr != nil && !isAnyOf(node.configErr, errUnsupported, errUnidentified):
-			add("%s", fmt.Sprintf("the configs of %s were not read: %v", node.name, node.configErr))
+			missing = append(missing, fmt.Sprintf("the configs of %s were not read: %v", node.name, node.configErr))
 		}
-	}
-	if step == kafkameta.AwaitCopy && missing == nil {
-		missing = []string{"the controller has not ended the copy of the metadata"}
 	}
 	return missing
 }

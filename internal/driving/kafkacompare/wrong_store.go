@@ -70,7 +70,7 @@ func (v *migrationView) findStrayKRaftBrokers() *Hazard {
 		return wrongStoreHazard(strays, text, strayLogsExplanation)
 	}
 	if !v.members.hasZooKeeperBroker() {
-		text := strays.with("uses", "use") + " KRaft, but no migration has copied the metadata from ZooKeeper to the present controllers"
+		text := strays.with("uses", "use") + " KRaft, but no migration has copied the metadata from ZooKeeper to the present controllers, or its znodes were deleted"
 		return wrongStoreHazard(strays, text, strayLogsExplanation)
 	}
 	text := strays.with("uses", "use") + " KRaft, but ZooKeeper governs the cluster"
