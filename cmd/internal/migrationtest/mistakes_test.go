@@ -220,6 +220,7 @@ func TestMistakesAfterTheCopy(t *testing.T) {
 	c.run("a broker loses its flag", func(t *testing.T) {
 		c.relaunchBroker(1, zooKeeperMode, nil)
 		expectWrongStore(t, "wrong-store", "broker 1 uses ZooKeeper without "+migrationFlag, c.allCopies()...)
+		expectWrongStore(t, "wrong-store", "broker 1 uses ZooKeeper without "+migrationFlag, c.addrFlag(), c.controllersFlag())
 	})
 	c.run("a broker moves without an authorizer", func(t *testing.T) {
 		c.relaunchBroker(1, kraftMode, properties{"authorizer.class.name": ""})
@@ -255,17 +256,60 @@ func TestMistakesAfterTheCopy(t *testing.T) {
 	})
 }
 
+func TestMistakesInTheQuorumAndBeforeFinalizing(t *testing.T) {
+	c := start(t, options{Controllers: 3})
+	last := c.controllers[2]
+	for _, member := range c.controllers {
+		c.formatController(member, c.clusterID())
+	}
+	c.run("the quorum has no majority", func(t *testing.T) {
+		c.startController(c.controllers[0].id)
+		watchOnce(t, fail, c.allCopies()...).expectCauses(t, "the KRaft controllers have not elected a leader")
+	})
+	c.run("a voter was never started", func(t *testing.T) {
+		c.startController(c.controllers[1].id)
+		c.awaitQuorum()
+		watchOnce(t, fail, c.allCopies()...).expectCauses(t, "controller 3002 does not keep up")
+	})
+	c.run("only some controllers have the flag", func(t *testing.T) {
+		last.isFinalized = true
+		c.startController(last.id)
+		c.awaitLogLine(last.node, "Our registration has been persisted")
+		watchOnce(t, fail, c.allCopies()...).expectCauses(t, "controller 3002 lacks "+migrationFlag)
+		others := "--controllers=" + strings.Join(c.controllerAddresses()[:2], ",")
+		watchOnce(t, fail, c.addrFlag(), c.zooKeeperFlag(), others).expectCauses(t, "controller 3002 lacks "+migrationFlag)
+		last.isFinalized = false
+		c.restartController(last.id)
+	})
+	c.enterHybrid()
+	c.run("all brokers have lost their authorizer", func(t *testing.T) {
+		for _, b := range c.brokers {
+			b.overrides = properties{"authorizer.class.name": ""}
+		}
+		c.enterDualWrite()
+		watchOnce(t, fail, c.allCopies()...).expectCauses(t, "the cluster has 1 ACL, but broker 1, broker 2 and broker 3 have no authorizer")
+	})
+	c.run("a broker is down", func(t *testing.T) {
+		c.stopBroker(2)
+		r := watchOnce(t, fail, c.allCopies()...)
+		r.expectPhase(t, "dual-write")
+		r.expectText(t, "the next step must wait for broker 2")
+	})
+}
+
 func TestMistakesInARollback(t *testing.T) {
 	c := start(t, options{})
 	member := c.controllers[0]
 	c.startControllers()
 	c.enterHybrid()
-	c.run("/migration is deleted while the controller runs", func(t *testing.T) {
+	c.run("only the znode of the migration is deleted", func(t *testing.T) {
 		migration, _, err := c.zooKeeper.Get(c.znodePath("/migration"))
 		c.must("read /migration", err)
 		c.deleteZnodes("/migration")
 		watchOnce(t, fail, c.allCopies()...).expectHazards(t, "migration-znode-missing")
 		c.stopControllers()
+		watchOnce(t, fail, c.allCopies()...).expectHazards(t, "controller-leftover")
+		watchOnce(t, fail, c.addrFlag(), c.zooKeeperFlag()).expectHazards(t, "controller-leftover")
 		c.createZnode("/migration", string(migration))
 	})
 	c.run("both znodes are forgotten", func(t *testing.T) {
@@ -290,11 +334,13 @@ func TestMistakesInARollback(t *testing.T) {
 	c.run("a second attempt with the old controller", func(t *testing.T) {
 		c.startController(member.id)
 		c.awaitQuorum()
-		watchOnce(t, fail, c.allCopies()...).expectCauses(t, "controller 3000 runs with the log of a migration that was rolled back")
+		const cause = "controller 3000 runs with the log of a migration that was rolled back"
+		watchOnce(t, fail, c.allCopies()...).expectCauses(t, cause)
+		watchOnce(t, fail, c.addrFlag(), c.controllersFlag()).expectCauses(t, cause)
 		c.stopControllers()
 		c.deleteZnodes("/migration")
 	})
-	c.run("a second attempt with the old /migration", func(t *testing.T) {
+	c.run("a second attempt with the old znode", func(t *testing.T) {
 		c.createZnode("/migration", `{"version":0,"kraft_controller_id":3000,"kraft_controller_epoch":1,"kraft_metadata_offset":50,"kraft_metadata_epoch":1}`)
 		watchOnce(t, fail, c.addrFlag(), c.zooKeeperFlag()).expectHazards(t, "migration-leftover")
 		c.replaceController(c.clusterID(), nil)

@@ -81,7 +81,10 @@ func TestAWrongStoreFailsAtOnceWithOneCause(t *testing.T) {
 		"a broker of another quorum": {
 			changes(enterHybrid, func(m *fakeMigration) { m.restartWithoutJoining(1, kafkameta.ModeKRaft) }), "broker 1 follows another quorum than the one that controller 11 leads",
 		},
-		"two quorums":         {changes(enterDualWrite, listOnlyThemselves, omitControllers, omitZooKeeper), "the cluster is split between two KRaft quorums"},
+		"two quorums": {changes(enterDualWrite, listOnlyThemselves, omitControllers, omitZooKeeper), "the cluster is split between two KRaft quorums"},
+		"an abandoned quorum without ZooKeeper": {
+			changes(enterHybrid, deleteZnodes, restart(1, kafkameta.ModeZooKeeper), omitZooKeeper), "controller 11 runs with the log of a migration that was rolled back",
+		},
 		"an abandoned quorum": {changes(enterHybrid, deleteZnodes), "controller 11 runs with the log of a migration that was rolled back"},
 	} {
 		inBubble(t, name, func(t *testing.T) {
@@ -250,6 +253,17 @@ func TestAStepNamesTheSettingsThatItsBrokerNeeds(t *testing.T) {
 				t.Errorf("got %q", v.Migration.Next.Text)
 			}
 		})
+	}
+}
+
+func TestARestartWaitsForAReplicaThatCatchesUp(t *testing.T) {
+	v := Verdict{Reservations: []Reservation{{Kind: CatchingUp, Text: "broker 1 is still catching up on orders-0"}}}
+	if got := v.Gated().Wrong; got != nil {
+		t.Errorf("without a migration, got %q", got)
+	}
+	v.migration.next.Kind = kafkameta.MoveBroker
+	if v.Gated().Wrong == nil {
+		t.Error("the next restart is called safe")
 	}
 }
 

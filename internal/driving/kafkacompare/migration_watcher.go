@@ -70,6 +70,8 @@ type migrationView struct {
 	advancing map[int32]bool
 	// migrationMoves means that a KRaft controller has written to /migration lately.
 	migrationMoves bool
+	// logGrows means that the controller has committed records lately, which one that is deposed cannot.
+	logGrows bool
 	// controllerNodes and voters are empty unless the log is in a migration, or a controller still has the flag. voters is
 	// also nil if the quorum was not described.
 	controllerNodes []controllerNode
@@ -120,10 +122,10 @@ func (s *migrationStatus) awaitingAlarm() []problem {
 
 // migrationWatcher keeps what the checks need of earlier passes.
 type migrationWatcher struct {
-	inventory       inventory
-	controllerNodes []controllerNode
-	brokerOffsets   map[int32]progress
-	migrationOffset progress
+	inventory               inventory
+	controllerNodes         []controllerNode
+	brokerOffsets           map[int32]progress
+	migrationOffset, logEnd progress
 	// open has the problems of the previous pass by the positions of their checks, and modes the brokers' modes in that pass.
 	open  map[int]openProblem
 	modes map[string]kafkameta.BrokerMode
@@ -236,6 +238,12 @@ func (w *migrationWatcher) observe(ctx context.Context, r *passData, o Options) 
 		w.migrationOffset = w.migrationOffset.after(r.zooKeeper.migrationOffset, r.ended)
 		view.migrationMoves = w.migrationOffset.isRecent(r.ended)
 	}
+	logEnd := r.outdatedLogEnd
+	if r.log != nil {
+		logEnd = r.log.Copy().NextOffset
+	}
+	w.logEnd = w.logEnd.after(logEnd, r.ended)
+	view.logGrows = w.logEnd.isRecent(r.ended)
 	if o.isRun() {
 		return view
 	}

@@ -61,11 +61,20 @@ func (r *passData) findPhase(o Options) Phase {
 	case neverMigrated:
 		return r.findPhaseOfNewLog()
 	}
-	hasOnlyKRaftBrokers := r.members.hasMode(kafkameta.ModeKRaft) && !r.members.hasZooKeeperBroker()
-	if r.zooKeeper != nil && !r.zooKeeper.isClaimedByKRaft() && !hasOnlyKRaftBrokers {
+	if r.hasReturnedToZooKeeper() {
 		return PhaseZooKeeper
 	}
 	return r.findPhaseAfterCopy()
+}
+
+// hasReturnedToZooKeeper reports whether a migration was rolled back, of which its log knows nothing.
+func (r *passData) hasReturnedToZooKeeper() bool {
+	if r.zooKeeper == nil {
+		// A broker without the migration flag takes no metadata from a KRaft controller.
+		return slices.ContainsFunc(r.members.inMode(kafkameta.ModeZooKeeper), func(m member) bool { return m.lists(m) })
+	}
+	hasOnlyKRaftBrokers := r.members.hasMode(kafkameta.ModeKRaft) && !r.members.hasZooKeeperBroker()
+	return !r.zooKeeper.isClaimedByKRaft() && !hasOnlyKRaftBrokers
 }
 
 // findPhaseOfNewLog is for a log without a trace of a migration.

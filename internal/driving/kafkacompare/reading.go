@@ -166,7 +166,8 @@ func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *pa
 	result.duplicates = r.duplicates
 	earlier := xslices.ConvertAll(r.outsiders, func(o outsider) string { return o.address })
 	r.outsiders = nil
-	if result.brokers.hasKRaftBroker() {
+	lacksBroker := len(result.brokers.silent)+len(result.brokers.unlocated) > 0
+	if lacksBroker && result.brokers.hasKRaftBroker() {
 		r.outsiders = r.brokers.findOutsiders(ctx, slices.Concat(named, earlier), result.brokers)
 	}
 }

@@ -101,7 +101,7 @@ func (v *migrationView) findOtherQuorum() *Hazard {
 		isUnknownToLog := m.Log == kafkameta.NotRegistered || m.isLoggedWithZooKeeper
 		return isUnknownToLog && v.advancing[m.id] && m.lists(m)
 	})
-	if len(strays) == 0 {
+	if len(strays) == 0 || !v.logGrows {
 		return nil
 	}
 	text := fmt.Sprintf("%s another quorum than the one that %s leads", strays.with("follows", "follow"), controllerName(v.activeController.leader))
