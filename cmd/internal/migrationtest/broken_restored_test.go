@@ -132,7 +132,7 @@ func TestBrokenByARestoredMetadataLog(t *testing.T) {
 	r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
 	r.expectCauses(t, "the metadata log has gone back")
 	r.expectNoSafeRemedy(t)
-	watchOnce(t, fail, c.viaBroker1(shortDelay)...)
+	watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectCauses(t, "the metadata log has gone back")
 	c.killController(voter.id)
 	c.restoreData(voter.node, "new")
 	c.startController(voter.id)

@@ -177,6 +177,17 @@ func TestAMetadataLogThatGrowsBehindTheBrokersHasGoneBack(t *testing.T) {
 	})
 }
 
+func TestTheBrokersAloneShowThatTheMetadataLogHasGoneBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeKRaft(t, false)
+		c.cutOff = []*fakeBroker{c.b1(), c.b2()} // they still pass requests on
+		c.b1().offset = 100
+		c.b2().offset = 100
+		c.expectOutcome(c.watchFor(3, nil), "UNDECIDED: the log of controller 1 ends at offset")
+		expectCauses(t, c.watchFor(50, c.tick), "the metadata log has gone back")
+	})
+}
+
 func TestWhoAnswers(t *testing.T) {
 	for _, test := range []struct {
 		name   string

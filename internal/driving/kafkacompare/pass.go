@@ -192,7 +192,7 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	s.isFull = r.scope.isFull
 	s.unchecked = r.findUncheckedControllers()
 	s.areVotersDenied = errors.Is(r.quorumErr, errQuorumDenied) && r.log == nil
-	s.needsRetry = r.hasUnexplainedQuorumError() || r.probe.err != nil
+	s.needsRetry = r.hasUnexplainedQuorumError() || r.probe.err != nil || r.isQuorumBehindBrokers()
 	s.controller = r.describeController()
 	s.hasQuorum = r.quorum != nil
 	if s.hasQuorum && r.log != nil {

@@ -179,6 +179,15 @@ func (r *passData) readQuorum(ctx context.Context) {
 	case r.brokers.hasKRaftBroker():
 		r.quorum, r.quorumErr = describeQuorumThrough(ctx, r.brokers.kraftBrokers())
 	}
+	if r.isQuorumBehindBrokers() && r.outdatedLogEnd == 0 {
+		r.outdatedLogEnd = r.quorum.committed
+	}
+}
+
+// isQuorumBehindBrokers reports whether a broker has applied records that the leader has not committed, although the leader was
+// asked later. That leader was deposed, or its log has gone back. A new leader may not know yet what is committed.
+func (r *passData) isQuorumBehindBrokers() bool {
+	return r.quorum != nil && r.quorum.committed > 0 && r.quorum.committed < r.brokers.highestOffset()
 }
 
 // describeController says which controller is active, or returns "".

@@ -52,7 +52,7 @@ type passData struct {
 	hasAbandonedZooKeeper bool
 	// silentRegistrations are the brokers that are registered, but are not in the roster and do not answer.
 	silentRegistrations []int32
-	// outdatedLogEnd is the NextOffset of a log that was dropped because it ends before another copy, or 0.
+	// outdatedLogEnd is the NextOffset of a log that ends before another copy, or 0. Such a log is not compared.
 	outdatedLogEnd int64
 	// brokersAdvance means that a broker has applied records since the previous pass. hazardWatcher sets it.
 	brokersAdvance bool

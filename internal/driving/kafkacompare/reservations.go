@@ -150,6 +150,10 @@ func (r *passData) findUncheckedControllers() (unchecked uncheckedControllers) {
 	case r.hasUnexplainedQuorumError():
 		unchecked.gaps = []string{fmt.Sprintf("the voters of the quorum were not checked: %v", r.quorumErr)}
 	}
+	if r.isQuorumBehindBrokers() && r.logErr == nil {
+		const format = "the log of controller %d ends at offset %d, but a broker has applied %d; that controller may have been deposed, or have lost its log"
+		unchecked.gaps = append(unchecked.gaps, fmt.Sprintf(format, r.quorum.leader, r.quorum.committed-1, r.brokers.highestOffset()-1))
+	}
 	if r.probe.note != "" {
 		unchecked.notes = append(unchecked.notes, r.probe.note)
 	}

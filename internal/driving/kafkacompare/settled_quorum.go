@@ -1,7 +1,6 @@
 package kafkacompare
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -95,7 +94,7 @@ func (s *settledComparison) awaitedQuorumProblem(r *passData, status *passStatus
 		}
 	}
 	if status.needsRetry && status.at < s.options.MaxDelay {
-		return cmp.Or(r.probe.err, r.quorumErr).Error()
+		return "the controllers have not given a usable answer yet"
 	}
 	return ""
 }
