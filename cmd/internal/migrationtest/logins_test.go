@@ -40,7 +40,7 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 	c.run("the least permissions leave the next step open, and the result names the others", func(t *testing.T) {
 		watchAs(t, undecided, watcherUser, kafkaZooKeeperUser).expectText(t, "the next step cannot be judged", "because this user lacks the ACL Read",
 			"not checked: the ACLs and replicas on disk, because this user lacks the ACL Describe on the cluster",
-			"the voters of the quorum were not checked, because the controllers' login lacks the ACL Describe", "the ACL DescribeConfigs")
+			"not checked: the voters of the quorum, because the controllers' login lacks the ACL Describe", "the ACL DescribeConfigs")
 	})
 	c.run("three more permissions leave nothing out", func(t *testing.T) {
 		c.createACLs(allow(watcherUser.name, kadm.OpDescribe).Clusters())

@@ -279,8 +279,10 @@ func TestMistakesInTheQuorumAndBeforeFinalizing(t *testing.T) {
 		others := "--controllers=" + strings.Join(c.controllerAddresses()[:2], ",")
 		watchOnce(t, fail, c.addrFlag(), c.zooKeeperFlag(), others).expectCauses(t, "controller 3002 lacks "+migrationFlag)
 		last.isFinalized = false
-		c.restartController(last.id)
 	})
+	// The failed elections have raised the quorum's epoch so far that a rollback would break, which would be a second failure.
+	c.stopControllers()
+	c.startControllers()
 	c.enterHybrid()
 	c.run("all brokers have lost their authorizer", func(t *testing.T) {
 		for _, b := range c.brokers {

@@ -128,6 +128,10 @@ func (r *copyReaders) read(ctx context.Context, roster Roster, within passScope)
 	result.phase = result.findPhase(r.options)
 	result.dropOutdatedLog()
 	result.dropIdleStore()
+	// Controllers that come back may have been formatted again, and their new log may have the old one's epoch and length.
+	if result.phase.isGovernedByZooKeeper() && result.controllers.areAllAbsent() {
+		*r.log = logReader{state: newLogState()}
+	}
 	result.ended = time.Since(r.start)
 	return result
 }
