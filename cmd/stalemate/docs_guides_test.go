@@ -57,11 +57,10 @@ var (
 		"stalemate run kafka --addr broker1:9093 --command-config client.properties":     {realBrokers, "--time 5s", passes},
 		"stalemate clean nats canarydno2peiv1xxe --addr nats1:4222":                      {killedWatch, "", `removed`},
 
-		"stalemate watch kafka --addr broker1:9092":                                                                               {brokers, "--time 3s", passes},
-		"stalemate watch etcd --addr etcd1:2379,etcd2:2379,etcd3:2379":                                                            {guideCluster("etcd", "etcd%d:2379"), "--time 3s", passes},
-		"stalemate watch zookeeper --addr zk1:2181,zk2:2181,zk3:2181 --compare / --once":                                          {guideCluster("zookeeper", "zk%d:2181"), "", passes},
-		"stalemate watch experiment.yaml --addr redis1:6379,redis2:6379":                                                          {guideCluster("redis", "redis%d:6379"), "--time 3s", passes},
-		"stalemate watch kafka --addr broker1:9092 --all-metadata --notify 'curl -fsS --json @- https://hooks.example.com/kafka'": {brokers, "--time 3s", passes},
+		"stalemate watch etcd --addr etcd1:2379,etcd2:2379,etcd3:2379":                                             {guideCluster("etcd", "etcd%d:2379"), "--time 3s", passes},
+		"stalemate watch zookeeper --addr zk1:2181,zk2:2181,zk3:2181 --compare / --once":                           {guideCluster("zookeeper", "zk%d:2181"), "", passes},
+		"stalemate watch experiment.yaml --addr redis1:6379,redis2:6379":                                           {guideCluster("redis", "redis%d:6379"), "--time 3s", passes},
+		"stalemate watch kafka --addr broker1:9092 --notify 'curl -fsS --json @- https://hooks.example.com/kafka'": {brokers, "--time 3s", passes},
 
 		"stalemate run etcd --faults kill-majority,isolate-leader": {says: anyVerdict},
 		"stalemate run etcd --schedule schedule.txt":               {guideSchedule, "", `took effect: .*kill-leader`},
