@@ -145,10 +145,19 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 			"UNDECIDED: the next step cannot be judged: the configs of broker 2 were not read; that needs the ACL DescribeConfigs",
 		},
 
-		"an old version":      {changes(setOnBrokers("inter.broker.protocol.version", "2.8")), kafkameta.StartControllers, "", "FAIL: broker 1 and broker 2 have inter.broker.protocol.version=2.8, but a migration needs"},
-		"nobody has asked":    {changes(setOnBrokers("inter.broker.protocol.version", "2.8"), omitControllers), kafkameta.StartControllers, "", "PASS"},
-		"different versions":  {changes(setConfig("b2:9092", "inter.broker.protocol.version", "3.7.1")), kafkameta.StartControllers, "", "FAIL: broker 2 has inter.broker.protocol.version=3.7.1, but broker 1 has 3.9-IV0"},
-		"several log folders": {changes(setOnBrokers("inter.broker.protocol.version", "3.6"), setOnBrokers("log.dirs", "a,b")), kafkameta.StartControllers, "", "FAIL: broker 1 and broker 2 have inter.broker.protocol.version=3.6, but a migration with several"},
+		"an old version": {
+			changes(setOnBrokers("inter.broker.protocol.version", "2.8")), kafkameta.StartControllers, "",
+			"FAIL: broker 1 and broker 2 have inter.broker.protocol.version=2.8, but a migration needs",
+		},
+		"nobody has asked": {changes(setOnBrokers("inter.broker.protocol.version", "2.8"), omitControllers), kafkameta.StartControllers, "", "PASS"},
+		"different versions": {
+			changes(setConfig("b2:9092", "inter.broker.protocol.version", "3.7.1")), kafkameta.StartControllers, "",
+			"FAIL: broker 2 has inter.broker.protocol.version=3.7.1, but broker 1 has 3.9-IV0",
+		},
+		"several log folders": {
+			changes(setOnBrokers("inter.broker.protocol.version", "3.6"), setOnBrokers("log.dirs", "a,b")), kafkameta.StartControllers, "",
+			"FAIL: broker 1 and broker 2 have inter.broker.protocol.version=3.6, but a migration with several",
+		},
 		"another metadata version": {
 			changes(startController, setOnBrokers("inter.broker.protocol.version", "3.8")), kafkameta.EnableMigration, kafkameta.StopControllers,
 			"FAIL: broker 1 and broker 2 have inter.broker.protocol.version=3.8, but the controllers have the metadata version 3.9-IV0",
@@ -158,7 +167,10 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 			"FAIL: the controller at c1:9093 has another cluster id",
 		},
 		"the flag is lost": {changes(startController, removeFlag), kafkameta.EnableMigration, kafkameta.StopControllers, "FAIL: controller 11 lacks zookeeper.metadata"},
-		"a shared id":      {changes(startController, func(m *fakeMigration) { m.controller.id = 2 }), kafkameta.EnableMigration, kafkameta.StopControllers, "FAIL: broker 2 has the same id as a controller"},
+		"a shared id": {
+			changes(startController, func(m *fakeMigration) { m.controller.id = 2 }), kafkameta.EnableMigration, kafkameta.StopControllers,
+			"FAIL: broker 2 has the same id as a controller",
+		},
 		"another chroot": {
 			changes(startController, setConfig(fakeControllerAddress, "zookeeper.connect", "zk/kafka")), kafkameta.EnableMigration, kafkameta.StopControllers,
 			"FAIL: controller 11 has zookeeper.connect=zk/kafka",
@@ -180,7 +192,10 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 			changes(startController, func(m *fakeMigration) { m.restartWithoutJoining(1, kafkameta.ModeMigrating) }), kafkameta.EnableMigration, kafkameta.DisableMigration,
 			"FAIL: broker 1 runs with ZooKeeper, but the KRaft controller has no live registration",
 		},
-		"the controllers have crashed": {changes(startController, flag1, stopController), kafkameta.StartControllers, kafkameta.DisableMigration, "FAIL: broker 1 has the migration enabled, but nothing listens"},
+		"the controllers have crashed": {
+			changes(startController, flag1, stopController), kafkameta.StartControllers, kafkameta.DisableMigration,
+			"FAIL: broker 1 has the migration enabled, but nothing listens",
+		},
 		"a broker in an old assignment": {
 			changes(enableMigration, func(m *fakeMigration) {
 				m.assign([]int32{1, 2, 9}, []int32{1, 2})
@@ -209,7 +224,10 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 			changes(enterDualWrite, setOnBrokers("authorizer.class.name", zooKeeperAuthorizer)), kafkameta.Finalize, kafkameta.ReturnBroker,
 			"FAIL: broker 1 and broker 2 use KRaft, but with the authorizer",
 		},
-		"a controller would finalize": {changes(enterHybrid, removeFlag), kafkameta.MoveBroker, kafkameta.RestoreController, "FAIL: controller 11 lacks zookeeper.metadata.migration.enable=true, although"},
+		"a controller would finalize": {
+			changes(enterHybrid, removeFlag), kafkameta.MoveBroker, kafkameta.RestoreController,
+			"FAIL: controller 11 lacks zookeeper.metadata.migration.enable=true, although",
+		},
 		"the last broker is down": {
 			changes(enterHybrid, move1, (*fakeMigration).stopFollower), kafkameta.MoveBroker, kafkameta.ReturnBroker, "FAIL: the next step must wait for broker 2",
 		},
@@ -218,7 +236,10 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 		"a KRaft broker is down before a rollback": {
 			changes(enterHybrid, restart(2, kafkameta.ModeKRaft), (*fakeMigration).stopFollower), kafkameta.MoveBroker, kafkameta.ReturnBroker, "FAIL: the next step must wait for broker 2",
 		},
-		"both znodes are forgotten": {changes(enterHybrid, stopController), kafkameta.MoveBroker, kafkameta.DeleteZnodes, "FAIL: there is no active controller: /controller still names"},
+		"both znodes are forgotten": {
+			changes(enterHybrid, stopController), kafkameta.MoveBroker, kafkameta.DeleteZnodes,
+			"FAIL: there is no active controller: /controller still names",
+		},
 		"/controller is forgotten": {
 			changes(enterHybrid, stopController, omitControllers, func(m *fakeMigration) { delete(m.zooKeeper.data, "/migration") }), kafkameta.AwaitCopy, kafkameta.DeleteZnodes,
 			"FAIL: there is no active controller: /controller still names",

@@ -168,7 +168,8 @@ func (w *migrationWatcher) next(ctx context.Context, r *passData, o Options) mig
 	for position, check := range migrationChecks {
 		old, wasOpen := w.open[position]
 		found := check(view)
-		if found == nil && wasOpen && keepsAlarms && old.raisesAlarm(r.began, o) {
+		hasAlarmed := wasOpen && old.raisesAlarm(r.began, o)
+		if found == nil && hasAlarmed && keepsAlarms {
 			found = &old.problem
 		}
 		if found == nil || !view.isRelevant(found) {
@@ -208,7 +209,10 @@ func (p openProblem) counts(now time.Duration, o Options) bool {
 }
 
 func (p openProblem) raisesAlarm(now time.Duration, o Options) bool {
-	return (p.urgency == alarmsAtOnce && p.counts(now, o)) || (p.urgency == alarmsIfLasting && now-p.since >= o.MaxDelay)
+	if p.urgency == alarmsAtOnce {
+		return p.counts(now, o)
+	}
+	return p.urgency == alarmsIfLasting && now-p.since >= o.MaxDelay
 }
 
 func (s *migrationStatus) add(p openProblem, now time.Duration, o Options) {

@@ -210,7 +210,7 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 // comparison begins with a full pass.
 func (c *comparer) statusWithoutComparison(r *passData, migration migrationStatus) passStatus {
 	s := passStatus{at: r.ended, phase: r.phase, migration: migration, hazards: migration.hazards, openItems: c.last.openItems, unlisted: *c.unlisted}
-	if r.zooKeeper == nil && r.log == nil {
+	if r.zooKeeper == nil && r.log == nil && s.phase == PhaseHybrid { // the brokers' modes only look like that phase
 		s.phase = PhaseUnknown
 	}
 	s.openSymptoms = c.last.openSymptoms

@@ -106,8 +106,10 @@ func (r *passData) findPhaseWithoutLog(o Options) Phase {
 		return PhaseUnknown
 	}
 	hasOnlyKRaftBrokers := hasKRaftBroker && !r.members.hasZooKeeperBroker()
+	// One of the two znodes may have been deleted too early. KRaft brokers then show that the log still governs.
+	hasTakenOver := z.isClaimedByKRaft() && (z.isCopiedToLog() || hasKRaftBroker)
 	switch {
-	case z.isClaimedByKRaft() && (z.isCopiedToLog() || hasKRaftBroker), z.isCopiedToLog() && hasOnlyKRaftBrokers:
+	case hasTakenOver, z.isCopiedToLog() && hasOnlyKRaftBrokers:
 		return r.findPhaseAfterCopy()
 	case z.hasMigration && !z.isCopiedToLog() && !r.controllers.areAllAbsent():
 		return PhaseWaiting

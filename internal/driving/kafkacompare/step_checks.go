@@ -168,7 +168,8 @@ func (v *migrationView) findMissingControllers() *problem {
 		}
 	}
 	if missing != nil {
-		return blocker(withVerb(missing, "does", "do")+" not keep up with the metadata log", "The copy begins only when all voters have registered, and each later step needs the whole quorum.")
+		return blocker(withVerb(missing, "does", "do")+" not keep up with the metadata log",
+			"The copy begins only when all voters have registered, and each later step needs the whole quorum.")
 	}
 	isWithoutLeader := func(view controllerView) bool { return view.hasAnswered() || isRefused(view.err) }
 	hasNoLeader := len(v.controllers) > 0 && len(v.controllers.leaders()) == 0 && xslices.Count(v.controllers, isWithoutLeader) == len(v.controllers)
@@ -203,7 +204,8 @@ func (v *migrationView) findSharedIDs() *problem {
 	if len(shared) == 0 {
 		return nil
 	}
-	return blocker(shared.with("has", "have")+" the same id as a controller", "With KRaft, brokers and controllers share one range of ids. The controller needs another node.id, and must be formatted again.")
+	return blocker(shared.with("has", "have")+" the same id as a controller",
+		"With KRaft, brokers and controllers share one range of ids. The controller needs another node.id, and must be formatted again.")
 }
 
 // findOtherZooKeeper does not compare the servers' names, since one server may have several.
@@ -323,7 +325,8 @@ func (v *migrationView) findMissingBrokers() *problem {
 		sentences = append(sentences, m.Name+", which is not running, but "+v.describeNeedFor(m))
 	}
 	if v.phase.writesToBoth() {
-		return blocker("the next step must wait for "+strings.Join(sentences, "; and for "), "A broker must keep its id when it moves to KRaft. One that still uses ZooKeeper cannot return once the migration is finalized.")
+		return blocker("the next step must wait for "+strings.Join(sentences, "; and for "),
+			"A broker must keep its id when it moves to KRaft. One that still uses ZooKeeper cannot return once the migration is finalized.")
 	}
 	return blocker("the migration waits for "+strings.Join(sentences, "; and for "),
 		"The copy begins only when every broker in an assignment has registered with the migration enabled. A KRaft broker cannot start before the copy has ended.")
@@ -360,9 +363,11 @@ func (v *migrationView) findUnfinishedChanges() *problem {
 	switch {
 	case v.phase == PhaseFinalized:
 	case v.deletions != nil:
-		return blocker("the deletion of "+english.List(abbreviateNames(v.deletions))+" has not ended", "The copy leaves out a topic that is being deleted, even if its replicas still exist.")
+		return blocker("the deletion of "+english.List(abbreviateNames(v.deletions))+" has not ended",
+			"The copy leaves out a topic that is being deleted, even if its replicas still exist.")
 	case v.reassignments != nil:
-		return blocker("the reassignment of "+english.List(abbreviateNames(v.reassignments))+" has not ended", "Its new replicas are not in sync, and each step of a migration restarts a node.")
+		return blocker("the reassignment of "+english.List(abbreviateNames(v.reassignments))+" has not ended",
+			"Its new replicas are not in sync, and each step of a migration restarts a node.")
 	}
 	return nil
 }

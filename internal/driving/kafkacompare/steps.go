@@ -45,7 +45,8 @@ func (v *migrationView) hasNextStep() bool {
 func (v *migrationView) isRolledBack() bool {
 	z := v.zooKeeper
 	flagged := v.members.inMode(kafkameta.ModeMigrating)
-	if z == nil || len(flagged) == 0 || v.log != nil || v.phase != PhaseZooKeeper {
+	hasOnlyZooKeeper := z != nil && v.log == nil && v.phase == PhaseZooKeeper
+	if !hasOnlyZooKeeper || len(flagged) == 0 {
 		return false
 	}
 	isNewer := func(m member) bool { return z.registeredAt[m.id] > z.electedAt }
