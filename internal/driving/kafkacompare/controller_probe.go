@@ -23,6 +23,9 @@ import (
 //   - ListPartitionReassignments waits in the controller's queue of events, and only the active controller answers it.
 //   - DescribeUserScramCredentials makes a broker read one znode. A controller that cannot reach ZooKeeper never learns that
 //     its session has expired, so it still answers the first request.
+//
+// The second request has a price. Kafka reads ZooKeeper only in a request handler, which waits without a timeout. So during an
+// outage each watch occupies one handler. All watches ask the same broker, so that many of them can disable only that one.
 
 const (
 	// probeName is the topic and the user that the requests are about. Neither needs to exist.
