@@ -64,7 +64,7 @@ supports Kafka 2.1 to 4.x.
 
 ` + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
-			cli.ExitViolated:  "the copies disagree, a broker acts against them or hangs, there is not exactly one controller, or a migration is unsafe",
+			cli.ExitViolated:  "the copies disagree, a broker acts against them or hangs, there is not exactly one working controller, or the next step of a migration is unsafe",
 			cli.ExitUndecided: "undecided", cli.ExitFailed: "a login was refused, --zookeeper or --controllers cannot be used, or no broker answered at the start of --once or --time",
 		}),
 		Example: `  stalemate watch kafka --addr broker1:9092 --once
