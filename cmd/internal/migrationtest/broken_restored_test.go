@@ -1,6 +1,7 @@
 package migrationtest
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -98,9 +99,20 @@ func TestBrokenByARestoredZooKeeperThatRefusesTheBrokers(t *testing.T) {
 	c.createPartition("calm", controller.id)
 	c.saveData(c.zooKeeperServer, "new")
 
-	c.restoreZooKeeper("old")
+	c.kill(c.zooKeeperServer)
 	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
 	r.expectCauses(t, fmt.Sprintf("there is no working controller: broker %d gets no answer from ZooKeeper", controller.id))
+
+	c.restoreZooKeeper("old")
+	c.await("the end of the controller's session", func(context.Context) error {
+		exists, _, err := c.zooKeeper.Exists(fmt.Sprint(c.options.Chroot, "/brokers/ids/", controller.id))
+		if exists {
+			return errors.New("it is still registered")
+		}
+		return err
+	})
+	r = watchOnce(t, fail, c.viaBroker1(shortDelay)...)
+	r.expectCauses(t, fmt.Sprintf("there is no working controller: broker %d has lost its session with ZooKeeper", controller.id))
 	r.expectNoSafeRemedy(t)
 	c.produce(controller, "calm", kgo.AllISRAcks(), 1)
 	r = watchOnce(t, fail, c.viaBroker1(c.zooKeeperFlag(), shortDelay)...)

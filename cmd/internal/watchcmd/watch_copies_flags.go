@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -85,6 +84,11 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions, hasCli
 		ConnectBroker: func(address string) kafkacompare.Connection {
 			return kafka.NewReadConnection(brokers.Gate, address, brokers.Access, metadataRequestTimeout)
 		},
+		ConnectWithoutLogin: func(zooKeeperConnect string) func(context.Context) (kafkacompare.Session, error) {
+			return kafkacompare.ConnectTo(func(ctx context.Context) (*zookeeper.Inspector, error) {
+				return inspectWithoutLogin(ctx, brokers.Gate, zooKeeperConnect)
+			})
+		},
 	}
 	var err error
 	if hasZooKeeper {
@@ -113,21 +117,37 @@ func parseAddresses(flag string, texts []string) (addresses []string, err error)
 	return addresses, nil
 }
 
-// addZooKeeper parses --zookeeper, which has the syntax of Kafka's zookeeper.connect, and sets up
-// the connection in o.
+// parseZooKeeperServers returns the addresses in a text with the syntax of Kafka's zookeeper.connect.
+func parseZooKeeperServers(zooKeeperConnect string) ([]string, error) {
+	hosts, _, _ := strings.Cut(zooKeeperConnect, "/")
+	servers := strings.Split(hosts, ",")
+	for i, server := range servers {
+		if server != "" && !strings.Contains(server, ":") {
+			servers[i] += ":2181"
+		}
+	}
+	return parseAddresses("zookeeper", servers)
+}
+
+// inspectWithoutLogin is for a ZooKeeper that only a broker has named, which must get none of the user's secrets.
+func inspectWithoutLogin(ctx context.Context, gate *inflight.Gate, zooKeeperConnect string) (*zookeeper.Inspector, error) {
+	servers, err := parseZooKeeperServers(zooKeeperConnect)
+	if err != nil {
+		return nil, err
+	}
+	system := zookeeper.NewSystem()
+	system.Addresses = servers
+	system.Access = systems.Access{} // the default takes a password from the environment
+	return system.Inspect(ctx, gate)
+}
+
+// addZooKeeper parses --zookeeper, and sets up the connection in o.
 func (f *copyFlags) addZooKeeper(o *kafkacompare.Options, gate *inflight.Gate) (err error) {
 	if !(f.znodeRate >= 1) { // also refuses NaN
 		return errors.New("--compare-rate must be at least 1")
 	}
-	hosts, chroot, _ := strings.Cut(f.zooKeeperConnect, "/")
-	o.Chroot = strings.TrimSuffix(path.Clean("/"+chroot), "/")
-	servers := strings.Split(hosts, ",")
-	for i, server := range servers {
-		if server != "" && !strings.Contains(server, ":") {
-			servers[i] += ":2181" // as in zookeeper.connect
-		}
-	}
-	f.zooKeeper.Addresses, err = parseAddresses("zookeeper", servers)
+	o.Chroot = kafkacompare.ChrootOf(f.zooKeeperConnect)
+	f.zooKeeper.Addresses, err = parseZooKeeperServers(f.zooKeeperConnect)
 	if err != nil {
 		return err
 	}

@@ -17,25 +17,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Brokers go on naming a controller that has resigned, hangs, or has lost ZooKeeper. This file finds out whether it works,
-// with two requests that only read:
-//
-//   - ListPartitionReassignments waits in the controller's queue of events, and only the active controller answers it.
-//   - DescribeUserScramCredentials makes a broker read one znode. A controller that cannot reach ZooKeeper never learns that
-//     its session has expired, so it still answers the first request.
-//
-// The second request has a price. Kafka reads ZooKeeper only in a request handler, which waits without a timeout. So during an
-// outage each watch occupies one handler. All watches ask the same broker, so that many of them can disable only that one.
+// Brokers go on naming a controller that has resigned or hangs. This file finds out whether it works, with a request that
+// only reads: ListPartitionReassignments waits in the controller's queue of events, and only the active controller answers it.
 
 const (
 	// probeName is the topic and the user that the requests are about. Neither needs to exist.
 	probeName = coordinatorKeyPrefix + "probe"
 	// fieldController stands for both requests in the denials of a broker.
 	fieldController = "controller"
-
-	lostZooKeeperExplanation = "ZooKeeper is down, or refuses the brokers, as it does after a restore. The brokers may then have the only copy " +
-		"of the newest metadata, and a restart would discard it. Repeat this command only with --zookeeper, which shows that: " +
-		"without it, each new watch occupies one more request handler of this broker until ZooKeeper answers."
 )
 
 // controllerProbe is what the requests have shown. Its zero value means that nothing is known.
@@ -49,7 +38,7 @@ type controllerProbe struct {
 }
 
 // probeController needs the quorum of the pass. previousOffset is the highest offset that a broker had in the previous pass.
-func (r *passData) probeController(ctx context.Context, o Options, previousOffset int64) controllerProbe {
+func (r *passData) probeController(ctx context.Context, o Options, zooKeeper *zooKeeperProbe, previousOffset int64) controllerProbe {
 	if r.quorum != nil || r.brokers.hasKRaftBroker() {
 		return r.probeKRaftController(ctx, previousOffset)
 	}
@@ -66,11 +55,11 @@ func (r *passData) probeController(ctx context.Context, o Options, previousOffse
 	case len(brokers) > 0:
 		probe, witness = r.probeNamedControllers(ctx, o, brokers)
 	}
-	// ZooKeeper itself shows the controller's session, without occupying a broker's request handler.
+	// The comparison with ZooKeeper shows the controller's session too.
 	if probe.description == "" || probe.note != "" || o.ConnectZooKeeper != nil {
 		return probe
 	}
-	return probe.withZooKeeperOf(ctx, witness)
+	return zooKeeper.check(ctx, o, witness, probe)
 }
 
 // obeysZooKeeperController tells Kafka with ZooKeeper from other products, in which the named controller may mean nothing.
@@ -177,19 +166,6 @@ func withIdleController(broker *brokerSession, err error) controllerProbe {
 	return probe
 }
 
-// withZooKeeperOf returns the probe after a broker has been asked to read from ZooKeeper.
-func (p controllerProbe) withZooKeeperOf(ctx context.Context, broker *brokerSession) controllerProbe {
-	err := broker.probe(ctx, readUserFromZooKeeper)
-	if !errors.Is(err, errNoAnswerInTime) {
-		return p.withError("whether the controller reaches ZooKeeper", err)
-	}
-	name := broker.held.Name
-	probe := withoutController(name+" gets no answer from ZooKeeper", name)
-	probe.hazard.Explanation = lostZooKeeperExplanation
-	probe.hazard.hasJustBegun = !errors.Is(err, inflight.ErrHeldBack)
-	return probe
-}
-
 // withError returns the probe after the request for one check has ended with an error, which may be nil.
 func (p controllerProbe) withError(check string, err error) controllerProbe {
 	switch {
@@ -223,7 +199,7 @@ func namesOfBrokers(brokers []*brokerSession) []string {
 	return xslices.ConvertAll(brokers, func(b *brokerSession) string { return b.held.Name })
 }
 
-// probeRequest sends one of the two requests to a node.
+// probeRequest is listReassignments or readUserFromZooKeeper.
 type probeRequest func(context.Context, Connection, *kmsg.ApiVersionsResponse) error
 
 // probe sends a request, unless the broker has lately denied one. Both need the ACL Describe on the cluster.
@@ -266,29 +242,6 @@ func listReassignments(ctx context.Context, node Connection, supported *kmsg.Api
 		return errNotActive
 	}
 	return kerr.ErrorForCode(response.ErrorCode)
-}
-
-// readUserFromZooKeeper returns errNoAnswerInTime if the broker waits for ZooKeeper. No response has a password or a key.
-func readUserFromZooKeeper(ctx context.Context, broker Connection, supported *kmsg.ApiVersionsResponse) error {
-	if NewestVersion(supported, kmsg.DescribeUserSCRAMCredentials) < 0 {
-		return errUnsupported
-	}
-	request := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
-	request.Users = []kmsg.DescribeUserSCRAMCredentialsRequestUser{{Name: probeName}}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	response, err := request.RequestWith(ctx, broker)
-	switch {
-	case err != nil:
-		return explainProbeError(ctx, err)
-	case response.ErrorCode != 0:
-		return kerr.ErrorForCode(response.ErrorCode)
-	case len(response.Results) == 0:
-		return errLeftOut
-	case response.Results[0].ErrorCode == kerr.ResourceNotFound.Code:
-		return nil
-	}
-	return kerr.ErrorForCode(response.Results[0].ErrorCode)
 }
 
 func explainProbeError(ctx context.Context, err error) error {

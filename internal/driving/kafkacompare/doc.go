@@ -10,7 +10,8 @@
 //   - log_fetch.go follows the metadata log, and log_records.go, log_settings.go and log_waits.go apply its records.
 //   - brokers.go asks the brokers for their metadata, and broker_settings.go and coordinators.go for the rest of what they know.
 //   - replicas.go and roles.go ask what they do, identity.go finds out who answers, and registrations.go finds the fenced ones.
-//   - controller_probe.go asks whether the controller works, and listeners.go finds a broker that lacks a listener.
+//   - controller_probe.go asks whether the controller works, and zookeeper_probe.go whether it reaches ZooKeeper.
+//   - listeners.go finds a broker that lacks a listener.
 //   - reading.go puts these together, and members.go finds out which store each broker follows. phase.go decides which store
 //     governs, wrong_store.go finds the brokers that follow another one, and pass.go compares the copies if there are none.
 //   - coverage.go keeps the account of the checks, reasons.go says why one is unknown, and judgement.go what a pass may claim.

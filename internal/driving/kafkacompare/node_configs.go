@@ -3,7 +3,6 @@ package kafkacompare
 import (
 	"context"
 	"errors"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,12 +65,6 @@ func newNodeConfig(configs []kmsg.DescribeConfigsResponseResourceConfig) *nodeCo
 		voters:                  valueOf("controller.quorum.voters"),
 		logFolders:              len(strings.Split(valueOf("log.dirs"), ",")),
 	}
-}
-
-// chroot returns the path in zookeeper.connect, in the form of Options.Chroot.
-func (c *nodeConfig) chroot() string {
-	_, chroot, _ := strings.Cut(c.zooKeeperConnect, "/")
-	return strings.TrimSuffix(path.Clean("/"+chroot), "/")
 }
 
 // voterIDs returns the sorted ids in a text such as 1@host:9093,2@other:9093.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net"
+	"path"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -30,6 +32,8 @@ type Options struct {
 	// ConnectZooKeeper is nil if ZooKeeper is not compared. Chroot is the path below which Kafka keeps its znodes, or "".
 	ConnectZooKeeper func(context.Context) (Session, error)
 	Chroot           string
+	// ConnectWithoutLogin, unless it is nil, returns a function like ConnectZooKeeper for the value of a broker's zookeeper.connect.
+	ConnectWithoutLogin func(zooKeeperConnect string) func(context.Context) (Session, error)
 	// ZnodeRate is the maximum number of requests to ZooKeeper per second.
 	ZnodeRate float64
 
@@ -45,6 +49,12 @@ type Options struct {
 	Interval time.Duration
 	// MaxDelay is how long a difference may last before it raises an alarm.
 	MaxDelay time.Duration
+}
+
+// ChrootOf returns the path in a value of zookeeper.connect, in the form of Options.Chroot.
+func ChrootOf(zooKeeperConnect string) string {
+	_, chroot, _ := strings.Cut(zooKeeperConnect, "/")
+	return strings.TrimSuffix(path.Clean("/"+chroot), "/")
 }
 
 func (o Options) isRun() bool { return o.OwnTopics != nil }

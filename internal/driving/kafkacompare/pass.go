@@ -162,7 +162,7 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 // examine is the second half of a pass. Beyond comparing the copies, it examines the controller and what is stuck.
 func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	r.readQuorum(ctx)
-	r.probe = r.probeController(ctx, c.options, c.hazardWatcher.brokerOffset)
+	r.probe = r.probeController(ctx, c.options, &c.zooKeeperProbe, c.hazardWatcher.brokerOffset)
 	if c.log != nil && r.quorum != nil {
 		c.controllers.namedByBrokers = r.quorum.leaderAddresses
 	}

@@ -19,6 +19,8 @@ type copyReaders struct {
 	controllers *controllerFinder
 	log         *logReader
 	brokers     *brokerReader
+	// zooKeeperProbe is used only if zooKeeper is nil.
+	zooKeeperProbe zooKeeperProbe
 	// unlisted stays empty at the end of a run, which knows all its brokers.
 	unlisted *unlistedBrokers
 	// duplicates are those of the previous pass.
@@ -75,6 +77,7 @@ func newReaders(o Options) *copyReaders {
 
 func (r *copyReaders) close() {
 	r.brokers.closeAllBut(nil)
+	r.zooKeeperProbe.close()
 	r.closeZooKeeper()
 	r.closeLog()
 }

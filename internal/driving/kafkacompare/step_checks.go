@@ -216,7 +216,7 @@ func (v *migrationView) findOtherZooKeeper() *problem {
 	}
 	for _, node := range v.controllerNodes {
 		usesZooKeeper := node.hasFlag && node.config != nil && node.config.zooKeeperConnect != ""
-		if usesZooKeeper && node.config.chroot() != v.options.Chroot {
+		if usesZooKeeper && ChrootOf(node.config.zooKeeperConnect) != v.options.Chroot {
 			return blocker(fmt.Sprintf("%s has zookeeper.connect=%s, but the cluster's znodes are below %s/", node.name, node.config.zooKeeperConnect, v.options.Chroot), danger)
 		}
 	}

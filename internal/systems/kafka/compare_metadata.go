@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -101,8 +100,7 @@ func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot s
 		}
 		servers = append(servers, server)
 	}
-	_, chroot, _ = strings.Cut(config["zookeeper.connect"], "/")
-	return servers, strings.TrimSuffix(path.Clean("/"+chroot), "/"), nil
+	return servers, kafkacompare.ChrootOf(config["zookeeper.connect"]), nil
 }
 
 // CompareMetadata compares the brokers with each other, and with the metadata log if the
