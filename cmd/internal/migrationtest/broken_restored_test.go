@@ -96,7 +96,9 @@ func TestBrokenByARestoredZooKeeperThatRefusesTheBrokers(t *testing.T) {
 		c.startZooKeeper()
 	}
 	controller := c.broker(c.zooKeeperController())
-	c.createPartition("calm", controller.id)
+	// A broker reads a new replica's config from ZooKeeper, and so learns of the newest transaction.
+	c.createPartition("calm", controller.id, controller.id%brokerCount+1, (controller.id+1)%brokerCount+1)
+	c.produce(controller, "calm", kgo.AllISRAcks(), 1)
 	c.saveData(c.zooKeeperServer, "new")
 
 	c.kill(c.zooKeeperServer)

@@ -23,8 +23,7 @@ const (
 type fakeMigration struct {
 	*fakeCluster
 	// configs has the static configs of each node by its address.
-	configs           map[string]map[string]string
-	controllerHasFlag bool
+	configs map[string]map[string]string
 	// writesToZooKeeper makes the controller keep /migration up to date. cutOff has the KRaft brokers that do not follow it.
 	writesToZooKeeper bool
 	cutOff            map[int32]bool
@@ -87,7 +86,6 @@ func (c migratingController) Close() error { return nil }
 func (c migratingController) Versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
 	response, err := c.controller.Versions(ctx)
 	if err == nil {
-		response.ZkMigrationReady = c.controllerHasFlag
 		response.ApiKeys = append(response.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.DescribeConfigs.Int16(), MaxVersion: 4})
 		response.FinalizedFeatures = []kmsg.ApiVersionsResponseFinalizedFeature{{Name: "metadata.version", MaxVersionLevel: 21}}
 	}
@@ -109,7 +107,7 @@ func (m *fakeMigration) broker(id int32) *fakeBroker { return m.brokers[brokerAd
 // startController starts a controller with a new log.
 func (m *fakeMigration) startController(hasFlag bool) {
 	m.controller = &fakeController{t: m.t, id: fakeControllerID, epoch: 1, voters: map[int32][2]time.Duration{fakeControllerID: {}}}
-	m.controllerHasFlag = hasFlag
+	m.controller.hasFlag = hasFlag
 	m.controller.commit(featureLevelRecord, nil)
 	if hasFlag {
 		m.setState(preMigration)
@@ -209,7 +207,7 @@ func (m *fakeMigration) enterDualWrite() {
 }
 
 func (m *fakeMigration) finalize() {
-	m.controllerHasFlag = false
+	m.controller.hasFlag = false
 	m.writesToZooKeeper = false
 	m.setState(postMigration)
 }

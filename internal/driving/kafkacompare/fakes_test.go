@@ -87,6 +87,8 @@ type fakeController struct {
 	voters         map[int32][2]time.Duration
 	mayNotDescribe bool
 	isDown         bool
+	// hasFlag means that it runs with the migration enabled.
+	hasFlag bool
 	// isBlocked stops the thread that serves all requests but Raft's own.
 	isBlocked bool
 	// observers are the nodes that fetch the log without a vote.
@@ -104,7 +106,7 @@ func (c *fakeController) Versions(context.Context) (*kmsg.ApiVersionsResponse, e
 	if c.voters != nil {
 		keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.DescribeQuorum.Int16(), MaxVersion: 2})
 	}
-	return &kmsg.ApiVersionsResponse{ApiKeys: keys}, nil
+	return &kmsg.ApiVersionsResponse{ApiKeys: keys, ZkMigrationReady: c.hasFlag}, nil
 }
 
 func (c *fakeController) Request(_ context.Context, request kmsg.Request) (kmsg.Response, error) {

@@ -137,6 +137,7 @@ func loadRecording(t *testing.T, dir string) *fakeCluster {
 		}
 		last := records[len(records)-1]
 		c.controller = &fakeController{t: t, epoch: last.LeaderEpoch, batches: batches, highWatermark: last.Offset + 1, voters: map[int32][2]time.Duration{0: {}}}
+		c.controller.hasFlag = true
 	}
 	var controller struct {
 		ID int32 `json:"brokerid"`

@@ -26,7 +26,7 @@ var (
 
 func startController(m *fakeMigration)      { m.startController(true) }
 func startEmptyController(m *fakeMigration) { m.startController(false) }
-func removeFlag(m *fakeMigration)           { m.controllerHasFlag = false }
+func removeFlag(m *fakeMigration)           { m.controller.hasFlag = false }
 func omitZooKeeper(m *fakeMigration)        { m.lacksZooKeeperFlag = true }
 func omitControllers(m *fakeMigration)      { m.lacksControllersFlag = true }
 
@@ -133,7 +133,7 @@ func TestTheNextStepAndWhatBlocksIt(t *testing.T) {
 		"half moved":             {changes(enterHybrid, move1), kafkameta.MoveBroker, kafkameta.ReturnBroker, "PASS"},
 		"dual write":             {changes(enterDualWrite), kafkameta.Finalize, kafkameta.ReturnBroker, "PASS"},
 		"finalized":              {changes(enterDualWrite, finalize), kafkameta.RetireZooKeeper, "", "PASS"},
-		"partly finalized":       {changes(enterDualWrite, finalize, func(m *fakeMigration) { m.controllerHasFlag = true }), kafkameta.Finalize, "", "PASS"},
+		"partly finalized":       {changes(enterDualWrite, finalize, func(m *fakeMigration) { m.controller.hasFlag = true }), kafkameta.Finalize, "", "PASS"},
 		"ZooKeeper is retired":   {changes(enterDualWrite, finalize, func(m *fakeMigration) { m.zooKeeper.isDown = true }), "", "", "PASS"},
 		"rolled back":            {changes(enterHybrid, stopController, deleteZnodes), kafkameta.DisableMigration, "", "PASS"},
 		"a plain cluster":        {changes(omitZooKeeper, omitControllers), "", "", "PASS"},

@@ -241,7 +241,8 @@ func describeUncheckedBehaviour(s *passStatus) (texts []string) {
 	if s.usesKRaft && !s.unlisted.areKnown {
 		texts = append(texts, "fenced brokers that are not in --addr; finding them needs Kafka 4.0, or --controllers and no proxy")
 	}
-	if s.controller == "" {
+	hasFoundDefect := s.hasHazard(NoActiveController) || s.hasHazard(SeveralActiveControllers)
+	if s.controller == "" && !hasFoundDefect {
 		texts = append(texts, "whether there is exactly one active controller")
 	}
 	for _, address := range s.unreadControllers {
