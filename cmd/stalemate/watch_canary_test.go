@@ -117,6 +117,8 @@ func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
 				t.Fatal(err)
 			}
 			w.await("resolved silent " + addresses[last])
+			// That event concerns only the paths that had failed twice. A pass needs the node's answer on each path.
+			time.Sleep(3 * time.Second)
 			w.stop()
 		})
 	}

@@ -50,9 +50,9 @@ func (r *WatchResult) judgeStep() string {
 		return "is safe"
 	case verdicts.Violated:
 		return "is blocked" + reasons
-	default:
-		return "is not known to be safe" + reasons
+	case verdicts.Undecided:
 	}
+	return "is not known to be safe" + reasons
 }
 
 // BrokerTable returns the brokers with their modes. Brokers in the same state share a row, so the table stays small.

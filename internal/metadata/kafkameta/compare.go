@@ -60,6 +60,8 @@ type Result struct {
 
 	// cleared has the copies that were seen not to deviate on a watched item.
 	cleared map[deviationKey]bool
+	// informed has the brokers whose metadata agrees with the assignment against which a watched item of a replica was checked.
+	informed map[deviationKey]bool
 }
 
 var partitionFields = []Field{FieldLeader, FieldReplicas, FieldISR}
@@ -88,6 +90,7 @@ func Compare(o Observation) Result {
 	c.result.Compared = map[Field]int{}
 	c.result.Unknown = map[CheckGroup]UnknownChecks{}
 	c.result.cleared = map[deviationKey]bool{}
+	c.result.informed = map[deviationKey]bool{}
 	// sameTopic has, for each topic, the copies whose configs of it can be compared.
 	sameTopic := map[string][]*Copy{}
 	for name := range keysOfAll(o.Copies, func(held *Copy) map[string]*Topic { return held.Topics }) {

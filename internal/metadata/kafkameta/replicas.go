@@ -184,9 +184,12 @@ func answeredCheck(value string, isRight bool) replicaCheck {
 }
 
 // checkEachBroker makes the check of one item for each broker, accounts for all outcomes, and reports whether none differs.
-func (c *comparison) checkEachBroker(d Difference, brokers []*Copy, check func(*Copy) replicaCheck) bool {
+func (c *comparison) checkEachBroker(assigned assignment, d Difference, brokers []*Copy, check func(*Copy) replicaCheck) bool {
 	c.noteCleared(d.Item, d.Reference)
 	for _, held := range brokers {
+		if c.watched[d.Item] && !assigned.hasMisinformed(held) {
+			c.result.informed[deviationKey{d.Item, held.Source}] = true
+		}
 		outcome := check(held)
 		cell := Cell{held.Source, outcome.value}
 		if cell.Value != "" {
@@ -220,7 +223,7 @@ func (c *comparison) compareTopicIDs(assigned assignment, brokers []*Copy) bool 
 	if assigned.topic.hasID() {
 		id = assigned.topic.ID
 	}
-	return c.checkEachBroker(assigned.newDifference(FieldReplicaTopicID, id), brokers, func(held *Copy) replicaCheck {
+	return c.checkEachBroker(assigned, assigned.newDifference(FieldReplicaTopicID, id), brokers, func(held *Copy) replicaCheck {
 		isSame, isKnown := held.Replicas.HasSameTopicID[assigned.PartitionName]
 		switch {
 		case !assigned.isOn(held):
@@ -245,7 +248,7 @@ func (c *comparison) compareActingLeaders(assigned assignment, brokers []*Copy, 
 	electionIsUnknown := slices.ContainsFunc(brokers, func(held *Copy) bool {
 		return isElected(held) && assigned.hasMisinformed(held) && !held.Replicas.Leads[assigned.PartitionName]
 	})
-	c.checkEachBroker(assigned.newDifference(FieldActingLeader, expected), brokers, func(held *Copy) replicaCheck {
+	c.checkEachBroker(assigned, assigned.newDifference(FieldActingLeader, expected), brokers, func(held *Copy) replicaCheck {
 		isLeader, isKnown := held.Replicas.Leads[assigned.PartitionName]
 		isKnown = isKnown || held.Replicas.lacksLog(assigned.PartitionName)
 		if isElected(held) && isLeader && idsAgree {
@@ -272,7 +275,7 @@ func (c *comparison) compareLogs(assigned assignment, brokers []*Copy) {
 	if assigned.state != nil {
 		expected = "on " + formatBrokerSet(assigned.state.Replicas)
 	}
-	c.checkEachBroker(assigned.newDifference(FieldReplicaLog, expected), brokers, func(held *Copy) replicaCheck {
+	c.checkEachBroker(assigned, assigned.newDifference(FieldReplicaLog, expected), brokers, func(held *Copy) replicaCheck {
 		_, hasLog := held.Replicas.LogSizes[assigned.PartitionName]
 		isStray := hasLog && !assigned.isOn(held)
 		usesZooKeeper := held.NextOffset == 0
@@ -300,7 +303,7 @@ func (c *comparison) compareISR(assigned assignment, brokers []*Copy, leader *Co
 		d.Leader = leader.Source
 		leaderEnd, hasLeaderEnd = leader.Replicas.EndOffsets[assigned.PartitionName]
 	}
-	c.checkEachBroker(d, brokers, func(held *Copy) replicaCheck {
+	c.checkEachBroker(assigned, d, brokers, func(held *Copy) replicaCheck {
 		end, isKnown := held.Replicas.EndOffsets[assigned.PartitionName]
 		switch {
 		case !assigned.isOn(held):
@@ -323,7 +326,7 @@ func (c *comparison) compareISR(assigned assignment, brokers []*Copy, leader *Co
 
 // compareCoordinator checks the elected leader of a partition of an internal topic, once that broker is seen to lead.
 func (c *comparison) compareCoordinator(field Field, assigned assignment, brokers []*Copy, leader *Copy) {
-	c.checkEachBroker(assigned.newDifference(field, string(CoordinatorWorks)), brokers, func(held *Copy) replicaCheck {
+	c.checkEachBroker(assigned, assigned.newDifference(field, string(CoordinatorWorks)), brokers, func(held *Copy) replicaCheck {
 		state, isKnown := held.Replicas.Coordinators[assigned.PartitionName]
 		switch {
 		case assigned.state == nil || assigned.state.Leader != held.Replicas.Broker:

@@ -113,7 +113,9 @@ func isOver(key deviationKey, reference Source, o *Observation, result *Result) 
 		return !slices.Contains(o.Unread, source) && !slices.ContainsFunc(o.Copies, func(held *Copy) bool { return held.Source == source })
 	}
 	isCleared := func(source Source) bool { return result.cleared[deviationKey{key.item, source}] }
-	hasWitness := isCleared(reference) || hasLeft(reference) || (o.Authority != nil && isCleared(o.Authority.Source))
+	// A broker that was the reference for an assignment vouches only with its metadata. It may have no role that can be checked.
+	referenceAgrees := isCleared(reference) || result.informed[deviationKey{key.item, reference}]
+	hasWitness := referenceAgrees || hasLeft(reference) || (o.Authority != nil && isCleared(o.Authority.Source))
 	return hasLeft(key.source) || (isCleared(key.source) && hasWitness)
 }
 

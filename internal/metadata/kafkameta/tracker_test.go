@@ -103,3 +103,28 @@ func TestABrokerWaitsForZooKeeperDuringAMigration(t *testing.T) {
 		}
 	}
 }
+
+// Broker 0 has no replica, and is never asked about its role. Only its metadata shows that broker 2 was deposed.
+func TestADeposedLeaderRecoversAlthoughItsWitnessHasNoRole(t *testing.T) {
+	name := PartitionName{Topic: "orders"}
+	observe := func(isDeposed bool) Observation {
+		copies := []*Copy{healthyCopy(Broker, "broker 0"), healthyCopy(Broker, "broker 1"), healthyCopy(Broker, "broker 2")}
+		copies[0].Replicas = &Replicas{Broker: 0}
+		copies[1].Replicas = &Replicas{Broker: 1, Leads: map[PartitionName]bool{name: true}}
+		copies[2].Replicas = &Replicas{Broker: 2, Leads: map[PartitionName]bool{name: isDeposed}}
+		if isDeposed {
+			orders(copies[2]).Leader = 2
+			orders(copies[2]).LeaderEpoch = 3
+		}
+		return Observation{Copies: copies, ComparesReplicas: func(string) bool { return true }}
+	}
+	tracker := Tracker{MaxDelay: time.Second}
+	tracker.Next(observe(true), 0, 0)
+	if _, isOpen := tracker.OpenItems()[Item{Field: FieldActingLeader, Topic: "orders"}]; !isOpen {
+		t.Fatal("the deposed leader was not noticed")
+	}
+	tracker.Next(observe(false), time.Second, time.Second)
+	if open := tracker.OpenItems(); len(open) > 0 {
+		t.Errorf("these items are still open: %v", open)
+	}
+}
