@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/known"
 )
 
-// This file fits last-replica to a topic that is like one of the user's. settings are those of the run, with the inherited ones.
+// This file adapts the trouble last-replica to the topic that --like-topic has copied. The parameter settings has the run's
+// settings, including the copied ones.
 
 // CheckTopic returns an error if the trouble cannot test the run's topic.
 func (t Trouble) CheckTopic(settings map[string]string) error {

@@ -78,7 +78,8 @@ func (t *statusTracker) next(o observation) (s *status, changes statusChanges) {
 	s = &status{observation: o, alarms: t.alarms.snapshot()}
 	s.awaitsAlarm = len(o.pending) > 0 || len(t.alarms.waitingSince) > 0
 	isClear := len(o.obstacles) == 0 && len(o.pending) == 0
-	s.hasSeenEverything = t.last.hasSeenEverything || (isClear && o.isSettled && !s.awaitsAlarm)
+	seesEverything := isClear && o.isSettled && !s.awaitsAlarm
+	s.hasSeenEverything = t.last.hasSeenEverything || seesEverything
 	switch {
 	case len(o.causes) > 0 || len(s.alarms) > 0:
 		s.answer = verdicts.Violated

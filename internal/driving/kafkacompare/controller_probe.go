@@ -192,7 +192,8 @@ func withSeveralControllers(text string, nodes []string) controllerProbe {
 
 func (r *passData) showsWhetherControllerWorks() bool {
 	hasMovedToKRaft := r.phase.writesToBoth() && !r.brokers.hasKRaftBroker()
-	return r.probe.hazard != nil || r.probe.description != "" || r.brokersAdvance || hasMovedToKRaft
+	probeHasResult := r.probe.hazard != nil || r.probe.description != ""
+	return probeHasResult || r.brokersAdvance || hasMovedToKRaft
 }
 
 func namesOfBrokers(brokers []*brokerSession) []string {

@@ -94,7 +94,8 @@ func (h *history) describeChanges(s *passStatus) (lines []string) {
 		lines = append(lines, gaps...)
 	}
 	isComplete := gaps == nil && !s.needsFullPass
-	if (h.previous == nil || (isComplete && !h.wasComplete)) && len(s.copies) > 1 {
+	hasBecomeComplete := isComplete && !h.wasComplete
+	if (h.previous == nil || hasBecomeComplete) && len(s.copies) > 1 {
 		lines = append(lines, "comparing "+kafkameta.NameCopies(s.copies))
 	}
 	h.wasComplete = isComplete || (gaps == nil && h.wasComplete)
@@ -122,7 +123,8 @@ func (h *history) describeStuck(s *passStatus) (lines []string) {
 	for _, kind := range stuckKinds {
 		h.announced[kind] = max(h.announced[kind], counts[kind])
 		// Only a full pass that has read every node shows that nothing is left.
-		if h.announced[kind] > 0 && !remaining[kind] && s.isFull && !s.isIncomplete() {
+		isOver := !remaining[kind] && s.isFull && !s.isIncomplete()
+		if h.announced[kind] > 0 && isOver {
 			lines = append(lines, stuckSentences[kind].over)
 			h.announced[kind] = 0
 		}

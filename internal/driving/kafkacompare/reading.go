@@ -23,10 +23,9 @@ type copyReaders struct {
 	zooKeeperProbe zooKeeperProbe
 	// unlisted stays empty at the end of a run, which knows all its brokers.
 	unlisted *unlistedBrokers
-	// duplicates are those of the previous pass.
+	// duplicates and outsiders are what the previous pass has found.
 	duplicates []duplicate
-	// outsiders are those of the previous pass too.
-	outsiders []outsider
+	outsiders  []outsider
 	// isZooKeeperRetired means that ZooKeeper has failed to answer after the migration was finalized.
 	isZooKeeperRetired bool
 }

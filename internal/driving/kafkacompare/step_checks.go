@@ -35,7 +35,7 @@ func blocker(text, explanation string) *problem {
 // awaitsCopy reports whether controllers are ready to begin a migration, as far as their log shows.
 func (v *migrationView) awaitsCopy() bool { return v.log != nil && v.log.migration == preMigration }
 
-// hasUsableQuorum reports whether the controllers are those of a migration that can go on.
+// hasUsableQuorum reports whether the controllers wait to copy the metadata, or have copied it and still write to ZooKeeper.
 func (v *migrationView) hasUsableQuorum() bool {
 	return v.awaitsCopy() || (v.log != nil && v.phase.writesToBoth())
 }

@@ -78,17 +78,18 @@ func restartStep(kind kafkameta.StepKind, node, how string) kafkameta.Step {
 
 // findNextStep returns zero if the guide has no step for this state.
 func (v *migrationView) findNextStep() kafkameta.Step {
+	const withoutMigration = "without " + migrationFlag + " and zookeeper.connect"
 	flaggedControllers := v.controllersWithFlag(true)
 	switch {
 	case v.phase == PhaseFinalized && flaggedControllers == nil:
 		return kafkameta.Step{Kind: kafkameta.RetireZooKeeper, Text: "shut down ZooKeeper, if nothing else uses it"}
 	case v.phase == PhaseFinalized:
-		return restartStep(kafkameta.Finalize, flaggedControllers[0], "without "+migrationFlag+" and zookeeper.connect")
+		return restartStep(kafkameta.Finalize, flaggedControllers[0], withoutMigration)
 	case v.phase == PhaseDualWrite:
-		step := restartStep(kafkameta.Finalize, "the controllers", "one at a time without "+migrationFlag+" and zookeeper.connect")
+		step := restartStep(kafkameta.Finalize, "the controllers", "one at a time "+withoutMigration)
 		step.Node = ""
 		if flaggedControllers != nil {
-			step = restartStep(kafkameta.Finalize, flaggedControllers[0], "without "+migrationFlag+" and zookeeper.connect")
+			step = restartStep(kafkameta.Finalize, flaggedControllers[0], withoutMigration)
 		}
 		step.Text = "finalize the migration, which cannot be undone: " + step.Text
 		return step

@@ -107,7 +107,8 @@ func addToGroup(groups [][]Difference, d Difference) [][]Difference {
 	position := slices.IndexFunc(groups, func(group []Difference) bool {
 		first := &group[0]
 		isSameWay := !d.Item.Field.isOfReplica() || first.ValueIn(first.Differing[0]) == d.ValueIn(d.Differing[0])
-		isSameKind := !d.isOfBehaviour() || (first.Item.Field == d.Item.Field && first.IsIgnored == d.IsIgnored && isSameWay)
+		isSameBehaviour := first.Item.Field == d.Item.Field && first.IsIgnored == d.IsIgnored && isSameWay
+		isSameKind := !d.isOfBehaviour() || isSameBehaviour
 		return isSameKind && first.Class == d.Class && first.Reference == d.Reference && slices.Equal(first.Differing, d.Differing)
 	})
 	if position < 0 {

@@ -115,7 +115,8 @@ func isOver(key deviationKey, reference Source, o *Observation, result *Result) 
 	isCleared := func(source Source) bool { return result.cleared[deviationKey{key.item, source}] }
 	// A broker that was the reference for an assignment vouches only with its metadata. It may have no role that can be checked.
 	referenceAgrees := isCleared(reference) || result.informed[deviationKey{key.item, reference}]
-	hasWitness := referenceAgrees || hasLeft(reference) || (o.Authority != nil && isCleared(o.Authority.Source))
+	authorityAgrees := o.Authority != nil && isCleared(o.Authority.Source)
+	hasWitness := referenceAgrees || hasLeft(reference) || authorityAgrees
 	return hasLeft(key.source) || (isCleared(key.source) && hasWitness)
 }
 
