@@ -65,3 +65,9 @@ func isContending(text string) bool {
 	contending := strings.Fields("wait waiting try trying attempt attempting retry retrying acquiring campaign campaigning restart restarted")
 	return lexicon.MayBeFailure(text) || hasAnyWord(text, contending)
 }
+
+// The folded names of the fields with a fencing token, and with the length or the end of a lease.
+var (
+	tokenNames = []string{"token", "fencingtoken", "fence"}
+	leaseNames = []string{"ttl"}
+)

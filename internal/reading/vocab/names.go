@@ -48,6 +48,8 @@ var Roles = map[string][]string{
 	"path":     {"path"},
 	"version":  {"version"},
 	"revision": {},
+	"token":    tokenNames,
+	"lease":    leaseNames,
 }
 
 // StateNames are the folded names of fields that hold the role only if their values are words for one.

@@ -1,0 +1,77 @@
+// Package gaps lists the facts that a reader supplies by itself if no field has them. For example, an increment without
+// an amount adds 1.
+//
+// One rule applies to all of them. If a reader supplies a fact while the file has an unused field of a fitting type, the
+// history is checked with the default and with that field. If the answers differ, the user is asked. The name of the
+// field does not matter, and only its values can rule it out.
+package gaps
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+)
+
+// A Fact is something that a check needs to know, and that a file may leave out.
+type Fact struct {
+	// Name is what messages call the fact, as in "the amount".
+	Name string
+	// Role is the role of a field that has the fact, as --field takes it.
+	Role string
+	fits func(histories.Value) bool
+}
+
+// The facts, each with its default. An outcome is a further one, for which package suspects also offers the meaning of
+// each value.
+var (
+	// Order is by default the order of the lines.
+	Order = Fact{"the time", "time", isTime}
+	// Amount is by default 1.
+	Amount = Fact{"the amount", "value", cell.IsNumber}
+	// Node is by default unknown, so that each answer may come from another node.
+	Node = Fact{"the node that answered", "node", isName}
+	// NodeRole is by default unknown.
+	NodeRole = Fact{"the role of the node", "role", isRole}
+	// Term is by default concluded from the order in which nodes answer as leader.
+	Term = Fact{"the term", "epoch", isCount}
+	// Token is by default greater than all earlier tokens of its lock.
+	Token = Fact{"the fencing token", "token", isCount}
+	// Lease by default never runs out.
+	Lease = Fact{"the lease", "lease", isDurationOrTime}
+)
+
+// Fits reports whether a field has some values, and all are of the fact's type.
+func (f Fact) Fits(values []histories.Value) bool {
+	return len(values) > 0 && !slices.ContainsFunc(values, func(v histories.Value) bool { return !f.fits(v) })
+}
+
+// Choice returns the interpretation in which a field has the fact.
+func (f Fact) Choice(field string) mapping.Choice {
+	return mapping.WithRole("it is "+f.Name, f.Role, field)
+}
+
+func isTime(v histories.Value) bool {
+	at, err := cell.ParseStamp(v, 0)
+	return err == nil && at.Known
+}
+
+func isDurationOrTime(v histories.Value) bool {
+	length, err := cell.ParseDuration(v)
+	return (err == nil && length.Known) || isTime(v)
+}
+
+func isCount(v histories.Value) bool {
+	n, isInt := v.AsInt()
+	return isInt && n >= 0
+}
+
+func isName(v histories.Value) bool {
+	_, isText := v.Name()
+	return cell.IsNumber(v) || (isText && !cell.IsFlag(v) && !cell.IsRoleWord(v))
+}
+
+func isRole(v histories.Value) bool {
+	return cell.StateOfWord(v) != histories.UnknownRole
+}
