@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -8,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -15,6 +18,9 @@ import (
 // Choose returns the requested specification, or the one that the functions of the
 // history suggest.
 func Choose(h *histories.History, asked *Descriptor) (*Descriptor, error) {
+	if err := errIfCounterIsWritten(h, asked); err != nil {
+		return nil, err
+	}
 	if slices.Contains(h.Functions, functions.AddAndGet.Name()) && (asked == nil || asked == Counter) {
 		return Counter.withSums, nil
 	}
@@ -55,6 +61,29 @@ func Choose(h *histories.History, asked *Descriptor) (*Descriptor, error) {
 		return addModel(h), nil
 	}
 	return Register, nil
+}
+
+// errIfCounterIsWritten refuses a history with both writes and additions, such as Redis's SET and INCR.
+func errIfCounterIsWritten(h *histories.History, asked *Descriptor) error {
+	sums := slices.Index(h.Functions, functions.AddAndGet.Name())
+	isAddition := func(op histories.Operation) bool { return op.F == histories.Add || int(op.F) == sums }
+	isWrite := func(op histories.Operation) bool { return op.F == histories.Write }
+	firstAddition := slices.IndexFunc(h.Operations, isAddition)
+	if firstAddition < 0 || !slices.ContainsFunc(h.Operations, isWrite) || (asked != nil && asked.IsUserDefined) {
+		return nil
+	}
+	const refusal = "stalemate cannot check writes and additions in one history, since no model has both"
+	write := &h.Operations[slices.IndexFunc(h.Operations, isWrite)]
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		setsStart := op.Argument == write.Argument && op.Outcome == histories.Happened && op.Precedes(&h.Operations[firstAddition])
+		if isWrite(*op) && !setsStart {
+			return errors.New(refusal)
+		}
+	}
+	word := cmp.Or(h.OriginOf(write).Function, functions.Write.Name())
+	return fmt.Errorf("%s; the writes only set the start, so leave them out with --function %s --initial %s",
+		refusal, shell.Word(word+"=none"), shell.Word(h.Data.Unpack(write.Argument).EDN()))
 }
 
 // ChooseForTransactions finds out from the steps of a history's transactions what they

@@ -50,6 +50,9 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	default: // the verdict already says that it is undecided, and why
 		r.Remark(readingsUncheckedText)
 	}
+	if agreement.Unproven != nil {
+		r = judgeReading(*agreement.Unproven)
+	}
 	if r.Err != nil && read.FunctionAdvice != "" && o.Check.Model == (checker.Model{}) {
 		return Failed(s.Name, fmt.Errorf("%w; %s", r.Err, read.FunctionAdvice))
 	}

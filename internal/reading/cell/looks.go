@@ -167,6 +167,9 @@ func WithoutReadResults(v histories.Value) histories.Value {
 // IsSteps reports whether a value is the steps of a transaction.
 func IsSteps(v histories.Value) bool { return !WithoutReadResults(v).IsNil() }
 
+// MayBeSteps is like IsSteps, but also accepts steps that are objects.
+func MayBeSteps(v histories.Value) bool { return IsSteps(v) || IsListOfObjects(v) }
+
 // AreFlags reports whether some values are flags, and the others are empty.
 func AreFlags(values []histories.Value) bool {
 	return slices.ContainsFunc(values, IsFlag) && !slices.ContainsFunc(values, func(v histories.Value) bool { return !IsFlagOrEmpty(v) })

@@ -151,7 +151,8 @@ func (f *file) addRecord(rec split.Record) error {
 			return nil
 		}
 	}
-	if f.layout != nil && !f.cols.HasRequestInUsualPlace(rec) && f.skipsRemark(rec) {
+	mayBeRemark := f.layout == nil || !f.cols.HasRequestInUsualPlace(rec)
+	if mayBeRemark && f.skipsRemark(rec) {
 		return nil
 	}
 	if f.layout != nil && f.layout.Intervals && isUntimedFinalReads(rec) {
@@ -232,8 +233,12 @@ func (f *file) startConverting(all bool) error {
 	if len(f.raw) == 0 || f.logKind != flatlog.NotFlat {
 		return nil
 	}
+	sample := f.raw
+	if !all && f.mayLackKindsOfLines() {
+		sample = slices.Concat(f.raw, f.sampleKindsOfLines())
+	}
 	if !f.isTranslated {
-		f.logKind = flatlog.Recognize(flatlog.Options{Mapping: f.Mapping, KeepsFunctions: f.KeepsFunctions}, f.raw, f.merging)
+		f.logKind = flatlog.Recognize(f.flatOptions(), sample, f.merging)
 	}
 	if f.logKind != flatlog.NotFlat {
 		f.changed = true
@@ -241,9 +246,13 @@ func (f *file) startConverting(all bool) error {
 		return nil
 	}
 	f.findRecipe(f.raw[0])
-	f.dropRemarks()
+	f.dropRemarks(sample)
+	if len(f.raw) == 0 {
+		return nil // the requests begin later
+	}
 	f.inferWords()
-	f.dropRemarks() // the field with the function may be known only now
+	f.dropRemarks(f.raw) // the field with the function may be known only now
+	f.supplyDuration()
 	f.adoptFinalReads()
 	if err := f.refuseForeignEvents(); err != nil {
 		return err
@@ -251,7 +260,7 @@ func (f *file) startConverting(all bool) error {
 	l, s, err := f.detectFileLayout()
 	f.layout = l
 	f.changed = f.changed || l.Changed
-	f.untimed = f.untimed || l.Untimed
+	f.untimed = f.untimed || (l.Untimed && f.Order != mapping.ByFile)
 	f.Intervals = f.Intervals || l.Intervals
 	if (all && !f.merging && !f.isTranslated) || err != nil {
 		if err := f.checkAsked(f.newItemAt(f.raw[0]), s.Names); err != nil {
@@ -461,6 +470,9 @@ func (f *file) leftOut() (why string, err error) {
 
 // forwardEvent hands an event to the next stage.
 func (f *file) forwardEvent(it *timeline.Item) error {
+	if err := f.convertStepObjects(it); err != nil {
+		return err
+	}
 	if f.trial != nil {
 		kept := *it
 		kept.Extra = slices.Clone(it.Extra)
@@ -474,6 +486,9 @@ func (f *file) forwardEvent(it *timeline.Item) error {
 		return err
 	}
 	if it.Process.IsClient() {
+		if f.layout.NumbersAreText {
+			it.Value = values.WithNumbers(it.Value)
+		}
 		f.valueKinds.observeEvent(it)
 		f.countStep(it)
 		it.Word = ""

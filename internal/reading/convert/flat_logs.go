@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
@@ -22,10 +23,10 @@ func (r *reading) convertFlatLogs(files []*file) error {
 		if f.logKind != files[0].logKind {
 			return f.newItemAt(f.raw[0]).Errorf("expected the same kind of log as in %s; check the files one by one", files[0].name)
 		}
-		lines = append(lines, flatlog.LinesOf(f.name, f.raw)...)
+		lines = append(lines, flatlog.LinesOf(r.Mapping, f.name, f.raw)...)
 	}
 	r.flatKind = files[0].logKind
-	o := flatlog.Options{Mapping: r.Mapping, MaxStaleness: r.MaxStaleness}
+	o := r.flatOptions()
 	o.Consulted = r.usedWords
 	o.TimeUnit = vocab.UnitSymbols[r.Unit]
 	t, err := flatlog.Translate(r.flatKind, o, lines)
@@ -39,6 +40,10 @@ func (r *reading) convertFlatLogs(files []*file) error {
 		}
 	}
 	return nil
+}
+
+func (r *reading) flatOptions() flatlog.Options {
+	return flatlog.Options{Mapping: r.Mapping, KeepsFunctions: r.KeepsFunctions, MaxStaleness: r.MaxStaleness}
 }
 
 func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line) {
@@ -90,6 +95,7 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 func (f *file) convertTranslated(t *flatlog.Translation) error {
 	f.raw = nil
 	f.logKind = flatlog.NotFlat
+	f.remarks = layout.Remarks{}
 	f.isTranslated = true
 	f.inferred = t.RecordMapping
 	f.wordOfLine = map[int]string{}

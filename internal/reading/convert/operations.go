@@ -148,6 +148,8 @@ func (f *file) setCallValue(call *timeline.Item) error {
 		call.Value = histories.List(f.values.ExpectedValue(c.Get(layout.ExpectedRole)), f.values.WrittenValue(name, cmp.Or(c.Get(layout.NewRole), call.Value)))
 	case name == "cas" && !l.Explicit && call.Value.Kind() != histories.ListKind:
 		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME" + f.listCandidates())
+	case name == "transfer" && c.HasRole(layout.ExpectedRole) && !cell.IsMap(call.Value):
+		call.Value = transferOf(c.Get(layout.ExpectedRole), c.Get(layout.NewRole), call.Value)
 	case name == "write":
 		call.Value = f.values.WrittenValue(name, cmp.Or(call.Value, c.Get(layout.NewRole)))
 		if c.HasRole(layout.ConditionRole) || c.HasRole(layout.ExpectedRole) {
@@ -164,6 +166,14 @@ func (f *file) setCallValue(call *timeline.Item) error {
 	}
 	f.surveyChange(call)
 	return nil
+}
+
+// transferOf returns the value of a transfer. The fields from and to have the roles that they have in a cas.
+func transferOf(from, to, amount histories.Value) histories.Value {
+	entry := func(name string, v histories.Value) histories.Pair {
+		return histories.Pair{Key: histories.String(name), Value: v}
+	}
+	return histories.Map(entry("from", from), entry("to", to), entry("amount", amount))
 }
 
 // convertConditionalWrite turns a write into a cas if its record has the value that it expected.

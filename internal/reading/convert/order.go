@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 )
 
 // checkOrder returns an error if the times contradict the order of the file.
@@ -46,9 +47,13 @@ func FromIntervals(all []Interval) (*histories.History, error) {
 // byTime passes the events of the timeline to r.take, in the order of their times.
 func (r *reading) byTime() error {
 	o := timeline.Ordering{ClockError: r.ClockError, Rounding: r.precision.MaxError(), AreRows: r.Intervals, Touching: r.touching}
+	areTimesLineNumbers := r.FieldOfRole["call"] == flatlog.LineField
 	found, err := r.timeline.InOrder(o, func(it *timeline.Item) error {
 		r.normalizeAbsentValue(it)
 		it.Time -= r.clock.earliest
+		if areTimesLineNumbers {
+			it.Time = histories.UnknownTime
+		}
 		return r.deliverEvent(it)
 	})
 	if err != nil {

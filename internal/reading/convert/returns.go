@@ -139,6 +139,7 @@ func (f *file) countStep(it *timeline.Item) {
 		f.addNote("%s returns the %s sum, which is checked", function, how)
 		return functions.AddAndGet.Name()
 	})
+	f.SuppliesAmount = f.SuppliesAmount || (it.Type == histories.Invoke && it.Value.IsNil())
 	if it.Type == histories.Invoke || (name == functions.Add.Name() && !it.Value.IsNil()) {
 		it.Value = amountOf(it.F, it.Value)
 	}

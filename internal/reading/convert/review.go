@@ -30,6 +30,9 @@ func (r *reading) reviewHistory(h *histories.History) error {
 	r.acceptShards(h)
 	r.acceptConsumerGroups(h)
 	r.noteIdleParts()
+	r.Indexed = r.indexed
+	ask(r.askAboutOneSidedTimes(h))
+	ask(values.AskAboutTypes(h, r.Mapping))
 	r.AskAboutIdleFields(h, &r.questions)
 	if r.hostField != "" && r.hasParallelClients {
 		ask(suspects.AskAboutHost(r.hostField))

@@ -3,9 +3,14 @@ package convert
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // sampleSources reads the first records of each of several sources. A file with only writes cannot show which of its
@@ -37,7 +42,7 @@ func (f *file) inferWords() {
 	}
 	var notes []string
 	f.inferred, notes = layout.InferRegisterWords(f.Mapping, f.raw, others, func(isRead func(split.Record) bool) []split.Record {
-		if len(f.raw) < SampleSize || f.number >= len(f.input.sources) || f.input.sources[f.number].Reopen == nil {
+		if len(f.raw) < SampleSize || !f.canBeSampled() {
 			return nil
 		}
 		return f.input.sampleSource(f.Options, f.number, isRead)
@@ -47,16 +52,51 @@ func (f *file) inferWords() {
 	}
 }
 
-// dropRemarks removes the lines that are plainly no requests from the first records, unless all are like that.
-func (f *file) dropRemarks() {
-	remarks := layout.FindRemarks(f.layoutMapping(), f.raw)
-	if f.isTranslated || !slices.ContainsFunc(f.raw, func(rec split.Record) bool { return !remarks.Has(rec) }) {
+// mayLackKindsOfLines reports whether the first records do not show what a file is. They may be a backlog of jobs that
+// no worker has taken yet, or the messages of a program that is starting.
+func (f *file) mayLackKindsOfLines() bool {
+	if f.isTranslated || !f.canBeSampled() || flatlog.Recognize(f.flatOptions(), f.raw, f.merging) != flatlog.NotFlat {
+		return false
+	}
+	isRequest := func(field histories.Field) bool {
+		return cell.IsMap(field.Value) || functions.Named(f.ModelFunction(field.Value)).Reads() || f.RegisterFunctionOf(field.Value) != ""
+	}
+	return !slices.ContainsFunc(f.raw, func(rec split.Record) bool { return slices.ContainsFunc(rec.Fields, isRequest) })
+}
+
+// sampleKindsOfLines returns some records of each kind in the whole file. Records are of one kind if they have the same
+// fields, with the same words.
+func (f *file) sampleKindsOfLines() []split.Record {
+	const recordsOfEachKind = 20
+	counts := map[string]int{}
+	return f.input.sampleSource(f.Options, f.number, func(rec split.Record) bool {
+		var kind strings.Builder
+		for _, field := range rec.Fields {
+			kind.WriteString(field.Name)
+			if text, _ := field.Value.Name(); !strings.ContainsAny(text, "0123456789") {
+				kind.WriteString(text)
+			}
+		}
+		counts[kind.String()]++
+		return counts[kind.String()] <= recordsOfEachKind
+	})
+}
+
+// canBeSampled reports whether the file can be opened again while it is being read.
+func (f *file) canBeSampled() bool {
+	return f.number < len(f.input.sources) && f.input.sources[f.number].Reopen != nil
+}
+
+// dropRemarks removes the lines that are plainly no requests from the first records, unless a sample has only such lines.
+func (f *file) dropRemarks(sample []split.Record) {
+	remarks := layout.FindRemarks(f.layoutMapping(), sample)
+	if f.isTranslated || !slices.ContainsFunc(sample, func(rec split.Record) bool { return !remarks.Has(rec) }) {
 		return
 	}
 	f.remarks = remarks
 	first := f.raw[0]
 	f.raw = slices.DeleteFunc(f.raw, f.skipsRemark)
-	if f.comma == 0 || f.raw[0].Line == first.Line {
+	if f.comma == 0 || len(f.raw) == 0 || f.raw[0].Line == first.Line {
 		return
 	}
 	for i := range first.Fields { // the first row of a table names all columns

@@ -20,7 +20,8 @@ import (
 var noRealTime = histories.Note{Code: histories.CodeNoRealTime, Text: "operations have no invokes, so only the order of each client is known; levels with real time are not decided"}
 
 const needsRealTime = "expected invokes, or the times of call and return; without them only the order of each client is known, " +
-	"so check a level without real time, such as --require causal or sequential, and set no condition or limit on time"
+	"so check a level without real time, such as --require causal or sequential, and set no condition or limit on time; " +
+	"if the operations ran one at a time, in the order of the lines, set --order file"
 
 // untimedOperation converts a record that is an operation without a time for its call.
 func (f *file) untimedOperation() (n int, err error) {

@@ -30,7 +30,7 @@ func (g *flatLog) findField(role string, usual ...string) string {
 func (g *flatLog) findFields(usual ...string) (found []string) {
 	for _, folded := range usual {
 		for _, name := range g.names {
-			if vocab.Fold(name) == folded && g.isFree(name) && !slices.Contains(found, name) {
+			if vocab.IsCalled(name, folded) && g.isFree(name) && !slices.Contains(found, name) {
 				found = append(found, name)
 			}
 		}
@@ -239,14 +239,6 @@ func (g *flatLog) askAboutColumn(c column, example Line, choices []mapping.Choic
 		ID: "field " + c.name, Field: c.name, Text: "it is not clear what the field " + c.name + " means", IsAboutRole: true,
 		Example: example.example(), Choices: append([]mapping.Choice{ignore}, choices...),
 	})
-}
-
-// askAboutCollectorTime offers the time of a line's prefix in place of its own, unless that has only whole seconds.
-func (g *flatLog) askAboutCollectorTime() {
-	const name = vocab.CollectorTime
-	if len(g.times) == 1 && g.isFree(name) && g.given.Fields["time"] == "" && strings.Contains(cell.Word(g.lines[0].Get(name)), ".") {
-		g.askAboutColumn(column{name: name}, g.lines[0], []mapping.Choice{{Text: "it is the time", Mapping: withFields("time", name), Support: mapping.WeakExcuse, MayNotFit: true}})
-	}
 }
 
 // askAboutWords leaves out the lines with some words, and asks about each word for which possible returns choices.

@@ -120,7 +120,7 @@ func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
 			return nil, err
 		}
 	}
-	g.askAboutCollectorTime()
+	g.askAboutOrder()
 	for _, role := range []string{"call", "return", "time", "duration"} {
 		if name, isGiven := g.given.Fields[role]; isGiven {
 			g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Fields: map[string]string{role: name}})
@@ -131,7 +131,7 @@ func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
 	for _, name := range g.times {
 		g.Roles[name] = "time"
 	}
-	g.Unused = vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "" })
+	g.Unused = vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "" && name != LineField })
 	return g.Translation, nil
 }
 
@@ -145,7 +145,7 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 		times = append(times, unusual...)
 	}
 	ownTimes := vocab.FilterNames(times, func(name string) bool { return name != vocab.CollectorTime || o.AssignsRoleTo(name) })
-	only := cmp.Or(call, end, cmp.Or(ownTimes...), cmp.Or(times...))
+	only := cmp.Or(call, end, cmp.Or(ownTimes...), cmp.Or(times...), cmp.Or(g.findFields(vocab.Fold(LineField))...))
 	switch {
 	case call != "" && end != "" && call != end:
 		g.times = []string{call, end}
@@ -185,10 +185,10 @@ func (g *flatLog) useOneTime(name string) {
 // Recognize returns the kind of a file, given its first records. isOneOfSeveral is set if other files may have the
 // columns that this one lacks.
 func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
-	if layout.HasCallsOrRequests(o.Mapping, records) {
+	if layout.HasCallsOrRequests(o.Mapping, records) && (o.KeepsFunctions || !hasEventsOfMessages(o.Mapping, records)) {
 		return NotFlat
 	}
-	g := newFlatLog(o, LinesOf("", records))
+	g := newFlatLog(o, LinesOf(o.Mapping, "", records))
 	switch {
 	case len(g.times) == 0:
 		return NotFlat
@@ -204,10 +204,18 @@ func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
 	return NotFlat
 }
 
-// LinesOf returns the records of a file as lines.
-func LinesOf(file string, records []split.Record) []Line {
+// LinesOf returns the records of a file as lines, in which the entries of objects are fields too.
+func LinesOf(m mapping.Mapping, file string, records []split.Record) []Line {
+	if hasEventsOfMessages(m, records) {
+		records = joinEvents(m, records)
+	}
 	lines := make([]Line, len(records))
 	for i, rec := range records {
+		for n := 0; n < len(rec.Fields); n++ {
+			if cell.IsMap(rec.Fields[n].Value) {
+				rec.Fields = split.WithEntries(slices.Clip(rec.Fields), rec.Fields[n])
+			}
+		}
 		lines[i] = Line{Record: rec, File: file}
 	}
 	return lines

@@ -120,7 +120,7 @@ func (g *flatLog) inferMessages() error {
 	} else {
 		g.takeOutcomeFields(known)
 	}
-	g.askAboutMessageWords(unknown)
+	g.askAboutMessageWords(known, unknown)
 
 	messages, err := g.parseMessages()
 	if err != nil {
@@ -188,11 +188,17 @@ func (g *flatLog) takeOutcomeFields(lines []Line) {
 	}
 }
 
-func (g *flatLog) askAboutMessageWords(unknown []Line) {
+func (g *flatLog) askAboutMessageWords(known, unknown []Line) {
 	value := g.fieldOf("value")
+	firstLine := map[histories.Value]Line{} // of each message
+	for _, line := range slices.Backward(known) {
+		firstLine[line.Get(value)] = line
+	}
 	hasMessage := map[string]bool{}
 	for _, line := range unknown {
-		hasMessage[line.Word] = hasMessage[line.Word] || !line.Get(value).IsNil()
+		first, isKnown := firstLine[line.Get(value)]
+		endsAttempt := isKnown && slices.Contains(sendWords, first.function) && compareTimes(first, line) <= 0 && saysAttemptFailed(line.Word)
+		hasMessage[line.Word] = hasMessage[line.Word] || (!line.Get(value).IsNil() && !endsAttempt)
 	}
 	g.askAboutWords(unknown, func(word string) []mapping.Choice {
 		if !hasMessage[word] || (vocab.IsAboutLifecycle(word) && !vocab.IsCalled(value, "value", "val", "payload")) {

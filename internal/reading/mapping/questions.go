@@ -59,6 +59,9 @@ const (
 	// A WeakExcuse is also supported if the history does not pass with the first choice. If the
 	// history passes, the choice is treated as unsupported instead of being dropped.
 	WeakExcuse
+	// A Doubt is a choice that no evidence in the file can rule out. It is tried only if the history fails with the first
+	// choice. Unless it then fails too, the result is undecided, and the text of the question says why.
+	Doubt
 	// An UnlikelyExcuse is unsupported if the history does not pass with the first choice. If the
 	// history passes, the choice is not tried.
 	UnlikelyExcuse
@@ -70,6 +73,9 @@ const (
 func (q *Question) isOpen() bool {
 	return slices.ContainsFunc(q.Choices[1:], func(c Choice) bool { return c.Support < UnlikelyExcuse })
 }
+
+// IsDoubt reports whether the other choice of a question is a Doubt.
+func (q *Question) IsDoubt() bool { return len(q.Choices) == 2 && q.Choices[1].Support == Doubt }
 
 // OpenQuestions returns the questions for which a file may be refused.
 func OpenQuestions(all []*Question) []*Question {

@@ -79,9 +79,17 @@ func PossibleReturns(f string) []string {
 		return []string{"old", "new", None}
 	case f == "write" || f == "delete" || f == "cas":
 		return []string{"old", None}
+	case f == "read":
+		return []string{ReturnsText, ReturnsTyped, None}
 	}
 	return []string{None}
 }
+
+// A read may return a number as text, or each value with the type that it was written with.
+const (
+	ReturnsText  = "text"
+	ReturnsTyped = "typed"
+)
 
 // None unsets a part of a mapping.
 const None = "none"

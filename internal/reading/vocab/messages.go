@@ -26,12 +26,12 @@ var stageWords = []struct {
 	words []string
 }{
 	{FoundEmpty, strings.Fields("empty drain drained")},
-	{Sent, strings.Fields("send sent produce produced publish published pub enqueue enqueued enq queued submit submitted push pushed scheduled")},
+	{Sent, strings.Fields("send sent produce produced publish published pub enqueue enqueued enq queued submit submitted push pushed scheduled added")},
 	{Delivered, strings.Fields(`poll polled consume consumed receive received recv deliver delivered delivery redelivered dequeue dequeued deq
 		pop popped picked claimed fetched got`)},
 	{Acknowledged, strings.Fields("ack acked acknowledged confirm confirmed")},
 	{Handled, strings.Fields("processed handled complete completed done finish finished succeeded")},
-	{Delivered, strings.Fields("start started process processing handle handling")},
+	{Delivered, strings.Fields("start started process processing handle handling active running")},
 }
 
 // StageOf returns the stage that a text such as "job enqueued" names, or 0.

@@ -28,12 +28,14 @@ type Fact struct {
 var (
 	// Order is by default the order of the lines.
 	Order = Fact{"the time", "time", isTime}
+	// Duration is by default 0, so that a request takes effect at its one time.
+	Duration = Fact{"the duration", "duration", isDuration}
 	// Amount is by default 1.
 	Amount = Fact{"the amount", "value", cell.IsNumber}
 	// Node is by default unknown, so that each answer may come from another node.
 	Node = Fact{"the node that answered", "node", isName}
 	// NodeRole is by default unknown.
-	NodeRole = Fact{"the role of the node", "role", isRole}
+	NodeRole = Fact{"the role of the node", "role", isText}
 	// Term is by default concluded from the order in which nodes answer as leader.
 	Term = Fact{"the term", "epoch", isCount}
 	// Token is by default greater than all earlier tokens of its lock.
@@ -57,10 +59,12 @@ func isTime(v histories.Value) bool {
 	return err == nil && at.Known
 }
 
-func isDurationOrTime(v histories.Value) bool {
+func isDuration(v histories.Value) bool {
 	length, err := cell.ParseDuration(v)
-	return (err == nil && length.Known) || isTime(v)
+	return err == nil && length.Known
 }
+
+func isDurationOrTime(v histories.Value) bool { return isDuration(v) || isTime(v) }
 
 func isCount(v histories.Value) bool {
 	n, isInt := v.AsInt()
@@ -68,10 +72,10 @@ func isCount(v histories.Value) bool {
 }
 
 func isName(v histories.Value) bool {
-	_, isText := v.Name()
-	return cell.IsNumber(v) || (isText && !cell.IsFlag(v) && !cell.IsRoleWord(v))
+	return cell.IsNumber(v) || (isText(v) && !cell.IsFlag(v) && !cell.IsRoleWord(v))
 }
 
-func isRole(v histories.Value) bool {
-	return cell.StateOfWord(v) != histories.UnknownRole
+func isText(v histories.Value) bool {
+	_, ok := v.Name()
+	return ok
 }

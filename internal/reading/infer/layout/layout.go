@@ -37,6 +37,7 @@ type Layout struct {
 	Unused            unusedZeros
 	ReturnsByFunction map[string]string        // Returns, by our names of the functions
 	Steps             bool                     // some function is an increment or a decrement
+	NumbersAreText    bool                     // 7 and "7" are the same value
 	Rewrites          bool                     // some function returns its old or new value
 	Units             [roleCount]time.Duration // that the names of fields give, as call_ms does
 	UntimedHint       string                   // how to read the file without invokes, if it may have none
@@ -301,11 +302,15 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 		l.Units[r] = vocab.UnitOfField(l.FirstField(RoleNames[r]), vocab.Roles[RoleNames[r]])
 	}
 	for f, how := range l.Returns {
+		if how == vocab.ReturnsText || how == vocab.ReturnsTyped {
+			l.NumbersAreText = how == vocab.ReturnsText
+			continue
+		}
 		l.ReturnsByFunction[cmp.Or(vocab.Synonyms[vocab.Fold(f)], vocab.Fold(f))] = how
 		l.Rewrites = l.Rewrites || how != vocab.None
 	}
 	l.filled = vocab.FilterNames(s.Names, func(name string) bool { return s.anyValue(name, cell.IsFilled) })
-	l.findSteps(s)
+	l.findArguments(s)
 	l.findUnused(s)
 	l.describeFields()
 	return l, s, nil
@@ -330,17 +335,42 @@ func (l *Layout) takeTimeOfLineAsReturn(s *Sample, kind string) {
 	}
 }
 
-// findSteps notices increments. Without a cas, a field such as new_value has the sum that they return.
-func (l *Layout) findSteps(s *Sample) {
-	swaps := false
+// addValueField gives the role value to a field, if only one fits. It takes precedence over another field with that role,
+// which then has what operations return.
+func (l *Layout) addValueField(names []string, fits func(name string) bool) {
+	fitting := vocab.FilterNames(names, fits)
+	if len(fitting) != 1 || l.IsRoleGiven("value") {
+		return
+	}
+	if len(l.Of["output"]) == 0 {
+		l.assignRole("output", l.Of["value"]...)
+	}
+	l.Of["value"] = append(fitting, l.Of["value"]...)
+}
+
+// findArguments notices increments, transfers and transactions, which have their arguments in fields of their own. Without a
+// cas, a field such as new_value has the sum that an increment returns.
+func (l *Layout) findArguments(s *Sample) {
+	used := map[string]bool{}
 	s.forEachRecord(l, func(_ *Columns, f string) {
 		l.Steps = l.Steps || vocab.SignOf(f) != 0
-		swaps = swaps || f == "cas"
+		used[f] = true
 	})
 	l.Changed = l.Changed || l.Steps
-	if l.Steps && !swaps && len(l.Of["new"]) > 0 && len(l.Of["output"]) == 0 && !l.IsRoleGiven("new") {
+	if l.Steps && !used["cas"] && len(l.Of["new"]) > 0 && len(l.Of["output"]) == 0 && !l.IsRoleGiven("new") {
 		l.assignRole("output", slices.Concat(l.Of["new"], l.Of["value"])...)
 		l.Of["new"] = nil
+	}
+	free := vocab.FilterNames(s.Names, l.isFree)
+	if l.Steps || used["add"] || used["transfer"] {
+		l.addValueField(free, func(name string) bool { return vocab.IsCalled(name, "amount") })
+	}
+	if used["txn"] {
+		l.addValueField(free, func(name string) bool { return s.anyValue(name, cell.MayBeSteps) })
+	}
+	if used["transfer"] && l.Explicit { // other layouts have these roles already
+		l.assignRoleToNamesakes("expected", free)
+		l.assignRoleToNamesakes("new", free)
 	}
 }
 

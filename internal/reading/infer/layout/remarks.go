@@ -1,7 +1,6 @@
 package layout
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -21,8 +20,10 @@ type Remarks struct {
 	functionField string
 	// These fields say what a request wrote or read, what it was about, when it began, and how long it took.
 	valueFields, keyFields, startFields, lengthFields []string
-	// hasRequests is set for a collector's output. It lacks the containers or pods of the servers, whose lines are remarks.
-	hasRequests map[histories.Value]bool
+	clientFields, typeFields                          []string
+	// isOfRequests has the fields that lines with a function or a client have. It is nil if so few lines have the
+	// function that another field may be the true one.
+	isOfRequests map[string]bool
 }
 
 var textNames = strings.Fields("msg message event text note log")
@@ -34,10 +35,20 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	for _, role := range []string{"value", "input", "output", "id"} {
 		r.valueFields = append(r.valueFields, m.FindAll(role, names)...)
 	}
-	if m.IsCollected && r.functionField != "" {
-		r.hasRequests = map[histories.Value]bool{}
-		for _, rec := range records {
-			r.hasRequests[sourceOf(rec)] = r.hasRequests[sourceOf(rec)] || !rec.Get(r.functionField).IsNil()
+	r.clientFields = m.FindAll("process", names)
+	r.typeFields = vocab.FilterNames(m.FindAll("type", names), func(name string) bool {
+		return slices.ContainsFunc(split.ValuesIn(records, name), func(v histories.Value) bool { return m.MeaningOf(v) == vocab.Called })
+	})
+	requests := slices.DeleteFunc(slices.Clone(records), split.IsOwnEvent)
+	if 3*len(split.ValuesIn(requests, r.functionField)) <= len(requests) {
+		return r
+	}
+	r.isOfRequests = map[string]bool{}
+	for _, rec := range records {
+		if hasAny(rec, r.clientFields...) || hasAny(rec, r.functionField) {
+			for _, f := range rec.Fields {
+				r.isOfRequests[f.Name] = true
+			}
 		}
 	}
 	r.lengthFields = m.FindAll("duration", names)
@@ -47,17 +58,37 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	return r
 }
 
-// Has reports whether a record is no request: it has a text, but neither a function nor a value.
-func (r *Remarks) Has(rec split.Record) bool {
-	hasAny := func(names []string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return !rec.Get(name).IsNil() })
+func hasAny(rec split.Record, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return !rec.Get(name).IsNil() })
+}
+
+// Has reports whether a record is no request.
+func (r *Remarks) Has(rec split.Record) bool { return r.isAboutTest(rec) || r.isMessage(rec) }
+
+// isAboutTest reports whether a record is a header, the marker of a stage or a summary. It has no function, client or
+// key. An event that has only lost these has the fields of other events, and is not skipped.
+func (r *Remarks) isAboutTest(rec split.Record) bool {
+	namesRequest := hasAny(rec, r.functionField) || hasAny(rec, r.clientFields...) || hasAny(rec, r.keyFields...)
+	if r.isOfRequests == nil || namesRequest {
+		return false
 	}
-	if r.hasRequests != nil && !r.hasRequests[sourceOf(rec)] && rec.Get(r.functionField).IsNil() && !hasAny(r.valueFields) {
+	isEvent := slices.ContainsFunc(r.typeFields, func(name string) bool { return r.mapping.EventMeaning(rec.Get(name)) != 0 })
+	if len(r.typeFields) > 0 && !isEvent && hasAny(rec, r.typeFields...) {
 		return true
 	}
-	hasKey := hasAny(r.keyFields)
-	hasLength := hasAny(r.lengthFields)
-	if (len(r.valueFields)+len(r.keyFields) == 0 && r.functionField == "") || hasAny(r.valueFields) || (hasKey && (hasLength || r.functionField == "")) {
+	hasOwnField := slices.ContainsFunc(rec.Fields, func(f histories.Field) bool { return !r.isOfRequests[f.Name] })
+	mayBeReturn := isEvent && len(r.clientFields) == 0
+	mayHaveRequest := slices.ContainsFunc(rec.Fields, func(f histories.Field) bool {
+		return vocab.IsCalled(f.Name, textNames...) && !vocab.IsRemark(cell.Word(f.Value))
+	})
+	return hasOwnField && !mayBeReturn && !mayHaveRequest && !hasAny(rec, r.valueFields...)
+}
+
+// isMessage reports whether a record has a text, but neither a function nor a value.
+func (r *Remarks) isMessage(rec split.Record) bool {
+	hasKey := hasAny(rec, r.keyFields...)
+	hasLength := hasAny(rec, r.lengthFields...)
+	if (len(r.valueFields)+len(r.keyFields) == 0 && r.functionField == "") || hasAny(rec, r.valueFields...) || (hasKey && (hasLength || r.functionField == "")) {
 		return false
 	}
 	function := cell.Word(rec.Get(r.functionField))
@@ -80,12 +111,10 @@ func (r *Remarks) Has(rec split.Record) bool {
 	}
 	// "write failed, retrying" says nothing that could be checked, unless it has a key. "GET k -> 1" does.
 	if namesRequest {
-		return hasText && reportsFailure && !hasKey && !hasLength && !hasAny(r.startFields) && !slices.ContainsFunc(rec.Fields, hasNumberInText)
+		return hasText && reportsFailure && !hasKey && !hasLength && !hasAny(rec, r.startFields...) && !slices.ContainsFunc(rec.Fields, hasNumberInText)
 	}
 	return hasText && (!hasLength || SaysLifecycle(rec) || (!reportsFailure && len(r.valueFields) > 0))
 }
-
-func sourceOf(rec split.Record) histories.Value { return cmp.Or(rec.Get("pod"), rec.Get("container")) }
 
 func hasNumberInText(f histories.Field) bool {
 	return vocab.IsCalled(f.Name, textNames...) && strings.ContainsAny(cell.Word(f.Value), "0123456789")

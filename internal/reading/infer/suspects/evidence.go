@@ -24,6 +24,10 @@ type Evidence struct {
 	Explicit       bool // records are events whose type says the outcome
 	OwnNames       bool // and their fields have our names
 	Anonymous      bool // operations do not say whose they are
+	Indexed        bool // the file numbers its events
+
+	SuppliesAmount   bool // some increment has no amount
+	SuppliesDuration bool // each operation has only one time
 
 	// FieldOfRole has the first field of each role.
 	FieldOfRole     map[string]string

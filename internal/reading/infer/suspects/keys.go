@@ -58,6 +58,9 @@ func (ev *Evidence) suspectKey(idle *IdleField, h *histories.History) (s suspici
 	if !ok || names[0] != idle.Name || (hasKeys && ev.Explicit) {
 		return s
 	}
+	if ev.hasTransfers() && idle.hint != lexicon.Key {
+		return s // a transfer names its accounts itself
+	}
 	isFunction := func(c *survey.ValueCount) bool { return vocab.RegisterFunction(cell.Word(c.Value)) != "" }
 	if hasKeys && ev.Given.IsRoleGiven("scope") {
 		return s // a key has at most two parts

@@ -47,6 +47,9 @@ func (ev *Evidence) suspectOutcome(idle *IdleField, _ *histories.History) (s sus
 		}
 		return s
 	}
+	if ev.isFreeTextBesideOutcome(idle) {
+		return s
+	}
 	varying := ev.varyingGroups(idle)
 	for _, success := range ev.successCandidates(idle, varying) {
 		s.addFailureChoices(idle.Name, ev.allBut(success, idle.Name, varying))
@@ -59,6 +62,18 @@ func (ev *Evidence) suspectOutcome(idle *IdleField, _ *histories.History) (s sus
 		ev.suspectRefusals(&s, idle)
 	}
 	return s
+}
+
+// isFreeTextBesideOutcome reports whether a field has only words that name no failure, while each operation that has it
+// says elsewhere that it succeeded. The reader has then supplied no outcome.
+func (ev *Evidence) isFreeTextBesideOutcome(idle *IdleField) bool {
+	outcome := ev.FieldOfRole["outcome"]
+	mayMatter := func(g *survey.Group) bool {
+		u := g.Fields[idle.Name]
+		isStated := g.Fields[outcome] != nil && g.Fields[outcome].All == g.All
+		return u != nil && (!isStated || vocab.IsConditional(g.Function) || !u.HasOnly(cell.IsMessage) || u.HasValue(cell.IsFlag))
+	}
+	return idle.hint == lexicon.NoHint && !slices.ContainsFunc(ev.Survey.Groups, mayMatter)
 }
 
 // mayTellFound reports whether a flag is set by all reads that have a result, and by no change. It may

@@ -93,6 +93,8 @@ func (ev *Evidence) HasSteps() bool {
 	return slices.ContainsFunc(ev.Survey.Groups, func(g *survey.Group) bool { return vocab.SignOf(g.Function) != 0 })
 }
 
+func (ev *Evidence) hasTransfers() bool { return ev.Survey.FindGroup("transfer", false) != nil }
+
 func someReadHasResult(h *histories.History) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.Outcome == histories.Happened && vocab.IsCalledForResult(h.Functions[op.F]) && !h.Data.Unpack(op.Result).IsNil()
@@ -129,7 +131,8 @@ func (ev *Evidence) OnlyResultField() string {
 		}
 		isNamed := ev.Given.BestNameForRole("output", []string{idle.Name}) != ""
 		wasWritten := slices.ContainsFunc(reads, func(c *survey.ValueCount) bool { return !cell.IsFlag(c.Value) && ev.Survey.Written[c.Value] })
-		if isNamed || (wasWritten && !ev.Explicit && !ev.isOfChanges(idle.Name) && !survey.FactTests[survey.ReadsHaveResults](ev.Survey, survey.Fact{})) {
+		isState := ev.hasTransfers() && cell.IsMap(reads[0].Value) // the balances of a bank
+		if isNamed || isState || (wasWritten && !ev.Explicit && !ev.isOfChanges(idle.Name) && !survey.FactTests[survey.ReadsHaveResults](ev.Survey, survey.Fact{})) {
 			found = append(found, idle.Name)
 		}
 	}

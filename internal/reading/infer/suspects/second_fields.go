@@ -3,7 +3,6 @@ package suspects
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -17,6 +16,9 @@ import (
 
 // suspectSecondField returns the suspicion that a field has the role for which another field was detected.
 func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s suspicion) {
+	if idle.Name == vocab.CollectorTime { // the program's own time is always the better one
+		return s
+	}
 	values := ev.listedValues(idle.Name)
 	for _, role := range []string{"duration", "call", "return", "time", "value", "process", "node"} {
 		// If the collector's time was taken, the line's own has an unusual name.
@@ -29,12 +31,6 @@ func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s
 		switch {
 		case role == "duration" && ev.growsLikeClock(idle.Name), (role == "process" || role == "node") && !ev.NeedsSessions:
 			continue
-		case idle.Name == vocab.CollectorTime && ev.Intervals: // a line arrives after its operation has ended
-			c.Text = "it is when each operation ended"
-			c.Fields = map[string]string{"call": vocab.None, "return": idle.Name}
-			if !strings.Contains(cell.Word(values[0].Value), ".") { // in whole seconds, nearly all operations overlap
-				c.Support = mapping.UnlikelyExcuse
-			}
 		case role == "value":
 			c.IsRefuted = func(first, this *histories.History) bool {
 				return scattersReads(first, this, 0) || !someReadHasResult(this)

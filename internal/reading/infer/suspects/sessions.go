@@ -5,10 +5,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // Who asked and who answered matters only for levels that allow stale reads, but no steps back.
@@ -27,28 +25,6 @@ func (ev *Evidence) suspectClient(idle *IdleField, h *histories.History) (s susp
 		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return op.Process })
 	}
 	return suspicion{"the client", e, []mapping.Choice{c}}
-}
-
-// suspectNode returns the suspicion that a field is the node that answered a read.
-func (ev *Evidence) suspectNode(idle *IdleField, h *histories.History) (s suspicion) {
-	u := ev.Survey.FieldUsage("read", idle.Name)
-	if calls := ev.Survey.FindGroup("read", true); u.All == 0 && calls != nil && calls.Fields[idle.Name] != nil {
-		u = calls.Fields[idle.Name]
-	}
-	isLabel := func(v histories.Value) bool { return cell.IsNumber(v) || (cell.Word(v) != v.EDN() && !cell.IsFlag(v)) }
-	// Even without such a level, the node tells lag from divergence.
-	namesMachine := vocab.IsCalled(idle.Name, vocab.ServerNames...) || vocab.IsCalled(idle.Name, vocab.HostNames...) || lexicon.NamesMachine(vocab.LastPart(idle.Name))
-	if (!ev.NeedsSessions && !namesMachine) || h == nil || len(h.Nodes) > 1 || !u.HasOnly(isLabel) || (len(u.Values) == u.All && !vocab.IsCalled(idle.Name, vocab.HostNames...)) {
-		return s
-	}
-	c := mapping.WithRole(isServerText, "node", idle.Name)
-	c.IsRefuted = func(_, this *histories.History) bool {
-		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return int32(op.Node) })
-	}
-	if !vocab.IsCalled(idle.Name, vocab.ServerNames...) && !ev.tellsOperationsApart(idle.Name) {
-		c.Support = mapping.Unsupported
-	}
-	return suspicion{"the node", u.Values[0].First, []mapping.Choice{c}}
 }
 
 // tellsOperationsApart reports whether a field has several values, or only reads have it.
@@ -78,10 +54,7 @@ func everyoneGoesBack(h *histories.History, who func(*histories.Operation) int32
 	return len(goesBack) > 1 && !slices.Contains(slices.Collect(maps.Values(goesBack)), false)
 }
 
-const (
-	isServerText        = "it is the node that answered"
-	isClientMachineText = "it is the client's machine"
-)
+const isClientMachineText = "it is the client's machine"
 
 func hostQuestionText(field string) string {
 	return "the values of the field " + field + " do not show whether it is the node that answered or the client's machine"
@@ -92,6 +65,6 @@ func hostQuestionText(field string) string {
 func AskAboutHost(field string) *mapping.Question {
 	return &mapping.Question{
 		ID: "field " + field, Field: field, Text: hostQuestionText(field),
-		Choices: []mapping.Choice{mapping.WithRole(isServerText, "node", field), {Text: isClientMachineText, Mapping: mapping.Mapping{Ignore: []string{field}}}},
+		Choices: []mapping.Choice{gaps.Node.Choice(field), {Text: isClientMachineText, Mapping: mapping.Mapping{Ignore: []string{field}}}},
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -43,6 +44,10 @@ func (ev *Evidence) isLogLevel(name string) bool {
 
 // AskAboutIdleFields asks what the fields without a role are. h is nil if no history was built.
 func (ev *Evidence) AskAboutIdleFields(h *histories.History, questions *mapping.QuestionList) {
+	var ofGaps []suspect
+	for _, g := range ev.findGaps(h) {
+		ofGaps = append(ofGaps, ev.suspectGap(g))
+	}
 	for _, idle := range ev.Idle {
 		if idle.IsIgnored || idle.HasWords || !ev.Survey.Known[idle.Name] {
 			continue
@@ -50,7 +55,7 @@ func (ev *Evidence) AskAboutIdleFields(h *histories.History, questions *mapping.
 		ignore := mapping.Mapping{Ignore: ev.variantsOf(idle.Name)}
 		q := &mapping.Question{ID: "field " + idle.Name, Field: idle.Name, IsAboutRole: true, Choices: []mapping.Choice{{Text: "it does not matter", Mapping: ignore}}}
 		var roles []string
-		for _, suspect := range append(ev.suspectsFor(idle.Name), ev.suspectSecondField) {
+		for _, suspect := range slices.Concat(ev.suspectsFor(idle.Name), ofGaps, []suspect{ev.suspectSecondField}) {
 			s := suspect(idle, h)
 			if len(s.choices) == 0 {
 				continue
@@ -63,7 +68,7 @@ func (ev *Evidence) AskAboutIdleFields(h *histories.History, questions *mapping.
 		}
 		if len(roles) > 0 {
 			q.Text = fmt.Sprintf("the field %s may be %s", idle.Name, strings.Join(roles, " or "))
-			if vocab.IsCalled(idle.Name, vocab.HostNames...) && slices.Equal(roles, []string{"the node"}) {
+			if vocab.IsCalled(idle.Name, vocab.HostNames...) && slices.Equal(roles, []string{gaps.Node.Name}) {
 				q.Text = hostQuestionText(idle.Name)
 				q.Choices[0].Text = isClientMachineText
 			}
@@ -85,22 +90,23 @@ type suspicion struct {
 	choices []mapping.Choice
 }
 
-func (ev *Evidence) suspectsFor(name string) []suspect {
+// isRemarkOnRecords reports whether a field only measures or numbers the records, or is their level.
+func (ev *Evidence) isRemarkOnRecords(name string) bool {
 	isLabel := ev.numbersRecords(name) && lexicon.HintOf(vocab.LastPart(name)) != lexicon.Result
-	switch {
-	case vocab.IsMeasurement(name) || isLabel || ev.IsRemark(name) || ev.isLogLevel(name):
+	return vocab.IsMeasurement(name) || isLabel || ev.IsRemark(name) || ev.isLogLevel(name)
+}
+
+func (ev *Evidence) suspectsFor(name string) []suspect {
+	if ev.isRemarkOnRecords(name) || vocab.IsCalled(name, vocab.ServerNames...) {
 		return nil
-	case vocab.IsCalled(name, vocab.ServerNames...):
-		return []suspect{ev.suspectNode}
 	}
 	isCircumstance := ev.isCircumstance(name)
 	result := unlikelyIf(isCircumstance && ev.hasResultsBeside(name), ev.suspectResult)
 	outcome := unlikelyIf(isCircumstance, ev.suspectOutcome)
-	node := unlikelyIf(isCircumstance && !lexicon.NamesMachine(vocab.LastPart(name)), ev.suspectNode)
 	if ev.OwnNames {
-		return []suspect{ev.suspectKey, result, outcome, node}
+		return []suspect{ev.suspectKey, result, outcome}
 	}
-	return []suspect{ev.suspectKey, result, outcome, unlikelyIf(isCircumstance, ev.suspectCondition), ev.suspectClient, node}
+	return []suspect{ev.suspectKey, result, outcome, unlikelyIf(isCircumstance, ev.suspectCondition), ev.suspectClient}
 }
 
 // isArgument reports whether a field stands in the object that is the request.

@@ -1,0 +1,164 @@
+package suspects
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file applies the rule of package gaps to the fields of operations.
+
+// A gap is a fact that the reader has supplied for a history.
+type gap struct {
+	gaps.Fact
+	// refine completes the choice in which a field has the fact. It returns false if the field cannot have it.
+	refine func(field string, c *mapping.Choice) bool
+}
+
+// findGaps returns the facts that the reader has supplied.
+func (ev *Evidence) findGaps(h *histories.History) (found []gap) {
+	if h == nil || len(h.Operations) == 0 {
+		return nil
+	}
+	if !ev.Intervals && h.Operations[0].Call == histories.UnknownTime {
+		found = append(found, gap{gaps.Order, ev.refineOrder})
+	}
+	if ev.SuppliesAmount {
+		found = append(found, gap{gaps.Amount, ev.refineAmount})
+	}
+	if ev.SuppliesDuration {
+		found = append(found, gap{gaps.Duration, refineDuration})
+	}
+	switch {
+	case len(h.Nodes) <= 1:
+		found = append(found, gap{gaps.Node, ev.refineNode})
+	case !h.HasRoleAnswers():
+		found = append(found, gap{gaps.NodeRole, ev.refineRole})
+	case ev.FieldOfRole["epoch"] == "":
+		found = append(found, gap{gaps.Term, ev.refineTerm})
+	}
+	return found
+}
+
+// suspectGap returns the suspect for the fields that may have a fact.
+func (ev *Evidence) suspectGap(g gap) suspect {
+	return func(idle *IdleField, _ *histories.History) suspicion {
+		counts := xslices.Filter(ev.listedValues(idle.Name), func(c *survey.ValueCount) bool { return cell.Word(c.Value) != "" })
+		values := xslices.ConvertAll(counts, func(c *survey.ValueCount) histories.Value { return c.Value })
+		c := g.Choice(idle.Name)
+		if !g.Fits(values) || !g.refine(idle.Name, &c) {
+			return suspicion{}
+		}
+		return suspicion{g.Name, counts[0].First, []mapping.Choice{c}}
+	}
+}
+
+// refineOrder accepts a field that all calls and returns have, and that varies.
+func (ev *Evidence) refineOrder(field string, c *mapping.Choice) bool {
+	isLacking := func(g *survey.Group) bool { return g.Fields[field] == nil || g.Fields[field].All < g.All }
+	values := ev.listedValues(field)
+	first, _ := cell.ParseStamp(values[0].Value, 0)
+	isDate := first.Date || vocab.UnixUnit([]int64{first.Whole}) != 0
+	if !ev.Indexed {
+		c.ChosenOrder = mapping.ByTime
+	}
+	c.IsRefuted = func(_, timed *histories.History) bool { return !isDate && !advancesLikeClock(timed) }
+	return len(values) > 1 && !slices.ContainsFunc(ev.Survey.Groups, isLacking)
+}
+
+// advancesLikeClock reports whether the times of a history keep each client's order, and whether most operations end
+// after they begin. The id of a request or of a process is the same at both ends.
+func advancesLikeClock(h *histories.History) bool {
+	lastLine := map[int32]int{}
+	lasting := 0
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		line := h.OriginOf(op).Line
+		if line < lastLine[op.Process] {
+			return false
+		}
+		lastLine[op.Process] = line
+		if op.Return > op.Call {
+			lasting++
+		}
+	}
+	return 2*lasting > len(h.Operations)
+}
+
+// refineAmount accepts a field of increments. If reads have it beside their results, it is more likely about the
+// request or its process.
+func (ev *Evidence) refineAmount(field string, c *mapping.Choice) bool {
+	c.Fields[gaps.Amount.Role] = strings.Join(append([]string{field}, ev.ValueFields...), "|")
+	isOfIncrements := func(g *survey.Group) bool { return vocab.SignOf(g.Function) != 0 && g.Fields[field] != nil }
+	isBesideResult := func(c *survey.ValueCount) bool { return c.Results > 0 && cell.IsFilled(c.Value) }
+	if slices.ContainsFunc(ev.Survey.FieldUsage("read", field).Values, isBesideResult) {
+		c.Support = mapping.WeakExcuse
+	}
+	return !vocab.IsMeasurement(field) && slices.ContainsFunc(ev.Survey.Groups, isOfIncrements)
+}
+
+// refineDuration offers a duration only to explain a failure, since longer operations allow more orders.
+func refineDuration(_ string, c *mapping.Choice) bool {
+	c.Support = mapping.Excuse
+	return true
+}
+
+// refineNode accepts a field of reads if the answer may depend on the node. Even if it does not, the node tells lag from
+// divergence, which is worth a question for a field that is named like a machine.
+func (ev *Evidence) refineNode(field string, c *mapping.Choice) bool {
+	isServer := vocab.IsCalled(field, vocab.ServerNames...)
+	namesMachine := isServer || vocab.IsCalled(field, vocab.HostNames...) || lexicon.NamesMachine(vocab.LastPart(field))
+	reads := ev.Survey.FieldUsage("read", field)
+	if calls := ev.Survey.FindGroup("read", true); reads.All == 0 && calls != nil && calls.Fields[field] != nil {
+		reads = calls.Fields[field]
+	}
+	c.IsRefuted = func(_, this *histories.History) bool {
+		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return int32(op.Node) })
+	}
+	isLabel := !ev.tellsOperationsApart(field) || (ev.isCircumstance(field) && !lexicon.NamesMachine(vocab.LastPart(field)))
+	if !isServer && isLabel {
+		c.Support = mapping.Unsupported
+	}
+	mayBeNode := reads.All > 0 && !reads.Many && !ev.isRemarkOnRecords(field)
+	return mayBeNode && (ev.NeedsSessions || namesMachine)
+}
+
+// refineRole accepts a field with a word that can only be a role.
+func (ev *Evidence) refineRole(field string, _ *mapping.Choice) bool {
+	return slices.ContainsFunc(ev.listedValues(field), func(c *survey.ValueCount) bool { return cell.IsRoleWord(c.Value) })
+}
+
+// refineTerm accepts a field that changes, unless it goes back at some node.
+func (ev *Evidence) refineTerm(field string, c *mapping.Choice) bool {
+	c.IsRefuted = func(_, this *histories.History) bool { return someTermGoesBack(this) }
+	return len(ev.listedValues(field)) > 1 && !ev.isRemarkOnRecords(field)
+}
+
+// someTermGoesBack reports whether a node answered in a lower term than it did for that key before the request began.
+func someTermGoesBack(h *histories.History) bool {
+	type view struct {
+		node int16
+		key  int32
+	}
+	termOf := func(op *histories.Operation) int64 {
+		term, _ := h.RoleAnswerOf(op).Epoch.Get()
+		return term
+	}
+	latest := map[view]*histories.Operation{}
+	for _, op := range answersWithRoles(h) {
+		earlier := latest[view{op.Node, op.Key}]
+		if earlier != nil && earlier.Precedes(op) && termOf(op) < termOf(earlier) {
+			return true
+		}
+		latest[view{op.Node, op.Key}] = op
+	}
+	return false
+}
