@@ -36,6 +36,7 @@ type readFlags struct {
 	words, returns    pairsValue
 	ignore, skip      []string
 	ignoreFiles       []string
+	patterns          []string
 	mapping           string
 	set               *pflag.FlagSet
 	// otherFormats are further values that the command's --format accepts, such as kafka-logs. They
@@ -52,6 +53,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringVar(&f.offsetReset, "offset-reset", "", "where the consumers in a log of messages began: earliest or latest (default: asked if it matters)")
 	f.set.StringVar(&f.order, "order", "", "what orders the events: file or time (default: the file, unless times contradict it)")
 	f.set.DurationVar(&f.clockError, "clock-error", 0, "largest difference between the clients' clocks; events are then ordered by time")
+	f.set.StringArrayVar(&f.patterns, "pattern", nil, "read lines of plain text with this `regexp`, whose named groups are the fields, such as '(?P<op>GET|PUT) (?P<key>\\S+)'; repeat it for each kind of line; one without named groups leaves its lines out")
 	f.set.Var(&f.fields, "field", "where to find fields that have unusual names, such as call=t0,output=reply.data; see docs/check-a-history.md")
 	f.set.Var(&f.functions, "function", "what functions with unusual names mean, such as 0=get,1=put")
 	f.set.Var(&f.words, "word", "what words for events and outcomes mean: call, return, ok, fail, unknown or absent, such as 503=unknown, or cas:won:false=fail for one field of one function")
@@ -59,8 +61,8 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
 	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
-	f.set.StringVar(&f.mapping, "mapping", "", "YAML `file` with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit, --leader-per and --offset-reset would say")
-	cli.SetFlagGroup(f.set, cli.GroupInput, "keyed", "time-unit", "duration-unit", "leader-per", "offset-reset", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
+	f.set.StringVar(&f.mapping, "mapping", "", "YAML `file` with what --pattern, --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit, --leader-per and --offset-reset would say")
+	cli.SetFlagGroup(f.set, cli.GroupInput, "keyed", "time-unit", "duration-unit", "leader-per", "offset-reset", "order", "clock-error", "pattern", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }
 
@@ -73,7 +75,8 @@ func (f *readFlags) options(format string) (o convert.Options, err error) {
 		return o, fmt.Errorf("--mapping %w", err)
 	}
 	o.Mapping = o.With(mapping.Mapping{
-		Fields: f.fields.byName(), Functions: f.functions.byName(), Words: f.words.byName(), Returns: f.returns.byName(), Ignore: f.ignore, Skip: f.skip,
+		Patterns: f.patterns,
+		Fields:   f.fields.byName(), Functions: f.functions.byName(), Words: f.words.byName(), Returns: f.returns.byName(), Ignore: f.ignore, Skip: f.skip,
 		IgnoreFiles: f.ignoreFiles, DurationUnit: f.durationUnit, LeaderPer: mapping.LeaderScope(f.leaderPer), OffsetReset: mapping.OffsetReset(f.offsetReset),
 	})
 	if f.set.Changed("keyed") {

@@ -44,17 +44,24 @@ func newInput(o Options, sources []split.Source) (*input, error) {
 		return nil, err
 	}
 	in := &input{sources: slices.Clone(sources), late: make([][]split.Record, len(sources)), cutLines: map[string]int{}}
+	split.ShareCalendar(in.sources)
 	if len(sources) == 1 && o.allowsDirect() {
 		head := sources[0].Text.Head()
 		n := split.LeadingCommentsLength(head)
 		in.head, _ = probeHead(o, append(split.EmptyLines(head[:n]), head[n:]...))
+		if !in.head.hasRecords() && split.EndsInLongObject(head) { // so its fields are not known yet
+			in.head = nil
+		}
 	}
 	return in, nil
 }
 
+// hasRecords reports whether a pass found any record in the file at which it ended.
+func (r *reading) hasRecords() bool { return r.lastFile != nil && len(r.lastFile.raw) > 0 }
+
 // mayBeReadAgain reports whether a history may need a second pass, or have a second reading.
 func (in *input) mayBeReadAgain(o Options) bool {
-	return !in.needsNoChange(o) || len(in.head.Idle) > 0 || in.head.valueKinds.appends || o.Timed || o.Strict || in.isShort()
+	return !in.needsNoChange(o) || !in.head.hasRecords() || len(in.head.Idle) > 0 || in.head.valueKinds.appends || o.Timed || o.Strict || in.isShort()
 }
 
 // isShort reports whether the first source costs next to nothing to keep.
@@ -87,7 +94,7 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 		h, r, err = in.readRecords(o)
 	}
 	if err != nil {
-		return Result{}, r, r.withAdvice(o, r.withFlagAdvice(err))
+		return Result{}, r, r.withPatternAdvice(o, r.withAdvice(o, r.withFlagAdvice(err)))
 	}
 	if err := r.reviewHistory(h); err != nil {
 		return Result{}, r, err
@@ -123,7 +130,7 @@ func (in *input) confirmReadings(o Options, confirm confirmer) (notes []string, 
 		return r.readEvents(in.sources)
 	})
 	if err != nil {
-		return nil, r.withAdvice(o, r.withFlagAdvice(err))
+		return nil, r.withPatternAdvice(o, r.withAdvice(o, r.withFlagAdvice(err)))
 	}
 	r.AskAboutIdleFields(nil, &r.questions)
 	r.askAboutMembers()

@@ -21,6 +21,9 @@ func (m Mapping) FormatFlags() string {
 			all = append(all, "--"+flag, shell.Word(strings.Join(values, ",")))
 		}
 	}
+	for _, pattern := range m.Patterns {
+		add("pattern", []string{pattern})
+	}
 	add("field", formatPairs(m.Fields))
 	add("function", formatPairs(m.Functions))
 	add("word", formatPairs(m.Words))

@@ -2,10 +2,13 @@ package mapping
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"reflect"
+	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +17,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/text/yamltext"
 )
@@ -23,6 +27,9 @@ import (
 // A field within another is named like input.key, and an element of a list like args.0. A * stands
 // for any one name. Case does not matter.
 type Mapping struct {
+	// Patterns are regular expressions for lines of plain text. The first one that matches a line gives a record,
+	// whose fields are the named groups. A pattern without named groups leaves its lines out.
+	Patterns []string `yaml:"pattern,omitempty"`
 	// Fields maps roles to fields. Of several fields with | between them, the first that is filled
 	// counts. The field none unsets a role.
 	Fields map[string]string `yaml:"field,omitempty"`
@@ -70,7 +77,7 @@ type Mapping struct {
 // ParseMapping reads a mapping from YAML or JSON. A key may be repeated, like its flag, so that the answer to an
 // open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
-	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit, duration-unit, leader-per and offset-reset: %w"
+	const expected = "expected the maps field, function, word and returns, the lists pattern, ignore, skip and ignore-files, and time-unit, duration-unit, leader-per and offset-reset: %w"
 	text, err = yamltext.Decode(text)
 	if err != nil {
 		return m, err
@@ -119,7 +126,7 @@ func splitEntries(root *yaml.Node) (parts []*yaml.Node, err error) {
 
 // IsSet reports whether a mapping says anything about fields or words.
 func (m Mapping) IsSet() bool {
-	return len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != "" || m.OffsetReset != ""
+	return len(m.Patterns)+len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != "" || m.OffsetReset != ""
 }
 
 // With returns a mapping in which another one takes precedence.
@@ -131,7 +138,8 @@ func (m Mapping) With(other Mapping) Mapping {
 		return all
 	}
 	return Mapping{
-		Fields: both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
+		Patterns: slices.Concat(other.Patterns, m.Patterns),
+		Fields:   both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
 		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), ChosenInitial: cmp.Or(other.ChosenInitial, m.ChosenInitial), ChosenKeyed: cmp.Or(other.ChosenKeyed, m.ChosenKeyed),
 		ChosenOrder: cmp.Or(other.ChosenOrder, m.ChosenOrder), ChosenClockError: cmp.Or(other.ChosenClockError, m.ChosenClockError),
@@ -140,11 +148,29 @@ func (m Mapping) With(other Mapping) Mapping {
 	}
 }
 
+// CompilePatterns returns the regular expressions of the patterns.
+func (m Mapping) CompilePatterns() (all []*regexp.Regexp, err error) {
+	for _, pattern := range m.Patterns {
+		compiled, err := regexp.Compile(pattern)
+		if bad, ok := errors.AsType[*syntax.Error](err); ok {
+			return nil, fmt.Errorf("--pattern %s: %s in `%s`; the syntax is Go's, which names a group as in (?P<key>\\S+), and has no lookaround", shell.Word(pattern), bad.Code, bad.Expr)
+		}
+		if pattern == "" {
+			return nil, errors.New(`--pattern: expected a regular expression such as '(?P<op>GET|PUT) (?P<key>\S+)', found an empty text`)
+		}
+		all = append(all, compiled)
+	}
+	return all, nil
+}
+
 // AllRoles lists the roles that a mapping can give to fields.
 func AllRoles() []string { return slices.Sorted(maps.Keys(vocab.Roles)) }
 
-// Validate returns an error about the first unknown role, meaning or unit.
+// Validate returns an error about the first bad pattern, or the first unknown role, meaning or unit.
 func (m Mapping) Validate() error {
+	if _, err := m.CompilePatterns(); err != nil {
+		return err
+	}
 	if _, err := vocab.ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
 		return fmt.Errorf("time-unit: %w", err)
 	}

@@ -327,15 +327,7 @@ func (r *rowReader) eventAhead() []histories.Field {
 		return nil
 	}
 	line, _, _ := bytes.Cut(ahead, []byte{'\n'})
-	var object histories.Value
-	if object.UnmarshalJSON(line) != nil {
-		return nil
-	}
-	var rec Record
-	pairs, _ := object.Pairs()
-	for _, p := range pairs {
-		rec.Fields = append(rec.Fields, histories.Field{Name: cell.Word(p.Key), Value: p.Value})
-	}
+	rec := Record{Fields: parseStructured(string(line))}
 	if !IsOwnEvent(rec) {
 		return nil
 	}

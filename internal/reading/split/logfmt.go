@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // This file reads logfmt, which the TextHandler of Go's log/slog writes:
@@ -29,27 +30,10 @@ var (
 	threePairs = regexp.MustCompile(`(^|\s)([\w.@-]+=("(\\.|[^"\\\n])*"|[^\s"]*)\s+){2}[\w.@-]+=`)
 	// onlyPairs does not match a sentence with a pair in it, such as those in the logs of Kafka's servers.
 	onlyPairs = regexp.MustCompile(`^([\w.@-]+=("(\\.|[^"\\])*"|[^\s"=]*)( +|$))+$`)
-	// unnamedPrefix matches the time, the level, the thread and the message at the beginning of such a line.
-	unnamedPrefix = regexp.MustCompile(`^(?:\[?(\d{4}[/-]\d\d[/-]\d\d[ T]\d\d:\d\d:\d\d[^\s\]]*)\]? +)?` +
-		`(?:\[?(DEBUG|INFO|WARN|WARNING|ERROR)\]? +)?(?:\[([^\s\]=]+)\] +)?((?:[^\s=]+(?: +|$))*)`)
 )
 
-// cutUnnamed returns the fields that a line begins with, and the rest of it. There are none without a time or a level.
-func cutUnnamed(line []byte, fields []histories.Field) ([]histories.Field, []byte) {
-	if first, _, _ := bytes.Cut(line, []byte{' '}); bytes.ContainsAny(first, `={"`) {
-		return fields, line
-	}
-	found := unnamedPrefix.FindSubmatch(line)
-	if len(found[1])+len(found[2]) == 0 {
-		return fields, line
-	}
-	for i, name := range []string{"time", "level", "thread", "msg"} {
-		if text := bytes.TrimSpace(found[i+1]); len(text) > 0 {
-			fields = appendField(fields, name, histories.String(string(text)))
-		}
-	}
-	return fields, line[len(found[0]):]
-}
+// longLineBytes is the length of a line of which the head of a text may show too little to be parsed.
+const longLineBytes = 16 << 10
 
 // A logfmtStyle says how much of a log's lines is in pairs.
 type logfmtStyle uint8
@@ -71,15 +55,16 @@ func styleOfLogfmt(head []byte) logfmtStyle {
 			continue
 		}
 		lines++
-		unnamed, rest := cutUnnamed(text, nil)
-		endsInPairs := len(unnamed) > 0 && onlyPairs.Match(rest)
-		if (endsInPairs || !bytes.ContainsAny(text[:1], `{[("`)) && threePairs.Match(text) {
+		prefix := logprefix.Cut(string(text), false)
+		endsInPairs := len(prefix.Parts) > 0 && onlyPairs.Match(text[startOfPairs(string(text), prefix.End):])
+		fillsHead := len(line) > longLineBytes && firstPair.Match(text)
+		if fillsHead || ((endsInPairs || !bytes.ContainsAny(text[:1], `{[("`)) && threePairs.Match(text)) {
 			withPairs++
 		}
-		if len(unnamed) > 0 {
+		if prefix.IsFromLogger() {
 			messages++
 		}
-		if endsInPairs {
+		if endsInPairs && prefix.IsFromLogger() {
 			messagesWithPair++
 		}
 	}
@@ -93,51 +78,78 @@ func styleOfLogfmt(head []byte) logfmtStyle {
 	return notLogfmt
 }
 
+// startOfPairs returns the offset of the first word with an equals sign after from, or else the length of the line.
+func startOfPairs(line string, from int) int {
+	equals := strings.IndexByte(line[from:], '=')
+	if equals < 0 {
+		return len(line)
+	}
+	return from + strings.LastIndexAny(line[from:from+equals], " \t") + 1
+}
+
 func (s Splitter) splitLogfmt(t Text, text io.Reader, style logfmtStyle) (Summary, error) {
 	s.Begin(Syntax{IsLogfmt: true, IsForeign: true})
 	summary := Summary{Format: "logfmt"}
+	prefixes := prefixReader{clock: t.calendar.NewClock()}
+	var fields []histories.Field
+	err := s.eachLine(t, text, func(number int, line []byte) (err error) {
+		fields = fields[:0]
+		hasPairs := bytes.ContainsRune(line, '=')
+		if first, _, _ := bytes.Cut(line, []byte{' '}); !bytes.ContainsAny(first, `={"`) {
+			whole := string(line)
+			prefix := prefixes.cut(whole)
+			start := startOfPairs(whole, prefix.End)
+			if hasPairs || (style == mostlyMessages && prefix.IsFromLogger()) {
+				hasPairs = true
+				fields = prefixes.appendParts(fields, prefix.Parts)
+				fields = appendWords(fields, whole[prefix.End:start], true)
+				line = line[start:]
+			}
+		}
+		switch {
+		case !hasPairs && isRemarkLine(line):
+			summary.Remarks = append(summary.Remarks, number)
+			return nil
+		case !hasPairs:
+			return t.errorAt(number, "expected pairs such as key=value; remove the line if it is no request")
+		}
+		if fields, err = parseLogfmt(line, fields); err != nil {
+			return t.errorAt(number, "expected logfmt: %v", err)
+		}
+		return s.Take(Record{Line: number, Fields: fields})
+	})
+	return summary, err
+}
+
+// eachLine calls use for each line of a text that is neither empty nor a comment.
+func (s Splitter) eachLine(t Text, text io.Reader, use func(number int, line []byte) error) error {
 	lines := bufio.NewScanner(text)
 	lines.Buffer(nil, maxRowBytes)
-	var rec Record
+	number := 0
 	for lines.Scan() {
-		rec.Line++
+		number++
 		line := bytes.TrimSpace(lines.Bytes())
-		hasPairs := bytes.ContainsRune(line, '=')
-		if !hasPairs && style == mostlyMessages {
-			unnamed, _ := cutUnnamed(line, nil)
-			hasPairs = len(unnamed) > 0
-		}
-		var err error
-		switch {
-		case len(line) == 0 || line[0] == '#' || rec.Line == s.CutLine:
+		isComment := len(line) > 0 && line[0] == '#' && len(s.Mapping.Patterns) == 0 // a pattern may begin with #
+		if len(line) == 0 || isComment || number == s.CutLine {
 			continue
-		case !hasPairs && isRemarkLine(line):
-			summary.Remarks = append(summary.Remarks, rec.Line)
-			continue
-		case !hasPairs:
-			return summary, t.errorAt(rec.Line, "expected pairs such as key=value; remove the line if it is no request")
 		}
-		if rec.Fields, err = parseLogfmt(line, rec.Fields[:0]); err != nil {
-			return summary, t.errorAt(rec.Line, "expected logfmt: %v", err)
-		}
-		if err := s.Take(rec); err != nil {
-			return summary, err
+		if err := use(number, line); err != nil {
+			return err
 		}
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return summary, t.errorAt(rec.Line+1, "expected a line of at most %d MB, found a longer one", maxRowBytes>>20)
+		return t.errorAt(number+1, "expected a line of at most %d MB, found a longer one", maxRowBytes>>20)
 	case err == nil && t.IsCut():
-		return summary, t.errorAt(rec.Line, "expected the rest of the compressed file, which is cut off")
+		return t.errorAt(number, "expected the rest of the compressed file, which is cut off")
 	default:
-		return summary, err
+		return err
 	}
 }
 
 // parseLogfmt appends the pairs of a line. As in a table, an empty value is like a missing field. A name without a
 // value is a flag that is set.
 func parseLogfmt(line []byte, fields []histories.Field) ([]histories.Field, error) {
-	fields, line = cutUnnamed(line, fields)
 	pairs := logfmt.NewDecoderSize(bytes.NewReader(line), len(line)+1)
 	for pairs.ScanRecord() {
 		for count := 1; pairs.ScanKeyval(); count++ {

@@ -1,187 +1,110 @@
 package split
 
 import (
-	"bufio"
-	"bytes"
-	"io"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
-// This file takes off what a collector such as kubectl has put before each line, so that the text can be split as the
-// program wrote it. The parts of each prefix then become further fields of its record.
+// Whatever precedes the fields of a line is its prefix, be they an object, pairs, a row or the groups of a pattern.
+// This file turns a prefix into further fields.
 
-// A lineSyntax is the format that one line seems to have.
-type lineSyntax uint8
-
-const (
-	plainLine lineSyntax = iota
-	objectLine
-	pairsLine
-	rowLine
-)
-
-var (
-	// testProgress matches what go test prints between the lines of a test.
-	testProgress = regexp.MustCompile(`^\s*(=== (RUN|PAUSE|CONT|NAME)|--- (PASS|FAIL|SKIP):) `)
-	endsInPair   = regexp.MustCompile(`=(".*"|\S*)\s*$`)
-	firstPair    = regexp.MustCompile(`^[\w.@-]+=\S`)
-	rowOfTable   = regexp.MustCompile(`^[^|]*([,;\t]\S[^|]*){2}$`)
-)
-
-func syntaxOfLine(line string) lineSyntax {
-	line = strings.TrimSpace(line)
-	unnamed, _ := cutUnnamed([]byte(line), nil)
-	switch {
-	case strings.HasPrefix(line, "{"):
-		return objectLine
-	case threePairs.MatchString(line) || firstPair.MatchString(line) || len(unnamed) > 0:
-		return pairsLine
-	case rowOfTable.MatchString(line):
-		return rowLine
-	}
-	return plainLine
+// A prefixReader reads the prefixes of one text.
+type prefixReader struct {
+	// isStamped is set if the first time in each line is a collector's.
+	isStamped bool
+	clock     *logprefix.Clock
 }
 
-// findCollectedSyntax returns the syntax of the records in a collector's output, or plainLine if a text is no such
-// output. Compose mixes the lines of all containers, so those that name a request decide.
-func findCollectedSyntax(head []byte) (syntax lineSyntax) {
-	const weightOfRequest = 1000
-	const maxUnprefixedLines = 100
-	if bytes.HasPrefix(head, []byte("{")) {
-		return plainLine
-	}
-	var weights [rowLine + 1]int
-	isTestOutput := false
-	unprefixed := 0
+func newPrefixReader(t Text) prefixReader {
+	return prefixReader{isStamped: isStampedOnArrival(headLines(t.Head())), clock: t.calendar.NewClock()}
+}
+
+// headLines returns the first lines of a text, without colours.
+func headLines(head []byte) (lines []string) {
+	const maxLines = 300
 	for line := range strings.Lines(string(head)) {
-		isTestOutput = isTestOutput || testProgress.MatchString(line)
-		parts, rest, hasPrefix := logprefix.Cut(line)
-		if !hasPrefix && !isTestOutput {
-			if unprefixed++; unprefixed == maxUnprefixedLines {
-				break
-			}
+		if len(lines) == maxLines {
+			break
+		}
+		lines = append(lines, logprefix.WithoutColours(line))
+	}
+	return lines
+}
+
+// isStampedOnArrival reports whether all lines show that their first time is a collector's. A program's own time may
+// look like that in some lines, as in "2026-03-02T10:00:00Z write failed: timeout".
+func isStampedOnArrival(lines []string) bool {
+	count := 0
+	for _, line := range lines {
+		prefix := logprefix.Cut(line, true)
+		first := slices.IndexFunc(prefix.Parts, logprefix.Part.IsTime)
+		if first < 0 || !strings.HasSuffix(line, "\n") {
 			continue
 		}
-		found := syntaxOfLine(rest)
-		// A time before pairs is the program's own, unless the pairs have another.
-		isOwnTime := len(parts) == 1 && parts[0].Kind == "time" && !hasOwnTime(rest)
-		if found == plainLine || (found == pairsLine && (isOwnTime || !endsInPair.MatchString(rest))) {
-			continue
+		stamp := prefix.Parts[first]
+		source := line[stamp.Start:max(stamp.Start, prefix.CollectorEnd)]
+		namesUnit := prefix.Has(logprefix.Unit) && (strings.Contains(source, "]:") || (vocab.IsRemark(source) && vocab.StageOf(source) == 0))
+		hasSecondTime := prefix.Has(logprefix.LoggerTime) || hasOwnTime(line[prefix.End:])
+		if stamp.Kind != logprefix.CollectorTime || !(logprefix.MayBeStamp(stamp.Time) || namesUnit || hasSecondTime) {
+			return false
 		}
-		weights[found]++
-		if !vocab.IsRemark(rest) {
-			weights[found] += weightOfRequest
-		}
+		count++
 	}
-	return lineSyntax(slices.Index(weights[:], slices.Max(weights[:])))
+	return count > 0
 }
 
-func hasOwnTime(pairs string) bool {
-	fields, _ := parseLogfmt([]byte(pairs), nil)
-	return slices.ContainsFunc(fields, func(f histories.Field) bool { return vocab.NamesTimeOfLine(f.Name) })
+// hasOwnTime reports whether an object or some pairs say when they were logged.
+func hasOwnTime(text string) bool {
+	return slices.ContainsFunc(parseStructured(text), func(f histories.Field) bool { return vocab.NamesTimeOfLine(f.Name) })
 }
 
-// A prefixFilter reads a text without its prefixes. The collector's own lines become empty, and so do the lines of
-// each source before its first record, which is all that a server in another container prints.
-type prefixFilter struct {
-	lines      *bufio.Reader
-	syntax     lineSyntax
-	hasRecords map[string]bool // by source
-	unread     string
-	count      int
-	// prefixes has the fields of the lines whose records have not been passed on yet.
-	prefixes []Record
-	remarks  []int
-}
+func (r prefixReader) cut(line string) logprefix.Prefix { return logprefix.Cut(line, r.isStamped) }
 
-func (f *prefixFilter) Read(into []byte) (n int, err error) {
-	for f.unread == "" && err == nil {
-		var line string
-		line, err = f.lines.ReadString('\n')
-		f.unread = f.takeOffPrefix(line)
-	}
-	n = copy(into, f.unread)
-	f.unread = f.unread[n:]
-	if n > 0 && err == io.EOF {
-		return n, nil
-	}
-	return n, err
-}
-
-func (f *prefixFilter) takeOffPrefix(line string) string {
-	f.count++
-	parts, rest, hasPrefix := logprefix.Cut(line)
-	prefix := Record{Line: f.count}
-	source := ""
+// appendParts appends a field for each part of a prefix.
+func (r prefixReader) appendParts(fields []histories.Field, parts []logprefix.Part) []histories.Field {
 	for _, part := range parts {
-		if part.Kind == "time" {
-			part = logprefix.Part{Kind: vocab.CollectorTime, Text: withYear(part.Text)}
-		} else {
-			source += part.Text + " "
+		if part.IsTime() {
+			part.Text = r.clock.Complete(part.Time)
 		}
-		prefix.Fields = appendField(prefix.Fields, part.Kind, histories.String(part.Text))
+		fields = appendField(fields, string(part.Kind), histories.String(part.Text))
 	}
-	if isOwnLine := hasPrefix && f.hasRecords[source]; !isOwnLine && strings.TrimSpace(rest) != "" {
-		// A request in another syntax is kept, so that it is refused instead of being lost.
-		syntax := syntaxOfLine(rest)
-		if testProgress.MatchString(rest) || (syntax != f.syntax && (syntax == plainLine || vocab.IsRemark(rest))) {
-			f.remarks = append(f.remarks, f.count)
-			return "\n"
+	return fields
+}
+
+// appendWords appends the plain words at the end of a prefix. Those like worker-1 name the source, and the others
+// are the message. So is a single word such as "alice", but only if a message is expected.
+func appendWords(fields []histories.Field, words string, expectsMessage bool) []histories.Field {
+	words = strings.Trim(words, " \t:|>-([,")
+	for words != "" {
+		first, rest, _ := strings.Cut(words, " ")
+		isName := logprefix.HasDigit(first) || (rest == "" && !expectsMessage)
+		if !isName {
+			return appendField(fields, "msg", histories.String(words))
 		}
-		f.hasRecords[source] = true
+		fields = appendField(fields, string(logprefix.Source), histories.String(strings.Trim(first, ":,()<>")))
+		words = strings.TrimLeft(rest, " \t:|>-")
 	}
-	f.prefixes = append(f.prefixes, prefix)
-	return rest
+	return fields
 }
 
-// withYear completes a time of syslog. Only the order of times matters, so any leap year does.
-func withYear(text string) string {
-	if t, err := time.Parse("2006 "+time.Stamp, "2020 "+text); err == nil {
-		return t.Format(time.RFC3339Nano)
+// withPrefix returns the fields of a record, and then those of its prefix.
+func withPrefix(fields, prefix []histories.Field) []histories.Field {
+	own := slices.Clip(fields)
+	fields = append(make([]histories.Field, 0, len(own)+len(prefix)), own...)
+	for _, field := range prefix {
+		// The record's own time is nearer to the event, and often more precise.
+		if field.Name == string(logprefix.LoggerTime) && slices.ContainsFunc(own, isTimeOfLine) {
+			field.Name = "logged"
+		}
+		fields = appendField(fields, field.Name, field.Value)
 	}
-	return text
+	return fields
 }
 
-// withPrefix returns a record with the fields of its prefix.
-func (f *prefixFilter) withPrefix(rec Record) Record {
-	for len(f.prefixes) > 1 && f.prefixes[1].Line <= rec.Line {
-		f.prefixes = f.prefixes[1:]
-	}
-	rec.Fields = slices.Clip(rec.Fields)
-	for _, field := range f.prefixes[0].Fields {
-		rec.Fields = appendField(rec.Fields, field.Name, field.Value)
-	}
-	return rec
-}
-
-// splitCollected is like splitByFormat, but first takes off the prefixes if the text has some.
-func (s Splitter) splitCollected(t Text) (summary Summary, err error) {
-	syntax := findCollectedSyntax(t.Head())
-	if syntax == plainLine {
-		return s.splitByFormat(t)
-	}
-	filter := &prefixFilter{lines: bufio.NewReader(t.Plaintext), syntax: syntax, hasRecords: map[string]bool{}}
-	if t.Plaintext, err = histories.Decompress(filter); err != nil {
-		return summary, err
-	}
-	inner := s
-	if syntax == pairsLine {
-		inner.collectedStyle = mostlyPairs
-	}
-	inner.Take = func(rec Record) error { return s.Take(filter.withPrefix(rec)) }
-	inner.Begin = func(found Syntax) {
-		found.IsForeign = true
-		found.IsCollected = true
-		s.Begin(found)
-	}
-	summary, err = inner.splitByFormat(t)
-	summary.Remarks = append(summary.Remarks, filter.remarks...)
-	return summary, err
+func isTimeOfLine(f histories.Field) bool {
+	return slices.Contains(vocab.Roles["time"], f.Name) || f.Name == "@timestamp"
 }

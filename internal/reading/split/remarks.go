@@ -33,10 +33,19 @@ func isForeignJSONL(head []byte) bool {
 		if len(bytes.TrimSpace(line)) == 0 || isRemarkLine(line) {
 			continue
 		}
+		if EndsInLongObject(line) {
+			return true
+		}
 		var object map[string]json.RawMessage
 		return json.Unmarshal(line, &object) == nil && len(object) > 0 && (object["process"] == nil || object["type"] == nil)
 	}
 	return false
+}
+
+// EndsInLongObject reports whether the head of a text ends within a long line of JSON.
+func EndsInLongObject(head []byte) bool {
+	line := head[bytes.LastIndexByte(head, '\n')+1:]
+	return len(line) > longLineBytes && bytes.HasPrefix(bytes.TrimLeft(line, "[{ "), []byte{'"'})
 }
 
 // A remarkFilter replaces the remarks in a text by spaces.

@@ -9,6 +9,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // Source is one file of a history.
@@ -20,6 +21,16 @@ type Source struct {
 	// Reopen returns the text once more, and what to close after it. It is nil for a pipe, whose text is
 	// then kept in memory if it may be needed again.
 	Reopen func() (*histories.Plaintext, io.Closer, error)
+
+	calendar *logprefix.Calendar
+}
+
+// ShareCalendar makes the times without a year or a date comparable between some sources.
+func ShareCalendar(sources []Source) {
+	shared := new(logprefix.Calendar)
+	for i := range sources {
+		sources[i].calendar = shared
+	}
 }
 
 // MakeRereadable prepares a source for being read more than once.
@@ -81,14 +92,15 @@ func (s *Source) WithText(use func(Text) error) error {
 	if err != nil {
 		return err
 	}
-	return use(Text{Name: s.Name, Plaintext: plain, IsCut: whole.Cut})
+	return use(Text{Name: s.Name, Plaintext: plain, IsCut: whole.Cut, calendar: s.calendar})
 }
 
 // Text is a source that is being read.
 type Text struct {
 	Name string
 	*histories.Plaintext
-	IsCut func() bool
+	IsCut    func() bool
+	calendar *logprefix.Calendar // may be nil
 }
 
 func (t Text) errorAt(line int, format string, a ...any) error {

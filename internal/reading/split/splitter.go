@@ -18,7 +18,7 @@ import (
 )
 
 // A Splitter finds out the format of a text, and splits the text into records. It interprets no field. It needs the
-// mapping only to recognize the header of a table, and the list with the records in a document.
+// mapping only to recognize the header of a table, the list with the records in a document, and lines of plain text.
 type Splitter struct {
 	Format  histories.Format
 	CSV     bool
@@ -76,7 +76,11 @@ func (s Splitter) Split(t Text) (Summary, error) {
 	ahead := &readAhead{take: s.Take, opens: s.Opens}
 	s.Take = ahead.add
 	s.Opens = ahead.opensField
-	summary, err := s.splitCollected(t)
+	split := s.splitPrefixed
+	if len(s.Mapping.Patterns) > 0 {
+		split = s.splitByPatterns
+	}
+	summary, err := split(t)
 	noteCutArchive(t, &summary)
 	return summary, cmp.Or(ahead.finish(), err) // the receiver's error is about an earlier line
 }

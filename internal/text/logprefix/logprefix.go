@@ -1,5 +1,5 @@
-// Package logprefix recognizes what log collectors add to the lines of a program: colours, the time of arrival, and
-// the name of a pod, a container or a host.
+// Package logprefix recognizes what loggers and collectors put before the text of a line: colours, times, a level, and
+// the names of its source, such as a pod, a host or a thread.
 package logprefix
 
 import (
@@ -26,11 +26,6 @@ var (
 	colours = lazyRegexp(`(\x1b|#033)\[[0-9;]*[A-Za-z]`) // syslog writes the escape in octal
 	// varyingParts matches timestamps, and the line numbers of grep -n.
 	varyingParts = lazyRegexp(anyTime + `|(^|:)\d+:`)
-	// prefixes matches what collectors put before a line, in the order in which they can be nested.
-	prefixes = lazyRegexp(`^(?:(?P<time>` + anyTime + `|\d{10}\.\d+) (?P<host>[\w.-]+) (?P<unit>[\w.@-]+)\[\d+\]: )?` + // journald
-		`(?:\[pod/(?P<pod>[^/\]]+)/[^\]]+\] |(?P<container>[\w.-]+) +\|(?: |$))?` + // kubectl and Compose
-		`(?:(?P<time>\d{4}-\d\d-\d\dT` + timeOfDay + `(?:` + zone + `)) (?:std(?:out|err) F )?)?` + // their --timestamps
-		`(?: *[\w.-]+\.go:\d+: )?`) // go test
 )
 
 // WithoutColours removes the codes with which terminals are told to colour a text.
@@ -48,19 +43,4 @@ func WithoutTimes(prefix string) string {
 		prefix = varyingParts().ReplaceAllString(prefix, "")
 	}
 	return strings.Trim(prefix, " \t[]|:")
-}
-
-// A Part is a time or a name in a prefix. Its kind is time, host, unit, pod or container.
-type Part struct{ Kind, Text string }
-
-// Cut splits a line into the parts of its prefix, and what the program wrote.
-func Cut(line string) (parts []Part, rest string, hasPrefix bool) {
-	line = WithoutColours(line)
-	found := prefixes().FindStringSubmatch(line)
-	for i, kind := range prefixes().SubexpNames() {
-		if kind != "" && found[i] != "" {
-			parts = append(parts, Part{kind, found[i]})
-		}
-	}
-	return parts, line[len(found[0]):], found[0] != ""
 }

@@ -1,0 +1,85 @@
+package convert
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/sentences"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
+)
+
+const clientGoRecipe = "these lines are from the leader election of Kubernetes's client-go; set --mapping examples/logs/client-go.yaml" + inTheGuide
+
+// withPatternAdvice replaces the error about a log of sentences by a command that reads them.
+func (r *reading) withPatternAdvice(o Options, err error) error {
+	bad, ok := errors.AsType[*histories.InputError](err)
+	if !ok || r.input.isTrial || r.recipe != "" || (r.OwnNames && r.hasRecords()) {
+		return err
+	}
+	isText := !r.hasRecords() && r.FormatName != "csv" && (bad.Line == 0 || len(o.Patterns) > 0)
+	if len(o.Patterns) > 0 {
+		if isText && bad.Line == 0 {
+			bad.Message = "no line matches a --pattern with named groups, such as (?P<key>\\S+)"
+		}
+		return err
+	}
+	lines := r.input.readSentences()
+	s := sentences.Suggest(lines)
+	hasTimes := slices.ContainsFunc(lines, func(line sentences.Line) bool { return slices.ContainsFunc(line.Fields, vocab.NamesTimeOfLine) })
+	switch {
+	case slices.ContainsFunc(lines, isFromClientGo):
+		bad.Message = clientGoRecipe
+	case len(s.Groups) == 0 || (!isText && (len(s.Groups) == 1 || !r.input.canBeReadWith(o, s))):
+	case s.LacksDurations && !o.AllowsUntimed:
+		bad.Message = "these requests are sentences without a duration or a second time, so no --pattern can show which of them overlapped. " +
+			`Log the time and the duration of each, as in "10:00:00.012 GET k -> 7 in 4ms"`
+	case hasTimes || isText:
+		bad.Line = 0
+		bad.Message = r.input.describePatterns(o, s)
+	}
+	return err
+}
+
+func isFromClientGo(line sentences.Line) bool {
+	return strings.Contains(strings.ToLower(line.Text), "attempting to acquire leader lease")
+}
+
+// readSentences returns the first lines of all sources.
+func (in *input) readSentences() (lines []sentences.Line) {
+	for _, source := range in.sources {
+		if source.Reopen != nil {
+			source.Text = nil
+			_ = source.WithText(func(t split.Text) error { // the real reading reports errors
+				lines = append(lines, split.Sentences(t)...)
+				return nil
+			})
+		}
+	}
+	return lines
+}
+
+// canBeReadWith reports whether some patterns make a history of the first records.
+func (in *input) canBeReadWith(o Options, s sentences.Suggestion) bool {
+	o.Mapping = o.With(s.Mapping)
+	trial := &input{sources: in.sources, late: make([][]split.Record, len(in.sources)), records: SampleSize, isTrial: true}
+	_, _, err := trial.readHistory(o)
+	return err == nil
+}
+
+func (in *input) describePatterns(o Options, s sentences.Suggestion) string {
+	command := "stalemate check"
+	for _, source := range in.sources {
+		command += " " + shell.Word(cmp.Or(source.Argument, source.Name))
+	}
+	if len(in.sources) > 1 {
+		command += " --merge"
+	}
+	return fmt.Sprintf("the lines are sentences, which need a --pattern to name their fields. These patterns are made from your lines. "+
+		"Check that the groups %s capture the right words, and run:\n  %s %s", strings.Join(s.Groups, ", "), command, s.With(o.Mapping).FormatFlags())
+}

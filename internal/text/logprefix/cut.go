@@ -1,0 +1,300 @@
+package logprefix
+
+import (
+	"slices"
+	"strings"
+)
+
+// A prefix is a row of words, each of which has some mark: it is a time or a level, stands in brackets, or ends in a
+// colon. Plain words belong to it only if such a mark or a separator follows. These are all prefixes:
+//
+//	[pod/app-0/main] 2026-03-02T10:00:00.012345678Z I0302 10:00:00.012000       1 main.go:41]
+//	Mar 02 10:00:00 build-7 drill[812]:
+//	2026-03-02 10:00:00,012 - billing - INFO -
+
+// A Kind says what a part of a prefix is. It is also the name of the part's field.
+type Kind string
+
+// The kinds.
+const (
+	// LoggerTime was written by the program, and CollectorTime by a collector when the line arrived.
+	LoggerTime    Kind = "time"
+	CollectorTime Kind = "collector_time"
+	Level         Kind = "level"
+	Pod           Kind = "pod"
+	Container     Kind = "container"
+	Host          Kind = "host"
+	Unit          Kind = "unit"
+	Thread        Kind = "thread"
+	// Source is any other name.
+	Source Kind = "source"
+)
+
+// A Part is a time, a level or a name in a prefix.
+type Part struct {
+	Kind Kind
+	Text string
+	Time Time
+	// Start is its offset in the line.
+	Start int
+}
+
+// IsTime reports whether the part is a time.
+func (p Part) IsTime() bool { return p.Kind == LoggerTime || p.Kind == CollectorTime }
+
+// A Prefix is what precedes the message or the fields of a line.
+type Prefix struct {
+	Parts []Part
+	// CollectorEnd is the offset of what the program wrote, and End that of its message.
+	CollectorEnd, End int
+}
+
+// Has reports whether the prefix has a part of some kind.
+func (p *Prefix) Has(kind Kind) bool {
+	return slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Kind == kind })
+}
+
+// IsFromLogger reports whether the program has put a time or a level before its message.
+func (p *Prefix) IsFromLogger() bool { return p.Has(LoggerTime) || p.Has(Level) }
+
+// CollectorParts returns the parts that the program did not write.
+func (p *Prefix) CollectorParts() []Part {
+	count := 0
+	for count < len(p.Parts) && p.Parts[count].Start < p.CollectorEnd {
+		count++
+	}
+	return p.Parts[:count]
+}
+
+// MayBeStamp reports whether a time is written as by docker, kubectl or GitHub, which never leave out a digit.
+func MayBeStamp(t Time) bool {
+	_, fraction, _ := strings.Cut(t.Text, ".")
+	digits := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
+	return t.suitsJournal && digits < len(fraction) && (digits == 9 || digits == 7)
+}
+
+var (
+	levels = strings.Fields("TRACE DEBUG INFO NOTICE WARN WARNING ERROR CRITICAL FATAL SEVERE DBG INF WRN ERR")
+	// codeLocation matches a file and a line, as go test and many loggers print them.
+	codeLocation = lazyRegexp(`^\S+\.(?:go|py|java|kt|scala|rs|js|ts|rb|c|cc|cpp):\d+[:\]]?$`)
+	// gluedName matches a name that no space follows: the file of grep, and the level and the logger of Python.
+	gluedName = lazyRegexp(`^(?:[\w./-]+\.(?:log|txt|out)|(DEBUG|INFO|WARNING|ERROR|CRITICAL):[\w.-]+):`)
+	// journalSource matches what journald puts after its time: a host, a unit and a pid.
+	journalSource = lazyRegexp(`^(?:([\w.-]+) )?([A-Za-z(/][^\s\[=]*?)(\[\d+\])?:(?: |$)`)
+	klogHeader    = lazyRegexp(`^ +\d+ \S+:\d+\]`)
+)
+
+// maxPlainWords is how many words without a mark may precede one with a mark.
+const maxPlainWords = 2
+
+// Cut returns the prefix of a line without colours. One line cannot always show whether its first time is a
+// collector's, so isStamped says that.
+func Cut(line string, isStamped bool) Prefix {
+	c := cutter{line: line, isStamped: isStamped}
+	for c.skipSpaces() && len(c.plainWords) <= maxPlainWords && c.takeWord() {
+	}
+	return c.Prefix
+}
+
+// A cutter reads a prefix word by word.
+type cutter struct {
+	Prefix
+	line      string
+	at        int
+	isStamped bool
+	// plainWords are those since the last mark. They may turn out to begin the message.
+	plainWords []Part
+}
+
+func (c *cutter) skipSpaces() (hasMore bool) {
+	for c.at < len(c.line) && isSpace(c.line[c.at]) {
+		c.at++
+	}
+	return c.at < len(c.line)
+}
+
+// accept makes the plain words, some parts, and the next length bytes a part of the prefix.
+func (c *cutter) accept(length int, parts ...Part) {
+	c.Parts = append(c.Parts, c.plainWords...)
+	c.plainWords = c.plainWords[:0]
+	for _, part := range parts {
+		part.Start = c.at
+		c.Parts = append(c.Parts, part)
+	}
+	c.at += length
+	c.skipSpaces()
+	c.End = c.at
+}
+
+// acceptFromCollector is like accept, for the end of what a collector wrote. A time before that is the collector's.
+func (c *cutter) acceptFromCollector(length int, parts ...Part) {
+	c.accept(length, parts...)
+	c.CollectorEnd = c.End
+	for i, part := range c.Parts {
+		if part.Kind == LoggerTime {
+			c.Parts[i].Kind = CollectorTime
+		}
+	}
+}
+
+// takeWord reads the next word, and reports whether the prefix may go on.
+func (c *cutter) takeWord() bool {
+	rest := c.line[c.at:]
+	word := firstWord(rest)
+	name := strings.Trim(word, "[]<>: ")
+	isFirst := c.End == c.CollectorEnd // of what the program wrote
+	// After a time, plain words mostly begin the message, as in "lock failed: busy" or "GET k [stale]".
+	mayBeInMessage := len(c.plainWords) > 0 && c.IsFromLogger()
+	switch {
+	case strings.ContainsAny(word, `{"`) && word[0] != '[', strings.HasPrefix(word, `[{`), strings.HasPrefix(word, `["`):
+		return c.takeGluedName(rest)
+	case !mayBeInMessage && c.takeTime(rest), c.takeKlogHeader(rest):
+	case strings.HasPrefix(word, "[pod/"):
+		pod, _, _ := strings.Cut(name[len("pod/"):], "/")
+		c.acceptFromCollector(len(word), Part{Kind: Pod, Text: pod})
+	case strings.Contains(word, ":") && len(c.plainWords) == 0 && c.takeGluedName(rest):
+	case strings.Contains(word, "="):
+		return false
+	case word == "|" && isFirst && len(c.plainWords) == 1:
+		c.plainWords[0].Kind = Container
+		c.acceptFromCollector(len(word))
+	case isSeparator(word) && len(c.plainWords) <= 1 && !(mayBeInMessage && isCapitals(c.plainWords[0].Text)):
+		c.accept(len(word))
+	case c.isLevel(word, name):
+		c.accept(len(word), Part{Kind: Level, Text: name})
+	case strings.Contains(word, ":") && codeLocation().MatchString(name) && isFirst && len(c.plainWords) == 0:
+		c.acceptFromCollector(len(word))
+	case strings.Contains(word, ":") && codeLocation().MatchString(name):
+		c.accept(len(word))
+	case word[0] == '[' && name != "" && (!mayBeInMessage || !c.Has(Level)) && len(c.plainWords) <= 1:
+		c.accept(len(word), Part{Kind: Thread, Text: name})
+	case strings.HasSuffix(word, ":") && len(c.plainWords) == 0 && (namesLogger(name) || HasDigit(name)):
+		c.accept(len(word), Part{Kind: Source, Text: name})
+	default:
+		c.plainWords = append(c.plainWords, Part{Kind: Source, Text: word, Start: c.at})
+		c.at += len(word)
+	}
+	return true
+}
+
+// isLevel reports whether a word is the level. In "GET k ERROR", it is an outcome.
+func (c *cutter) isLevel(word, name string) bool {
+	isInPlace := !c.Has(Level) && (len(c.plainWords) == 0 || (len(c.plainWords) == 1 && !isCapitals(c.plainWords[0].Text)))
+	mayBeLowerCase := word[0] == '[' || len(c.plainWords) == 0 && c.Has(LoggerTime)
+	return isInPlace && slices.ContainsFunc(levels, func(level string) bool {
+		return name == level || (mayBeLowerCase && strings.EqualFold(name, level))
+	})
+}
+
+// takeTime reads a time, which may be in brackets, and what shows that a collector wrote it.
+func (c *cutter) takeTime(rest string) bool {
+	inner := strings.TrimLeft(rest, "[ +")
+	t, length := cutTime(inner)
+	hasBrackets := rest[0] == '['
+	isNumber := t.Text != "" && !strings.Contains(t.Text, ":")
+	// A second time may be the end of a request, and a number after a word may be a value.
+	if length == 0 || c.Has(LoggerTime) || (isNumber && len(c.plainWords) > 0) {
+		return false
+	}
+	after := strings.TrimPrefix(inner[length:], ":")
+	if hasBrackets {
+		after = strings.TrimPrefix(strings.TrimPrefix(after, "]"), ":")
+	}
+	isFirstTime := !c.Has(CollectorTime)
+	c.accept(len(rest)-len(after), Part{Kind: LoggerTime, Text: inner[:length], Time: t})
+	if isFirstTime && t.suitsJournal {
+		c.takeCollectorMarks()
+	}
+	return true
+}
+
+// takeCollectorMarks reads what CRI and journald put after their time.
+func (c *cutter) takeCollectorMarks() {
+	rest := c.line[c.at:]
+	if strings.HasPrefix(rest, "stdout F") || strings.HasPrefix(rest, "stderr F") {
+		c.acceptFromCollector(len("stdout F"))
+		return
+	}
+	var found []string
+	if first := firstWord(rest); strings.HasSuffix(first, ":") || strings.HasSuffix(firstWord(strings.TrimPrefix(rest[len(first):], " ")), ":") {
+		found = journalSource().FindStringSubmatch(rest)
+	}
+	hasHost := found != nil && found[1] != ""
+	isProgramsOwn := found == nil || slices.Contains(levels, found[1]) || slices.Contains(levels, found[2]) || codeLocation().MatchString(found[2])
+	switch {
+	case !isProgramsOwn && hasHost && (found[3] != "" || (c.isStamped && !MayBeStamp(c.Parts[len(c.Parts)-1].Time))):
+		c.acceptFromCollector(len(found[0]), Part{Kind: Host, Text: found[1]}, Part{Kind: Unit, Text: found[2]})
+	case !isProgramsOwn && found[3] != "":
+		c.acceptFromCollector(len(found[0]), Part{Kind: Unit, Text: found[2]})
+	case c.isStamped:
+		c.acceptFromCollector(0)
+	}
+}
+
+// takeKlogHeader reads a header such as "I0302 10:00:00.012000       1 main.go:41]".
+func (c *cutter) takeKlogHeader(rest string) bool {
+	level := strings.IndexByte("IWEF", rest[0])
+	if level < 0 || len(rest) < len("I0302 ") || !isDigit(rest[1]) || rest[5] != ' ' {
+		return false
+	}
+	t, length := cutTime(rest[1:])
+	if length == 0 {
+		return false
+	}
+	name := []string{"INFO", "WARNING", "ERROR", "FATAL"}[level]
+	header := klogHeader().FindString(rest[1+length:])
+	c.accept(1+length+len(header), Part{Kind: LoggerTime, Text: rest[1 : 1+length], Time: t}, Part{Kind: Level, Text: name})
+	return true
+}
+
+func (c *cutter) takeGluedName(rest string) bool {
+	if rest[0] == '{' {
+		return false
+	}
+	found := gluedName().FindStringSubmatch(rest)
+	switch {
+	case found == nil:
+		return false
+	case found[1] == "":
+		c.accept(len(found[0]), Part{Kind: Source, Text: strings.TrimSuffix(found[0], ":")})
+	default:
+		c.accept(len(found[0]), Part{Kind: Level, Text: found[1]}, Part{Kind: Source, Text: strings.Trim(found[0][len(found[1]):], ":")})
+	}
+	return true
+}
+
+// firstWord returns a text up to its first space. Spaces within brackets do not count.
+func firstWord(text string) string {
+	end := 0
+	if strings.HasPrefix(text, "[") {
+		end = max(0, strings.IndexByte(text, ']'))
+		if strings.HasPrefix(text[end:], "][") {
+			return text[:end+1]
+		}
+	}
+	for end < len(text) && !isSpace(text[end]) {
+		end++
+	}
+	return text[:end]
+}
+
+// endsWord reports whether a word may end before a text.
+func endsWord(text string) bool {
+	text = strings.TrimPrefix(text, ":")
+	return text == "" || isSpace(text[0]) || text[0] == ']'
+}
+
+func isSeparator(word string) bool { return strings.Trim(word, "-|:*#") == "" || word == ">" }
+
+// namesLogger reports whether a word is a name such as c.e.LockService or kv::client.
+func namesLogger(word string) bool {
+	return strings.ContainsAny(word, ".:") || strings.HasPrefix(word, "__")
+}
+
+// HasDigit reports whether a word has a digit, as most names of instances have, and no word of a sentence.
+func HasDigit(word string) bool { return strings.ContainsAny(word, "0123456789") }
+
+func isCapitals(word string) bool { return word == strings.ToUpper(word) && !HasDigit(word) }
+func isSpace(c byte) bool         { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
+func isDigit(c byte) bool         { return '0' <= c && c <= '9' }
+func isUpper(c byte) bool         { return 'A' <= c && c <= 'Z' }
