@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -101,7 +102,11 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 	}
 	r.noteFinalReads(h)
 	r.noteExamples(h)
-	return in.buildResult(o, h, r, direct), r, nil
+	got := in.buildResult(o, h, r, direct)
+	if got.FunctionAdvice != "" {
+		got.FunctionAdvice = cmp.Or(in.adviseOnSentences(o, h), got.FunctionAdvice)
+	}
+	return got, r, nil
 }
 
 // readRecords returns the history of the records. It takes a second pass if the roles on answers turn out to be about keys.

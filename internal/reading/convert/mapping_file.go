@@ -37,7 +37,7 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 	}
 	var text bytes.Buffer
 	text.WriteString("# For stalemate check --mapping. What this file does not say is detected.\n")
-	if all := detected.With(r.Mapping); all.IsSet() || all.TimeUnit != "" || len(all.IgnoreFiles) > 0 { // no line can follow {}
+	if all := detected.With(r.Mapping); all.IsSet() || all.TimeUnit != "" || len(all.IgnoreFiles)+len(all.Patterns) > 0 { // no line can follow {}
 		encoder := yaml.NewEncoder(&text)
 		encoder.SetIndent(2)
 		if err := encoder.Encode(all); err != nil {

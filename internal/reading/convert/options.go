@@ -75,7 +75,8 @@ func (o Options) WithMappingFile(name string) (Options, error) {
 
 // allowsDirect reports whether package histories can read a file with these options.
 func (o Options) allowsDirect() bool {
-	return o.Order != mapping.ByTime && o.ClockError == 0 && !o.CSV && o.givenTimeUnit() <= time.Nanosecond && !o.Mapping.IsSet()
+	keepsTimes := o.Order != mapping.ByTime && o.ClockError == 0 && o.givenTimeUnit() <= time.Nanosecond
+	return keepsTimes && !o.CSV && !o.Mapping.IsSet() && len(o.Patterns) == 0
 }
 
 // givenTimeUnit returns the unit of times that the options give, or 0.

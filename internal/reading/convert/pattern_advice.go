@@ -46,6 +46,18 @@ func (r *reading) withPatternAdvice(o Options, err error) error {
 	return err
 }
 
+// adviseOnSentences returns a command with patterns if the functions of a history are whole sentences, and otherwise "".
+func (in *input) adviseOnSentences(o Options, h *histories.History) string {
+	hasSentences := slices.ContainsFunc(h.Functions, func(name string) bool { return strings.Contains(name, " ") })
+	if !hasSentences || in.isTrial || len(o.Patterns) > 0 {
+		return ""
+	}
+	if s := sentences.Suggest(in.readSentences()); len(s.Groups) > 1 && in.canBeReadWith(o, s) {
+		return in.describePatterns(o, s)
+	}
+	return ""
+}
+
 func isFromClientGo(line sentences.Line) bool {
 	return strings.Contains(strings.ToLower(line.Text), "attempting to acquire leader lease")
 }

@@ -126,7 +126,7 @@ func splitEntries(root *yaml.Node) (parts []*yaml.Node, err error) {
 
 // IsSet reports whether a mapping says anything about fields or words.
 func (m Mapping) IsSet() bool {
-	return len(m.Patterns)+len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != "" || m.OffsetReset != ""
+	return len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != "" || m.OffsetReset != ""
 }
 
 // With returns a mapping in which another one takes precedence.

@@ -14,7 +14,7 @@ import (
 
 const (
 	messageNouns = "job task message msg event order item record id"
-	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request"
+	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request got gave result completed finished"
 )
 
 // labels has the words that say what the next one is, by the group for that.
@@ -141,6 +141,8 @@ func (s *sentence) captureLock() {
 		switch previous := lowerAt(s.words, i-1); {
 		case isDuration(s.words[i].text) && previous == "for" && vocab.LockEvents[vocab.FoldLockWord(s.words[s.verb].text)] != vocab.GivesUpLead:
 			s.capture(i, "ttl")
+		case s.isFree(i) && previous == "to":
+			s.capture(i, "instance")
 		case s.isFree(i) && (i == s.verb+1 || isAmong(previous, "of for")) && !isAmong(s.words[i].lower, "leader leadership election quorum connection session again"):
 			s.capture(i, "lock")
 		}

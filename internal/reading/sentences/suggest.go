@@ -82,6 +82,7 @@ var (
 
 func (t topic) suggest(all [][]word) (s Suggestion) {
 	s.Functions = map[string]string{}
+	s.Words = map[string]string{}
 	for _, words := range all {
 		v, ok := t.findVerb(words)
 		if !ok || !t.matters(words, v) {
@@ -102,6 +103,9 @@ func (t topic) suggest(all [][]word) (s Suggestion) {
 			s.Functions[text] = "leads"
 		}
 		for _, w := range captured {
+			if w.group == "value" && isAmong(w.lower, "nothing undefined miss missing absent") {
+				s.Words[w.text] = vocab.MeaningNames[vocab.Absent]
+			}
 			if w.group != "" && !slices.Contains(s.Groups, w.group) {
 				s.Groups = append(s.Groups, w.group)
 			}

@@ -39,6 +39,9 @@ var phrases = [...]map[string]string{
 	messages: {},
 }
 
+// vagueEndings may be about a lock, but also about a connection or a request.
+const vagueEndings = "lost expired stopped shutdown exit exited killed crashed died"
+
 // findVerb returns the verb of a sentence about a topic.
 func (t topic) findVerb(words []word) (v verb, ok bool) {
 	const maxLength = 4
@@ -56,7 +59,9 @@ func (t topic) findVerb(words []word) (v verb, ok bool) {
 			phrase = strings.TrimSpace(phrase + " " + last.lower)
 			if meaning := phrases[t][phrase]; meaning != "" || t.knows(phrase) {
 				found = append(found, verb{at, length, meaning})
-				break
+				if !isAmong(phrase, vagueEndings) { // "lost leadership" says more than "lost"
+					break
+				}
 			}
 		}
 	}
@@ -70,6 +75,8 @@ func (t topic) findVerb(words []word) (v verb, ok bool) {
 		switch {
 		case isWeak:
 			return 2
+		case t == locks && v.length == 1 && isAmong(first.lower, vagueEndings):
+			return 1
 		case t == requests && first.text != strings.ToUpper(first.text):
 			return 1
 		}
@@ -122,7 +129,7 @@ func findTopic(all [][]word) topic {
 	for _, words := range all {
 		for t := range messages + 1 {
 			v, ok := t.findVerb(words)
-			isAmbiguous := ok && t == locks && v.length == 1 && isAmong(words[v.at].lower, "lost expired stopped shutdown exit exited killed crashed died")
+			isAmbiguous := ok && t == locks && v.length == 1 && isAmong(words[v.at].lower, vagueEndings)
 			if ok && !isAmbiguous && t.matters(words, v) {
 				counts[t]++
 			}

@@ -160,7 +160,7 @@ func (r prefixReader) fieldsOfMatch(line sentenceLine, m match) []histories.Fiel
 }
 
 func (s Splitter) splitByPatterns(t Text) (Summary, error) {
-	summary := Summary{Format: "text"}
+	summary := Summary{Format: "sentences"}
 	patterns, err := compilePatterns(s.Mapping)
 	if err != nil {
 		return summary, err
