@@ -210,13 +210,15 @@ func (v *draft) isWorseThan(other *draft) bool {
 func (v *draft) concludeElection() {
 	v.SummarizeLevels()
 	v.Kept, v.Reason, _ = v.JudgeLeaders(verdicts.AboutOneLeader, 0 /* limit */)
-	if v.Election.Changes == 0 && v.Kept == Holds {
+	if v.Election.Changes == 0 && v.Election.Keys <= 1 && v.Kept == Holds {
 		v.Kept = Undecided
 		_, v.Reason, _ = v.JudgeLeaders(verdicts.AboutUntested, 0 /* limit */)
 	}
 	switch {
 	case len(v.Episodes) > 0: // each episode of an election is a period with two leaders
 		v.Class = ClassTwoLeaders
+	case len(v.Election.Setbacks) > 0: // no order of the grants explains their numbers
+		v.Class = ClassDivergent
 	case v.Kept == Holds:
 		v.Class = ClassOneLeader
 	default:

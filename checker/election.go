@@ -35,6 +35,7 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfAll(warningsOfHistory(h))
 	v.warnOfElection(h, measured)
+	v.doubtLocks(measured, o.Model)
 	return v, nil
 }
 
@@ -47,7 +48,9 @@ func draftOfElection(h *histories.History, measured *leaders.MeasuredElection) *
 	listed := min(len(measured.Overlaps), verdicts.MaxEpisodes)
 	v.MoreEpisodes = len(measured.Overlaps) - listed
 	v.Outages = []verdicts.Outage{}
-	v.LongestOutage = &verdicts.LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)}
+	if measured.Keys <= 1 {
+		v.LongestOutage = &verdicts.LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)}
+	}
 	for _, overlap := range measured.Overlaps[:listed] {
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
@@ -70,12 +73,26 @@ func (v *draft) warnOfElection(h *histories.History, measured *leaders.MeasuredE
 	// that it waited in vain.
 	if !recorded.Settled(h) {
 		v.Doubt(verdicts.CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
-	} else if isLeftVacant {
+	} else if isLeftVacant && !measured.OfLocks { // a lock may well be free
 		v.Doubt(verdicts.CodeUnsettled, "no instance led in the last "+verdicts.OutageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
 	}
 	if measured.Changes > 0 && measured.Length < verdicts.MinPlausibleElection {
 		v.Facts.IsBriefElection = true
 		v.Warn(verdicts.CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), verdicts.TimeUnitAdvice))
+	}
+}
+
+// doubtLocks adds a doubt for each takeover that a log does not decide. The holder of a fenced lock may lose it at any
+// time, so that model needs no release, but it needs tokens.
+func (v *draft) doubtLocks(measured *leaders.MeasuredElection, model Model) {
+	if measured.SilentHolder != "" && model != FencedLock {
+		v.Doubt(histories.CodeInconclusiveLog, measured.SilentHolder)
+	}
+	if measured.CloseGrant != "" {
+		v.Doubt(histories.CodeInconclusiveLog, measured.CloseGrant)
+	}
+	if model == FencedLock && max(measured.Tokens, measured.Terms) < 2 {
+		v.Doubt(histories.CodeInconclusiveLog, "there are no two fencing tokens to compare; name their field with --field token=NAME")
 	}
 }
 
@@ -89,8 +106,13 @@ var errNoInstances = fmt.Errorf("%w: it has no operations. To check it as an ele
 
 // validateElection returns an error if the options or the events do not fit an election.
 func validateElection(h *histories.History, o Options) error {
-	hasLevel := o.Promise != "" && o.Promise != None
-	hasOptionAboutReads := o.Model != (Model{}) || hasLevel || o.MaxStaleness > 0 || len(o.Paths) > 0
+	// To have one holder at a time is what it means for a lock to be linearizable.
+	isOfLock := o.Model == Mutex || o.Model == FencedLock
+	hasKeys := slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.IsOfInstance() && e.NamesKeyOrShard() })
+	isAboutLocks := isOfLock || hasKeys || h.ElectionTraits().IsOfLocks
+	hasLevel := o.Promise != "" && o.Promise != None && !isAboutLocks
+	hasModel := o.Model != (Model{}) && !isOfLock
+	hasOptionAboutReads := hasModel || hasLevel || o.MaxStaleness > 0 || len(o.Paths) > 0
 	if hasOptionAboutReads {
 		return fmt.Errorf("%w: it is an election, which has no reads, so no model, level or staleness applies", ErrNothingChecked)
 	}
@@ -98,8 +120,9 @@ func validateElection(h *histories.History, o Options) error {
 	if i := slices.IndexFunc(h.Faults, func(e histories.Event) bool { return e.Time == histories.UnknownTime }); i >= 0 {
 		return fmt.Errorf("event %d has no time, which each event of an election needs", h.Faults[i].Index)
 	}
-	if slices.ContainsFunc(h.RoleReports(), func(r histories.RoleReport) bool { return !r.Key.IsNil() }) {
-		return errors.New("the leaders of an election have no key or shard; record each election in a history of its own")
+	lacksKey := func(e histories.Event) bool { return e.Key.IsNil() && e.IsOfInstance() }
+	if hasKeys && slices.ContainsFunc(h.Faults, lacksKey) {
+		return errors.New("the election has several locks or shards, so each of its events needs the field key")
 	}
 	return nil
 }

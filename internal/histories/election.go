@@ -13,7 +13,6 @@ const InstanceRole = "instance"
 // The name (Event.F) of the event for work, and the names of fields in Event.Extra.
 const (
 	fWorks      = "works"
-	fieldToken  = "token"
 	fieldLateNS = "late_ns"
 	fieldExited = "exited"
 )
@@ -68,7 +67,7 @@ type Work struct {
 func Works(node string, token Version, earliest int64) Event {
 	e := termEvent(fWorks, node, earliest)
 	if n, known := token.Get(); known {
-		e.Extra = append(e.Extra, Field{fieldToken, Int(n)})
+		e.Extra = append(e.Extra, Field{FieldToken, Int(n)})
 	}
 	return e
 }
@@ -78,7 +77,7 @@ func (h *History) Work() (all []Work) {
 	for i := range h.Faults {
 		if e := &h.Faults[i]; e.F == fWorks && e.Node != "" {
 			at, _ := e.reportedMoment()
-			all = append(all, Work{Node: e.Node, Token: e.numberField(fieldToken), At: at})
+			all = append(all, Work{Node: e.Node, Token: e.numberField(FieldToken), At: at})
 		}
 	}
 	return all

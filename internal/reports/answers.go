@@ -95,8 +95,8 @@ func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
 
 // ClassWord returns the final class in words.
 func (j *Judged) ClassWord() string {
-	if j.Verdict.Election != nil {
-		return ClassWord(j.Final().Class)
+	if e := j.Verdict.Election; e != nil {
+		return electionClassWord(e, j.Final().Class)
 	}
 	return classWord(j.Final().Class, j.Ruling.WithoutAdded().Answer, &j.Ruling.DecidedOn(j.Verdict).PathResult)
 }

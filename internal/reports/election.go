@@ -22,6 +22,10 @@ func (j *Judged) adviceOnElection(f *finding.Finding) advice {
 	switch isViolated := j.answer() == verdicts.Violated; {
 	case j.answer() == verdicts.Holds:
 		return advice{nextStep: j.electionCaveat()}
+	case isViolated && f.Incident == nil && len(v.Election.Setbacks) > 0:
+		return advice{fix: setbackAdvice(v.Election)}
+	case isViolated && f.Incident != nil && v.Election.OfLocks:
+		return advice{fix: lockAdvice(f.Incident.Takeover)}
 	case isViolated && f.Incident != nil && isAbout(f, verdicts.AboutOneLeader):
 		return advice{fix: j.overlapAdvice(f.Incident.Takeover)}
 	case isViolated && f.Incident != nil:
@@ -41,6 +45,8 @@ func (j *Judged) electionCaveat() string {
 	v := j.Verdict
 	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == verdicts.AboutOverlap })
 	switch {
+	case v.Election.LateReleases > 0:
+		return lateReleaseCaveat(v.Election)
 	case !isLimited && j.needsExcuse():
 		return "That is safe only if each resource checks the token. " + j.howToFailOn(verdicts.AboutStaleLeader)
 	case j.isByWork() && len(v.Episodes) > 0:
@@ -52,7 +58,7 @@ func (j *Judged) electionCaveat() string {
 // electionGaps says what a pass has not tested.
 func (j *Judged) electionGaps() (gaps []string) {
 	v := j.Verdict
-	if v.WhyUntested() != "" {
+	if v.WhyUntested() != "" && !v.Election.OfLocks {
 		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+j.howToFailOn(verdicts.AboutUntested))
 	}
 	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f verdicts.TestedFault) bool { return testsStandby(f, v.Election) }) {
@@ -117,6 +123,7 @@ func (j *Judged) overlapAdvice(worst *verdicts.Takeover) string {
 // writeElection writes the part of an election's report that follows the opening.
 func (p *printer) writeElection(j *Judged, f *finding.Finding) {
 	v := j.Verdict
+	p.printParagraphs(otherSetbacks(v.Election, f))
 	p.writeFailovers(v)
 	if !p.Brief {
 		for n, e := range v.RankedEpisodes(j.Ruling.IncidentRank) {
@@ -134,7 +141,7 @@ func (p *printer) writeElection(j *Judged, f *finding.Finding) {
 	if v.Tested != nil {
 		p.printFaults(v.Tested)
 	}
-	if all := outagesLongestFirst(v); len(all) > 0 {
+	if all := outagesLongestFirst(v); len(all) > 0 && !v.Election.OfLocks { // a free lock is no outage
 		p.writeLabelled("outage", all[0].Text)
 	}
 	p.writeInput(v)
@@ -144,6 +151,15 @@ func (p *printer) writeElection(j *Judged, f *finding.Finding) {
 // ElectionTested counts the instances of an election, and what they did.
 func ElectionTested(e *verdicts.Election) string {
 	text := counted(len(e.Instances), "instance") + ", " + counted(e.Changes, "change") + " of leader"
+	if e.OfLocks {
+		text = locksTested(e)
+	}
+	if e.Tokens > 0 {
+		text += ", " + counted(e.Tokens, "token")
+	}
+	if e.Terms > 0 {
+		text += ", " + counted(e.Terms, "term")
+	}
 	if e.Work > 0 {
 		text += ", " + counted(e.Work, "piece") + " of work"
 	}
@@ -151,9 +167,9 @@ func ElectionTested(e *verdicts.Election) string {
 }
 
 func takeoverTable(e *verdicts.Election, limit int) *Table {
-	t := NewTable("old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
+	t := NewTable(keyHeading(e), "old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
 	for _, c := range e.Takeovers {
-		t.Row(c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
+		t.Row(c.Key, c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
 	}
 	t.keepFirst(limit)
 	t.dropEmptyColumns()
@@ -190,6 +206,9 @@ func takeoverWorkCell(c verdicts.Takeover) string {
 }
 
 func takeoverNotes(e *verdicts.Election) []string {
+	if e.OfLocks {
+		return []string{"The margin is for how long the lock was free."}
+	}
 	notes := []string{"A failover lasts from the fault to the takeover."}
 	if slices.ContainsFunc(e.Takeovers, func(c verdicts.Takeover) bool { return c.MarginMS != nil }) {
 		notes = append(notes, "The margin is how long before that the old leader had stopped.")

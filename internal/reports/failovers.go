@@ -15,8 +15,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// FailoverCaption is the sentence above a FailoverTable.
-const FailoverCaption = "failovers, with the overlap of each old leader and its successor, in seconds"
+// FailoverCaption returns the sentence above a FailoverTable.
+func FailoverCaption(v *verdicts.Verdict) string {
+	if v.Election != nil && v.Election.OfLocks {
+		return "changes of holder, with the overlap of the old holder and the new one, in seconds"
+	}
+	return "failovers, with the overlap of each old leader and its successor, in seconds"
+}
 
 // FailoverTable returns a table of the first failovers of a verdict. If none was measured, it
 // has the changes of leader, without paths and overlaps.
@@ -184,7 +189,7 @@ func (p *printer) writeFailovers(v *verdicts.Verdict) {
 	t.dropEmptyColumns()
 	t.fit(p.Width, "at s", "asked", "answered")
 	p.WriteByte('\n')
-	p.wrap("", 0, FailoverCaption)
+	p.wrap("", 0, FailoverCaption(v))
 	p.WriteString(t.String())
 	p.wrap("", 0, FailoverNotes(v)...)
 }

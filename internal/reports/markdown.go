@@ -221,7 +221,7 @@ func (m *markdown) events(j *Judged) {
 		line("Leaders: ", Leaders(v))
 	}
 	if failovers := FailoverTable(v, maxFailoverRows); failovers.Len() > 0 {
-		line("The ", FailoverCaption)
+		line("The ", FailoverCaption(v))
 		m.table(failovers)
 		m.paragraphs(FailoverNotes(v)...)
 	}

@@ -40,7 +40,7 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 	paths := map[requirement][]string{}
 	for i := range j.Ruling.Findings {
 		if f := &j.Ruling.Findings[i]; f.Counts() == j.answer() && f.Level != verdicts.None && f.Excused == "" {
-			r := requirement{f.Asked, j.sourceOf(f)}
+			r := requirement{j.askedText(f), j.sourceOf(f)}
 			if paths[r] == nil {
 				inOrder = append(inOrder, r)
 			}

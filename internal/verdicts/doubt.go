@@ -119,7 +119,7 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 	}
 	if e := v.Election; e != nil {
 		result.Election = &Election{
-			Instances: e.Instances, Changes: e.Changes, Tests: e.Tests, TestsUnknown: e.TestsUnknown, Work: e.Work, Tenures: e.Tenures,
+			Instances: e.Instances, OfLocks: e.OfLocks, Keys: e.Keys, Changes: e.Changes, Tests: e.Tests, TestsUnknown: e.TestsUnknown, Work: e.Work, Tenures: e.Tenures,
 			Takeovers: []Takeover{}, // these have the overlaps, which are findings
 		}
 	}

@@ -20,6 +20,18 @@ import (
 // since the start of the run.
 type Election struct {
 	Instances []string `json:"instances"` // The names of the instances.
+	// OfLocks is set if the instances hold locks. A lock's holder then counts as its leader.
+	OfLocks bool `json:"of_locks,omitempty"`
+	// Keys counts the locks or shards that have a name. Each has its own leader.
+	Keys int `json:"keys,omitempty"`
+	// Tokens and Terms count the grants with a fencing token, and with a term.
+	Tokens int `json:"tokens,omitempty"`
+	Terms  int `json:"terms,omitempty"`
+	// Setbacks has the first grants whose token or term did not rise, and MoreSetbacks counts the others.
+	Setbacks     []Setback `json:"setbacks,omitempty"`
+	MoreSetbacks int       `json:"more_setbacks,omitempty"`
+	// LateReleases counts the releases that came after the lease had run out and another instance had got the lock.
+	LateReleases int `json:"late_releases,omitempty"`
 	// Changes counts how often the lead went to another instance, and Work the events "works".
 	Changes int `json:"changes"`
 	Work    int `json:"work"`
@@ -37,15 +49,23 @@ type Election struct {
 // Tenure is a time in which an instance surely took itself for the leader. A pause ends it, and
 // waking begins another.
 type Tenure struct {
-	Node   string  `json:"node"`    // The instance.
-	FromMS float64 `json:"from_ms"` // When the tenure began.
-	ToMS   float64 `json:"to_ms"`   // When it ended.
+	Node   string  `json:"node"`          // The instance.
+	Key    string  `json:"key,omitempty"` // The lock or the shard, if the history names it.
+	FromMS float64 `json:"from_ms"`       // When the tenure began.
+	ToMS   float64 `json:"to_ms"`         // When it ended.
 }
 
 // Takeover compares the tenure of a new leader with the tenure of an earlier leader.
 type Takeover struct {
 	Old string `json:"old"` // The instance that led before.
 	New string `json:"new"` // The instance that took over.
+	// Key names the lock or the shard, if the history does. OfLock is set if it is a lock.
+	Key    string `json:"key,omitempty"`
+	OfLock bool   `json:"of_lock,omitempty"`
+	// EarlyGrant is set if New got a lock during the lease of Old, and Old did not release it before that ran out.
+	EarlyGrant *EarlyGrant `json:"early_grant,omitempty"`
+	// WorkedUnlocked names Old or New, if the overlap is only that it worked without the lock.
+	WorkedUnlocked string `json:"worked_unlocked,omitempty"`
 	// AtMS is when New was seen to lead.
 	AtMS float64 `json:"at_ms"`
 	// Fault names the likely cause of the takeover. That is the fault that had hit Old, or else the

@@ -156,6 +156,10 @@ func (f ElectionFindings) Tested() ConditionResult {
 	switch {
 	case len(f.Tenures) == 0:
 		return ConditionViolated("no instance ever led, so nothing was tested", NoAssumptions)
+	case f.Changes == 0 && f.Keys > 1:
+		return conditionHolds(fmt.Sprintf("each of %d keys stayed with one instance", f.Keys), NoAssumptions)
+	case f.Changes == 0 && f.OfLocks:
+		return ConditionViolated("the lock never went to another instance, so nothing was tested", NoAssumptions)
 	case f.Changes == 0:
 		return ConditionViolated("the lead never moved, so nothing was tested", NoAssumptions)
 	case f.TestsUnknown:
@@ -169,7 +173,7 @@ func (f ElectionFindings) Tested() ConditionResult {
 // whyHolds explains a condition that holds. The text says how close the instances came to breaking the
 // condition, so the cases go from the closest to the most harmless. excuse is as in holdsOrUndecided.
 func (f ElectionFindings) whyHolds(excuse string) string {
-	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
+	changes := " in " + f.ChangesText()
 	// overlap is the longest one, sure or possible, that counts for the condition. roleOverlap is the
 	// longest sure overlap of roles. The cases that use roleOverlap are for ByWork, where the roles
 	// may have overlapped although the work did not.
@@ -189,7 +193,7 @@ func (f ElectionFindings) whyHolds(excuse string) string {
 	case f.ByWork:
 		return "no instance worked beside its successor" + changes
 	}
-	return "no two instances acted as leader at once" + changes
+	return f.noOverlapText() + changes
 }
 
 // undecidedByUnseenOverlap returns the undecided answer for an overlap that was not seen, but may have been too long.

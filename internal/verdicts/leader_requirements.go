@@ -69,7 +69,18 @@ func (v *HistoryResult) judgeLeadersOfStore(about About, limit time.Duration) Co
 // judgeElection answers one requirement about an election. limit is used only for AboutOverlap, and
 // byWork is set for JudgeWork. Requirements that are not about leaders get the answer for
 // AboutOneLeader.
+//
+// No rule for overlaps excuses a token or a term that did not rise.
 func (v *HistoryResult) judgeElection(about About, limit time.Duration, byWork bool) ConditionResult {
+	result := v.judgeTakeovers(about, limit, byWork)
+	if setbacks := v.Election.Setbacks; len(setbacks) > 0 && about != AboutUntested && result.Answer != Violated {
+		return ConditionViolated(setbacks[0].Summary(), NoAssumptions)
+	}
+	return result
+}
+
+// judgeTakeovers is judgeElection without the tokens and terms of the grants.
+func (v *HistoryResult) judgeTakeovers(about About, limit time.Duration, byWork bool) ConditionResult {
 	found := ElectionFindings{Election: v.Election, Recorder: v.BasisOfLeaders().Recorder, ByWork: byWork}
 	switch about {
 	case AboutStaleLeader:

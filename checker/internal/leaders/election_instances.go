@@ -7,11 +7,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file is the first step of MeasureElection. It sorts the events and faults of an election by
+// This file sorts the events and faults of an election by
 // instance, that is, by process of the application, and finds when each instance was dead or paused.
 
 // instance is a node of an election, with all that the history says about it.
@@ -40,51 +39,61 @@ const (
 
 // An instanceEvent is an event about the role of an instance, or about its work.
 type instanceEvent struct {
-	kind instanceEventKind
+	// source is the event of the history. It is nil for a resignation that the check has added.
+	source *histories.Event
+	node   string
+	kind   instanceEventKind
 	// at bounds when the event happened, and includes the error of the clocks. noticed is the
 	// recorded time.
 	at      histories.Moment
 	noticed int64
+	// recordedAt is the timestamp in the history.
+	recordedAt int64
 	// isDated is set if the recorder also gave the earliest time at which the event may have happened,
 	// in the optional field "earliest" of the history file.
 	isDated bool
 	// isNewTerm is set for a "leads" that begins a new period of leadership even if the instance has
-	// not resigned since its last one. See collectInstances.
+	// not resigned since its last one. See collectContests.
 	isNewTerm bool
 	// isExit is set for a resignation that records the end of the process.
 	isExit bool
-	// token is the fencing token of a piece of work, if it has one.
-	token histories.Version
+	// isExpiry is set for a resignation that stands for the end of a lease.
+	isExpiry bool
+	// resumes is set for a grant to an instance whose lease had run out, if no other one has had the lock since.
+	resumes bool
+	// token and term are the fencing token and the term, if the event has them.
+	token, term histories.Version
+	// earliestGrant is when the service may have made a grant.
+	earliestGrant int64
+	// cutsLease is set for a grant that was made during the lease of another instance.
+	cutsLease *holding
 }
+
+// isGrant reports whether the event says that its instance has got the role, or still has it.
+func (s instanceEvent) isGrant() bool { return s.kind == electionEvent || s.kind == claimEvent }
 
 // window returns the span in which the event really happened.
 func (s instanceEvent) window() span { return span{s.at.Earliest, s.at.Latest} }
 
-// collectInstances returns the instances that have any event, by name. hasResignations is set if the
-// history records any resignation. The events "found-down" are left out unless trustsDown is set.
-func collectInstances(h *histories.History, faults faultList, hasResignations, trustsDown bool) map[string]*instance {
+// collectInstances returns the instances that have any event, by name. The events "found-down" are left out unless
+// trustsDown is set.
+func collectInstances(events []instanceEvent, faults faultList, clockError int64, trustsDown bool) map[string]*instance {
 	all := map[string]*instance{}
-	add := func(name string, s instanceEvent) {
-		if all[name] == nil {
-			all[name] = &instance{name: name}
+	counts := map[string]int{}
+	for i := range events {
+		e := &events[i]
+		counts[e.node]++
+		if all[e.node] == nil && e.kind != downEvent {
+			all[e.node] = &instance{name: e.node}
 		}
-		s.noticed = s.at.Latest
-		s.at.Latest += int64(h.ClockError)
-		all[name].events = append(all[name].events, s)
 	}
-	kinds := map[histories.RoleReportKind]instanceEventKind{
-		histories.ElectionReport:    electionEvent,
-		histories.ClaimReport:       claimEvent,
-		histories.ResignationReport: resignationEvent,
+	for name, in := range all {
+		in.events = make([]instanceEvent, 0, counts[name])
 	}
-	for _, r := range h.RoleReports() {
-		// A second "leads" without a resignation in between begins a new term only if it has an
-		// epoch, or if the recorder never notes resignations. Otherwise it merely repeats the first.
-		isNewTerm := r.Kind == histories.ElectionReport && (!hasResignations || r.Epoch != histories.Version{})
-		add(r.Node, instanceEvent{kind: kinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited})
-	}
-	for _, w := range h.Work() {
-		add(w.Node, instanceEvent{kind: workEvent, at: w.At, token: w.Token})
+	for _, e := range events {
+		if in := all[e.node]; in != nil && (trustsDown || e.kind != downEvent) {
+			in.events = append(in.events, e)
+		}
 	}
 	for i := range faults {
 		for _, name := range faults[i].Targets {
@@ -93,22 +102,13 @@ func collectInstances(h *histories.History, faults faultList, hasResignations, t
 			}
 		}
 	}
-	// Sort each instance's events by their timestamps in the history, not by the bounds in at. The
-	// timestamps are in h.Faults, which has all events that are not operations.
-	timeByPosition := make(map[int32]int64, len(h.Faults))
-	for i := range h.Faults {
-		e := &h.Faults[i]
-		timeByPosition[int32(e.Index)] = e.Time
-		if trustsDown && e.F == lexicon.FoundDown && all[e.Node] != nil {
-			add(e.Node, instanceEvent{kind: downEvent, at: histories.Moment{Earliest: e.Time, Latest: e.Time, Position: int32(e.Index)}})
-		}
-	}
 	for _, in := range all {
-		slices.SortFunc(in.events, func(a, b instanceEvent) int {
-			return cmp.Or(cmp.Compare(timeByPosition[a.at.Position], timeByPosition[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
-		})
+		// The resignations that the check has added are not in their place yet.
+		if !slices.IsSortedFunc(in.events, recordedFirst) {
+			slices.SortStableFunc(in.events, recordedFirst)
+		}
 		in.faultIndex = newFaultIndex(in.faults)
-		in.findDeathsAndPauses(int64(h.ClockError))
+		in.findDeathsAndPauses(clockError)
 	}
 	return all
 }

@@ -52,46 +52,125 @@ type MeasuredElection struct {
 	// FinalVacancy is for how long no instance had led at the end, and Length is how long the history
 	// is.
 	FinalVacancy, Length int64
+	// SilentHolder is a doubt about the first holder that may have died, and CloseGrant about the first grant that may
+	// have come before the end of a lease. Each is "" if there is none.
+	SilentHolder, CloseGrant string
+}
+
+// electionContext is what all contests of a history share.
+type electionContext struct {
+	histories.ElectionTraits
+	clock           electionClock
+	historySpan     span
+	allFaults       faultList
+	faults          electionFaults
+	hasResignations bool
 }
 
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
 	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances(), Tenures: []verdicts.Tenure{}, Takeovers: []verdicts.Takeover{}}}
-	historySpan := span{histories.OpenTime, 0}
+	x := electionContext{ElectionTraits: h.ElectionTraits(), clock: clockOf(h), historySpan: span{histories.OpenTime, 0}}
 	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
-		historySpan.from = min(historySpan.from, h.Faults[i].Time)
-		historySpan.to = max(historySpan.to, h.Faults[i].Time)
+		x.historySpan.from = min(x.historySpan.from, h.Faults[i].Time)
+		x.historySpan.to = max(x.historySpan.to, h.Faults[i].Time)
 	}
-	m.Length = historySpan.to - historySpan.from
-	allFaults := faultsOf(h, h.RoleReports())
-	faults := newElectionFaults(allFaults, m.Instances)
-	tenures := findInstanceTenures(h, historySpan, allFaults, faults.ofStore, true /* trustsDown */)
-	if contradictsDownIsStopped(tenures) {
-		tenures = findInstanceTenures(h, historySpan, allFaults, faults.ofStore, false /* trustsDown */)
+	reports := h.RoleReports()
+	x.allFaults = faultsOf(h, reports)
+	x.faults = newElectionFaults(x.allFaults, m.Instances)
+	x.hasResignations = recordsEndOfTerm(reports)
+	contests := collectContests(h, reports, x.hasResignations)
+	m.Length = x.historySpan.to - x.historySpan.from
+	m.OfLocks = x.IsOfLocks
+	for _, c := range contests {
+		if c.key != "" {
+			m.Keys++
+		}
 	}
-	for _, t := range tenures {
-		m.addTenure(t)
+	for _, c := range contests {
+		m.addContest(c, x)
 	}
 	// What the history itself guarantees need not be assumed.
 	m.Assumes &^= verdicts.AssumptionsNamed(h.Guarantees())
 	m.OverlapsAssume = verdicts.AssumptionsOfOverlap(m.Assumes)
-	m.addTakeovers(tenures, faults, historySpan.to+int64(h.ClockError))
-	m.addVacancies(tenures, faults, historySpan.to)
+	m.sortFindings()
 	return m
 }
 
-// findInstanceTenures returns the tenures of all instances, in the order in which they were seen to
-// begin. historySpan is the time that the history covers, and storeFaults are the faults that hit no
-// instance.
-func findInstanceTenures(h *histories.History, historySpan span, faults faultList, storeFaults []*recorded.Fault, trustsDown bool) (all []*instanceTenure) {
-	recordsResignations := hasResignations(h.Terms())
-	instances := collectInstances(h, faults, recordsResignations, trustsDown)
+// recordsEndOfTerm reports whether some instance resigns after it was elected.
+func recordsEndOfTerm(reports []histories.RoleReport) bool {
+	wasElected := map[string]bool{}
+	for _, r := range reports {
+		if r.Kind == histories.ResignationReport && wasElected[r.Node] {
+			return true
+		}
+		wasElected[r.Node] = wasElected[r.Node] || r.Kind == histories.ElectionReport
+	}
+	return false
+}
+
+// addContest measures one lock, or one lead.
+func (m *MeasuredElection) addContest(c *contest, x electionContext) {
+	if m.Keys > 1 { // a lock may come into use at any time
+		x.historySpan.from = c.events[0].recordedAt
+	}
+	if x.IsOfLocks {
+		copyTokensOfWork(c.events)
+	}
+	leased := applyLeases(c.events, x.clock, x.IsOfLocks)
+	events := leased.events
+	m.LateReleases += leased.lateReleases
+	if len(leased.tooClose) > 0 && m.CloseGrant == "" {
+		m.CloseGrant = leased.tooClose[0].closenessDoubt(c.key, x.IsOfLocks)
+	}
+	m.addSetbacks(events, c.key)
+	if x.InstancesMayDie {
+		for _, s := range findSilentHolders(events, x.allFaults) {
+			events = append(events, s.resignation())
+			if m.SilentHolder == "" {
+				m.SilentHolder = s.silenceDoubt(c.key, x.IsOfLocks)
+			}
+		}
+	}
+	tenures := findInstanceTenures(events, x, true /* trustsDown */)
+	if contradictsDownIsStopped(tenures) {
+		tenures = findInstanceTenures(events, x, false /* trustsDown */)
+	}
+	for _, t := range tenures {
+		m.addTenure(t, c.key)
+	}
+	// A lease may run beyond the last event.
+	end := x.historySpan.to
+	for i := range events {
+		end = max(end, events[i].recordedAt)
+	}
+	m.addTakeovers(tenures, c.key, x.faults, end+x.clock.maxError)
+	if m.Keys <= 1 {
+		m.addVacancies(tenures, x.faults, x.historySpan.to)
+	}
+}
+
+// sortFindings merges the findings of all contests.
+func (m *MeasuredElection) sortFindings() {
+	if m.Keys > 1 {
+		slices.SortStableFunc(m.Takeovers, func(a, b verdicts.Takeover) int { return cmp.Compare(a.AtMS, b.AtMS) })
+	}
+	slices.SortStableFunc(m.Overlaps, func(a, b Overlap) int { return worseFirst(a.Takeover, b.Takeover) })
+	slices.SortStableFunc(m.Setbacks, func(a, b verdicts.Setback) int { return cmp.Compare(a.Later.AtMS, b.Later.AtMS) })
+	listed := min(len(m.Setbacks), verdicts.MaxSetbacks)
+	m.MoreSetbacks = len(m.Setbacks) - listed
+	m.Setbacks = m.Setbacks[:listed]
+}
+
+// findInstanceTenures returns the tenures of all instances, in the order in which they were seen to begin.
+func findInstanceTenures(events []instanceEvent, x electionContext, trustsDown bool) (all []*instanceTenure) {
+	instances := collectInstances(events, x.allFaults, x.clock.maxError, trustsDown)
 	// An election within the first second (LongestElection) counts as the start of the history.
-	isLedFromStart := hasElectionBy(instances, historySpan.from+verdicts.LongestElection)
+	isLedFromStart := hasElectionBy(instances, x.historySpan.from+verdicts.LongestElection)
 	var assumes verdicts.Assumptions
 	for _, in := range instances {
-		finder := instanceTenureFinder{instance: in, historySpan: historySpan, hasResignations: recordsResignations, isLedFromStart: isLedFromStart}
+		finder := instanceTenureFinder{instance: in, historySpan: x.historySpan, hasResignations: x.hasResignations, isLedFromStart: isLedFromStart}
 		all = append(all, finder.findAll()...)
 		assumes |= finder.assumes
 	}
@@ -100,7 +179,7 @@ func findInstanceTenures(h *histories.History, historySpan span, faults faultLis
 		t.rank = i
 		t.assumes |= assumes
 	}
-	measureQuietTimes(all, storeFaults, historySpan.to)
+	measureQuietTimes(all, x.faults.ofStore, x.historySpan.to)
 	findDisturbances(all)
 	return all
 }
@@ -131,7 +210,7 @@ func hasElectionBy(instances map[string]*instance, at int64) bool {
 }
 
 // addTenure counts the work of a tenure, and lists the tenure, split at its pauses.
-func (m *MeasuredElection) addTenure(t *instanceTenure) {
+func (m *MeasuredElection) addTenure(t *instanceTenure, key string) {
 	m.Work += len(t.work)
 	m.Assumes |= t.assumes
 	if t.isUnelected {
@@ -140,15 +219,16 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	// List the tenure as lasting at least 1 ns. An empty span would be dropped, and with it a tenure
 	// whose only event is its election.
 	for _, s := range between(t.began.Latest, max(t.began.Latest+1, t.heldUntil)).without(t.surelyPaused) {
-		m.Tenures = append(m.Tenures, verdicts.Tenure{Node: t.name, FromMS: words.MS(s.from), ToMS: words.MS(s.to)})
+		m.Tenures = append(m.Tenures, verdicts.Tenure{Node: t.name, Key: key, FromMS: words.MS(s.from), ToMS: words.MS(s.to)})
 	}
 }
 
 // addTakeovers adds a Takeover for each pair of tenures that followed each other or may have
 // overlapped. It adds an Overlap for the pairs that surely overlapped. end is when the history
 // ends.
-func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
-	hasTokens := setLowestLaterTokens(tenures)
+func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, key string, faults electionFaults, end int64) {
+	// Two holders of a lock are a failure, whatever their tokens.
+	hasTokens := setLowestLaterTokens(tenures) && !m.OfLocks
 	worst := worstOverlaps{indexByEnd: map[int64]int{}}
 	for _, pair := range findLeaderPairs(tenures, end) {
 		// Find the faults behind the takeover. The field isChange is true if pair.next directly followed
@@ -157,6 +237,11 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 		// Find out whether the test cut the overlap short, for example by healing a partition.
 		pair.truncation = pair.findTruncation(faults, end)
 		t := pair.measureTakeover(end, hasTokens)
+		t.Key = key
+		t.OfLock = m.OfLocks
+		if t.Overlapped && t.OfLock {
+			pair.addLockFacts(&t)
+		}
 		if pair.isChange {
 			m.Changes++
 		}
@@ -170,8 +255,7 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 		}
 		m.Takeovers = append(m.Takeovers, t)
 	}
-	m.Overlaps = worst.overlaps
-	slices.SortStableFunc(m.Overlaps, func(a, b Overlap) int { return worseFirst(a.Takeover, b.Takeover) })
+	m.Overlaps = append(m.Overlaps, worst.overlaps...)
 }
 
 // worstOverlaps merges the takeovers whose overlaps end at the same time, and keeps the worst of

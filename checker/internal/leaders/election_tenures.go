@@ -50,6 +50,8 @@ type instanceTenure struct {
 	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy, which
 	// is histories.OpenTime if nothing ends the role.
 	heldUntil, endedBy int64
+	// first is the event that began the tenure, and end the resignation that ended it, if any.
+	first, end instanceEvent
 	// An act is an event that shows the instance acting as leader. acts has, for each act, the span
 	// of time in which it happened.
 	acts []span
@@ -236,7 +238,7 @@ func (f *instanceTenureFinder) endWithoutResignation(at span) {
 
 // beginTenure adds a tenure that begins at the event s, and makes it the current one.
 func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
-	f.current = &instanceTenure{instance: f.instance, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
+	f.current = &instanceTenure{instance: f.instance, first: s, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
 	if len(f.all) > 0 {
 		f.current.earlier = f.all[len(f.all)-1]
 	}
@@ -312,6 +314,7 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 		t.assumes |= verdicts.AssumeTimelyResignation
 	}
 	t.hasResigned = true
+	t.end = s
 	t.hasExited = s.isExit
 	t.endedBy = s.at.Latest
 	// A resignation may be noticed only after a kill. If the tenure began before that kill, it

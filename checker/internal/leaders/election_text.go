@@ -24,11 +24,14 @@ import (
 // describeOverlap returns the steps of an overlap: its causes, the takeover, what the old leader did,
 // and what the work and its tokens show.
 func (pair *leaderPair) describeOverlap(o *Overlap) []words.Step {
+	if o.OfLock {
+		return pair.describeLockOverlap(o)
+	}
 	steps := pair.describeCauses()
 	from := words.Instant{Time: o.From, Position: o.FirstEvent}
 	end := words.Instant{Time: pair.endOfPair(o), Position: o.LastEvent}
 	wrongLeader := o.Old
-	behaviour := pair.oldLeaderClause(end.Time)
+	behaviour := pair.oldLeaderClause(end.Time) + pair.old.end.inPlace()
 	worker, work := describeWork(&o.Takeover)
 	if pair.nextWasCutOff { // it took the lead although it could not reach its store, so it is to blame
 		wrongLeader = o.New
@@ -44,7 +47,7 @@ func (pair *leaderPair) describeOverlap(o *Overlap) []words.Step {
 		outcome = fmt.Sprintf(", and two or more of %s acted as leader until %s", words.Nodes(o.Crowd.Nodes), timeText(o.To))
 	}
 	steps = append(steps,
-		pair.next.electionStep(words.Essential, pair.takeoverClause()),
+		pair.next.electionStep(words.Essential, pair.takeoverClause()+pair.next.first.inPlace()),
 		words.NewStep(words.Essential, from, words.Node(wrongLeader), behaviour+outcome).Spanning(words.During, end))
 	if work != "" {
 		step := words.NewStep(words.Essential, end, words.Node(worker), work)

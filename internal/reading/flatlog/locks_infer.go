@@ -55,11 +55,13 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 	word := g.findLockField()
 	hasRoles := g.holdsRoles(word)
 	takes := mayOnlyFollow && hasRoles && len(g.times) == 1
-	hasReturnTime := len(g.times) > 1 && g.times[1] != g.BestNameForRole("duration", g.names)
+	if g.hasReturnTime() {
+		return word != "" && !hasRoles && g.hasLockRequests(word)
+	}
 	for _, line := range g.lines {
 		function := g.foldedFunction(g.wordIn(line, word))
 		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
-		isRequest := hasReturnTime || (len(g.times) > 1 && slices.Contains(requestWords, function))
+		isRequest := len(g.times) > 1 && slices.Contains(requestWords, function)
 		if isRequest || (split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word)) {
 			return false
 		}
@@ -78,6 +80,28 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 
 func (g *flatLog) inferLocks() error {
 	g.assign("f", g.findLockField())
+	if err := g.inferLockFields(); err != nil {
+		return err
+	}
+	trace := g.traceLocks(g.holdsRoles(g.fieldOf("f")))
+	known := g.linesWithLockWords(trace.hasRoles)
+	g.inferTokens(trace)
+	g.askAboutLockWords(trace)
+	g.askAboutLockFields(trace.changes)
+	g.askAboutLockColumns(known, trace)
+	g.askAboutLockOutcomes(known, trace)
+	return g.askAboutLeases(trace)
+}
+
+func (g *flatLog) linesWithLockWords(hasRoles bool) []Line {
+	return slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return lockEventOf(line.function, hasRoles) == 0 })
+}
+
+// inferLockFields finds the fields that say who held which lock, and for how long.
+func (g *flatLog) inferLockFields() error {
+	if g.hasReturnTime() {
+		g.useMomentsOfRequests()
+	}
 	g.useOneTime(g.times[0])
 	if err := g.sortLines(); err != nil {
 		return err
@@ -87,23 +111,17 @@ func (g *flatLog) inferLocks() error {
 	} else {
 		g.assign("node", g.findInstanceField())
 	}
+	g.assign("lease", g.findUsualLease())
 	g.assign("scope")
 	g.assign("key", g.findFields(lockNames...)...)
 	if flag := g.findField("value", vocab.Roles["value"]...); slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(flag) == cell.No }) {
 		g.assign("value", flag) // as in event=is_leader value=false
 	}
-	g.takeStandardField("token", "token", "fencingtoken", "fence")
-	g.takeStandardField("term", "term", "raftterm", "currentterm", "leaderterm", "leaderepoch")
 	g.inferRequestWords()
-
 	hasRoles := g.holdsRoles(g.fieldOf("f"))
-	known := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return lockEventOf(line.function, hasRoles) == 0 })
-	g.inferFailures(known)
-	trace := g.traceLocks(hasRoles)
-	g.askAboutLockWords(trace)
-	g.askAboutLockFields(trace.changes)
-	g.askAboutLockColumns(known, trace)
-	g.askAboutLockOutcomes(known, trace)
+	g.inferFailures(slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool {
+		return lockEventOf(line.function, hasRoles) == 0 && !vocab.IsRenewal(line.function)
+	}))
 	return nil
 }
 
@@ -174,6 +192,13 @@ func (g *flatLog) askAboutLockWords(trace lockTrace) {
 		}
 		if use.mayLead {
 			choices = append(choices, withFunction("it means leads", word, "leads"))
+		}
+		if g.fieldOf("lease") != "" && trace.unreleased > 0 && use.byHolders > 0 && !vocab.SaysNotHolding(word) {
+			renews := withFunction("it renews the lease", word, "renewed")
+			if !vocab.MayBeHeartbeat(word) && !slices.ContainsFunc(trace.unknownLines, func(line Line) bool { return line.Word == word && !line.Get(g.fieldOf("lease")).IsNil() }) {
+				renews.Support = mapping.Unsupported
+			}
+			choices = append(choices, renews)
 		}
 		if trace.hasRoles && !use.mayLead && use.duringOtherHolding > 0 && !vocab.SaysNotHolding(word) {
 			leads := withFunction("it is the role of a leader", word, "leader")

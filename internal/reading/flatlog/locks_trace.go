@@ -60,6 +60,12 @@ type lockTrace struct {
 	instances []string
 	// takes counts how often an instance got a lock, and failedTakes how often a line reports a failed attempt.
 	takes, failedTakes int
+	// unreleased counts the takes of a lock that another instance had not released, and overtakenReleases the releases that
+	// only followed then.
+	unreleased, overtakenReleases int
+	// workWithoutName counts the work that names no lock. firstLock is the first lock that a line names.
+	workWithoutName int
+	firstLock       string
 	// skipped counts the lines that have no word, or whose word the user's mapping leaves out.
 	skipped int
 	// failedReleases counts the releases that report a failure, and after which the instance did not release again.
@@ -68,6 +74,12 @@ type lockTrace struct {
 	misfits      int
 	unknownLines []Line
 	unknownWords map[string]*wordUse
+}
+
+// isOfLocks reports whether the first holder logs that it has a lock or a lease, and not that it leads.
+func (t lockTrace) isOfLocks() bool {
+	i := slices.IndexFunc(t.changes, func(c lockChange) bool { return c.event == vocab.TakesLead })
+	return i >= 0 && !t.hasRoles && vocab.SaysLocked(t.changes[i].function, t.changes[i].Word)
 }
 
 // wordUse is where an unknown word occurs.
@@ -87,6 +99,8 @@ type lockTracer struct {
 	// locksOf has the locks that each instance holds. An instance gets its entry when it first takes a lock.
 	locksOf map[string]map[string]bool
 	holders map[string]int // how many hold each lock
+	// latest has the instance that took each lock last.
+	latest map[string]string
 	// unexplained has the unknown words of each instance since its last change, if they could be a change.
 	unexplained map[string][]*wordUse
 	// failedRelease has the index in changes of a holder's last change, if that was a release that reported a failure.
@@ -96,12 +110,14 @@ type lockTracer struct {
 func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 	t := lockTracer{
 		lockTrace: lockTrace{hasRoles: hasRoles, changes: make([]lockChange, 0, len(g.lines)), unknownWords: map[string]*wordUse{}},
-		holders:   map[string]int{}, locksOf: map[string]map[string]bool{}, unexplained: map[string][]*wordUse{}, failedRelease: map[holder]int{},
+		holders:   map[string]int{}, latest: map[string]string{},
+		locksOf: map[string]map[string]bool{}, unexplained: map[string][]*wordUse{}, failedRelease: map[holder]int{},
 	}
 	instance := g.fieldsOf(g.instanceRole())
 	locks := g.keyFields()
 	flag := g.fieldOf("value")
 	reportsFailure := g.failureTest()
+	hasLeases := g.fieldOf("lease") != ""
 	lastLock := map[string]string{}
 	for _, line := range g.lines {
 		c := lockChange{Line: line, event: lockEventOf(line.function, hasRoles)}
@@ -117,6 +133,13 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 		c.lock = cmp.Or(namedLock, lastLock[c.instance])
 		lastLock[c.instance] = c.lock
 		c.wasHolder = t.locksOf[c.instance][c.lock]
+		t.firstLock = cmp.Or(t.firstLock, namedLock)
+		if c.event == vocab.WorksAsLeader && namedLock == "" {
+			t.workWithoutName++
+		}
+		if c.event == 0 && hasLeases && c.wasHolder && vocab.IsRenewal(line.function) {
+			c.event = vocab.Renews
+		}
 		if c.event == vocab.TakesLead && line.Get(flag) == cell.No {
 			c.event = vocab.EndsOrFollows
 		}
@@ -127,8 +150,8 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 			t.skipped++
 		case g.Functions[line.Word] == vocab.None: // askAboutWords has counted it
 		case c.event == 0:
-			t.addUnknownWord(c)
-		case c.event == vocab.TakesLead && reportsFailure(line):
+			t.addUnknownWord(c, hasLeases)
+		case (c.event == vocab.TakesLead || c.event == vocab.Renews) && reportsFailure(line):
 			t.failedTakes++
 		case c.event == vocab.EndsOrFollows && len(locks) > 0 && namedLock == "":
 			for _, lock := range slices.Sorted(maps.Keys(t.locksOf[c.instance])) { // an instance that crashes loses all of its locks
@@ -150,7 +173,7 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 	return t.lockTrace
 }
 
-func (t *lockTracer) addUnknownWord(c lockChange) {
+func (t *lockTracer) addUnknownWord(c lockChange, hasLeases bool) {
 	use := t.unknownWords[c.Word]
 	if use == nil {
 		use = new(wordUse)
@@ -163,7 +186,8 @@ func (t *lockTracer) addUnknownWord(c lockChange) {
 	} else {
 		use.byOthers++
 	}
-	if hasRival && !c.wasHolder {
+	mayHaveExpired := hasLeases && t.latest[c.lock] != c.instance
+	if hasRival && (!c.wasHolder || mayHaveExpired) {
 		use.duringOtherHolding++
 	}
 	use.precedesFirstHolding = use.precedesFirstHolding || t.locksOf[c.instance] == nil
@@ -193,10 +217,11 @@ func (t *lockTracer) addChange(c lockChange, isFailedRelease bool) {
 		t.failedReleases--
 		c.wasHolder = true
 	}
+	t.countTakeover(c)
 	switch {
 	case (c.event == vocab.EndsOrFollows || c.event == vocab.IsDown || isFailedRelease) && !c.wasHolder:
 		return
-	case c.event == vocab.WorksAsLeader || c.event == vocab.IsDown:
+	case c.event == vocab.WorksAsLeader || c.event == vocab.IsDown || c.event == vocab.Renews:
 		t.changes = append(t.changes, c)
 		return
 	case c.event == vocab.TakesLead && c.wasHolder:
@@ -221,4 +246,17 @@ func (t *lockTracer) addChange(c lockChange, isFailedRelease bool) {
 		t.failedRelease[c.holder] = len(t.changes)
 	}
 	t.changes = append(t.changes, c)
+}
+
+func (t *lockTracer) countTakeover(c lockChange) {
+	isLatest := t.latest[c.lock] == c.instance
+	switch {
+	case c.event == vocab.TakesLead:
+		if t.holders[c.lock] > 0 && !isLatest {
+			t.unreleased++
+		}
+		t.latest[c.lock] = c.instance
+	case c.wasHolder && !isLatest && (c.event == vocab.GivesUpLead || c.event == vocab.EndsOrFollows):
+		t.overtakenReleases++
+	}
 }

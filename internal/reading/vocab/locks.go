@@ -1,9 +1,12 @@
 package vocab
 
 import (
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
@@ -18,6 +21,8 @@ const (
 	WorksAsLeader
 	// IsDown is what a poller logs in place of a role.
 	IsDown
+	// Renews is a holder that has extended its lease; see IsRenewal.
+	Renews
 )
 
 // LockEvents has the meanings of folded words.
@@ -66,8 +71,55 @@ func isContending(text string) bool {
 	return lexicon.MayBeFailure(text) || hasAnyWord(text, contending)
 }
 
+// SaysLocked reports whether a word for taking is about a lock or a lease, and not about leadership. folded is the word as
+// FoldLockWord returns it, which may have dropped "leadership".
+func SaysLocked(folded, word string) bool {
+	return lockWords.MatchString(folded) && !leadershipWords.MatchString(Fold(word))
+}
+
+var (
+	lockWords       = regexp.MustCompile(`acquire|lock|granted|obtained`)
+	leadershipWords = regexp.MustCompile(`lead|elect`)
+	renewalWords    = regexp.MustCompile(`^(successfully)?(the)?(lock|lease|ttl)?(was)?(renew(ed|s|al)?|extend(ed|s)?|refresh(ed)?|keepalive)(the)?(lock|lease|ttl)?(ok|successfully|succeeded)?$`)
+)
+
+// IsRenewal reports whether a word says that a holder has extended its lease.
+func IsRenewal(word string) bool { return renewalWords.MatchString(Fold(word)) }
+
+// MayBeHeartbeat reports whether a word that is no plain renewal may be one.
+func MayBeHeartbeat(word string) bool {
+	return lexicon.MayBeRenewal(word) || hasAnyWord(word, strings.Fields("heartbeat ping touch touched alive prolonged"))
+}
+
 // The folded names of the fields with a fencing token, and with the length or the end of a lease.
 var (
-	tokenNames = []string{"token", "fencingtoken", "fence"}
-	leaseNames = []string{"ttl"}
+	tokenNames = strings.Fields("fencingtoken fencetoken fence fencing token")
+	leaseNames = strings.Fields(`ttl lease leasettl lockttl leaseduration leaselength leasetime leasetimeout expiresin validfor
+		expires expiresat expireat expiry expiration expirytime leaseexpiry leaseexpires leaseexpiresat leaseend leaseuntil validuntil`)
 )
+
+// LockCircumstances are the folded names of numbers that are hardly ever a token or a lease, even if their values fit.
+var LockCircumstances = strings.Fields("pid tid port latency latencyms elapsed elapsedms took tookms wait waitms waitedms attempt attempts retries")
+
+// NamesLease reports whether a field has a usual name for a lease, perhaps with a unit.
+func NamesLease(name string) bool {
+	return IsCalled(name, leaseNames...) || slices.ContainsFunc(leaseNames, func(usual string) bool {
+		rest, ok := strings.CutPrefix(Fold(LastPart(name)), usual)
+		return ok && lexicon.Units[rest] != 0
+	})
+}
+
+// NamesEnd reports whether the name of a lease's field says that it has a time, and not a length.
+func NamesEnd(name string) bool { return hasAnyWord(name, []string{"at", "until", "end"}) }
+
+// The events that a log of locks becomes have further fields.
+func init() {
+	place := EventFields{histories.FieldLogFile: textForm, histories.FieldLogLine: integerForm}
+	for _, fields := range []EventFields{roleFields, NamedEvents["works"], NamedEvents[lexicon.FoundDown]} {
+		maps.Copy(fields, place)
+	}
+	for _, name := range []string{histories.FieldToken, histories.FieldLease, histories.FieldExpiresIn, histories.FieldWaited} {
+		roleFields[name] = integerForm
+	}
+	maps.Copy(NamedEvents[MembersEvent], EventFields{histories.FieldLocks: flagForm, histories.FieldMayDie: flagForm})
+}

@@ -1,0 +1,66 @@
+package flatlog
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+)
+
+// This file reads logs of locks whose lines are whole requests, with a start and an end. Without tokens and leases they are
+// operations on a mutex, and no flat log.
+
+// hasLockRequests reports whether the lines are requests for locks, with a field that may have a token or a lease.
+func (g *flatLog) hasLockRequests(word string) bool {
+	isOther := func(line Line) bool {
+		function := g.foldedFunction(line.Get(word))
+		marker, _ := vocab.MarkerOf(function)
+		return function != "" && marker == "" && vocab.LockEvents[function] == 0 && !vocab.IsRenewal(g.renamedWord(line.Get(word)))
+	}
+	g.lines = slices.Clone(g.lines)
+	g.assign("f", word)
+	if g.KeepsFunctions || slices.ContainsFunc(g.lines, isOther) || g.inferLockFields() != nil {
+		return false
+	}
+	trace := g.traceLocks(false)
+	mayMatter := func(name string) bool {
+		s, isNumeric := sequenceOf(name, trace.changes)
+		isUsualToken := vocab.IsCalled(name, vocab.Roles["token"]...)
+		if !g.isFree(name) || (!isUsualToken && g.hasRoleInOperations(name)) {
+			return false
+		}
+		return (isNumeric && (isUsualToken || s.mayBeTokens())) || g.mayBeLease(name, trace.changes)
+	}
+	return len(trace.instances) > 1 && (g.fieldOf("lease") != "" || g.fieldOf("token") != "" || slices.ContainsFunc(g.names, mayMatter))
+}
+
+func (g *flatLog) hasRoleInOperations(name string) bool {
+	return slices.ContainsFunc([]string{"value", "input", "output", "id", "index", "time", "duration", "outcome", "node"}, func(role string) bool {
+		return slices.Contains(g.FindAll(role, g.names), name)
+	})
+}
+
+// useMomentsOfRequests gives each request the one time at which its client had the lock: the end of an acquire or a renewal,
+// and the start of all others. The field for the end then has the start. A request without an end gave its client nothing.
+func (g *flatLog) useMomentsOfRequests() {
+	start, end := g.times[0], g.times[1]
+	var kept []Line
+	for _, line := range g.lines {
+		word := line.Get(g.fieldOf("f"))
+		if vocab.LockEvents[g.foldedFunction(word)] == vocab.TakesLead || vocab.IsRenewal(g.renamedWord(word)) {
+			if !parseLease(line.Get(end)).Known {
+				g.LeftOut["requests without an end"]++
+				continue
+			}
+			line.Fields = slices.Concat([]histories.Field{{Name: start, Value: line.Get(end)}, {Name: end, Value: line.Get(start)}}, line.Fields)
+		}
+		kept = append(kept, line)
+	}
+	g.lines = kept
+	g.Roles[end] = "return"
+}
+
+// hasReturnTime reports whether the lines have a start and an end.
+func (g *flatLog) hasReturnTime() bool {
+	return len(g.times) > 1 && g.times[1] != g.BestNameForRole("duration", g.names)
+}
