@@ -35,7 +35,7 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfAll(warningsOfHistory(h))
 	v.warnOfElection(h, measured)
-	v.doubtLocks(measured, o.Model)
+	v.doubtLocks(measured, o)
 	return v, nil
 }
 
@@ -43,7 +43,9 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 func draftOfElection(h *histories.History, measured *leaders.MeasuredElection) *draft {
 	v := newDraft(verdicts.PathResult{Promise: None, Levels: map[Level]Answer{None: Holds}, Anomalies: []Anomaly{}})
 	v.Election = &measured.Election
-	v.Leaders = clusterTerms(h)
+	if measured.Keys == 0 {
+		v.Leaders = clusterTerms(h)
+	}
 	v.Episodes = []Episode{}
 	listed := min(len(measured.Overlaps), verdicts.MaxEpisodes)
 	v.MoreEpisodes = len(measured.Overlaps) - listed
@@ -84,15 +86,19 @@ func (v *draft) warnOfElection(h *histories.History, measured *leaders.MeasuredE
 
 // doubtLocks adds a doubt for each takeover that a log does not decide. The holder of a fenced lock may lose it at any
 // time, so that model needs no release, but it needs tokens.
-func (v *draft) doubtLocks(measured *leaders.MeasuredElection, model Model) {
-	if measured.SilentHolder != "" && model != FencedLock {
+func (v *draft) doubtLocks(measured *leaders.MeasuredElection, o Options) {
+	isFenced := o.Model == FencedLock
+	if measured.SilentHolder != "" && !isFenced {
 		v.Doubt(histories.CodeInconclusiveLog, measured.SilentHolder)
 	}
 	if measured.CloseGrant != "" {
 		v.Doubt(histories.CodeInconclusiveLog, measured.CloseGrant)
 	}
-	if model == FencedLock && max(measured.Tokens, measured.Terms) < 2 {
+	if isFenced && max(measured.Tokens, measured.Terms) < 2 {
 		v.Doubt(histories.CodeInconclusiveLog, "there are no two fencing tokens to compare; name their field with --field token=NAME")
+	}
+	if initial, isToken := o.Default.AsInt(); isFenced && isToken && measured.Tokens > 0 && measured.LowestToken <= initial {
+		v.Doubt(histories.CodeInconclusiveLog, fmt.Sprintf("the token %d is not above the initial token %d", measured.LowestToken, initial))
 	}
 }
 

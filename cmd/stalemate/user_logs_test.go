@@ -31,13 +31,13 @@ func TestUserLogsGetTheRightAnswerOrAQuestion(t *testing.T) {
 	}{
 		{"read-marked-mismatch.jsonl", "", exitViolated, "get k -> 1"},
 		{"polls-no-leader.csv", "--max-staleness 10s", exitViolated, "54000 ms"},
-		{"release-failed.csv", "", exitViolated, `a logs "released" in line 5, after b has logged "acquired" in line 4`},
-		{"crash-then-failed-attempt.csv", "", exitUsage, "had died"},
+		{"release-failed.csv", "", exitViolated, "a gave up the lock (line 5)"},
+		{"crash-then-failed-attempt.csv", "", exitUndecided, "had died"},
 		{"blames-the-successor.jsonl", "--require none --fail-on stale-leader", exitUndecided, ""},
 		{"retry-in-another-partition.csv", "--require at-least-once", exitHolds, ""},
 		{"workers-on-two-hosts.csv", "--strict-input", exitUsage, "the field host"},
 		{"two-jobs-overlap.csv", "--strict-input", exitUsage, "the field job"},
-		{"same-term.jsonl", "", exitUndecided, "both led in term 2"},
+		{"same-term.jsonl", "", exitUsage, "--field epoch=term"},
 		{"raft-events.jsonl", "", exitUndecided, "the lead never moved"},
 		{"per-instance/app-a.jsonl per-instance/app-b.jsonl", "--merge --verbose", exitViolated, "each file names the instance"},
 

@@ -71,6 +71,9 @@ func (h *History) RoleReports() (reports []RoleReport) {
 		if r.Key.IsNil() { // the event may name a shard (a group of keys) instead
 			r.Key = shardKey(e.extraField(fieldShard))
 		}
+		if reports == nil { // an election has little else
+			reports = make([]RoleReport, 0, len(h.Faults)-i)
+		}
 		reports = append(reports, r)
 	}
 	markRepeatedClaims(reports, h.FaultSpans)
@@ -115,7 +118,7 @@ func newNodeSpellings(h *History) nodeSpellings {
 // it is on the same host, unless both names have ports and the ports differ. For example, "n2"
 // matches "n2:2379", but "n2:2380" does not. If no node matches, the result is name itself.
 func (s nodeSpellings) resolve(name string) []string {
-	if s.used[name] {
+	if s.used[name] || len(s.used) == 0 {
 		return []string{name}
 	}
 	host, port := splitAddress(name)

@@ -66,12 +66,23 @@ type Grant struct {
 }
 
 // Grant returns what an event "leads" or "claims" says about its grant.
-func (e *Event) Grant() Grant {
-	g := Grant{Token: e.numberField(FieldToken), Term: e.numberField(fieldEpoch)}
-	g.Waited, _ = integer(e.extraField(FieldWaited))
-	g.Lease, g.HasKnownEnd = integer(e.extraField(FieldExpiresIn))
-	if !g.HasKnownEnd {
-		g.Lease, _ = integer(e.extraField(FieldLease))
+func (e *Event) Grant() (g Grant) {
+	for _, f := range e.Extra {
+		n, isInteger := integer(f.Value)
+		if !isInteger {
+			continue
+		}
+		switch f.Name {
+		case FieldToken:
+			g.Token = At(n)
+		case fieldEpoch:
+			g.Term = At(n)
+		case FieldWaited:
+			g.Waited = n
+		case FieldLease, FieldExpiresIn:
+			g.Lease = n
+			g.HasKnownEnd = f.Name == FieldExpiresIn
+		}
 	}
 	return g
 }

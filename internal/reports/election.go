@@ -169,7 +169,7 @@ func ElectionTested(e *verdicts.Election) string {
 func takeoverTable(e *verdicts.Election, limit int) *Table {
 	t := NewTable(keyHeading(e), "old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
 	for _, c := range e.Takeovers {
-		t.Row(c.Key, c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
+		t.Row(cmp.Or(c.Key, "-"), c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
 	}
 	t.keepFirst(limit)
 	t.dropEmptyColumns()
@@ -206,15 +206,15 @@ func takeoverWorkCell(c verdicts.Takeover) string {
 }
 
 func takeoverNotes(e *verdicts.Election) []string {
-	if e.OfLocks {
-		return []string{"The margin is for how long the lock was free."}
+	var notes []string
+	if !e.OfLocks {
+		notes = append(notes, "A failover lasts from the fault to the takeover.")
 	}
-	notes := []string{"A failover lasts from the fault to the takeover."}
 	if slices.ContainsFunc(e.Takeovers, func(c verdicts.Takeover) bool { return c.MarginMS != nil }) {
-		notes = append(notes, "The margin is how long before that the old leader had stopped.")
+		notes = append(notes, marginNote(e))
 	}
 	if slices.ContainsFunc(e.Takeovers, func(c verdicts.Takeover) bool { return c.Crowd != nil }) {
 		notes = append(notes, "An overlap of three or more stands in the row of each pair.")
 	}
-	return []string{strings.Join(notes, " ")}
+	return withoutEmpty(strings.Join(notes, " "))
 }

@@ -50,6 +50,13 @@ func locksTested(e *verdicts.Election) string {
 	return counted(len(e.Instances), "instance") + ", " + counted(max(e.Keys, 1), "lock") + ", " + counted(e.Changes, "change") + " of holder"
 }
 
+func marginNote(e *verdicts.Election) string {
+	if e.OfLocks {
+		return "The margin is for how long the lock was free."
+	}
+	return "The margin is how long before that the old leader had stopped."
+}
+
 func keyHeading(e *verdicts.Election) string {
 	if e.OfLocks {
 		return "lock"

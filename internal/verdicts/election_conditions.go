@@ -173,7 +173,7 @@ func (f ElectionFindings) Tested() ConditionResult {
 // whyHolds explains a condition that holds. The text says how close the instances came to breaking the
 // condition, so the cases go from the closest to the most harmless. excuse is as in holdsOrUndecided.
 func (f ElectionFindings) whyHolds(excuse string) string {
-	changes := " in " + f.ChangesText()
+	changes := " in " + f.changesText()
 	// overlap is the longest one, sure or possible, that counts for the condition. roleOverlap is the
 	// longest sure overlap of roles. The cases that use roleOverlap are for ByWork, where the roles
 	// may have overlapped although the work did not.
@@ -190,6 +190,8 @@ func (f ElectionFindings) whyHolds(excuse string) string {
 		return roleOverlap.Summary() + ", but no double work was seen"
 	case overlap != nil: // a short overlap may hide between two polls
 		return fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, OverlapLength(overlap.MostOverlapMS))
+	case f.Changes == 0 && f.Keys > 1:
+		return f.noOverlapText() + ", but none took over from another"
 	case f.ByWork:
 		return "no instance worked beside its successor" + changes
 	}

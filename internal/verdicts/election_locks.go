@@ -98,16 +98,16 @@ func (t *Takeover) lockSummary() string {
 	return fmt.Sprintf("%s both held %s %s", t.bothNames(), lock, t.LengthText())
 }
 
-// deed returns what both instances did during an overlap.
-func (t *Takeover) deed() string {
+// Deed returns what both instances did during an overlap.
+func (t *Takeover) Deed() string {
 	if t.OfLock {
 		return "held " + LockName(t.Key)
 	}
 	return "acted as leader" + ofKey(t.Key)
 }
 
-// ChangesText counts the changes of leader, or of a lock's holder.
-func (e *Election) ChangesText() string {
+// changesText counts the changes of leader, or of a lock's holder.
+func (e *Election) changesText() string {
 	if e.OfLocks {
 		return words.Plural(e.Changes, "change") + " of holder"
 	}

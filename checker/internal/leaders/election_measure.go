@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
@@ -55,6 +56,8 @@ type MeasuredElection struct {
 	// SilentHolder is a doubt about the first holder that may have died, and CloseGrant about the first grant that may
 	// have come before the end of a lease. Each is "" if there is none.
 	SilentHolder, CloseGrant string
+	// LowestToken is the lowest token of any grant, if there is one.
+	LowestToken int64
 }
 
 // electionContext is what all contests of a history share.
@@ -69,7 +72,7 @@ type electionContext struct {
 
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
-	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances(), Tenures: []verdicts.Tenure{}, Takeovers: []verdicts.Takeover{}}}
+	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances()}}
 	x := electionContext{ElectionTraits: h.ElectionTraits(), clock: clockOf(h), historySpan: span{histories.OpenTime, 0}}
 	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
@@ -88,11 +91,17 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 			m.Keys++
 		}
 	}
+	elections := xslices.Count(reports, func(r histories.RoleReport) bool { return r.Kind == histories.ElectionReport })
+	m.Tenures = make([]verdicts.Tenure, 0, elections)
+	m.Takeovers = make([]verdicts.Takeover, 0, elections)
 	for _, c := range contests {
 		m.addContest(c, x)
 	}
 	// What the history itself guarantees need not be assumed.
 	m.Assumes &^= verdicts.AssumptionsNamed(h.Guarantees())
+	if m.OfLocks { // its holders log each grant, and log a release before they make it
+		m.Assumes &^= verdicts.AssumeTimelyResignation | verdicts.AssumeAllTakeovers
+	}
 	m.OverlapsAssume = verdicts.AssumptionsOfOverlap(m.Assumes)
 	m.sortFindings()
 	return m
@@ -154,7 +163,12 @@ func (m *MeasuredElection) addContest(c *contest, x electionContext) {
 // sortFindings merges the findings of all contests.
 func (m *MeasuredElection) sortFindings() {
 	if m.Keys > 1 {
-		slices.SortStableFunc(m.Takeovers, func(a, b verdicts.Takeover) int { return cmp.Compare(a.AtMS, b.AtMS) })
+		slices.SortFunc(m.Takeovers, func(a, b verdicts.Takeover) int {
+			if a.AtMS != b.AtMS {
+				return cmp.Compare(a.AtMS, b.AtMS)
+			}
+			return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Old, b.Old))
+		})
 	}
 	slices.SortStableFunc(m.Overlaps, func(a, b Overlap) int { return worseFirst(a.Takeover, b.Takeover) })
 	slices.SortStableFunc(m.Setbacks, func(a, b verdicts.Setback) int { return cmp.Compare(a.Later.AtMS, b.Later.AtMS) })

@@ -105,7 +105,12 @@ func copyTokensOfWork(events []instanceEvent) {
 func (m *MeasuredElection) addSetbacks(events []instanceEvent, key string) {
 	tokens := findNumberedGrants(events, false /* ofTerm */)
 	terms := findNumberedGrants(events, true /* ofTerm */)
-	m.Tokens += len(tokens)
+	for _, g := range tokens {
+		if m.Tokens == 0 || g.number < m.LowestToken {
+			m.LowestToken = g.number
+		}
+		m.Tokens++
+	}
 	m.Terms += len(terms)
 	found := slices.Concat(findSetbacks(tokens, key, false /* ofTerm */), findSetbacks(terms, key, true /* ofTerm */))
 	m.Setbacks = append(m.Setbacks, found...)

@@ -3,6 +3,7 @@ package flatlog
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -128,8 +129,8 @@ func (f *leaseField) guessUnit(number cell.Stamp, changes []lockChange) {
 	}
 }
 
-// isUsuallyOutlasted reports whether most releases, and more than a few, come after the end of their lease. A line that
-// may be a renewal hides that.
+// isUsuallyOutlasted reports whether most holdings without a renewal, and more than a few, are released only after twice
+// the length of their lease.
 func (f leaseField) isUsuallyOutlasted(changes []lockChange, few int) bool {
 	ends := map[holder]int64{}
 	late := 0
@@ -141,7 +142,7 @@ func (f leaseField) isUsuallyOutlasted(changes []lockChange, few int) bool {
 		delete(ends, c.holder)
 		switch {
 		case c.event == vocab.TakesLead && hasLease:
-			ends[c.holder] = at + length
+			ends[c.holder] = at + 2*length
 		case c.event == vocab.GivesUpLead && isLeased:
 			released++
 			if at > end {
@@ -154,10 +155,12 @@ func (f leaseField) isUsuallyOutlasted(changes []lockChange, few int) bool {
 
 // mayBeLease reports whether the values allow that a field without a usual name has the lease. A number without a unit
 // must be constant or round, as settings are, and as pids and counters are not.
-func (g *flatLog) mayBeLease(name string, changes []lockChange) bool {
+func (g *flatLog) mayBeLease(name string, trace lockTrace) bool {
+	changes := trace.changes
 	f, lengths := g.readAsLease(name, changes)
 	typical := time.Duration(median.Of(lengths))
-	if typical < time.Millisecond || typical > maxLease || f.isUsuallyOutlasted(changes, 1) {
+	mayBeRenewed := slices.ContainsFunc(slices.Collect(maps.Keys(trace.unknownWords)), vocab.MayBeHeartbeat)
+	if typical < time.Millisecond || typical > maxLease || (!mayBeRenewed && f.isUsuallyOutlasted(changes, 1)) {
 		return false
 	}
 	i := slices.IndexFunc(changes, func(c lockChange) bool { return parseLease(c.Get(name)).Known })
@@ -185,7 +188,7 @@ func (g *flatLog) askAboutLeases(trace lockTrace) error {
 	}
 	if !g.IsRoleGiven("lease") {
 		for _, name := range g.names {
-			if g.isFree(name) && g.mayBeLease(name, trace.changes) {
+			if g.isFree(name) && g.mayBeLease(name, trace) {
 				g.askAboutFact(gaps.Lease, name, trace, mapping.Supported)
 			}
 		}

@@ -22,6 +22,9 @@ func (g *flatLog) translateLocks() error {
 			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME (candidates: %s)",
 			len(trace.instances), vocab.ListFirstNames(vocab.FilterNames(g.names, g.isFree)))
 	}
+	if err := g.askAboutLocks(trace); err != nil {
+		return err
+	}
 	g.LeftOut["attempts that report a failure"] += trace.failedTakes
 	g.LeftOut["lines that the mapping leaves out, or without a word"] += trace.skipped
 	if trace.failedReleases > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -41,7 +42,7 @@ func (g *flatLog) findLockField() string {
 }
 
 func (g *flatLog) holdsRoles(field string) bool {
-	var values []histories.Value
+	values := make([]histories.Value, 0, len(g.lines))
 	for _, line := range g.lines {
 		if v := g.wordIn(line, field); cell.IsFilled(v) {
 			values = append(values, v)
@@ -78,27 +79,9 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 	return takes && !hasOtherSubject && g.findWordField(isQuery) == ""
 }
 
+// inferLocks finds the fields that say who held which lock, and for how long.
 func (g *flatLog) inferLocks() error {
 	g.assign("f", g.findLockField())
-	if err := g.inferLockFields(); err != nil {
-		return err
-	}
-	trace := g.traceLocks(g.holdsRoles(g.fieldOf("f")))
-	known := g.linesWithLockWords(trace.hasRoles)
-	g.inferTokens(trace)
-	g.askAboutLockWords(trace)
-	g.askAboutLockFields(trace.changes)
-	g.askAboutLockColumns(known, trace)
-	g.askAboutLockOutcomes(known, trace)
-	return g.askAboutLeases(trace)
-}
-
-func (g *flatLog) linesWithLockWords(hasRoles bool) []Line {
-	return slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return lockEventOf(line.function, hasRoles) == 0 })
-}
-
-// inferLockFields finds the fields that say who held which lock, and for how long.
-func (g *flatLog) inferLockFields() error {
 	if g.hasReturnTime() {
 		g.useMomentsOfRequests()
 	}
@@ -117,12 +100,29 @@ func (g *flatLog) inferLockFields() error {
 	if flag := g.findField("value", vocab.Roles["value"]...); slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(flag) == cell.No }) {
 		g.assign("value", flag) // as in event=is_leader value=false
 	}
+	g.takeStandardField(gaps.Token.Role, vocab.Roles[gaps.Token.Role]...) // inferUsualNumber looks at its values
 	g.inferRequestWords()
-	hasRoles := g.holdsRoles(g.fieldOf("f"))
-	g.inferFailures(slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool {
-		return lockEventOf(line.function, hasRoles) == 0 && !vocab.IsRenewal(line.function)
-	}))
+	g.inferFailures(g.linesWithLockWords(g.holdsRoles(g.fieldOf("f"))))
 	return nil
+}
+
+func (g *flatLog) linesWithLockWords(hasRoles bool) []Line {
+	return slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool {
+		return lockEventOf(line.function, hasRoles) == 0 && !vocab.IsRenewal(line.function)
+	})
+}
+
+// askAboutLocks asks about all that the trace leaves open.
+func (g *flatLog) askAboutLocks(trace lockTrace) error {
+	known := g.linesWithLockWords(trace.hasRoles)
+	g.inferUsualNumber(gaps.Token, trace)
+	g.inferUsualNumber(gaps.Term, trace)
+	g.askAboutLockWords(trace)
+	g.askAboutLockFields(trace.changes)
+	g.askAboutLockColumns(known, trace)
+	g.askAboutLockOutcomes(known, trace)
+	g.askAboutTokens(trace)
+	return g.askAboutLeases(trace)
 }
 
 // findInstanceField returns the best field with a name such as instance or host. A field with one value comes last,
@@ -227,8 +227,8 @@ func (g *flatLog) askAboutLockFields(changes []lockChange) {
 	}
 	locks := g.fieldsOf("key")
 	for _, field := range locks {
-		c := column{name: field}
-		var instances []string
+		c := column{name: field, values: make([]string, 0, len(changes))}
+		instances := make([]string, 0, len(changes))
 		for _, change := range changes {
 			c.values = append(c.values, cell.Word(change.Get(field)))
 			instances = append(instances, change.instance)
@@ -311,8 +311,12 @@ func (g *flatLog) askAboutLockOutcome(name string, line Line, isOutcome bool, tr
 // askAboutLockColumns tries each free column as a part of the lock's name, and as a part of the instance's name.
 func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 	instance := g.fieldsOf(g.instanceRole())
+	columns := g.freeColumns(lines)
+	if len(columns) == 0 {
+		return
+	}
 	instances := xslices.ConvertAll(lines, func(line Line) string { return cmp.Or(joinKey(line, instance), line.File) })
-	for _, c := range g.freeColumns(lines) {
+	for _, c := range columns {
 		isShared, splitsInstance := c.relateTo(instances)
 		var choices []mapping.Choice
 		offer := func(choice mapping.Choice, support mapping.Support) {

@@ -18,18 +18,16 @@ func (g *flatLog) hasLockRequests(word string) bool {
 		return function != "" && marker == "" && vocab.LockEvents[function] == 0 && !vocab.IsRenewal(g.renamedWord(line.Get(word)))
 	}
 	g.lines = slices.Clone(g.lines)
-	g.assign("f", word)
-	if g.KeepsFunctions || slices.ContainsFunc(g.lines, isOther) || g.inferLockFields() != nil {
+	if g.KeepsFunctions || slices.ContainsFunc(g.lines, isOther) || g.inferLocks() != nil {
 		return false
 	}
 	trace := g.traceLocks(false)
 	mayMatter := func(name string) bool {
 		s, isNumeric := sequenceOf(name, trace.changes)
-		isUsualToken := vocab.IsCalled(name, vocab.Roles["token"]...)
-		if !g.isFree(name) || (!isUsualToken && g.hasRoleInOperations(name)) {
-			return false
+		if g.Roles[name] == "token" {
+			return isNumeric
 		}
-		return (isNumeric && (isUsualToken || s.mayBeTokens())) || g.mayBeLease(name, trace.changes)
+		return g.isFree(name) && !g.hasRoleInOperations(name) && ((isNumeric && s.mayBeTokens()) || g.mayBeLease(name, trace))
 	}
 	return len(trace.instances) > 1 && (g.fieldOf("lease") != "" || g.fieldOf("token") != "" || slices.ContainsFunc(g.names, mayMatter))
 }

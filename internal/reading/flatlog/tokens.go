@@ -113,11 +113,8 @@ func (s sequence) mayBeTokens() bool {
 	return !isConstant && !s.isErratic() && !isOfOtherKind
 }
 
-// inferTokens gives their roles to the token and the term. If the log has neither, it asks about each field that would
-// show a setback.
-func (g *flatLog) inferTokens(trace lockTrace) {
-	g.inferUsualNumber(gaps.Token, trace)
-	g.inferUsualNumber(gaps.Term, trace)
+// askAboutTokens asks about each field that would show a setback, if the log has neither a token nor a term.
+func (g *flatLog) askAboutTokens(trace lockTrace) {
 	if g.IsRoleGiven(gaps.Token.Role) || g.IsRoleGiven(gaps.Term.Role) {
 		return
 	}
@@ -135,7 +132,8 @@ func (g *flatLog) inferTokens(trace lockTrace) {
 // inferUsualNumber takes a usual name at its word, unless the values speak against that. Many lock services call the
 // random id of a holder a token too.
 func (g *flatLog) inferUsualNumber(fact gaps.Fact, trace lockTrace) {
-	for _, field := range slices.Concat(g.fieldsOf(fact.Role), g.findFields(vocab.Roles[fact.Role]...)) {
+	hasRole := func(name string) bool { return g.Roles[name] == fact.Role }
+	for _, field := range slices.Concat(g.fieldsOf(fact.Role), vocab.FilterNames(g.names, hasRole), g.findFields(vocab.Roles[fact.Role]...)) {
 		s, isNumeric := sequenceOf(field, trace.changes)
 		const firstUnixTime = 1e9 // which shell scripts call "epoch" too
 		switch {
@@ -145,7 +143,7 @@ func (g *flatLog) inferUsualNumber(fact gaps.Fact, trace lockTrace) {
 			g.assign(fact.Role, field)
 		case s.isRandom() || (vocab.IsCalled(field, "epoch") && s.numbers[0] >= firstUnixTime):
 			g.askAboutFact(fact, field, trace, mapping.Unsupported)
-		case s.isDoubtful():
+		case s.isDoubtful() || (fact.Role == gaps.Term.Role && s.mayBeOwnCounts()):
 			g.askAboutFact(fact, field, trace, mapping.Supported)
 		default:
 			g.assign(fact.Role, field)
@@ -157,7 +155,7 @@ func (g *flatLog) inferUsualNumber(fact gaps.Fact, trace lockTrace) {
 func (s sequence) isDoubtful() bool {
 	const minStepsOfTrend = 6
 	mayBeRandom := (s.isErratic() && s.steps >= minStepsOfTrend) || (8*s.setbacks > s.steps && s.isSparse(100))
-	return mayBeRandom || s.mayBeOwnCounts() || (s.namesInstances() && s.setbacks > 1)
+	return mayBeRandom || (s.namesInstances() && s.setbacks > 1)
 }
 
 // askAboutFact asks whether a field has a fact. The field may already have a question about its other roles.

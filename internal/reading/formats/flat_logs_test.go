@@ -73,6 +73,10 @@ func TestLogsOfScripts(t *testing.T) {
 		{"a crash frees all locks", []string{lock + "10,a,acquired,y 20,a,crashed, 3000,b,acquired,x 4000,b,released,x"}, "", passes, ""},
 		{"a flag beside the word", []string{"ts_ms,instance,event,value 0,a,is_leader,true 1000,b,is_leader,false 2000,a,is_leader,false 3000,b,is_leader,true"}, "", passes, ""},
 		{"a handover within one tick", []string{lock + "1000,b,acquired,x 1000,a,released,x 2000,b,released,x"}, "", passes, ""},
+		{"a holder may have died", []string{lock + "1000,b,acquired,x 2000,b,released,x"}, "", undecided, "had died"},
+		{"it may have been restarted", []string{lock + "1000,b,acquired,x 2000,b,released,x 3000,a,acquired,x"}, "", undecided, "had died"},
+		{"the same with two locks", []string{lock + "1000,b,acquired,x 2000,b,released,x 3000,c,acquired,y"}, "", undecided, "had died"},
+		{"the same with polls", []string{"ts_ms,node,role 0,a,leader 0,b,follower 3000,b,leader 6000,b,follower 7000,a,leader"}, "", undecided, "had died"},
 		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
@@ -105,12 +109,7 @@ func TestLogsOfScripts(t *testing.T) {
 }
 
 func TestLogsThatCannotDecide(t *testing.T) {
-	const lock = "ts_ms,instance,event,lock 0,a,acquired,x 1000,b,acquired,x 2000,b,released,x "
 	for text, want := range map[string]string{
-		lock:                       "had died",
-		lock + "3000,a,acquired,x": "had died",
-		lock + "3000,c,acquired,y": "had died",
-		"ts_ms,node,role 0,a,leader 0,b,follower 3000,b,leader 6000,b,follower 7000,a,leader":                              "had died",
 		"ts_ms,instance,event,lock,lease 0,a,acquired,x,71 1000,b,acquired,x,72 3000,a,released,x,71 4000,b,released,x,72": "--ignore lease",
 		"ts_ms,op,topic,offset,value 1,send,t,,a 2,send,t,,b 3,send,t,,c 5,poll,t,0,a 6,poll,t,1,c":                        "no-offset=ok",
 	} {

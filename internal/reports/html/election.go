@@ -30,6 +30,9 @@ func drawElection(e *verdicts.Election, incident *verdicts.Incident, line *check
 
 func (f *electionFigure) draw() string {
 	title := "Who led when"
+	if f.election.OfLocks {
+		title = "Who held a lock when"
+	}
 	story := title
 	if incident := f.incident; incident != nil {
 		f.episodeMark = f.clock.episodeMark(incident.Episode)
@@ -37,7 +40,7 @@ func (f *electionFigure) draw() string {
 		title = incident.Summary()
 		story = incident.Text
 		if crowd := incident.Takeover.Crowd; crowd != nil { // whose summary is too long for a title
-			title = "Up to " + strconv.Itoa(crowd.AtOnce) + " instances acted as leader at once"
+			title = "Up to " + strconv.Itoa(crowd.AtOnce) + " instances " + incident.Takeover.Deed() + " at once"
 		}
 	}
 	for _, node := range f.election.Instances {
@@ -64,7 +67,7 @@ func (f *electionFigure) drawInstance(node string, y float64) {
 	f.drawText(figureMargin, y+19, nameStyle, f.nodeLabel(node))
 	f.drawFaults(node, y, instanceHeight-4)
 	for _, t := range f.election.Tenures {
-		if t.Node == node {
+		if t.Node == node && f.showsKey(t.Key) {
 			f.drawBand(t.FromMS*1000, t.ToMS*1000, barY, barHeight, leaderColor)
 		}
 	}
@@ -87,16 +90,27 @@ func (f *electionFigure) isCrowded() bool {
 	return f.incident != nil && f.incident.Takeover.Crowd != nil
 }
 
+// showsKey reports whether the figure is about a lock or a shard. That of an incident is about only one.
+func (f *electionFigure) showsKey(key string) bool {
+	return f.incident == nil || f.incident.Takeover.Key == key
+}
+
 func (f *electionFigure) overlapName() string {
-	if f.isCrowded() {
-		return "two or more leaders"
+	noun := "leaders"
+	if f.election.OfLocks {
+		noun = "holders"
 	}
-	return "two leaders"
+	if f.isCrowded() {
+		return "two or more " + noun
+	}
+	return "two " + noun
 }
 
 // drawSharedTenures marks when a node had the role beside another. In an overlap of three, none need take part all along.
 func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
-	tenures := slices.DeleteFunc(slices.Clone(f.election.Tenures), func(t verdicts.Tenure) bool { return t.ToMS*1000 < f.From || t.FromMS*1000 > f.To })
+	tenures := slices.DeleteFunc(slices.Clone(f.election.Tenures), func(t verdicts.Tenure) bool {
+		return t.ToMS*1000 < f.From || t.FromMS*1000 > f.To || !f.showsKey(t.Key)
+	})
 	tenures = tenures[:min(len(tenures), maxSharedTenures)]
 	for _, own := range tenures {
 		for _, other := range tenures {
