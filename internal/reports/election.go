@@ -169,9 +169,12 @@ func ElectionTested(e *verdicts.Election) string {
 func takeoverTable(e *verdicts.Election, limit int) *Table {
 	t := NewTable(keyHeading(e), "old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
 	for _, c := range e.Takeovers {
-		t.Row(cmp.Or(c.Key, "-"), c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
+		t.Row(c.Key, c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
 	}
 	t.keepFirst(limit)
+	if e.Keys == 0 {
+		t.fit(0, keyHeading(e))
+	}
 	t.dropEmptyColumns()
 	return t
 }
