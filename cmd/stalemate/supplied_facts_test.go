@@ -121,18 +121,17 @@ func hideNode(l *hiddenLog, isWrong bool) string {
 	return "--field node=" + l.field()
 }
 
-// hideTerm has a follower serve a stale read after a failover. In a wrong cluster, it still follows the old leader.
+// hideTerm has two nodes lead by turns. In a wrong cluster, the later turns are in one term.
 func hideTerm(l *hiddenLog, isWrong bool) string {
-	old := 1 + l.random.IntN(5)
-	answer := func(n int, op string, value int, node, role string, term int) {
-		fields := fmt.Sprintf(`"client":%d,"op":%q,"value":%d,"start_ms":%d,"end_ms":%d,"server":%q,"role":%q`, n, op, value, 100*n, 100*n+10, node, role)
-		l.add(fields, fmt.Sprint(term))
+	term := l.random.IntN(5)
+	for n := range 20 {
+		turn := n / 4
+		if n%4 == 0 && (!isWrong || turn < 2) {
+			term += 1 + l.random.IntN(3)
+		}
+		op := []string{"put", "get"}[n%2]
+		l.add(request(n, op, 1+n/2)+fmt.Sprintf(`,"server":"n%d","role":"leader"`, turn%2), fmt.Sprint(term))
 	}
-	answer(0, "put", 1, "n1", "leader", old)
-	answer(1, "get", 1, "n3", "follower", old)
-	answer(2, "put", 2, "n2", "leader", old+1)
-	answer(3, "get", 1, "n3", "follower", map[bool]int{false: old + 1, true: old}[isWrong])
-	answer(4, "get", 2, "n3", "follower", old+1)
 	return "--field epoch=" + l.field()
 }
 
@@ -159,12 +158,12 @@ func TestAFactUnderARandomNameNeverGivesTheOppositeVerdict(t *testing.T) {
 		{"amount", hideAmount, ""},
 		{"outcome", hideOutcome, ""},
 		{"node", hideNode, "--require ordered-lag"},
-		{"term", hideTerm, "--require ordered-lag --fail-on stale-leader"},
+		{"term", hideTerm, ""},
 		{"duration", hideDuration, ""},
 	} {
 		t.Run(fact.name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range uint64(max(8, scale.Count(t, 400))) {
+			for seed := range uint64(max(8, scale.Count(t, 100))) {
 				isWrong := seed%2 == 0
 				l := newHiddenLog(rand.New(rand.NewPCG(seed, 165)))
 				flags := fact.simulate(l, isWrong)

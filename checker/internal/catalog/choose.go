@@ -74,10 +74,11 @@ func errIfCounterIsWritten(h *histories.History, asked *Descriptor) error {
 	}
 	const refusal = "stalemate cannot check writes and additions in one history, since no model has both"
 	write := &h.Operations[slices.IndexFunc(h.Operations, isWrite)]
+	_, isNumber := h.Data.Unpack(write.Argument).AsInt()
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		setsStart := op.Argument == write.Argument && op.Outcome == histories.Happened && op.Precedes(&h.Operations[firstAddition])
-		if isWrite(*op) && !setsStart {
+		if isWrite(*op) && (!setsStart || !isNumber) {
 			return errors.New(refusal)
 		}
 	}

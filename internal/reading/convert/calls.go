@@ -15,8 +15,8 @@ import (
 
 // calls are the operations of a file that have not returned.
 type calls struct {
-	open  callerTable[call]
-	busy  callerTable[struct{}] // clients
+	open  map[caller]call
+	busy  map[caller]bool // clients
 	named map[histories.Value]caller
 	names int
 	spare int
@@ -61,6 +61,8 @@ func (f *file) pairCallAndReturn(it *timeline.Item, m vocab.Meaning, skip string
 	c := &f.calls
 	if c.named == nil {
 		c.named = map[histories.Value]caller{}
+		c.open = map[caller]call{}
+		c.busy = map[caller]bool{}
 	}
 	who := c.byClient(it.Process)
 	id := f.cols.Get(layout.IDRole)
@@ -75,7 +77,7 @@ func (f *file) pairCallAndReturn(it *timeline.Item, m vocab.Meaning, skip string
 		c.last = who
 		if skip != "" {
 			f.omitted.countReason(skip)
-			c.open.set(who, call{skipped: true})
+			c.open[who] = call{skipped: true}
 			return 0, nil
 		}
 		if err := f.setCallValue(it); err != nil {
@@ -84,10 +86,11 @@ func (f *file) pairCallAndReturn(it *timeline.Item, m vocab.Meaning, skip string
 		if byID {
 			f.assignFreeClient(it)
 		}
-		c.open.set(who, call{f: it.F, value: it.Value, process: it.Process})
+		c.open[who] = call{f: it.F, value: it.Value, process: it.Process}
 		return 1, nil
 	}
-	asked, ok := c.open.take(who)
+	asked, ok := c.open[who]
+	delete(c.open, who)
 	if byID && who < 0 {
 		delete(c.named, id)
 	}
@@ -100,7 +103,7 @@ func (f *file) pairCallAndReturn(it *timeline.Item, m vocab.Meaning, skip string
 	}
 	if ok && byID {
 		it.Process = asked.process
-		c.busy.take(c.byClient(asked.process))
+		delete(c.busy, c.byClient(asked.process))
 	} else if byID && it.Type != histories.Info {
 		return 0, fmt.Errorf("expected the id of an open call, found %.40q; if the field %s pairs nothing, set --field id=none", id, f.layout.FirstField("id"))
 	}
@@ -125,7 +128,7 @@ func (f *file) pairCallAndReturn(it *timeline.Item, m vocab.Meaning, skip string
 // and porcupine needs no clients at all.
 func (f *file) assignFreeClient(it *timeline.Item) {
 	c := &f.calls
-	if it.Process == cell.Nobody || c.busy.has(c.byClient(it.Process)) {
+	if it.Process == cell.Nobody || c.busy[c.byClient(it.Process)] {
 		if f.trial == nil {
 			f.addRoutineNote("calls are paired with returns by their ids; those without a free client get a new number")
 		}
@@ -137,7 +140,7 @@ func (f *file) assignFreeClient(it *timeline.Item) {
 			it.Process.Name += "/" + strconv.Itoa(c.spare)
 		}
 	}
-	c.busy.set(c.byClient(it.Process), struct{}{})
+	c.busy[c.byClient(it.Process)] = true
 }
 
 // holdOrEmit delays events while an operation is open whose result will change its call.
@@ -150,12 +153,12 @@ func (f *file) holdOrEmit(it *timeline.Item) error {
 	kept.Extra = slices.Clone(it.Extra)
 	c.held = append(c.held, &kept)
 	if it.Type == histories.Invoke {
-		if asked, ok := c.open.take(c.last); ok {
+		if asked, ok := c.open[c.last]; ok {
 			asked.held = &kept
-			c.open.set(c.last, asked)
+			c.open[c.last] = asked
 		}
 	}
-	if c.open.len() > 0 {
+	if len(c.open) > 0 {
 		return nil
 	}
 	return f.releaseHeldEvents()

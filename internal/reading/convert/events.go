@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // A namedFunction is what the word of a file for a function means.
@@ -19,12 +20,17 @@ type namedFunction struct {
 	name string
 	word string // see wordForProofs
 	bit  uint64 // see shapes
+	// reportsFailure is set for a phrase such as "put failed".
+	reportsFailure bool
 	// use is called when an operation has the function. It notes how the word is read.
 	use func()
 	// These are set if the word stands for an event that is no operation; see vocab.MarkerOf.
 	marker        string
 	markerProcess histories.Process
 }
+
+// maxWordsOfPhrase tells "put timed out" from a statement, which may name a column such as error.
+const maxWordsOfPhrase = 3
 
 // nameFunction returns what a word for a function means.
 func (f *file) nameFunction(v histories.Value) *namedFunction {
@@ -33,6 +39,7 @@ func (f *file) nameFunction(v histories.Value) *namedFunction {
 	f.usedFunctions[name] = true
 	f.usedFunctions[meant] = true
 	named := &namedFunction{name: meant, word: wordForProofs(name, meant), bit: f.cols.Shapes.ReturnBit(meant)}
+	named.reportsFailure = meant != name && f.layout.Functions[name] == "" && lexicon.MayBeFailure(name) && len(lexicon.Words(name)) <= maxWordsOfPhrase
 	named.marker, named.markerProcess = vocab.MarkerOf(meant)
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these

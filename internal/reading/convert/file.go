@@ -251,6 +251,10 @@ func (f *file) startConverting(all bool) error {
 		return nil // the requests begin later
 	}
 	f.inferWords()
+	f.inferClocks()
+	if nested := f.findMissingParts(); nested.areOnlyNested() {
+		f.inferred = f.inferred.With(nested.flags)
+	}
 	f.dropRemarks(f.raw) // the field with the function may be known only now
 	f.supplyDuration()
 	f.adoptFinalReads()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
@@ -29,6 +30,12 @@ type missingParts struct {
 	asFlatLog mapping.Mapping
 }
 
+// areOnlyNested reports whether each part has its usual name, in an object that the layout would not open by itself.
+func (p missingParts) areOnlyNested() bool {
+	isOuter := func(name string) bool { return !strings.Contains(name, ".") }
+	return !p.hasBlanks && !slices.ContainsFunc(slices.Collect(maps.Values(p.flags.Fields)), isOuter)
+}
+
 // findMissingParts examines the first records of a file. It returns nothing for files with events or nested requests.
 func (f *file) findMissingParts() (missing missingParts) {
 	operations := slices.DeleteFunc(slices.Clone(f.raw), split.IsOwnEvent)
@@ -37,13 +44,7 @@ func (f *file) findMissingParts() (missing missingParts) {
 	}
 	m := f.layoutMapping()
 	outer := split.FieldNames(operations)
-	for i, rec := range operations {
-		for _, field := range rec.Fields {
-			if cell.IsMap(field.Value) {
-				operations[i].Fields = split.WithEntries(slices.Clip(operations[i].Fields), field)
-			}
-		}
-	}
+	operations = xslices.ConvertAll(operations, split.Flatten)
 	names := split.FieldNames(operations)
 	has := func(role string) bool {
 		return m.BestNameForRole(role, outer) != "" || (m.Fields[role] != "" && m.BestNameForRole(role, names) != "")

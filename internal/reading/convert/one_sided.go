@@ -2,10 +2,13 @@ package convert
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
@@ -74,7 +77,57 @@ func (f *file) hasOnlyOneTime() bool {
 		known := functions.Named(function)
 		return (known.Known() && !known.HasSteps()) || vocab.SignOf(function) != 0
 	}
-	return slices.ContainsFunc(split.ValuesIn(f.raw, m.BestNameForRole("f", names)), isRequest)
+	function := m.BestNameForRole("f", names)
+	return slices.ContainsFunc(split.ValuesIn(f.raw, function), isRequest) && !comeInPairs(f.raw, m.BestNameForRole("process", names), function)
+}
+
+// comeInPairs reports whether each client seems to log a call and a return. It then logs each function twice, and some
+// field has one value in all calls, and others in the returns.
+func comeInPairs(records []split.Record, client, function string) bool {
+	open := map[histories.Value]split.Record{}
+	pairs := map[histories.Field]int{} // by what the first line has, and the second does not
+	for _, rec := range records {
+		call, isOpen := open[rec.Get(client)]
+		if !isOpen || rec.Get(function).IsNil() || call.Get(function) != rec.Get(function) {
+			open[rec.Get(client)] = rec
+			continue
+		}
+		delete(open, rec.Get(client))
+		for _, field := range call.Fields {
+			if rec.Get(field.Name) != field.Value {
+				pairs[field]++
+			}
+		}
+	}
+	requests := len(split.ValuesIn(records, function))
+	return slices.ContainsFunc(slices.Collect(maps.Values(pairs)), func(n int) bool { return n > 1 && 3*n > requests })
+}
+
+// inferClocks gives the role of the time to the only field with dates, if no field has a usual name for a time. Of two
+// such fields, the earlier is the call and the later the return.
+func (f *file) inferClocks() {
+	m := f.layoutMapping()
+	names := split.FieldNames(f.raw)
+	hasTime := slices.ContainsFunc([]string{"time", "call", "return"}, func(role string) bool { return m.BestNameForRole(role, names) != "" })
+	if hasTime || f.isTranslated || layout.HasCallsOrRequests(m, f.raw) {
+		return
+	}
+	clocks := vocab.FilterNames(gaps.FindClocks(f.raw), func(name string) bool { return !m.AssignsRoleTo(name) && !slices.Contains(m.Ignore, name) })
+	isEverLater := func(a, b string) bool {
+		return slices.ContainsFunc(f.raw, func(rec split.Record) bool {
+			x, _ := cell.ParseStamp(rec.Get(a), 0)
+			y, _ := cell.ParseStamp(rec.Get(b), 0)
+			return y.Known && cmp.Or(cmp.Compare(x.Whole, y.Whole), cmp.Compare(x.Part, y.Part)) > 0
+		})
+	}
+	found := mapping.Mapping{}
+	switch {
+	case len(clocks) == 1:
+		found.Fields = map[string]string{"time": clocks[0]}
+	case len(clocks) == 2 && !isEverLater(clocks[0], clocks[1]):
+		found.Fields = map[string]string{"call": clocks[0], "return": clocks[1]}
+	}
+	f.inferred = f.inferred.With(found)
 }
 
 // supplyDuration makes each request of a log with only one time begin and end at that time.
@@ -83,6 +136,7 @@ func (f *file) supplyDuration() {
 		return
 	}
 	field := f.layoutMapping().BestNameForRole("time", split.FieldNames(f.raw))
+	delete(f.inferred.Fields, "time")
 	f.inferred = f.inferred.With(mapping.Mapping{Fields: map[string]string{"call": field, "return": field}})
 	f.SuppliesDuration = true
 }

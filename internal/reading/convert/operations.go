@@ -148,7 +148,10 @@ func (f *file) setCallValue(call *timeline.Item) error {
 		call.Value = histories.List(f.values.ExpectedValue(c.Get(layout.ExpectedRole)), f.values.WrittenValue(name, cmp.Or(c.Get(layout.NewRole), call.Value)))
 	case name == "cas" && !l.Explicit && call.Value.Kind() != histories.ListKind:
 		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME" + f.listCandidates())
-	case name == "transfer" && c.HasRole(layout.ExpectedRole) && !cell.IsMap(call.Value):
+	case name == "transfer" && !cell.IsMap(call.Value) && !f.KeepsFunctions:
+		if !c.HasRole(layout.ExpectedRole) || !c.HasRole(layout.NewRole) || !c.HasRole(layout.ValueRole) {
+			return errors.New("expected a transfer to have the fields from, to and amount; name others with --field expected=FROM,new=TO,value=AMOUNT" + f.listCandidates())
+		}
 		call.Value = transferOf(c.Get(layout.ExpectedRole), c.Get(layout.NewRole), call.Value)
 	case name == "write":
 		call.Value = f.values.WrittenValue(name, cmp.Or(call.Value, c.Get(layout.NewRole)))
@@ -168,7 +171,7 @@ func (f *file) setCallValue(call *timeline.Item) error {
 	return nil
 }
 
-// transferOf returns the value of a transfer. The fields from and to have the roles that they have in a cas.
+// transferOf returns the value of a transfer.
 func transferOf(from, to, amount histories.Value) histories.Value {
 	entry := func(name string, v histories.Value) histories.Pair {
 		return histories.Pair{Key: histories.String(name), Value: v}

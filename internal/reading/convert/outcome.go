@@ -79,6 +79,11 @@ func (f *file) decideEnding(done *timeline.Item, kind vocab.Meaning) (e operatio
 func (f *file) setOutcome(done *timeline.Item, kind vocab.Meaning) {
 	e := f.decideEnding(done, kind)
 	done.Error = ""
+	if e.signal == nil && f.called.reportsFailure {
+		done.Type = histories.Info
+		f.endings.countReason(done.F, outcomeReason{meaning: vocab.Uncertain, field: f.functionField, value: f.cols.Get(layout.FRole)})
+		return
+	}
 	if e.signal == nil && kind != vocab.Absent {
 		done.Type = histories.OK
 		return

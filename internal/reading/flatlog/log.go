@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
@@ -141,7 +142,11 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 	end := o.BestNameForRole("return", g.names)
 	duration := o.BestNameForRole("duration", g.names)
 	times := slices.Concat(o.FindAll("time", g.names), g.findFields(vocab.OtherTimeNames...))
-	if unusual := vocab.FilterNames(g.names, endsLikeTime); len(unusual) == 1 { // two may be a call and a return
+	unusual := vocab.FilterNames(g.names, endsLikeTime)
+	if len(unusual)+len(times) == 0 && call == "" {
+		unusual = gaps.FindClocks(recordsOf(lines))
+	}
+	if len(unusual) == 1 { // two may be a call and a return
 		times = append(times, unusual...)
 	}
 	ownTimes := vocab.FilterNames(times, func(name string) bool { return name != vocab.CollectorTime || o.AssignsRoleTo(name) })
@@ -169,9 +174,11 @@ func (g *flatLog) normalizeNumbers() {
 	}
 }
 
-func namesOf(lines []Line) []string {
-	records := xslices.ConvertAll(lines, func(line Line) split.Record { return line.Record })
-	return split.FieldNames(slices.DeleteFunc(records, split.IsOwnEvent))
+func namesOf(lines []Line) []string { return split.FieldNames(recordsOf(lines)) }
+
+// recordsOf returns the records of some lines, except stalemate's own events.
+func recordsOf(lines []Line) []split.Record {
+	return slices.DeleteFunc(xslices.ConvertAll(lines, func(line Line) split.Record { return line.Record }), split.IsOwnEvent)
 }
 
 // useOneTime makes each operation begin and end at the time in one field. An empty name changes nothing.
@@ -211,12 +218,7 @@ func LinesOf(m mapping.Mapping, file string, records []split.Record) []Line {
 	}
 	lines := make([]Line, len(records))
 	for i, rec := range records {
-		for n := 0; n < len(rec.Fields); n++ {
-			if cell.IsMap(rec.Fields[n].Value) {
-				rec.Fields = split.WithEntries(slices.Clip(rec.Fields), rec.Fields[n])
-			}
-		}
-		lines[i] = Line{Record: rec, File: file}
+		lines[i] = Line{Record: split.Flatten(rec), File: file}
 	}
 	return lines
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -49,7 +50,7 @@ type eventFields struct{ kind, function, value, process, id string }
 func findEventFields(m mapping.Mapping, records []split.Record) eventFields {
 	names := split.FieldNames(records)
 	field := func(role string) string { return m.BestNameForRole(role, names) }
-	return eventFields{field("type"), field("f"), field("value"), field("process"), field("id")}
+	return eventFields{cmp.Or(layout.FieldsWithCalls(m, records)...), field("f"), field("value"), field("process"), field("id")}
 }
 
 // joinEvents returns a record for each operation, which has the fields of both its events. The type of the completion

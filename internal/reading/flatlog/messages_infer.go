@@ -100,7 +100,9 @@ func (g *flatLog) inferMessages() error {
 	g.names = namesOf(known)
 	g.assign("version", g.findField("version", "offset"))
 	if !isQueue {
-		g.assign("value", cmp.Or(g.findField("value", messageNames...), g.findIDField(), g.fieldOf("version")))
+		namesStage := func(name string) bool { return vocab.StageOf(cell.Word(known[0].Get(name))) != 0 } // as a logger's message does
+		payloads := slices.DeleteFunc(g.findFields(messageNames...), namesStage)
+		g.assign("value", cmp.Or(cmp.Or(payloads...), g.findIDField(), g.fieldOf("version")))
 	}
 	if g.fieldOf("value") == "" {
 		return g.errWithoutID()

@@ -28,6 +28,10 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 	isCallGiven := g.IsRoleGiven("call")
 	hasOwnNames := slices.Contains(g.names, "process") && slices.Contains(g.names, "type")
 	hasOffsets := g.findField("version", "offset") != ""
+	ids := g.findIDFields()
+	hasID := func(line Line) bool {
+		return slices.ContainsFunc(ids, func(name string) bool { return name != field && !line.Get(name).IsNil() })
+	}
 	var sends, receives, others int
 	for _, line := range g.lines {
 		word := g.renamedWord(line.Get(field))
@@ -39,11 +43,11 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 			others++
 		case stage == vocab.Sent || (hasOffsets && saysDelivered(word)):
 			sends++
-		case stage != 0:
+		case stage != 0 && (hasID(line) || !vocab.IsAboutLifecycle(word)):
 			receives++
 		}
 	}
-	hasBothSides := (sends > 0 && receives > 0) || (mayBeOneSide && sends+receives > 0 && len(g.findIDFields()) > 0)
+	hasBothSides := (sends > 0 && receives > 0) || (mayBeOneSide && sends+receives > 0 && len(ids) > 0)
 	return hasBothSides && 4*others < sends+receives
 }
 

@@ -39,6 +39,9 @@ func Events(o convert.Options, s split.Source, judge Judge, take func(*histories
 	}
 	confirm := func(got convert.Result) (bool, error) {
 		agreement, err := Result{got}.ConfirmWith(judge)
+		if agreement.Unproven != nil { // a converted file cannot say that its times are in doubt
+			err = &histories.InputError{File: s.Name, Message: agreement.Unproven.History.Notes[0].Text, Code: histories.CodeDoubtful}
+		}
 		return agreement.Note != "", err
 	}
 	return convert.Events(o, s, confirm, take)

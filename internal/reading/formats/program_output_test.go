@@ -107,9 +107,9 @@ func TestALongLogKeepsItsLineNumbers(t *testing.T) {
 }
 
 func TestSuggestedFlagsGetFurther(t *testing.T) {
-	const events = `{"client":1,"type":"REQ","op":"put","value":1} {"client":1,"type":"RESP","op":"put"} `
+	const events = `{"client":1,"type":"ASK","op":"put","value":1} {"client":1,"type":"GOT","op":"put"} `
 	for text, want := range map[string]string{
-		events: "--word REQ=call,RESP=return",
+		events: "--word ASK=call,GOT=return",
 		`{"steps":[{"op":"put","value":1,"start":1,"end":2}]}`:                                         "--field list=steps",
 		`{"runs":[{"steps":[{"op":"put","value":1,"start":1,"end":2}]}]}`:                              "",
 		`{"type":"Header"} {"type":"Row"} {"type":"Row"} {"type":"Row"} {"type":"Row"} {"type":"Row"}`: "",

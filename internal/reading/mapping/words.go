@@ -92,6 +92,10 @@ func (m *Mapping) ModelFunction(v histories.Value) string {
 	if known := functions.Named(vocab.SynonymOf(vocab.Fold(name))); known.Known() {
 		return known.Name()
 	}
+	verb, _, isPhrase := strings.Cut(name, " ")
+	if first := vocab.SynonymOf(vocab.Fold(verb)); isPhrase && (first == "transfer" || vocab.SignOf(first) != 0) { // as in "transfer committed"
+		return first
+	}
 	if m.KnowsVerbs {
 		return cmp.Or(vocab.RegisterFunction(name), name)
 	}

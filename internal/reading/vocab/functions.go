@@ -17,15 +17,15 @@ var (
 	// verbs has the functions of registers for the folded words of databases and HTTP.
 	verbs = indexByWord(map[string]string{
 		"read":   "select hget getdata getitem getobject find findone fetch load lookup query",
-		"write":  "insert update upsert replace hset setdata setex putitem putobject post patch insertone updateone replaceone save store",
-		"delete": "remove hdel unlink deleteitem deleteobject deleteone",
+		"write":  "insert update upsert replace hset setdata setex putitem putobject post patch insertone updateone replaceone save store wrote inserted updated",
+		"delete": "remove hdel unlink deleteitem deleteobject deleteone deleted",
 	})
 )
 
 // Synonyms maps folded names of functions to the names that the models use.
 var Synonyms = map[string]string{
 	"get": "read", "put": "write", "set": "write", "del": "delete",
-	"addandget": functions.AddAndGet.Name(), "compareandset": "cas", "compareandswap": "cas", "broadcast": "add",
+	"addandget": functions.AddAndGet.Name(), "compareandset": "cas", "compareandswap": "cas", "broadcast": "add", "transferred": "transfer",
 }
 
 // SynonymOf returns the models' name for a folded function, or the function itself.
@@ -60,8 +60,8 @@ func RegisterFunction(text string) string {
 }
 
 var signs = map[string]int64{
-	"inc": 1, "incr": 1, "increment": 1, "incrby": 1,
-	"dec": -1, "decr": -1, "decrement": -1, "decrby": -1,
+	"inc": 1, "incr": 1, "increment": 1, "incremented": 1, "incrby": 1,
+	"dec": -1, "decr": -1, "decrement": -1, "decremented": -1, "decrby": -1,
 }
 
 // SignOf returns 1 for an increment, -1 for a decrement, and 0 for other functions.

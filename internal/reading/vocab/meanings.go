@@ -34,8 +34,8 @@ var EventTypes = [...]histories.Type{
 
 // UsualWords has the meanings of folded words. An error may have taken effect.
 var UsualWords = indexByWord(map[Meaning]string{
-	Called:    "invoke call invocation invoked start begin request",
-	Returned:  "return returned response end finish complete completion",
+	Called:    "invoke call invocation invoked start begin request req",
+	Returned:  "return returned ret response resp end finish complete completion",
 	Happened:  "ok success succeeded successful value found some ack acked applied committed written done swapped stored acquired granted released",
 	Absent:    "empty none nil null missing absent " + strings.Join(absenceWords, " "),
 	Refused:   "fail failed " + strings.Join(MismatchWords, " "),

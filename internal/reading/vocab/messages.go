@@ -47,5 +47,5 @@ func StageOf(text string) Stage {
 
 // SaysRedelivery reports whether a text is about a further delivery, and not about a later stage of the first.
 func SaysRedelivery(text string) bool {
-	return hasAnyWord(text, strings.Fields("redelivered redelivery again duplicate"))
+	return HasAnyWord(text, strings.Fields("redelivered redelivery again duplicate"))
 }

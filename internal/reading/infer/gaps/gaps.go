@@ -12,6 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A Fact is something that a check needs to know, and that a file may leave out.
@@ -78,4 +80,19 @@ func isName(v histories.Value) bool {
 func isText(v histories.Value) bool {
 	_, ok := v.Name()
 	return ok
+}
+
+// FindClocks returns the fields in which most records have a date or a Unix time, whatever they are called.
+func FindClocks(records []split.Record) []string {
+	return vocab.FilterNames(split.FieldNames(records), func(name string) bool {
+		values := split.ValuesIn(records, name)
+		isOther := func(v histories.Value) bool { return !IsDate(v) }
+		return 2*len(values) > len(records) && !slices.ContainsFunc(values, isOther) && len(slices.Compact(values)) > 1
+	})
+}
+
+// IsDate reports whether a value is a date, or a number that looks like a Unix time.
+func IsDate(v histories.Value) bool {
+	at, _ := cell.ParseStamp(v, 0)
+	return at.Date || vocab.UnixUnit([]int64{at.Whole}) != 0
 }

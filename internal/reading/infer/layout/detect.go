@@ -216,6 +216,9 @@ func (l *Layout) detectRequestAndResponseRoles(s *Sample, asked, answered []stri
 	for _, role := range []string{"process", "key", "path"} {
 		l.assignRoleToNamesakes(role, asked, vocab.FilterNames(answered, outside))
 	}
+	if s.anyValue(l.FirstField("process"), cell.IsMap) { // it describes the program, as in Elastic's common schema
+		l.assignRole("process")
+	}
 	l.assignRoleToNamesakes("node", vocab.FilterNames(answered, l.mayBeNodeByName), vocab.FilterNames(vocab.FilterNames(asked, outside), l.mayBeNodeByName))
 	l.detectZnodeKey(s)
 	l.detectPositionalArguments(s)

@@ -363,14 +363,15 @@ func (l *Layout) findArguments(s *Sample) {
 	}
 	free := vocab.FilterNames(s.Names, l.isFree)
 	if l.Steps || used["add"] || used["transfer"] {
-		l.addValueField(free, func(name string) bool { return vocab.IsCalled(name, "amount") })
+		l.addValueField(free, func(name string) bool { return vocab.IsCalled(name, "amount", "delta", "by") })
 	}
 	if used["txn"] {
 		l.addValueField(free, func(name string) bool { return s.anyValue(name, cell.MayBeSteps) })
 	}
-	if used["transfer"] && l.Explicit { // other layouts have these roles already
-		l.assignRoleToNamesakes("expected", free)
-		l.assignRoleToNamesakes("new", free)
+	for role, words := range map[string][]string{"expected": {"from", "src", "source"}, "new": {"to", "dst", "dest", "destination"}} {
+		if used["transfer"] && len(l.Of[role]) == 0 { // the accounts have the roles that from and to have in a cas
+			l.assignRole(role, vocab.FilterNames(free, func(name string) bool { return vocab.HasAnyWord(vocab.LastPart(name), words) })...)
+		}
 	}
 }
 
@@ -381,16 +382,15 @@ func (l *Layout) hasMeaning(m vocab.Meaning) func(histories.Value) bool {
 // kindField returns the field that tells calls from returns. Porcupine's events have false and
 // true there, and other programs 0 and 1.
 func (l *Layout) kindField(s *Sample) string {
-	candidates := l.FindAll("type", s.Names)
-	if !l.IsRoleGiven("type") {
-		candidates = append(candidates, vocab.FilterNames(s.Names, func(name string) bool { return vocab.IsCalled(name, "phase", "stage", "ev", "eventkind") })...)
-	}
-	for _, name := range candidates {
-		if s.anyValue(name, l.hasMeaning(vocab.Called)) {
-			return name
+	if name := cmp.Or(FieldsWithCalls(l.Mapping, s.Records)...); name != "" {
+		for _, v := range s.ValuesOf(name) {
+			if vocab.IsCalled(cell.Word(v), "done") && l.Words[cell.Word(v)] == "" { // it need not mean success
+				l.Words[cell.Word(v)] = vocab.MeaningNames[vocab.Returned]
+			}
 		}
+		return name
 	}
-	for _, name := range candidates {
+	for _, name := range l.FindAll("type", s.Names) {
 		for call, done := range map[histories.Value]histories.Value{cell.No: cell.Yes, histories.Int(0): histories.Int(1)} {
 			if vocab.IsCalled(name, "kind", "type") && l.BestNameForRole("call", s.Names) == "" && s.Records[0].Get(name) == call &&
 				s.allValues(name, func(v histories.Value) bool { return v == call || v == done }) {

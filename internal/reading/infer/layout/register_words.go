@@ -177,7 +177,8 @@ func (s *registerSample) findValueFields(key string) (written, returned string) 
 	inputs := vocab.FilterNames(free, func(name string) bool {
 		values := split.ValuesIn(s.writes, name)
 		varies := len(slices.Compact(slices.Clone(values))) > 1 || (len(s.writes) == 1 && len(values) == 1)
-		return varies && slices.ContainsFunc(values, func(v histories.Value) bool { return cell.IsNumber(v) || !cell.LooksLikeOutcome(v) })
+		isName := lexicon.HintOf(name) == lexicon.Key && !slices.ContainsFunc(values, cell.IsNumber) // as in counter=views
+		return varies && !isName && slices.ContainsFunc(values, func(v histories.Value) bool { return cell.IsNumber(v) || !cell.LooksLikeOutcome(v) })
 	})
 	if len(inputs) > 1 {
 		inputs = vocab.FilterNames(inputs, isNamedLikeValue)
@@ -249,18 +250,41 @@ func (s *registerSample) keepsValuesApart(key, written, returned string) bool {
 // HasCallsOrRequests reports whether some records are events with invokes, or keep their requests in objects.
 func HasCallsOrRequests(m mapping.Mapping, records []split.Record) bool {
 	names := split.FieldNames(records)
-	kinds := slices.Concat(m.FindAll("type", names), vocab.FilterNames(names, func(name string) bool { return vocab.IsCalled(name, "phase", "stage", "ev", "eventkind") }))
-	for _, name := range kinds {
-		values := split.ValuesIn(records, name)
-		hasCalls := slices.ContainsFunc(values, func(v histories.Value) bool { return m.MeaningOf(v) == vocab.Called })
+	for _, name := range FieldsWithCalls(m, records) {
 		// In the log of a lock or a queue, "start" may be a line about the process or a job, and "request" one about waiting.
 		isOfLockOrQueue := func(v histories.Value) bool {
 			return vocab.LockEvents[vocab.FoldLockWord(cell.Word(v))] == vocab.TakesLead || (m.MeaningOf(v) == 0 && vocab.StageOf(cell.Word(v)) == vocab.Sent)
 		}
-		if hasCalls && !slices.ContainsFunc(values, isOfLockOrQueue) {
+		if !slices.ContainsFunc(split.ValuesIn(records, name), isOfLockOrQueue) {
 			return true
 		}
 	}
 	requests := slices.Concat(m.FindAll("input", names), m.FindAll("f", names))
 	return slices.ContainsFunc(requests, func(name string) bool { return slices.ContainsFunc(split.ValuesIn(records, name), cell.IsMap) })
+}
+
+// FieldsWithCalls returns the fields in which some records have a word for a call, the best first. A field without a usual
+// name counts if about half of the records do.
+func FieldsWithCalls(m mapping.Mapping, records []split.Record) []string {
+	names := split.FieldNames(records)
+	usual := m.FindAll("type", names)
+	candidates := usual
+	if !m.IsRoleGiven("type") {
+		candidates = slices.Concat(usual, vocab.FilterNames(names, func(name string) bool { return !m.AssignsRoleTo(name) }))
+	}
+	calls := map[string]int{}
+	var meanings cell.Memo[histories.Value, vocab.Meaning]
+	for _, rec := range records {
+		for _, f := range rec.Fields {
+			text, _ := f.Value.Name()
+			mayBeWord := (text != "" && !vocab.IsPlainValue(text)) || len(m.Words) > 0
+			if mayBeWord && meanings.Get(f.Value, m.MeaningOf) == vocab.Called {
+				calls[f.Name]++
+			}
+		}
+	}
+	return vocab.FilterNames(candidates, func(name string) bool {
+		areHalf := 4*calls[name] > len(records) && 4*calls[name] < 3*len(records)
+		return calls[name] > 0 && (areHalf || slices.Contains(usual, name))
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -18,6 +19,7 @@ import (
 type Remarks struct {
 	mapping       mapping.Mapping
 	functionField string
+	isNested      bool // the function is within an object
 	// These fields say what a request wrote or read, what it was about, when it began, and how long it took.
 	valueFields, keyFields, startFields, lengthFields []string
 	clientFields, typeFields                          []string
@@ -30,15 +32,21 @@ var textNames = strings.Fields("msg message event text note log")
 
 // FindRemarks returns the Remarks of a file, given its first records.
 func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
+	isNested := strings.Contains(m.Fields["f"], ".")
+	if isNested {
+		records = xslices.ConvertAll(records, split.Flatten)
+	}
 	names := split.FieldNames(records)
-	r := Remarks{mapping: m, functionField: m.BestNameForRole("f", names), keyFields: m.FindAll("key", names), startFields: m.FindAll("call", names)}
+	r := Remarks{mapping: m, isNested: isNested, functionField: m.BestNameForRole("f", names), keyFields: m.FindAll("key", names), startFields: m.FindAll("call", names)}
 	for _, role := range []string{"value", "input", "output", "id"} {
 		r.valueFields = append(r.valueFields, m.FindAll(role, names)...)
 	}
+	r.lengthFields = m.FindAll("duration", names)
+	if len(r.lengthFields) == 0 { // otherwise the return is the time that every line has
+		r.lengthFields = m.FindAll("return", names)
+	}
 	r.clientFields = m.FindAll("process", names)
-	r.typeFields = vocab.FilterNames(m.FindAll("type", names), func(name string) bool {
-		return slices.ContainsFunc(split.ValuesIn(records, name), func(v histories.Value) bool { return m.MeaningOf(v) == vocab.Called })
-	})
+	r.typeFields = FieldsWithCalls(m, records)
 	requests := slices.DeleteFunc(slices.Clone(records), split.IsOwnEvent)
 	if 3*len(split.ValuesIn(requests, r.functionField)) <= len(requests) {
 		return r
@@ -51,10 +59,6 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 			}
 		}
 	}
-	r.lengthFields = m.FindAll("duration", names)
-	if len(r.lengthFields) == 0 { // otherwise the return is the time that every line has
-		r.lengthFields = m.FindAll("return", names)
-	}
 	return r
 }
 
@@ -63,7 +67,12 @@ func hasAny(rec split.Record, names ...string) bool {
 }
 
 // Has reports whether a record is no request.
-func (r *Remarks) Has(rec split.Record) bool { return r.isAboutTest(rec) || r.isMessage(rec) }
+func (r *Remarks) Has(rec split.Record) bool {
+	if r.isNested {
+		rec = split.Flatten(rec)
+	}
+	return r.isAboutTest(rec) || r.isMessage(rec)
+}
 
 // isAboutTest reports whether a record is a header, the marker of a stage or a summary. It has no function, client or
 // key. An event that has only lost these has the fields of other events, and is not skipped.
@@ -76,12 +85,22 @@ func (r *Remarks) isAboutTest(rec split.Record) bool {
 	if len(r.typeFields) > 0 && !isEvent && hasAny(rec, r.typeFields...) {
 		return true
 	}
-	hasOwnField := slices.ContainsFunc(rec.Fields, func(f histories.Field) bool { return !r.isOfRequests[f.Name] })
 	mayBeReturn := isEvent && len(r.clientFields) == 0
-	mayHaveRequest := slices.ContainsFunc(rec.Fields, func(f histories.Field) bool {
-		return vocab.IsCalled(f.Name, textNames...) && !vocab.IsRemark(cell.Word(f.Value))
-	})
-	return hasOwnField && !mayBeReturn && !mayHaveRequest && !hasAny(rec, r.valueFields...)
+	if mayBeReturn || hasAny(rec, r.valueFields...) || slices.ContainsFunc(rec.Fields, mayDescribeRequest) {
+		return false
+	}
+	hasOwnField := slices.ContainsFunc(rec.Fields, func(f histories.Field) bool { return !r.isOfRequests[f.Name] })
+	hasText := slices.ContainsFunc(rec.Fields, func(f histories.Field) bool { return vocab.IsCalled(f.Name, textNames...) })
+	return hasOwnField || (hasText && !hasAny(rec, r.lengthFields...))
+}
+
+// mayDescribeRequest reports whether a field has a message such as "GET k failed", "read 7" or "mismatch".
+func mayDescribeRequest(f histories.Field) bool {
+	text := cell.Word(f.Value)
+	if !vocab.IsCalled(f.Name, textNames...) || vocab.IsRemark(text) {
+		return false
+	}
+	return hasNumberInText(f) || vocab.MayBeEvidence(text) || vocab.RegisterFunction(text) != ""
 }
 
 // isMessage reports whether a record has a text, but neither a function nor a value.
@@ -113,7 +132,8 @@ func (r *Remarks) isMessage(rec split.Record) bool {
 	if namesRequest {
 		return hasText && reportsFailure && !hasKey && !hasLength && !hasAny(rec, r.startFields...) && !slices.ContainsFunc(rec.Fields, hasNumberInText)
 	}
-	return hasText && (!hasLength || SaysLifecycle(rec) || (!reportsFailure && len(r.valueFields) > 0))
+	mayBeRequest := reportsFailure || len(r.valueFields) == 0 || hasAny(rec, r.clientFields...)
+	return hasText && (!hasLength || SaysLifecycle(rec) || !mayBeRequest)
 }
 
 func hasNumberInText(f histories.Field) bool {

@@ -23,6 +23,11 @@ func (l *Layout) versionFields(s *Sample, asked, answered []string) error {
 	if l.IsRoleGiven("version") {
 		return nil
 	}
+	isOfProgram := func(name string) bool { // as in version=1.4.2
+		return s.allValues(name, func(v histories.Value) bool { return strings.Count(cell.Word(v), ".") == 2 })
+	}
+	answered = slices.DeleteFunc(slices.Clone(answered), isOfProgram)
+	asked = slices.DeleteFunc(slices.Clone(asked), isOfProgram)
 	l.assignRole("version", l.FindAll("version", answered)...)
 	for _, name := range l.FindAll("version", asked) {
 		switch inner := strings.HasPrefix(name, l.Input+"."); {

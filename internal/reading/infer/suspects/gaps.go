@@ -65,8 +65,7 @@ func (ev *Evidence) suspectGap(g gap) suspect {
 func (ev *Evidence) refineOrder(field string, c *mapping.Choice) bool {
 	isLacking := func(g *survey.Group) bool { return g.Fields[field] == nil || g.Fields[field].All < g.All }
 	values := ev.listedValues(field)
-	first, _ := cell.ParseStamp(values[0].Value, 0)
-	isDate := first.Date || vocab.UnixUnit([]int64{first.Whole}) != 0
+	isDate := gaps.IsDate(values[0].Value)
 	if !ev.Indexed {
 		c.ChosenOrder = mapping.ByTime
 	}

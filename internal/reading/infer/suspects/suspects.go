@@ -25,7 +25,7 @@ func (ev *Evidence) IsRemark(name string) bool {
 
 var (
 	levelNames     = []string{"level", "lvl", "loglevel", "levelname", "severity"}
-	harmlessLevels = []string{"info", "debug", "trace"}
+	harmlessLevels = []string{"info", "debug", "trace", "30", "20", "10"} // pino and bunyan number them
 )
 
 // isLogLevel reports whether a field is the level that a logger adds to each line, and is harmless wherever an
