@@ -186,6 +186,9 @@ func (b *Builder) addFault(e *Event, line int) error {
 	if isBuiltInOperation(e) {
 		return b.fail(line, namedClientFormat, quoteShort(e.Process.Name), e.F)
 	}
+	if len(b.faults) == cap(b.faults) { // append grows a long slice only by a quarter, and an election has nothing but such events
+		b.faults = slices.Grow(b.faults, len(b.faults))
+	}
 	b.faults = append(b.faults, *e)
 	b.faults[len(b.faults)-1].Index = b.events - 1
 	return nil

@@ -52,6 +52,7 @@ func (h *History) Terms() []Term { return buildTerms(h.RoleReports()) }
 // election begins one of the [History.Terms].
 func (h *History) RoleReports() (reports []RoleReport) {
 	nodes := newNodeSpellings(h)
+	spellings := map[string][]string{}
 	var keys map[Value]Value // computed only if some report has a key
 	for i := range h.Faults {
 		e := &h.Faults[i]
@@ -59,7 +60,10 @@ func (h *History) RoleReports() (reports []RoleReport) {
 		if !ok {
 			continue
 		}
-		if matches := nodes.resolve(r.Node); len(matches) == 1 {
+		if _, isResolved := spellings[r.Node]; !isResolved {
+			spellings[r.Node] = nodes.resolve(r.Node)
+		}
+		if matches := spellings[r.Node]; len(matches) == 1 {
 			r.Node = matches[0]
 		}
 		if !r.Key.IsNil() && keys == nil {
@@ -118,7 +122,7 @@ func newNodeSpellings(h *History) nodeSpellings {
 // it is on the same host, unless both names have ports and the ports differ. For example, "n2"
 // matches "n2:2379", but "n2:2380" does not. If no node matches, the result is name itself.
 func (s nodeSpellings) resolve(name string) []string {
-	if s.used[name] || len(s.used) == 0 {
+	if s.used[name] {
 		return []string{name}
 	}
 	host, port := splitAddress(name)

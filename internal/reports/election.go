@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -168,10 +169,16 @@ func ElectionTested(e *verdicts.Election) string {
 
 func takeoverTable(e *verdicts.Election, limit int) *Table {
 	t := NewTable(keyHeading(e), "old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
-	for _, c := range e.Takeovers {
+	shown := e.Takeovers
+	if limit >= 0 {
+		shown = shown[:min(limit, len(shown))]
+	}
+	for _, c := range shown {
 		t.Row(c.Key, c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
 	}
-	t.keepFirst(limit)
+	if more := len(e.Takeovers) - len(shown); more > 0 {
+		t.Row(fmt.Sprintf("and %d more", more))
+	}
 	if e.Keys == 0 {
 		t.fit(0, keyHeading(e))
 	}

@@ -103,10 +103,7 @@ func collectInstances(events []instanceEvent, faults faultList, clockError int64
 		}
 	}
 	for _, in := range all {
-		// The resignations that the check has added are not in their place yet.
-		if !slices.IsSortedFunc(in.events, recordedFirst) {
-			slices.SortStableFunc(in.events, recordedFirst)
-		}
+		sortEvents(in.events) // the resignations that the check has added are not in their place yet
 		in.faultIndex = newFaultIndex(in.faults)
 		in.findDeathsAndPauses(clockError)
 	}

@@ -25,60 +25,65 @@ var eventKinds = map[histories.RoleReportKind]instanceEventKind{
 
 // collectContests returns the contests in the order of their first events. reports are those of h.
 func collectContests(h *histories.History, reports []histories.RoleReport, hasResignations bool) (contests []*contest) {
-	// Despite its name, h.Faults has all events that are not operations.
-	byPosition := make([]instanceEvent, len(h.Faults))
-	eventAt := func(position int32) *instanceEvent {
-		i, _ := slices.BinarySearchFunc(h.Faults, int(position), func(e histories.Event, index int) int { return cmp.Compare(e.Index, index) })
-		byPosition[i].source = &h.Faults[i]
-		return &byPosition[i]
+	// Despite its name, h.Faults has all events that are not operations. The reports and the work are in their order.
+	counts := map[histories.Value]int{}
+	for i := range h.Faults {
+		counts[h.Faults[i].Key]++
 	}
-	for _, r := range reports {
-		e := eventAt(r.At.Position)
-		grant := e.source.Grant()
-		// A second "leads" without a resignation in between begins a new term only if it has an
-		// epoch, or if the recorder never notes resignations. Otherwise it merely repeats the first.
-		isNewTerm := r.Kind == histories.ElectionReport && (!hasResignations || r.Epoch != histories.Version{})
-		*e = instanceEvent{
-			source: e.source, node: r.Node, kind: eventKinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited,
-			token: grant.Token, term: grant.Term, earliestGrant: r.At.Earliest - grant.Waited,
-		}
-	}
-	for _, w := range h.Work() {
-		e := eventAt(w.At.Position)
-		*e = instanceEvent{source: e.source, node: w.Node, kind: workEvent, at: w.At, token: w.Token}
-	}
+	work := h.Work()
 	byKey := map[histories.Value]*contest{}
-	for i, e := range byPosition {
+	for i := range h.Faults {
 		source := &h.Faults[i]
-		if source.F == lexicon.FoundDown {
-			at := histories.Moment{Earliest: source.Time, Latest: source.Time, Position: int32(source.Index)}
-			e = instanceEvent{source: source, node: source.Node, kind: downEvent, at: at}
-		}
-		if e.source == nil {
+		position := int32(source.Index)
+		var e instanceEvent
+		switch {
+		case len(reports) > 0 && reports[0].At.Position == position:
+			e = eventOfReport(&reports[0], source.Grant(), hasResignations)
+			reports = reports[1:]
+		case len(work) > 0 && work[0].At.Position == position:
+			e = instanceEvent{node: work[0].Node, kind: workEvent, at: work[0].At, token: work[0].Token}
+			work = work[1:]
+		case source.F == lexicon.FoundDown:
+			e = instanceEvent{node: source.Node, kind: downEvent, at: histories.Moment{Earliest: source.Time, Latest: source.Time, Position: position}}
+		default:
 			continue
 		}
+		e.source = source
 		e.recordedAt = source.Time
 		e.noticed = e.at.Latest
 		e.at.Latest += int64(h.ClockError)
 		c := byKey[source.Key]
 		if c == nil {
-			c = &contest{key: keyName(source.Key)}
+			c = &contest{key: keyName(source.Key), events: make([]instanceEvent, 0, counts[source.Key])}
 			byKey[source.Key] = c
 			contests = append(contests, c)
 		}
 		c.events = append(c.events, e)
 	}
 	for _, c := range contests {
-		if !slices.IsSortedFunc(c.events, recordedFirst) {
-			slices.SortStableFunc(c.events, recordedFirst)
-		}
+		sortEvents(c.events)
 	}
 	return contests
 }
 
-// recordedFirst orders events by their timestamps in the history, and not by the bounds in at.
-func recordedFirst(a, b instanceEvent) int {
-	return cmp.Or(cmp.Compare(a.recordedAt, b.recordedAt), cmp.Compare(a.at.Position, b.at.Position))
+func eventOfReport(r *histories.RoleReport, grant histories.Grant, hasResignations bool) instanceEvent {
+	// A second "leads" without a resignation in between begins a new term only if it has an
+	// epoch, or if the recorder never notes resignations. Otherwise it merely repeats the first.
+	isNewTerm := r.Kind == histories.ElectionReport && (!hasResignations || r.Epoch != histories.Version{})
+	return instanceEvent{
+		node: r.Node, kind: eventKinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited,
+		token: grant.Token, term: grant.Term, earliestGrant: r.At.Earliest - grant.Waited,
+	}
+}
+
+// sortEvents orders events by their timestamps in the history, and not by the bounds in at.
+func sortEvents(events []instanceEvent) {
+	recordedFirst := func(a, b instanceEvent) int {
+		return cmp.Or(cmp.Compare(a.recordedAt, b.recordedAt), cmp.Compare(a.at.Position, b.at.Position))
+	}
+	if !slices.IsSortedFunc(events, recordedFirst) {
+		slices.SortStableFunc(events, recordedFirst)
+	}
 }
 
 func keyName(key histories.Value) string {

@@ -19,12 +19,13 @@ import (
 // A grant is logged after it was made, so its lease ends a little earlier than the log suggests. A service that hands
 // the lock over at that very moment is healthy, and so the last moments of a lease prove nothing.
 
-// The logging of a grant may be delayed by a tenth of its lease, but by maxLoggingDelay at most.
 const (
+	// The logging of a grant may be delayed by a tenth of its lease, but by maxLoggingDelay at most.
 	maxLoggingDelay       = verdicts.Reaction
 	leasesPerLoggingDelay = 10
-	coarseTick            = int64(time.Second)
-	never                 = histories.OpenTime
+	// coarseTick is the step of a clock that shows only whole seconds.
+	coarseTick = int64(time.Second)
+	never      = histories.OpenTime
 )
 
 // A holding is a time in which an instance has a lock, or the lead.

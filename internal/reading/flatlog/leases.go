@@ -30,6 +30,7 @@ type leaseField struct {
 	unit, timeUnit time.Duration
 	// otherUnits has the further units that the numbers may have, if the file gives none.
 	otherUnits []time.Duration
+	parsed     *cell.Memo[histories.Value, cell.Stamp]
 }
 
 func nanoseconds(s cell.Stamp, unit time.Duration) int64 {
@@ -37,18 +38,19 @@ func nanoseconds(s cell.Stamp, unit time.Duration) int64 {
 	return n
 }
 
+// parseLease reads a length or a time. The result is not known for 0, -1 and the like, which stand for no lease.
 func parseLease(v histories.Value) cell.Stamp {
 	s, err := cell.ParseDuration(v)
 	if err != nil {
 		s, _ = cell.ParseStamp(v, 0)
 	}
-	s.Known = s.Known && !cell.IsNever(v) && (s.Whole > 0 || s.Part > 0) // 0 and -1 stand for no lease
+	s.Known = s.Known && (s.Whole > 0 || s.Part > 0)
 	return s
 }
 
 // lengthIn returns for how long the lease in a line lasts from that line on. ok is false if the line has none.
 func (f leaseField) lengthIn(line Line) (length int64, ok bool) {
-	s := parseLease(line.Get(f.name))
+	s := f.parsed.Get(line.Get(f.name), parseLease)
 	length = nanoseconds(s, f.unit)
 	if f.isEnd {
 		length -= nanoseconds(line.at, f.timeUnit)
@@ -76,13 +78,15 @@ func (g *flatLog) readAsLease(name string, changes []lockChange) (f leaseField, 
 			grants = append(grants, c.Line)
 		}
 	}
+	f = leaseField{name: name, unit: vocab.UnitOfField(name, vocab.Roles["lease"]), parsed: new(cell.Memo[histories.Value, cell.Stamp])}
 	if len(grants) == 0 {
-		return leaseField{name: name}, nil
+		return f, nil
 	}
-	f = leaseField{name: name, unit: vocab.UnitOfField(name, vocab.Roles["lease"])}
 	f.timeUnit, _ = g.timeUnit()
 	first := parseLease(grants[0].Get(name))
-	asEnd := leaseField{name: name, isEnd: true, unit: cmp.Or(f.unit, vocab.UnixUnit([]int64{first.Whole}), f.timeUnit), timeUnit: f.timeUnit}
+	asEnd := f
+	asEnd.isEnd = true
+	asEnd.unit = cmp.Or(f.unit, vocab.UnixUnit([]int64{first.Whole}), f.timeUnit)
 	switch {
 	case first.Date || vocab.NamesEnd(name) || asEnd.followsClock(grants):
 		f = asEnd
@@ -169,14 +173,22 @@ func (g *flatLog) mayBeLease(name string, trace lockTrace) bool {
 	return hasUnit || slices.Min(lengths) == slices.Max(lengths) || !slices.ContainsFunc(lengths, isOdd)
 }
 
-// findUsualLease returns the first field with a usual name for the lease. A plain number in the field lease is an id.
+// findUsualLease returns the first field with a usual name for the lease. The field lease may also have its id or name.
 func (g *flatLog) findUsualLease() string {
 	return cmp.Or(vocab.FilterNames(g.names, func(name string) bool {
-		isLease := func(line Line) bool {
-			s := parseLease(line.Get(name))
-			return s.Known && (s.Unit != 0 || !vocab.IsCalled(name, "lease"))
+		if !g.isFree(name) || !vocab.NamesLease(name) {
+			return false
 		}
-		return g.isFree(name) && vocab.NamesLease(name) && slices.ContainsFunc(g.lines, isLease)
+		first := slices.IndexFunc(g.lines, func(line Line) bool { return cell.IsFilled(line.Get(name)) })
+		isID := func(line Line) bool {
+			const maxNumber = 1e8
+			v := line.Get(name)
+			s := parseLease(v)
+			isSetting := s.Known && s.Whole < maxNumber && (s.Whole%5 == 0 || v == g.lines[first].Get(name))
+			return cell.IsFilled(v) && s.Unit == 0 && !isSetting
+		}
+		hasIDs := vocab.IsCalled(name, "lease") && slices.ContainsFunc(g.lines, isID)
+		return first >= 0 && !hasIDs
 	})...)
 }
 
@@ -185,6 +197,9 @@ func (g *flatLog) askAboutLeases(trace lockTrace) error {
 	name := g.fieldOf("lease")
 	if trace.unreleased == 0 {
 		return nil
+	}
+	if err := errIfLeaseIsUnreadable(name, trace.changes); err != nil {
+		return err
 	}
 	if !g.IsRoleGiven("lease") {
 		for _, name := range g.names {
@@ -222,6 +237,18 @@ func (g *flatLog) askAboutLeases(trace lockTrace) error {
 			{Text: "a leader stops when its first lease ends", Mapping: withFields("lease", name)},
 			{Text: "it renews the lease without logging that", Mapping: mapping.Mapping{Ignore: []string{name}}},
 		})
+	}
+	return nil
+}
+
+// errIfLeaseIsUnreadable refuses a lease such as "10,000", since the holder would otherwise seem to have none.
+func errIfLeaseIsUnreadable(name string, changes []lockChange) error {
+	for _, c := range changes {
+		v := c.Get(name)
+		if _, err := cell.ParseDuration(v); err != nil && c.event == vocab.TakesLead && !parseLease(v).Known {
+			return c.errorf("expected a lease such as 10s, 10000 or 2025-01-02T10:00:00Z in the field %s, found %.40q; "+
+				"if it is no lease, set --ignore %[1]s", name, cell.Word(v))
+		}
 	}
 	return nil
 }

@@ -124,13 +124,13 @@ func (g *flatLog) grantTerms(trace lockTrace) func([]histories.Field, lockChange
 	}
 	return func(fields []histories.Field, c lockChange) []histories.Field {
 		isGrant := c.event == vocab.TakesLead || c.event == vocab.Renews
-		if n, ok := parseCount(c.Get(token)); ok && (isGrant || c.event == vocab.WorksAsLeader) {
+		if n, ok := parseToken(c.Get(token)); ok && (isGrant || c.event == vocab.WorksAsLeader) {
 			fields = append(fields, intField(histories.FieldToken, n))
 		}
 		if !isGrant {
 			return fields
 		}
-		if n, ok := parseCount(c.Get(term)); ok {
+		if n, ok := parseToken(c.Get(term)); ok {
 			fields = append(fields, intField(vocab.EpochField, n))
 		}
 		if length, ok := lease.lengthIn(c.Line); ok {

@@ -42,7 +42,11 @@ func (g *flatLog) findLockField() string {
 }
 
 func (g *flatLog) holdsRoles(field string) bool {
-	values := make([]histories.Value, 0, len(g.lines))
+	var isRoleWord cell.Memo[histories.Value, bool]
+	if !slices.ContainsFunc(g.lines, func(line Line) bool { return isRoleWord.Get(g.wordIn(line, field), cell.IsRoleWord) }) {
+		return false
+	}
+	var values []histories.Value
 	for _, line := range g.lines {
 		if v := g.wordIn(line, field); cell.IsFilled(v) {
 			values = append(values, v)
@@ -185,6 +189,8 @@ func (g *flatLog) inferRequestWords() {
 
 // askAboutLockWords asks about the unknown words that may be a change of the lock, or that only a holder may log.
 func (g *flatLog) askAboutLockWords(trace lockTrace) {
+	lease := g.fieldOf("lease")
+	leaseMatters := lease != "" && trace.unreleased > 0
 	g.askAboutWords(trace.unknownLines, func(word string) (choices []mapping.Choice) {
 		use := trace.unknownWords[word]
 		if use.mayResign {
@@ -193,9 +199,10 @@ func (g *flatLog) askAboutLockWords(trace lockTrace) {
 		if use.mayLead {
 			choices = append(choices, withFunction("it means leads", word, "leads"))
 		}
-		if g.fieldOf("lease") != "" && trace.unreleased > 0 && use.byHolders > 0 && !vocab.SaysNotHolding(word) {
+		if leaseMatters && use.byHolders > 0 && !vocab.SaysNotHolding(word) {
 			renews := withFunction("it renews the lease", word, "renewed")
-			if !vocab.MayBeHeartbeat(word) && !slices.ContainsFunc(trace.unknownLines, func(line Line) bool { return line.Word == word && !line.Get(g.fieldOf("lease")).IsNil() }) {
+			hasLease := func(line Line) bool { return line.Word == word && cell.IsFilled(line.Get(lease)) }
+			if !vocab.MayBeHeartbeat(word) && !slices.ContainsFunc(trace.unknownLines, hasLease) {
 				renews.Support = mapping.Unsupported
 			}
 			choices = append(choices, renews)

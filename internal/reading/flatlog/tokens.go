@@ -1,10 +1,13 @@
 package flatlog
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -25,6 +28,22 @@ type sequence struct {
 	isPersonal bool
 }
 
+var groupedNumber = regexp.MustCompile(`^\d{1,3}([, ]\d{3})+$`)
+
+// parseToken is like parseCount, but also reads what spreadsheets make of a number: 4.1E+01 or 1,041.
+func parseToken(v histories.Value) (n int64, ok bool) {
+	if n, ok = parseCount(v); ok || v.IsNil() {
+		return n, ok
+	}
+	text := cell.Word(v)
+	if groupedNumber.MatchString(text) {
+		text = strings.NewReplacer(",", "", " ", "").Replace(text)
+	}
+	s, err := cell.ParseStamp(histories.String(text), 0)
+	isWhole := err == nil && s.Part == 0 && s.Unit == 0
+	return s.Whole, isWhole && s.Whole >= 0
+}
+
 // sequenceOf returns the sequence of a field. ok is false unless most of its values are whole numbers.
 func sequenceOf(field string, changes []lockChange) (s sequence, ok bool) {
 	s = sequence{field: field, first: map[string]int64{}, isPersonal: true}
@@ -34,7 +53,7 @@ func sequenceOf(field string, changes []lockChange) (s sequence, ok bool) {
 	for i := range changes {
 		c := &changes[i]
 		v := c.Get(field)
-		n, isNumber := parseCount(v)
+		n, isNumber := parseToken(v)
 		own, isHeld := held[c.holder]
 		switch {
 		case c.event != vocab.TakesLead && c.event != vocab.WorksAsLeader:
@@ -138,7 +157,7 @@ func (g *flatLog) inferUsualNumber(fact gaps.Fact, trace lockTrace) {
 		const firstUnixTime = 1e9 // which shell scripts call "epoch" too
 		switch {
 		case !isNumeric:
-			g.describe("%s has no rising numbers, so it is not checked as %s", field, fact.Name)
+			g.addNote("the grants have no whole numbers in %s, so it is not checked as %s", field, fact.Name)
 		case g.IsRoleGiven(fact.Role) || s.setbacks == 0:
 			g.assign(fact.Role, field)
 		case s.isRandom() || (vocab.IsCalled(field, "epoch") && s.numbers[0] >= firstUnixTime):

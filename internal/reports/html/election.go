@@ -123,7 +123,11 @@ func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
 }
 
 func (f *electionFigure) legend() []legendEntry {
-	entries := []legendEntry{f.colorEntry(leaderColor, "acts as leader")}
+	role, work := "acts as leader", "work as leader"
+	if f.election.OfLocks {
+		role, work = "holds the lock", "work"
+	}
+	entries := []legendEntry{f.colorEntry(leaderColor, role)}
 	if f.incident != nil {
 		entries = append(entries, f.colorEntry(lagColor, f.overlapName()))
 	}
@@ -131,7 +135,7 @@ func (f *electionFigure) legend() []legendEntry {
 		entries = append(entries, f.colorEntry(faultColor, "fault on the instance"))
 	}
 	if f.election.Work > 0 {
-		entries = append(entries, f.markEntry(freshMark, "work as leader"))
+		entries = append(entries, f.markEntry(freshMark, work))
 	}
 	return entries
 }

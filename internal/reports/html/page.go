@@ -40,6 +40,7 @@ type pageView struct {
 	Drawn, Total int
 	Timed        bool
 	IsElection   bool
+	IsOfLocks    bool
 	Pictureless  bool // if the history has no reads of single objects
 
 	Anomalies []*anomaly
@@ -70,6 +71,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
 		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), histories.Texts(in.History.Notes)),
 		Crashes: reports.Crashes(v), Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
+		IsOfLocks:   v.Election != nil && v.Election.OfLocks,
 		Pictureless: err != nil || model.Subject() != verdicts.OfObjects || v.Reads == 0 || v.Election != nil,
 		Input:       v.Input, Replay: replay(in.Info),
 	}
