@@ -11,7 +11,7 @@ func TestTokensAndEpochsAreReadHoweverTheyAreWritten(t *testing.T) {
 		leads := Leads("a1", Version{}, 0)
 		leads.Extra = append(leads.Extra, Field{fieldEpoch, test.written})
 		works := Works("a1", Version{}, 0)
-		works.Extra = append(works.Extra, Field{fieldToken, test.written})
+		works.Extra = append(works.Extra, Field{FieldToken, test.written})
 		h := History{Faults: []Event{leads, works}}
 		if epoch, token := h.RoleReports()[0].Epoch, h.Work()[0].Token; epoch != test.want || token != test.want {
 			t.Errorf("%v is epoch %v and token %v, want %v", test.written, epoch, token, test.want)
