@@ -126,12 +126,18 @@ func TestLocksWithTokens(t *testing.T) {
 
 func TestLocksWithWholeRequests(t *testing.T) {
 	t.Parallel()
+	const timed = "ts_ms,latency_ms,client,op,token 10,2,a,acquire,5 100,2,a,release,5 "
 	const first = "start_ms,end_ms,client,op,ok,token,ttl 0,5,a,acquire,true,7,10s "
 	checkLockCases(t, []lockCase{
 		{"it waits", first + "10,3005,b,acquire,true,8,10s 3000,3010,a,release,true,7,", "", exitHolds, ""},
 		{"it waits, and gets a lower token", first + "1,3005,b,acquire,true,6,10s 3000,3010,a,release,true,7,", "", exitViolated, "went back"},
 		{"its answer took longer than its lease", first + "1,25000,b,acquire,true,8,10s 11000,11005,c,acquire,true,9,10s 12000,12005,c,release,true,9,", "", exitHolds, ""},
 		{"it is refused", first + "10,20,b,acquire,false,, 30,,c,acquire,,, 10000,10003,b,acquire,true,8,10s", "", exitHolds, ""},
+		{"a duration", timed + "300,2,b,acquire,6", "", exitHolds, "2 tokens"},
+		{"a duration and a lower token", timed + "300,2,b,acquire,4", "", exitViolated, "went back"},
+		{"the time may be the start", timed + "50,60,b,acquire,6", "", exitUsage, "--field call=ts_ms"},
+		{"it is the start", timed + "50,60,b,acquire,6", "--field call=ts_ms", exitHolds, ""},
+		{"it is the end", timed + "50,60,b,acquire,6", "--field return=ts_ms", exitViolated, "both held the lock"},
 		{"it is granted early", first + "3000,3005,b,acquire,true,8,10s", "", exitViolated, "before the lease of a ran out"},
 	})
 }

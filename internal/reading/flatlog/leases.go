@@ -60,9 +60,9 @@ func (f leaseField) lengthIn(line Line) (length int64, ok bool) {
 
 // timeUnit returns the unit of the times of the lines. isKnown is false if it is only the default.
 func (g *flatLog) timeUnit() (unit time.Duration, isKnown bool) {
-	first := g.lines[0].at
-	unit = cmp.Or(lexicon.Units[g.TimeUnit], time.Duration(first.Unit), vocab.UnitOfField(g.times[0], vocab.Roles["time"]), vocab.UnixUnit([]int64{first.Whole}))
-	if unit == 0 && slices.ContainsFunc(g.lines, func(line Line) bool { return line.at.Part != 0 }) {
+	first, _ := cell.ParseStamp(g.lines[0].Get(g.times[0]), 0)
+	unit = cmp.Or(lexicon.Units[g.TimeUnit], vocab.UnitOfField(g.times[0], vocab.Roles["time"]), time.Duration(first.Unit), vocab.UnixUnit([]int64{first.Whole}))
+	if unit == 0 && (first.Part != 0 || slices.ContainsFunc(g.lines, func(line Line) bool { return line.at.Part != 0 })) {
 		unit = time.Second
 	}
 	return cmp.Or(unit, time.Nanosecond), unit != 0

@@ -60,14 +60,12 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 	word := g.findLockField()
 	hasRoles := g.holdsRoles(word)
 	takes := mayOnlyFollow && hasRoles && len(g.times) == 1
-	if g.hasReturnTime() {
+	if g.hasReturnTime() || g.hasTimedRequests(word) {
 		return word != "" && !hasRoles && g.hasLockRequests(word)
 	}
 	for _, line := range g.lines {
 		function := g.foldedFunction(g.wordIn(line, word))
-		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
-		isRequest := len(g.times) > 1 && slices.Contains(requestWords, function)
-		if isRequest || (split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word)) {
+		if split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word) {
 			return false
 		}
 		event := lockEventOf(function, hasRoles)
@@ -86,7 +84,13 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 // inferLocks finds the fields that say who held which lock, and for how long.
 func (g *flatLog) inferLocks() error {
 	g.assign("f", g.findLockField())
-	if g.hasReturnTime() {
+	hasDurations := g.hasTimedRequests(g.fieldOf("f"))
+	if hasDurations {
+		if err := g.replaceDurations(); err != nil {
+			return err
+		}
+	}
+	if hasDurations || g.hasReturnTime() {
 		g.useMomentsOfRequests()
 	}
 	g.useOneTime(g.times[0])

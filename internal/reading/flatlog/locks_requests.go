@@ -1,10 +1,15 @@
 package flatlog
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // This file reads logs of locks whose lines are whole requests, with a start and an end. Without tokens and leases they are
@@ -61,4 +66,47 @@ func (g *flatLog) useMomentsOfRequests() {
 // hasReturnTime reports whether the lines have a start and an end.
 func (g *flatLog) hasReturnTime() bool {
 	return len(g.times) > 1 && g.times[1] != g.BestNameForRole("duration", g.names)
+}
+
+// hasTimedRequests reports whether the lines have a time and a duration, and ask for locks. Such a request may begin while
+// another client still holds the lock.
+func (g *flatLog) hasTimedRequests(word string) bool {
+	isRequest := func(line Line) bool { return slices.Contains(requestWords, g.foldedFunction(line.Get(word))) }
+	return len(g.times) > 1 && !g.hasReturnTime() && slices.ContainsFunc(g.lines, isRequest)
+}
+
+// replaceDurations puts the start of each request into the field of its time, and the end into that of its duration.
+func (g *flatLog) replaceDurations() error {
+	stamp, duration := g.times[0], g.times[1]
+	timeUnit, hasTimeUnit := g.timeUnit()
+	durationUnit := cmp.Or(lexicon.Units[g.DurationUnit], vocab.UnitOfField(duration, vocab.Roles["duration"]))
+	isEnd := stamp != g.BestNameForRole("call", g.names)
+	if isEnd && stamp != g.BestNameForRole("return", g.names) {
+		g.Questions.Add(&mapping.Question{
+			ID: "timing", Text: "it is not clear whether " + stamp + " is the start or the end of a request", Example: g.lines[0].example(),
+			Choices: []mapping.Choice{mapping.WithRole("it is the end", "return", stamp), mapping.WithRole("it is the start", "call", stamp)},
+		})
+	}
+	dateOf := func(at int64) histories.Value {
+		return histories.String(time.Unix(0, at).UTC().Format(time.RFC3339Nano))
+	}
+	for i, line := range g.lines {
+		at, _ := cell.ParseStamp(line.Get(stamp), 0)
+		took, err := cell.ParseDuration(line.Get(duration))
+		lacksUnit := !hasTimeUnit || (took.Known && took.Unit == 0 && durationUnit == 0)
+		if err != nil || !at.Known || lacksUnit {
+			return line.errorf("expected a time in %s and a duration in %s, each with a unit; set --time-unit and --duration-unit", stamp, duration)
+		}
+		start := nanoseconds(at, timeUnit)
+		length := nanoseconds(took, durationUnit)
+		if isEnd {
+			start -= length
+		}
+		end := histories.Nil
+		if took.Known {
+			end = dateOf(start + length)
+		}
+		g.lines[i].Fields = slices.Concat([]histories.Field{{Name: stamp, Value: dateOf(start)}, {Name: duration, Value: end}}, line.Fields)
+	}
+	return nil
 }
