@@ -13,12 +13,16 @@ export function setup() {
   return Math.random().toString(36).slice(2, 8);
 }
 
+// At the end of a test, k6 waits 30 s for an iteration, and then drops its samples. A write that hangs for longer would
+// be missing, although a read may have seen it. So all requests of an iteration together must time out before that.
+const timeout = '10s';
+
 // After 301, 302 or 303, k6 would send a GET in place of a write, and report the GET's status as that of the write.
 // So a write follows only 307 and 308, which ask for the same request again.
 function send(method, url, body) {
-  if (method === 'GET') return http.get(url, { responseType: 'text' });
+  if (method === 'GET') return http.get(url, { responseType: 'text', timeout });
   for (let hops = 0; ; hops++) {
-    const response = http.request(method, url, body, { redirects: 0 });
+    const response = http.request(method, url, body, { redirects: 0, timeout });
     const location = response.headers.Location;
     if (![307, 308].includes(response.status) || !location || hops === 10) return response;
     url = location.startsWith('/') ? url.split('/', 3).join('/') + location : location;

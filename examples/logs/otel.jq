@@ -30,21 +30,26 @@ def spans:
 
 def joined($separator): map(values | tostring) | if length > 0 then join($separator) else null end;
 
+# The conventions for gRPC have renamed the attribute twice, and replaced its number by a name.
+def is_grpc_not_found: any(.["rpc.status_code", "rpc.response.status_code", "rpc.grpc.status_code"]; tostring | IN("5", "NOT_FOUND"));
+
 # span_error describes the error of a span, and is null if there was none.
 def span_error:
   (.Status // .status | if type == "object" then . else {code: .} end) as $status
-  | if ($status | .code // .Code // .status_code | tostring | test("^2$|error$"; "i")) or .error != null then
-      if (.["rpc.grpc.status_code"] | tostring) == "5" then "NOT_FOUND"
-      else first(.error, ($status | .message, .Description, .description), .["error.type"], "error" | select(. and . != ""))
-      end
+  | if is_grpc_not_found then "NOT_FOUND" # which is no error in the span of a server
+    elif ($status | .code // .Code // .status_code | tostring | test("^2$|error$"; "i")) or .error != null then
+      first(.error, ($status | .message, .Description, .description), .["error.type"], "error" | select(. and . != ""))
     else null end;
+
+# A span of gRPC is named package.Service/Method, or package.Service.Method by some libraries.
+def without_service: sub("^/?([A-Za-z_][A-Za-z0-9_]*[./])+(?<method>[A-Za-z_][A-Za-z0-9_]*)$"; .method);
 
 def request:
   (.SpanKind // .kind | tostring | test("^2$|server$"; "i")) as $is_server
   | (.["service.instance.id"] // ([.["host.name"], .["process.pid"]] | joined("/"))) as $process
   | ([.["thread.name"], .["thread.id"]] | joined("#")) as $thread
   | {
-      op: (.["db.operation.name"] // .["db.operation"] // .name // .Name // "" | ltrimstr("HTTP ")),
+      op: (.["db.operation.name"] // .["db.operation"] // .name // .Name // "" | ltrimstr("HTTP ") | without_service),
       key: (.["app.key"] | tostring),
       value: .["app.value"],
       # A process alone is no client, since its threads do not wait for each other. Nor is the thread of a server.
