@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // The tests in this file run the recipes of examples/logs on recordings of OpenTelemetry's SDK for Go 1.35.0 and
@@ -109,6 +110,12 @@ func TestTheRecipeForOpenTelemetry(t *testing.T) {
 			file: "otel-otlp-vanished.json", name: "not found in gRPC", code: exitViolated, says: "-> nil",
 			edits: []string{httpGet, "", notFound, `{"key":"rpc.grpc.status_code","value":{"intValue":"5"}}`},
 		},
+		// The spans of gRPC are named kv.KV/Get, and the attribute with their status has had three names.
+		{file: "otel-grpc.json", code: exitViolated, says: "-> nil"},
+		{file: "otel-grpc-new.json", flags: "--strict-input", code: exitViolated, says: "-> nil"},
+		{file: "otel-grpc-new.json", name: "conventions 1.39", edits: []string{"rpc.status_code", "rpc.response.status_code"}, code: exitViolated, says: "-> nil"},
+		{file: "otel-grpc-new.json", name: "method after a dot", edits: []string{"kv.KV/", "kv.KV."}, code: exitViolated, says: "-> nil"},
+		{file: "otel-grpc-new.json", name: "read that timed out", edits: []string{"NOT_FOUND", "DEADLINE_EXCEEDED", "not found", "too late"}, code: exitHolds},
 
 		{file: "otel-otlp-stale.json", code: exitViolated, says: "127.0.0.1:18472 served stale reads"},
 		{file: "otel-go-both-sides-stale.json", code: exitViolated, says: "3 operations"},
@@ -156,6 +163,27 @@ func TestTheRecipeForK6(t *testing.T) {
 		{file: "k6-healthy.json", name: "broken line", edits: []string{`"type":"trend"`, `"type":x`}, code: exitUsage},
 		{file: "k6-healthy.json", name: "broken lines in the middle", edits: []string{`"404"`, "x"}, code: exitUsage, says: "cannot read the output of k6"},
 	})
+}
+
+// k6 drops the samples of an iteration that has not ended 30 s after the test, and its own timeout is 60 s.
+func TestEveryRequestOfTheScriptForK6TimesOutBeforeK6DropsIt(t *testing.T) {
+	t.Parallel()
+	data, err := os.ReadFile(recipesFolder + "k6.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := string(data)
+	_, rest, _ := strings.Cut(script, "const timeout = '")
+	text, _, _ := strings.Cut(rest, "'")
+	timeout, err := time.ParseDuration(text)
+	if requests := strings.Count(script, "  request(vu, "); err != nil || time.Duration(requests)*timeout >= 30*time.Second {
+		t.Errorf("%d requests with the timeout %q may take 30 s", requests, text)
+	}
+	for line := range strings.Lines(script) {
+		if strings.Contains(line, " http.") && !strings.Contains(line, "timeout }") {
+			t.Errorf("this request has no timeout: %s", line)
+		}
+	}
 }
 
 func TestTheRecipeForJMeter(t *testing.T) {

@@ -56,9 +56,11 @@ func styleOfLogfmt(head []byte) logfmtStyle {
 		}
 		lines++
 		prefix := logprefix.Cut(string(text), false)
-		endsInPairs := len(prefix.Parts) > 0 && onlyPairs.Match(text[startOfPairs(string(text), prefix.End):])
-		fillsHead := len(line) > longLineBytes && firstPair.Match(text)
-		if fillsHead || ((endsInPairs || !bytes.ContainsAny(text[:1], `{[("`)) && threePairs.Match(text)) {
+		pairs := text[startOfPairs(string(text), prefix.End):]
+		endsInPairs := len(prefix.Parts) > 0 && onlyPairs.Match(pairs)
+		mayBePairs := endsInPairs || !bytes.ContainsAny(text[:1], `{[("`)
+		isCutByHead := len(line) > longLineBytes && !bytes.HasSuffix(line, []byte("\n"))
+		if mayBePairs && (threePairs.Match(text) || (isCutByHead && firstPair.Match(pairs))) {
 			withPairs++
 		}
 		if prefix.IsFromLogger() {

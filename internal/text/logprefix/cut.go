@@ -79,9 +79,8 @@ var (
 	codeLocation = lazyRegexp(`^\S+\.(?:go|py|java|kt|scala|rs|js|ts|rb|c|cc|cpp):\d+[:\]]?$`)
 	// gluedName matches a name that no space follows: the file of grep, and the level and the logger of Python.
 	gluedName = lazyRegexp(`^(?:[\w./-]+\.(?:log|txt|out)|(DEBUG|INFO|WARNING|ERROR|CRITICAL):[\w.-]+):`)
-	// journalSource matches what journald puts after its time: a host, a unit and a pid.
-	journalSource = lazyRegexp(`^(?:([\w.-]+) )?([A-Za-z(/][^\s\[=]*?)(\[\d+\])?:(?: |$)`)
-	klogHeader    = lazyRegexp(`^ +\d+ \S+:\d+\]`)
+	// klogHeader matches the pid, the file and the line after the time of klog.
+	klogHeader = lazyRegexp(`^ +\d+ \S+:\d+\]`)
 )
 
 // maxPlainWords is how many words without a mark may precede one with a mark.
@@ -90,7 +89,9 @@ const maxPlainWords = 2
 // Cut returns the prefix of a line without colours. One line cannot always show whether its first time is a
 // collector's, so isStamped says that.
 func Cut(line string, isStamped bool) Prefix {
+	const usualParts = 3
 	c := cutter{line: line, isStamped: isStamped}
+	c.Parts = make([]Part, 0, usualParts)
 	for c.skipSpaces() && len(c.plainWords) <= maxPlainWords && c.takeWord() {
 	}
 	return c.Prefix
@@ -140,36 +141,18 @@ func (c *cutter) acceptFromCollector(length int, parts ...Part) {
 // takeWord reads the next word, and reports whether the prefix may go on.
 func (c *cutter) takeWord() bool {
 	rest := c.line[c.at:]
-	word := firstWord(rest)
-	name := strings.Trim(word, "[]<>: ")
-	isFirst := c.End == c.CollectorEnd // of what the program wrote
-	// After a time, plain words mostly begin the message, as in "lock failed: busy" or "GET k [stale]".
-	mayBeInMessage := len(c.plainWords) > 0 && c.IsFromLogger()
-	switch {
-	case strings.ContainsAny(word, `{"`) && word[0] != '[', strings.HasPrefix(word, `[{`), strings.HasPrefix(word, `["`):
-		return c.takeGluedName(rest)
-	case !mayBeInMessage && c.takeTime(rest), c.takeKlogHeader(rest):
-	case strings.HasPrefix(word, "[pod/"):
-		pod, _, _ := strings.Cut(name[len("pod/"):], "/")
-		c.acceptFromCollector(len(word), Part{Kind: Pod, Text: pod})
-	case strings.Contains(word, ":") && len(c.plainWords) == 0 && c.takeGluedName(rest):
-	case strings.Contains(word, "="):
+	if rest[0] == '{' || strings.HasPrefix(rest, `[{`) || strings.HasPrefix(rest, `["`) {
 		return false
-	case word == "|" && isFirst && len(c.plainWords) == 1:
-		c.plainWords[0].Kind = Container
-		c.acceptFromCollector(len(word))
-	case isSeparator(word) && len(c.plainWords) <= 1 && !(mayBeInMessage && isCapitals(c.plainWords[0].Text)):
-		c.accept(len(word))
-	case c.isLevel(word, name):
-		c.accept(len(word), Part{Kind: Level, Text: name})
-	case strings.Contains(word, ":") && codeLocation().MatchString(name) && isFirst && len(c.plainWords) == 0:
-		c.acceptFromCollector(len(word))
-	case strings.Contains(word, ":") && codeLocation().MatchString(name):
-		c.accept(len(word))
-	case word[0] == '[' && name != "" && (!mayBeInMessage || !c.Has(Level)) && len(c.plainWords) <= 1:
-		c.accept(len(word), Part{Kind: Thread, Text: name})
-	case strings.HasSuffix(word, ":") && len(c.plainWords) == 0 && (namesLogger(name) || HasDigit(name)):
-		c.accept(len(word), Part{Kind: Source, Text: name})
+	}
+	if c.takeTime(rest) || c.takeKlogHeader(rest) {
+		return true
+	}
+	word := firstWord(rest)
+	switch {
+	case strings.Contains(word, ":") && c.takeGluedName(rest):
+	case strings.Contains(word, "="), word[0] != '[' && strings.ContainsAny(word, `{"`):
+		return false
+	case c.takeMarkedWord(word):
 	default:
 		c.plainWords = append(c.plainWords, Part{Kind: Source, Text: word, Start: c.at})
 		c.at += len(word)
@@ -177,23 +160,57 @@ func (c *cutter) takeWord() bool {
 	return true
 }
 
-// isLevel reports whether a word is the level. In "GET k ERROR", it is an outcome.
+// takeMarkedWord reads a word if it has a mark, and stands where a prefix can have that.
+func (c *cutter) takeMarkedWord(word string) bool {
+	name := strings.Trim(word, "[]<>: ")
+	plainCount := len(c.plainWords)
+	isFirstOfProgram := c.End == c.CollectorEnd
+	isLocation := strings.Contains(word, ":") && codeLocation().MatchString(name)
+	// In "10:00:00 GET - k" and "INFO get [k]", the message has begun.
+	followsName := plainCount == 0 || (plainCount == 1 && !(c.IsFromLogger() && isCapitals(c.plainWords[0].Text)))
+	mayBeThread := followsName && (plainCount == 0 || !c.Has(Level))
+	switch {
+	case strings.HasPrefix(name, "pod/") && word[0] == '[':
+		pod, _, _ := strings.Cut(name[len("pod/"):], "/")
+		c.acceptFromCollector(len(word), Part{Kind: Pod, Text: pod})
+	case word == "|" && isFirstOfProgram && plainCount == 1: // Compose
+		c.plainWords[0].Kind = Container
+		c.acceptFromCollector(len(word))
+	case isLocation && isFirstOfProgram && plainCount == 0: // go test
+		c.acceptFromCollector(len(word))
+	case isLocation, followsName && isSeparator(word):
+		c.accept(len(word))
+	case followsName && c.isLevel(word, name):
+		c.accept(len(word), Part{Kind: Level, Text: name})
+	case mayBeThread && word[0] == '[' && name != "":
+		c.accept(len(word), Part{Kind: Thread, Text: name})
+	case plainCount == 0 && strings.HasSuffix(word, ":") && (namesLogger(name) || HasDigit(name)):
+		c.accept(len(word), Part{Kind: Source, Text: name})
+	default:
+		return false
+	}
+	return true
+}
+
+// isLevel reports whether a word is the level. In lower case, that is plain only in brackets or right after the time.
 func (c *cutter) isLevel(word, name string) bool {
-	isInPlace := !c.Has(Level) && (len(c.plainWords) == 0 || (len(c.plainWords) == 1 && !isCapitals(c.plainWords[0].Text)))
-	mayBeLowerCase := word[0] == '[' || len(c.plainWords) == 0 && c.Has(LoggerTime)
-	return isInPlace && slices.ContainsFunc(levels, func(level string) bool {
+	mayBeLowerCase := word[0] == '[' || (len(c.plainWords) == 0 && c.Has(LoggerTime) && name != "error")
+	return !c.Has(Level) && slices.ContainsFunc(levels, func(level string) bool {
 		return name == level || (mayBeLowerCase && strings.EqualFold(name, level))
 	})
 }
 
 // takeTime reads a time, which may be in brackets, and what shows that a collector wrote it.
 func (c *cutter) takeTime(rest string) bool {
+	if c.Has(LoggerTime) { // a further time may be the end of a request
+		return false
+	}
 	inner := strings.TrimLeft(rest, "[ +")
 	t, length := cutTime(inner)
 	hasBrackets := rest[0] == '['
 	isNumber := t.Text != "" && !strings.Contains(t.Text, ":")
-	// A second time may be the end of a request, and a number after a word may be a value.
-	if length == 0 || c.Has(LoggerTime) || (isNumber && len(c.plainWords) > 0) {
+	mayBeValue := len(c.plainWords) > 0 && (isNumber || c.Has(Level))
+	if length == 0 || mayBeValue {
 		return false
 	}
 	after := strings.TrimPrefix(inner[length:], ":")
@@ -215,20 +232,34 @@ func (c *cutter) takeCollectorMarks() {
 		c.acceptFromCollector(len("stdout F"))
 		return
 	}
-	var found []string
-	if first := firstWord(rest); strings.HasSuffix(first, ":") || strings.HasSuffix(firstWord(strings.TrimPrefix(rest[len(first):], " ")), ":") {
-		found = journalSource().FindStringSubmatch(rest)
-	}
-	hasHost := found != nil && found[1] != ""
-	isProgramsOwn := found == nil || slices.Contains(levels, found[1]) || slices.Contains(levels, found[2]) || codeLocation().MatchString(found[2])
+	host, unit, hasPID, length := cutJournalSource(rest)
+	// Without a pid, "lock acquired:" has the same form.
+	isJournal := hasPID || (host != "" && c.isStamped && !MayBeStamp(c.Parts[len(c.Parts)-1].Time))
 	switch {
-	case !isProgramsOwn && hasHost && (found[3] != "" || (c.isStamped && !MayBeStamp(c.Parts[len(c.Parts)-1].Time))):
-		c.acceptFromCollector(len(found[0]), Part{Kind: Host, Text: found[1]}, Part{Kind: Unit, Text: found[2]})
-	case !isProgramsOwn && found[3] != "":
-		c.acceptFromCollector(len(found[0]), Part{Kind: Unit, Text: found[2]})
+	case isJournal && host != "":
+		c.acceptFromCollector(length, Part{Kind: Host, Text: host}, Part{Kind: Unit, Text: unit})
+	case isJournal:
+		c.acceptFromCollector(length, Part{Kind: Unit, Text: unit})
 	case c.isStamped:
 		c.acceptFromCollector(0)
 	}
+}
+
+// cutJournalSource reads what journald puts after its time, such as "build-7 drill[812]:". The length is 0 for other texts.
+func cutJournalSource(text string) (host, unit string, hasPID bool, length int) {
+	word := firstWord(text)
+	if !strings.HasSuffix(word, ":") && word != "" && !strings.ContainsAny(word, `[{="`) {
+		host = word
+		length = len(host) + len(" ")
+		word = firstWord(text[min(length, len(text)):])
+	}
+	unit, pid, hasPID := strings.Cut(strings.TrimSuffix(word, ":"), "[")
+	isUnit := strings.HasSuffix(word, ":") && unit != "" && !isDigit(unit[0]) && !strings.ContainsAny(unit, `:{="`)
+	isLevel := slices.Contains(levels, host) || slices.Contains(levels, unit)
+	if !isUnit || isLevel || (hasPID && strings.TrimLeft(pid, "0123456789") != "]") {
+		return "", "", false, 0
+	}
+	return host, unit, hasPID, length + len(word)
 }
 
 // takeKlogHeader reads a header such as "I0302 10:00:00.012000       1 main.go:41]".
@@ -248,7 +279,7 @@ func (c *cutter) takeKlogHeader(rest string) bool {
 }
 
 func (c *cutter) takeGluedName(rest string) bool {
-	if rest[0] == '{' {
+	if len(c.plainWords) > 0 {
 		return false
 	}
 	found := gluedName().FindStringSubmatch(rest)

@@ -51,8 +51,6 @@ var timeForms = sync.OnceValue(func() []timeForm {
 	}
 })
 
-var isoTime = lazyRegexp(`^\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| UTC| ?[+-]\d\d:?\d\d)?`)
-
 // cutTime returns the time that a text begins with, and its length. That is 0 if there is none.
 func cutTime(text string) (t Time, length int) {
 	if t, length = cutISOTime(text); length > 0 || text == "" {
@@ -76,15 +74,34 @@ func cutTime(text string) (t Time, length int) {
 	return t, 0
 }
 
+// cutISOTime is cutTime for the form that most logs have. It needs no regular expression, which takes several times as long.
 func cutISOTime(text string) (t Time, length int) {
-	if len(text) < len("2006-01-02T15:04:05") || text[13] != ':' {
+	length = lengthOfShape(text, "0000-00-00T00:00:00", "0000-00-00 00:00:00", "0000/00/00 00:00:00")
+	if length == 0 {
 		return t, 0
 	}
-	found := isoTime().FindString(text)
-	if found == "" || !endsWord(text[len(found):]) {
+	if lengthOfShape(text[length:], ".0", ",0") > 0 {
+		length = len(text) - len(strings.TrimLeft(text[length+1:], "0123456789"))
+	}
+	length += lengthOfShape(text[length:], "Z", "+00:00", "-00:00", "+0000", "-0000", " +0000", " -0000", " +00:00", " -00:00", " UTC")
+	if !endsWord(text[length:]) {
 		return t, 0
 	}
-	return Time{Text: strings.Replace(found, "/", "-", 2), suitsJournal: found[10] == 'T'}, len(found)
+	return Time{Text: strings.Replace(text[:length], "/", "-", 2), suitsJournal: text[10] == 'T'}, length
+}
+
+// lengthOfShape returns the length of the first shape that a text begins with, or 0. In a shape, 0 is any digit.
+func lengthOfShape(text string, shapes ...string) int {
+	for _, shape := range shapes {
+		n := 0
+		for n < min(len(shape), len(text)) && (text[n] == shape[n] || (shape[n] == '0' && isDigit(text[n]))) {
+			n++
+		}
+		if n == len(shape) {
+			return n
+		}
+	}
+	return 0
 }
 
 func (t *Time) setPart(name, text string) {
