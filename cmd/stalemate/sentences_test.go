@@ -29,7 +29,7 @@ func timedLines(sentences ...string) (text string) {
 }
 
 var (
-	shellWord    = regexp.MustCompile(`(?:'[^']*'|\\'|[^\s'])+`)
+	quotedWord    = regexp.MustCompile(`(?:'[^']*'|\\'|[^\s'])+`)
 	adviceToRead = regexp.MustCompile(`(?:and run:\n  stalemate check \S+|and add:\n ) (.*)`)
 )
 
@@ -40,7 +40,7 @@ func suggestedFlags(t *testing.T, refusal string) (flags []string) {
 	if found == nil {
 		t.Fatalf("expected patterns, found:\n%s", refusal)
 	}
-	for _, word := range shellWord.FindAllString(found[1], -1) {
+	for _, word := range quotedWord.FindAllString(found[1], -1) {
 		flags = append(flags, strings.NewReplacer(`'\''`, "'", "'", "").Replace(word))
 	}
 	return flags
@@ -180,7 +180,7 @@ func TestPatternsWorkWithEveryWayToRead(t *testing.T) {
 		{append([]string{"convert", "-"}, patterns...), exitHolds, `"f":"read"`},
 		{append([]string{"check", "-", "--explain-input"}, patterns...), exitHolds, "duration"},
 		{append([]string{"check", "-", "--save-mapping", saved}, patterns...), exitHolds, ""},
-		{[]string{"check", "-", "--mapping", saved, "--strict-input"}, exitViolated, ""},
+		{[]string{"check", "-", "--mapping", saved}, exitViolated, ""},
 		{[]string{"check", "-", "--pattern", "(?P<op>GET"}, exitUsage, "missing closing )"},
 		{[]string{"check", "-", "--pattern", "PUT|GET"}, exitUsage, "no line matches a --pattern with named groups"},
 	} {

@@ -56,6 +56,10 @@ func Suggest(lines []Line) Suggestion {
 	}
 	has := func(role string) bool { return s.BestNameForRole(role, names) != "" }
 	s.LacksDurations = t == requests && !has("duration") && !has("call") && !has("return")
+	// A line that has the duration of a request was logged after it.
+	if t == requests && has("duration") && !has("call") && !has("return") && slices.Contains(fields, string(logprefix.LoggerTime)) {
+		s.Fields = map[string]string{"return": string(logprefix.LoggerTime)}
+	}
 	hasInstance := slices.ContainsFunc(names, func(name string) bool { return isAmong(name, "instance pod container host thread") })
 	if t == locks && !hasInstance && slices.Contains(names, string(logprefix.Source)) {
 		s.Fields = map[string]string{"node": string(logprefix.Source)}

@@ -97,7 +97,7 @@ func (s Splitter) splitLogfmt(t Text, text io.Reader, style logfmtStyle) (Summar
 	err := s.eachLine(t, text, func(number int, line []byte) (err error) {
 		fields = fields[:0]
 		hasPairs := bytes.ContainsRune(line, '=')
-		if first, _, _ := bytes.Cut(line, []byte{' '}); !bytes.ContainsAny(first, `={"`) {
+		if at := bytes.IndexAny(line, " \t={\""); at < 0 || line[at] == ' ' || line[at] == '\t' { // the first word is no pair
 			whole := string(line)
 			prefix := prefixes.cut(whole)
 			start := startOfPairs(whole, prefix.End)

@@ -50,7 +50,7 @@ type match struct {
 }
 
 // find searches a line. So that ^ matches there, it begins after the collector's prefix, at the beginning of the line,
-// and after the whole prefix.
+// after the whole prefix, and after a name such as worker-1.
 func (p pattern) find(line sentenceLine) (m match, ok bool) {
 	if line.isInField {
 		if spans := p.FindStringSubmatchIndex(line.sentence); spans != nil {
@@ -58,6 +58,9 @@ func (p pattern) find(line sentenceLine) (m match, ok bool) {
 		}
 	}
 	starts := []int{line.prefix.CollectorEnd, 0, line.prefix.End}
+	if name, _, ok := strings.Cut(line.text[line.prefix.End:], " "); ok && logprefix.HasDigit(name) {
+		starts = append(starts, line.prefix.End+len(name)+len(" "))
+	}
 	// If the line has no time but the collector's, a group for the time means that one.
 	stamp := slices.IndexFunc(line.prefix.Parts, logprefix.Part.IsTime)
 	if stamp >= 0 && slices.Contains(p.isTime, true) && !line.prefix.Has(logprefix.LoggerTime) {

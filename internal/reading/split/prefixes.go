@@ -20,7 +20,13 @@ type prefixReader struct {
 }
 
 func newPrefixReader(t Text) prefixReader {
-	return prefixReader{isStamped: isStampedOnArrival(headLines(t.Head())), clock: t.calendar.NewClock()}
+	lines := headLines(t.Head())
+	r := prefixReader{isStamped: isStampedOnArrival(lines), clock: t.calendar.NewClock()}
+	for _, line := range lines { // so that the calendar knows of a leap day before it places a line of March
+		r.appendParts(nil, r.cut(line).Parts)
+	}
+	r.clock = t.calendar.NewClock()
+	return r
 }
 
 // headLines returns the first lines of a text, without colours.
