@@ -209,7 +209,7 @@ func TestTheMappingForClientGo(t *testing.T) {
 		"kubectl-one-leader.log": exitHolds, "kubectl-two-leaders.log": exitViolated,
 		"client-go-*-cut-off.log": exitHolds, "client-go-*-paused.log": exitViolated,
 		// These leaders log no loss.
-		"client-go-*-killed.log": exitUndecided, "client-go-*-released.log": exitUndecided, "client-go-*-restarted.log": exitUndecided,
+		"client-go-*-killed.log": exitUndecided, "client-go-*-released.log": exitUndecided,
 	} {
 		paths, _ := filepath.Glob(sentencesFolder + files)
 		if len(paths) == 0 {

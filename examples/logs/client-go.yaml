@@ -5,6 +5,7 @@
 # still led when the next one took over, so such a takeover does not pass. To settle it, append a line with the time at
 # which the pod ended:
 #   [pod/NAME/manager] I0104 11:04:10.000000 pod stopped lock="NAMESPACE/LEASE"
+# Such a line is needed if a pod is restarted and leads again, since it would seem to have led all the time.
 pattern:
   # Newer versions name the lease in a field lock, and older ones in the sentence.
   - '[Ss]uccessfully (?P<event>acquired|recovered) lease(?: (?P<lock>\S+))?'

@@ -10,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/sentences"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
-	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
@@ -19,27 +18,28 @@ const clientGoRecipe = "these lines are from the leader election of Kubernetes's
 // withPatternAdvice replaces the error about a log of sentences by a command that reads them.
 func (r *reading) withPatternAdvice(o Options, err error) error {
 	bad, ok := errors.AsType[*histories.InputError](err)
-	if !ok || r.input.isTrial || r.recipe != "" || (r.OwnNames && r.hasRecords()) {
+	isKnownFormat := r.recipe != "" || (r.OwnNames && r.hasRecords())
+	if !ok || r.input.isTrial || isKnownFormat {
 		return err
 	}
-	isText := !r.hasRecords() && r.FormatName != "csv" && (bad.Line == 0 || len(o.Patterns) > 0)
+	isText := !r.hasRecords() && r.FormatName != "csv" && bad.Line == 0
 	if len(o.Patterns) > 0 {
-		if isText && bad.Line == 0 {
+		if isText {
 			bad.Message = "no line matches a --pattern with named groups, such as (?P<key>\\S+)"
 		}
 		return err
 	}
 	lines := r.input.readSentences()
 	s := sentences.Suggest(lines)
-	hasTimes := slices.ContainsFunc(lines, func(line sentences.Line) bool { return slices.ContainsFunc(line.Fields, vocab.NamesTimeOfLine) })
 	switch {
 	case slices.ContainsFunc(lines, isFromClientGo):
 		bad.Message = clientGoRecipe
-	case len(s.Groups) == 0 || (!isText && (len(s.Groups) == 1 || !r.input.canBeReadWith(o, s))):
+	case len(s.Groups) == 0:
+	case !isText && !r.input.canBeReadWith(o, s): // the error is about the fields that the lines have
 	case s.LacksDurations && !o.AllowsUntimed:
 		bad.Message = "these requests are sentences without a duration or a second time, so no --pattern can show which of them overlapped. " +
 			`Log the time and the duration of each, as in "10:00:00.012 GET k -> 7 in 4ms"`
-	case hasTimes || isText:
+	default:
 		bad.Line = 0
 		bad.Message = r.input.describePatterns(o, s)
 	}
@@ -52,7 +52,7 @@ func (in *input) adviseOnSentences(o Options, h *histories.History) string {
 	if !hasSentences || in.isTrial || len(o.Patterns) > 0 {
 		return ""
 	}
-	if s := sentences.Suggest(in.readSentences()); len(s.Groups) > 1 && in.canBeReadWith(o, s) {
+	if s := sentences.Suggest(in.readSentences()); in.canBeReadWith(o, s) {
 		return in.describePatterns(o, s)
 	}
 	return ""
@@ -78,6 +78,9 @@ func (in *input) readSentences() (lines []sentences.Line) {
 
 // canBeReadWith reports whether some patterns make a history of the first records.
 func (in *input) canBeReadWith(o Options, s sentences.Suggestion) bool {
+	if len(s.Groups) < 2 { // a verb alone is no sentence
+		return false
+	}
 	o.Mapping = o.With(s.Mapping)
 	trial := &input{sources: in.sources, late: make([][]split.Record, len(in.sources)), records: SampleSize, isTrial: true}
 	_, _, err := trial.readHistory(o)

@@ -23,7 +23,8 @@ type sentenceLine struct {
 }
 
 func (r prefixReader) findSentence(text []byte) sentenceLine {
-	line := sentenceLine{text: logprefix.WithoutColours(string(text))}
+	const noBreakSpace = "\u00a0" // in text that was copied from a web page
+	line := sentenceLine{text: strings.ReplaceAll(logprefix.WithoutColours(string(text)), noBreakSpace, " ")}
 	line.prefix = r.cut(line.text)
 	line.sentence = line.text[line.prefix.End:]
 	if !strings.Contains(line.sentence, "msg") && !strings.Contains(line.sentence, "message") {
