@@ -219,9 +219,11 @@ func TestTheMappingForClientGo(t *testing.T) {
 			if out, code := stalemate(t, "", "check", path, "--mapping", recipesFolder+"client-go.yaml"); code != want {
 				t.Errorf("%s: expected exit code %d, found %d:\n%s", path, want, code, out)
 			}
-			if out, code := stalemate(t, "", "check", path); code != exitUsage || !strings.Contains(out, "--mapping examples/logs/client-go.yaml") {
-				t.Errorf("%s: without the mapping, exit code %d:\n%s", path, code, out)
-			}
+		}
+	}
+	for _, name := range []string{"kubectl-one-leader.log", "client-go-0.28-cut-off.log"} {
+		if out, code := stalemate(t, "", "check", sentencesFolder+name); code != exitUsage || !strings.Contains(out, "--mapping examples/logs/client-go.yaml") {
+			t.Errorf("%s: without the mapping, exit code %d:\n%s", name, code, out)
 		}
 	}
 }

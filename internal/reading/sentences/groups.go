@@ -106,7 +106,9 @@ func (s *sentence) free(from, to int) (all []int) {
 
 // captureSubject captures the name that a sentence begins with.
 func (s *sentence) captureSubject(group string) {
-	if before := s.free(0, s.verb); len(before) > 0 && (s.words[before[0]].isData() || (before[0] == 0 && len(before) == 1 && s.words[0].lower != "i")) {
+	before := s.free(0, s.verb)
+	isOnlyWord := slices.Equal(before, []int{0}) && s.words[0].lower != "i"
+	if isOnlyWord || (len(before) > 0 && s.words[before[0]].isData()) {
 		s.capture(before[0], group)
 	}
 }

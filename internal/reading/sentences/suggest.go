@@ -101,10 +101,8 @@ func (t topic) suggest(all [][]word) (s Suggestion) {
 			continue
 		}
 		text := captured[v.at].text
-		if isKnown := t != locks || vocab.LockEvents[vocab.FoldLockWord(text)] != 0; v.meaning != "" {
+		if v.meaning != "" {
 			s.Functions[text] = v.meaning
-		} else if !isKnown && vocab.LockEvents[vocab.Fold(strings.Replace(text, " the ", "", 1))] == vocab.TakesLead {
-			s.Functions[text] = "leads"
 		}
 		for _, w := range captured {
 			if w.group == "value" && isAmong(w.lower, "nothing undefined miss missing absent") {

@@ -34,7 +34,7 @@ var phrases = [...]map[string]string{
 	},
 	locks: {
 		"no longer leader": "resigns", "gave up": "resigns", "giving up": "resigns", "releasing": "resigns", "failed to renew": "resigns",
-		"now leader": "leads", "am leader": "leads", "took over": "leads", "took lock": "leads", "got lease": "leads",
+		"now leader": "leads", "am leader": "leads", "took over": "leads", "took lock": "leads", "got lease": "leads", "got lock": "leads",
 	},
 	messages: {},
 }
@@ -50,7 +50,8 @@ func (t topic) findVerb(words []word) (v verb, ok bool) {
 		phrase := ""
 		for length := 1; length <= maxLength && at+length <= len(words); length++ {
 			last := words[at+length-1]
-			if last.isData() || last.isPunctuation() || lowerAt(words, at+length) == "=" || (length == 1 && last.lower == "the") {
+			isPlainWord := !last.isData() && !last.isPunctuation() && lowerAt(words, at+length) != "="
+			if !isPlainWord || (length == 1 && last.lower == "the") {
 				break
 			}
 			if last.lower == "the" {
@@ -111,8 +112,10 @@ func (t topic) matters(words []word, v verb) bool {
 	first := words[v.at].lower
 	switch t {
 	case requests:
-		isBeforeVerb := vocab.IsAboutLifecycle(lowerAt(words, 0)) && words[v.at].text != strings.ToUpper(first)
-		return lexicon.MayBeFailure(text) || !(isBeforeVerb || (vocab.IsAboutLifecycle(text) && isAmong(first, "load loaded store read reading setting")))
+		isBeforeVerb := vocab.IsAboutLifecycle(lowerAt(words, 0)) && words[v.at].text != strings.ToUpper(first) && !slices.ContainsFunc(words, word.hasDuration)
+		isAboutSetup := vocab.IsAboutLifecycle(text) && isAmong(first, "load loaded store read reading setting") && !slices.ContainsFunc(words, word.hasDuration)
+		isSummary := has("summary total totals")
+		return !isSummary && (lexicon.MayBeFailure(text) || (!isBeforeVerb && !isAboutSetup))
 	case locks:
 		isAttempt := isAmong(first, "lock acquire") && (vocab.SaysNotHolding(text) || has("held not cannot could unable"))
 		isAboutOthers := has("new") && first == "leader"

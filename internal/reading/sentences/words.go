@@ -80,6 +80,8 @@ func lowerAt(words []word, at int) string {
 	return words[at].lower
 }
 
+func (w word) hasDuration() bool { return isDuration(w.text) }
+
 func (w word) isQuoted() bool { return len(w.text) > 1 && strings.ContainsAny(w.text[:1], `"'`) }
 
 func (w word) isPunctuation() bool {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/go-logfmt/logfmt"
@@ -82,6 +83,9 @@ func styleOfLogfmt(head []byte) logfmtStyle {
 
 // startOfPairs returns the offset of the first word with an equals sign after from, or else the length of the line.
 func startOfPairs(line string, from int) int {
+	if message, err := strconv.QuotedPrefix(line[from:]); err == nil { // as klog writes it
+		from += len(message)
+	}
 	equals := strings.IndexByte(line[from:], '=')
 	if equals < 0 {
 		return len(line)

@@ -2,6 +2,7 @@ package split
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -55,7 +56,8 @@ func isStampedOnArrival(lines []string) bool {
 		source := line[stamp.Start:max(stamp.Start, prefix.CollectorEnd)]
 		namesUnit := prefix.Has(logprefix.Unit) && (strings.Contains(source, "]:") || (vocab.IsRemark(source) && vocab.StageOf(source) == 0))
 		hasSecondTime := prefix.Has(logprefix.LoggerTime) || hasOwnTime(line[prefix.End:])
-		if stamp.Kind != logprefix.CollectorTime || !(logprefix.MayBeStamp(stamp.Time) || namesUnit || hasSecondTime) {
+		showsCollector := logprefix.MayBeStamp(stamp.Time) || namesUnit || hasSecondTime
+		if stamp.Kind != logprefix.CollectorTime || !showsCollector {
 			return false
 		}
 		count++
@@ -85,6 +87,9 @@ func (r prefixReader) appendParts(fields []histories.Field, parts []logprefix.Pa
 // are the message. So is a single word such as "alice", but only if a message is expected.
 func appendWords(fields []histories.Field, words string, expectsMessage bool) []histories.Field {
 	words = strings.Trim(words, " \t:|>-([,")
+	if message, err := strconv.Unquote(words); err == nil { // as klog writes it
+		return appendField(fields, "msg", histories.String(message))
+	}
 	for words != "" {
 		first, rest, _ := strings.Cut(words, " ")
 		isName := logprefix.HasDigit(first) || (rest == "" && !expectsMessage)
