@@ -78,6 +78,13 @@ func TestSuggestedPatternsReadRequests(t *testing.T) {
 	}
 }
 
+func TestSuggestedPatternsReadTwoTimesAndAmounts(t *testing.T) {
+	t.Parallel()
+	expectAnswerWithSuggestedPatterns(t, "10:00:00.101 10:00:00.105 PUT k 1\n10:00:00.201 10:00:00.205 PUT k 2\n10:00:00.301 10:00:00.305 GET k 1\n", exitViolated)
+	expectAnswerWithSuggestedPatterns(t, timedLines("PUT k 1, started at 2026-03-02 10:00:00.051", "GET k -> 1, started at 2026-03-02 10:00:01.051"), exitHolds)
+	expectAnswerWithSuggestedPatterns(t, timedLines("INCR hits by 5 -> 5 (2ms)", "INCR hits by 2 -> 7 (2ms)", "GET hits -> 7 (2ms)"), exitHolds)
+}
+
 func TestSuggestedPatternsReadLocks(t *testing.T) {
 	t.Parallel()
 	for _, style := range []struct{ takes, waits, releases string }{
@@ -175,7 +182,7 @@ func TestPatternsWorkWithEveryWayToRead(t *testing.T) {
 		code int
 		says string
 	}{
-		{append([]string{"check", filepath.Join(dir, "writes.log"), filepath.Join(dir, "reads.log.gz"), "--merge"}, patterns...), exitViolated, `\d{1,3}`},
+		{append([]string{"check", filepath.Join(dir, "writes.log"), filepath.Join(dir, "reads.log.gz"), "--merge"}, patterns...), exitViolated, `--pattern='(?P<op>GET) (?P<key>\S+) -> (?P<value>\d{1,3})`},
 		{append([]string{"check", dir, "--merge"}, patterns...), exitViolated, ""},
 		{append([]string{"convert", "-"}, patterns...), exitHolds, `"f":"read"`},
 		{append([]string{"check", "-", "--explain-input"}, patterns...), exitHolds, "duration"},

@@ -66,7 +66,11 @@ func RepeatedValues(setting systems.Setting) []string {
 // value for a flag that is given without one, such as "true" for a boolean.
 func flagWords(f *pflag.Flag) (words []string) {
 	setting, _ := f.Value.(systems.Setting)
-	for _, value := range RepeatedValues(setting) {
+	values := RepeatedValues(setting)
+	if list, isList := f.Value.(pflag.SliceValue); isList && f.Value.Type() == "stringArray" { // which is not split at commas
+		values = list.GetSlice()
+	}
+	for _, value := range values {
 		words = append(words, "--"+f.Name, shell.Word(value))
 	}
 	value := TypedValue(f)

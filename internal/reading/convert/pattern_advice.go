@@ -37,8 +37,8 @@ func (r *reading) withPatternAdvice(o Options, err error) error {
 	case len(s.Groups) == 0:
 	case !isText && !r.input.canBeReadWith(o, s): // the error is about the fields that the lines have
 	case s.LacksDurations && !o.AllowsUntimed:
-		bad.Message = "these requests are sentences without a duration or a second time, so no --pattern can show which of them overlapped. " +
-			`Log the time and the duration of each, as in "10:00:00.012 GET k -> 7 in 4ms"`
+		bad.Line = 0
+		bad.Message = describeMissingDurations(lines, s)
 	default:
 		bad.Line = 0
 		bad.Message = r.input.describePatterns(o, s)
@@ -56,6 +56,15 @@ func (in *input) adviseOnSentences(o Options, h *histories.History) string {
 		return in.describePatterns(o, s)
 	}
 	return ""
+}
+
+func describeMissingDurations(lines []sentences.Line, s sentences.Suggestion) string {
+	if slices.ContainsFunc(lines, sentences.Line.SaysCall) {
+		return "each request seems to have one sentence for its start and one for its end. In each of these patterns, capture the word that says which, " +
+			"as in (?P<type>sending) and (?P<type>ok), and give its meaning, as in --word sending=call,ok=ok:\n  " + s.FormatFlags()
+	}
+	return "these requests are sentences without a duration or a second time, so no --pattern can show which of them overlapped. " +
+		`Log the time and the duration of each, as in "10:00:00.012 GET k -> 7 in 4ms"`
 }
 
 func isFromClientGo(line sentences.Line) bool {

@@ -1,6 +1,7 @@
 package sentences
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -8,13 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // This file decides which words of a sentence a pattern captures, and under which names.
 
 const (
 	messageNouns = "job task message msg event order item record id"
-	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request got gave result completed finished"
+	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request got gave result completed finished ended " + callWords
 )
 
 // labels has the words that say what the next one is, by the group for that.
@@ -181,30 +183,61 @@ func (s *sentence) captureRequest() {
 			s.capture(i, "duration")
 		}
 	}
+	s.captureTimes()
 	s.captureLabelled()
 	s.captureSubject("client")
 	operands := s.findOperands(end)
-	isValueFirst := len(operands) > 0 && s.isValueFirst(operands)
-	groups := []string{"key", "value"}
-	if s.words[s.verb].lower == "cas" {
-		groups = []string{"key", "expected", "new"}
-	}
-	if isValueFirst {
-		slices.Reverse(groups)
-	}
-	groups = slices.DeleteFunc(groups, func(group string) bool { return s.has(group) || s.hasPair(group) })
+	groups := slices.DeleteFunc(s.groupsOfOperands(operands), func(group string) bool { return s.has(group) || s.hasPair(group) })
 	for _, i := range operands {
 		code, isNumber := cell.Parse(s.words[i].text).AsInt()
 		isHTTP := slices.ContainsFunc(s.words, func(w word) bool { return w.group == "key" && strings.Contains(w.text, "/") })
 		switch {
 		case isHTTP && isNumber && vocab.StatusCodes[code] != 0 && !s.has("status"):
 			s.capture(i, "status")
-		case isAmong(lowerAt(s.words, i-1), "on from at by to") && s.has("key") && (len(groups) == 0 || lowerAt(s.words, i-1) != "to"):
+		case isAmong(lowerAt(s.words, i-1), "on from at to") && s.has("key") && (len(groups) == 0 || lowerAt(s.words, i-1) != "to"):
 			s.capture(i, "node")
 		case len(groups) > 0:
 			s.capture(i, groups[0])
 			groups = groups[1:]
 		}
+	}
+}
+
+// groupsOfOperands returns the groups for the operands of a request, in their order.
+func (s *sentence) groupsOfOperands(operands []int) []string {
+	function := s.words[s.verb].lower
+	isStep := vocab.SignOf(cmp.Or(phrases[requests][function], function)) != 0
+	hasAmount := len(operands) > 2 || (len(operands) == 2 && isAmong(lowerAt(s.words, operands[1]-1), "by +"))
+	switch {
+	case function == "cas":
+		return []string{"key", "expected", "new"}
+	case isStep && hasAmount:
+		return []string{"key", "value", "result"}
+	case isStep:
+		return []string{"key", "result"}
+	case len(operands) > 0 && s.isValueFirst(operands):
+		return []string{"value", "key"}
+	}
+	return []string{"key", "value"}
+}
+
+// captureTimes captures the start and the end of a request. A single time is the end if it directly follows the time
+// of the prefix, and otherwise the start.
+func (s *sentence) captureTimes() {
+	var times []int
+	for i, w := range s.words {
+		if strings.Count(w.text, ":") >= 2 && s.isFree(i) {
+			if _, isTime := logprefix.ParseTime(w.text); isTime {
+				times = append(times, i)
+			}
+		}
+	}
+	groups := []string{"start", "end"}
+	if slices.Equal(times, []int{0}) {
+		groups = groups[1:]
+	}
+	for i, at := range times[:min(len(times), len(groups))] {
+		s.capture(at, groups[i])
 	}
 }
 

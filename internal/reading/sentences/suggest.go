@@ -17,6 +17,15 @@ type Line struct {
 	Fields []string
 }
 
+// SaysCall reports whether the line is about a request that has only begun.
+func (l Line) SaysCall() bool {
+	words := splitWords(l.Text)
+	v, ok := requests.findVerb(words)
+	return ok && (isAmong(lowerAt(words, v.at-1), callWords) || isAmong(lowerAt(words, len(words)-1), callWords))
+}
+
+const callWords = "sending send sent start started starting begin invoke invoking calling"
+
 // A Suggestion is the flags for some sentences.
 type Suggestion struct {
 	mapping.Mapping
@@ -56,9 +65,13 @@ func Suggest(lines []Line) Suggestion {
 	}
 	has := func(role string) bool { return s.BestNameForRole(role, names) != "" }
 	s.LacksDurations = t == requests && !has("duration") && !has("call") && !has("return")
-	// A line that has the duration of a request was logged after it.
-	if t == requests && has("duration") && !has("call") && !has("return") && slices.Contains(fields, string(logprefix.LoggerTime)) {
-		s.Fields = map[string]string{"return": string(logprefix.LoggerTime)}
+	const timeOfLine = string(logprefix.LoggerTime)
+	switch {
+	case t != requests || s.LacksDurations || !slices.Contains(fields, timeOfLine):
+	case !has("return") && has("call") != has("duration"): // such a line was logged after its request
+		s.Fields = map[string]string{"return": timeOfLine}
+	case !has("call") && !has("duration"):
+		s.Fields = map[string]string{"call": timeOfLine}
 	}
 	hasInstance := slices.ContainsFunc(names, func(name string) bool { return isAmong(name, "instance pod container host thread") })
 	if t == locks && !hasInstance && slices.Contains(names, string(logprefix.Source)) {

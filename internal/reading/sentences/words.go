@@ -24,7 +24,7 @@ type word struct {
 const duration = `\d+(?:\.\d+)? ?(?:ns|[µu]s|ms|s)\b`
 
 var (
-	nextWord   = regexp.MustCompile(`(\s*)("[^"]*"|\B'[^']*'|<nil>|\*\*\*|[-=]>|` + duration + `|-?[\pL\d_/](?:[\pL\d_/-]|[.:][\pL\d_/])*|\S)`)
+	nextWord   = regexp.MustCompile(`(\s*)("[^"]*"|\B'[^']*'|<nil>|\*\*\*|[-=]>|\d{4}-\d\d-\d\d[ T]\d\d:[\d:]+(?:[.,]\d+)?(?:Z|[+-][\d:]{4,5})?|` + duration + `|-?[\pL\d_/](?:[\pL\d_/-]|[.:][\pL\d_/])*|\S)`)
 	isDuration = regexp.MustCompile(`^` + duration + `$`).MatchString
 	// namedValue matches a name and the word after it, as in "password: x" or "Bearer x".
 	namedValue = regexp.MustCompile(`^([\w.-]+)("? ?[=:] ?| )((?:Bearer |Basic )?(?:"[^"]*"|'[^']*'|[^\s,;)]+))`)
@@ -117,7 +117,7 @@ func formatPattern(words []word) string {
 			expression = "[^" + quote + "]*"
 		case isDuration(w.text) && w.group != "":
 			expression = `[\d.]+ ?[nuµm]?s`
-		case isDuration(w.text) && strings.Contains(w.text, " "):
+		case w.isData() && strings.Contains(w.text, " "): // a duration or a date
 			expression = `\S+ \S+`
 		case isAmong(w.group, "op event error status") && !w.isData(), strings.Contains(w.text, " "):
 			expression = regexp.QuoteMeta(w.text)
