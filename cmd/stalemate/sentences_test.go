@@ -29,7 +29,7 @@ func timedLines(sentences ...string) (text string) {
 }
 
 var (
-	quotedWord    = regexp.MustCompile(`(?:'[^']*'|\\'|[^\s'])+`)
+	quotedWord   = regexp.MustCompile(`(?:'[^']*'|\\'|[^\s'])+`)
 	adviceToRead = regexp.MustCompile(`(?:and run:\n  stalemate check \S+|and add:\n ) (.*)`)
 )
 

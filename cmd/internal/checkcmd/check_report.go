@@ -62,7 +62,9 @@ func (f *checkFlags) again(names ...string) string {
 		words = append(words, "--format="+shell.Word(f.format))
 	}
 	f.eachAsked(func(flag *pflag.Flag) {
-		words = append(words, "--"+flag.Name+"="+shell.Word(cli.TypedValue(flag)))
+		for _, value := range cli.TypedValues(flag) {
+			words = append(words, "--"+flag.Name+"="+shell.Word(value))
+		}
 	})
 	return strings.Join(words, " ")
 }

@@ -50,6 +50,17 @@ func TypedValue(f *pflag.Flag) string {
 	return text
 }
 
+// unsplitList is the type of a repeatable flag whose values are not split at commas.
+const unsplitList = "stringArray"
+
+// TypedValues is like TypedValue, but returns one value for each time that a user would type the flag.
+func TypedValues(f *pflag.Flag) []string {
+	if list, isList := f.Value.(pflag.SliceValue); isList && f.Value.Type() == unsplitList {
+		return list.GetSlice()
+	}
+	return []string{TypedValue(f)}
+}
+
 // RepeatedValues returns the values of a repeatable setting, one for each use of its flag. It
 // returns nil for other settings.
 func RepeatedValues(setting systems.Setting) []string {
@@ -67,8 +78,8 @@ func RepeatedValues(setting systems.Setting) []string {
 func flagWords(f *pflag.Flag) (words []string) {
 	setting, _ := f.Value.(systems.Setting)
 	values := RepeatedValues(setting)
-	if list, isList := f.Value.(pflag.SliceValue); isList && f.Value.Type() == "stringArray" { // which is not split at commas
-		values = list.GetSlice()
+	if f.Value.Type() == unsplitList {
+		values = TypedValues(f)
 	}
 	for _, value := range values {
 		words = append(words, "--"+f.Name, shell.Word(value))

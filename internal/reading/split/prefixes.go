@@ -53,7 +53,7 @@ func isStampedOnArrival(lines []string) bool {
 			continue
 		}
 		stamp := prefix.Parts[first]
-		source := line[stamp.Start:max(stamp.Start, prefix.CollectorEnd)]
+		source := strings.TrimPrefix(line[stamp.Start:max(stamp.Start, prefix.CollectorEnd)], stamp.Text)
 		namesUnit := prefix.Has(logprefix.Unit) && (strings.Contains(source, "]:") || (vocab.IsRemark(source) && vocab.StageOf(source) == 0))
 		hasSecondTime := prefix.Has(logprefix.LoggerTime) || hasOwnTime(line[prefix.End:])
 		showsCollector := logprefix.MayBeStamp(stamp.Time) || namesUnit || hasSecondTime
