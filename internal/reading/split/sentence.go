@@ -57,18 +57,27 @@ func parseStructured(text string) (fields []histories.Field) {
 	return fields
 }
 
-// Sentences returns the sentences of a text's first lines, so that patterns can be suggested for them.
+// Sentences returns the sentences of a text's first lines, so that patterns can be suggested for them. It returns
+// none if most lines are objects, pairs or rows without a message.
 func Sentences(t Text) (all []sentences.Line) {
 	const maxLines = 20_000
 	prefixes := newPrefixReader(t)
+	records := 0
 	_ = Splitter{}.eachLine(t, t.Plaintext, func(_ int, text []byte) error { // the real reading reports errors
-		if len(all) == maxLines {
+		if len(all)+records == maxLines {
 			return errEnoughLines
 		}
 		line := prefixes.findSentence(text)
+		if !line.isInField && (parseStructured(line.sentence) != nil || rowOfTable.MatchString(line.sentence)) {
+			records++
+			return nil
+		}
 		all = append(all, sentences.Line{Text: line.sentence, Fields: FieldNames([]Record{{Fields: prefixes.appendParts(line.others, line.prefix.Parts)}})})
 		return nil
 	})
+	if records > len(all) {
+		return nil
+	}
 	return all
 }
 
