@@ -45,7 +45,7 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 		{"counter-amount-dropped.csv", exitViolated, "", ""},
 		{"counter-lost-update.csv", exitViolated, "2 -> 8 (line 5)", ""},
 		{"transfers-flat.jsonl --model bank", exitHolds, "", ""},
-		{"jobs-one-retry.log", exitHolds, "", ""},
+		{"jobs-one-retry.log", exitHolds, "PASS: exactly-once held", ""},
 		{"queue-drained-unknown-dequeue.jsonl --model message-queue --require at-least-once", exitUndecided, "a dequeue of unknown outcome", "up to the end"},
 		{"kubectl-late.log", exitUndecided, "log the time in the program", ""},
 		{"kubectl-late.log --field return=collector_time", exitViolated, "", ""},
@@ -133,6 +133,14 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 		untimed  = "client,op,value;1,put,1;1,put,2;"
 		counter  = "op,amount,result,start_ms,end_ms;set,5,OK,0,1;incrby,2,7,2,3;"
 	)
+	events := func(process, second int, f, answer string) string {
+		const event = `{"process":%d,"type":%q,"f":%q,"time":%d%s};`
+		return fmt.Sprintf(event+event, process, "invoke", f, second*1e9, "", process, "ok", f, second*1e9+1e6, answer)
+	}
+	held := func(process, second, token int) string {
+		return events(process, second, "acquire", fmt.Sprintf(`,"token":%d`, token)) + events(process, second+1, "release", "")
+	}
+	leased := func(process, second int) string { return events(process, second, "acquire", `,"ttl":"5s"`) }
 	for _, test := range []struct {
 		text, flags string
 		code        int
@@ -153,6 +161,14 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 		{counter, "", exitUsage, "--function set=none --initial 5"},
 		{counter + "get,,7,4,5;", "--function set=none --initial 5", exitHolds, ""},
 		{`{"process":0,"type":"ok","f":"txn","value":[{"f":"r","key":"x","got":1}]};`, "", exitUsage, "found got too"},
+		{held(0, 1, 41) + held(1, 3, 42) + held(0, 5, 43), "", exitHolds, ""},
+		{held(0, 1, 41) + held(1, 3, 42) + held(0, 5, 41), "", exitViolated, "token went back"},
+		{leased(0, 1) + leased(1, 9), "--time-unit ns", exitHolds, ""},
+		{leased(0, 1) + leased(1, 3), "--time-unit ns", exitViolated, "before the lease"},
+		{leased(0, 1) + leased(1, 3), "", exitUsage, "which unit time has"},
+		{`ts_ms,msg,key,value,took_ms;1,put done,k,1,1;5,put failed,k,2,1;9,get done,k,1,1;`, "", exitHolds, "1 of unknown outcome"},
+		{`{"op":"put","value":1,"a":1772445600.1,"b":1772445600.2};{"op":"get","a":1772445600.3,"b":1772445600.4};`, "", exitViolated, ""},
+		{"ts_ms,dir,op,value;1,>,put,1;2,<,put,1;3,>,get,;4,<,get,1;", "", exitUsage, ""},
 		// A completion that has only lost its client is no remark.
 		{enqueued + `{"type":"ok"};`, "", exitUsage, "expected a"},
 	} {

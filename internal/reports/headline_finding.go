@@ -83,6 +83,8 @@ func (j *Judged) passClause(f *finding.Finding) string {
 		return j.findingClause(f) + butOneOrder
 	case f.Kind != finding.None && j.Excused(): // adviceOnPass says that it is allowed
 		return j.findingClause(f)
+	case f.Proof != nil && f.Proof.Kind == verdicts.KindOvertaken && keptOneLevel:
+		return string(j.Paths()[0].Required) + " held; some messages arrived out of order" + whichIsAllowed
 	case f.Kind != finding.None:
 		return j.findingClause(f) + whichIsAllowed
 	}

@@ -61,7 +61,12 @@ func (f leaseField) lengthIn(line Line) (length int64, ok bool) {
 // timeUnit returns the unit of the times of the lines. isKnown is false if it is only the default.
 func (g *flatLog) timeUnit() (unit time.Duration, isKnown bool) {
 	first, _ := cell.ParseStamp(g.lines[0].Get(g.times[0]), 0)
-	unit = cmp.Or(lexicon.Units[g.TimeUnit], vocab.UnitOfField(g.times[0], vocab.Roles["time"]), time.Duration(first.Unit), vocab.UnixUnit([]int64{first.Whole}))
+	last, _ := cell.ParseStamp(g.lines[len(g.lines)-1].Get(g.times[0]), 0)
+	unixUnit := vocab.UnixUnit([]int64{first.Whole})
+	if last.Whole-first.Whole > first.Whole/10 { // nanoseconds since the start may begin like Unix seconds
+		unixUnit = 0
+	}
+	unit = cmp.Or(lexicon.Units[g.TimeUnit], vocab.UnitOfField(g.times[0], vocab.Roles["time"]), time.Duration(first.Unit), unixUnit)
 	if unit == 0 && (first.Part != 0 || slices.ContainsFunc(g.lines, func(line Line) bool { return line.at.Part != 0 })) {
 		unit = time.Second
 	}

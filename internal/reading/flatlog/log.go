@@ -53,8 +53,16 @@ type place struct {
 
 func (line Line) place() place { return place{line.File, line.Line} }
 
+// example returns the line as its file has it. The translation may have added fields, or put some before their namesakes.
 func (line Line) example() mapping.Example {
-	return mapping.Example{File: line.File, Line: line.Line, Fields: line.Fields}
+	var fields []histories.Field
+	for i, f := range line.Fields {
+		isReplacement := slices.ContainsFunc(line.Fields[i+1:], func(later histories.Field) bool { return later.Name == f.Name })
+		if !isReplacement && f.Name != LineField && f.Name != completionField {
+			fields = append(fields, f)
+		}
+	}
+	return mapping.Example{File: line.File, Line: line.Line, Fields: fields}
 }
 
 // A Translation is a flat log as ordinary records.
@@ -152,6 +160,8 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 	ownTimes := vocab.FilterNames(times, func(name string) bool { return name != vocab.CollectorTime || o.AssignsRoleTo(name) })
 	only := cmp.Or(call, end, cmp.Or(ownTimes...), cmp.Or(times...), cmp.Or(g.findFields(vocab.Fold(LineField))...))
 	switch {
+	case slices.Contains(g.names, completionField):
+		g.times = []string{only, completionField}
 	case call != "" && end != "" && call != end:
 		g.times = []string{call, end}
 	case only != "" && duration != "" && slices.Contains(slices.Concat([]string{call, end}, o.FindAll("time", g.names)), only):
@@ -192,8 +202,10 @@ func (g *flatLog) useOneTime(name string) {
 // Recognize returns the kind of a file, given its first records. isOneOfSeveral is set if other files may have the
 // columns that this one lacks.
 func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
-	if layout.HasCallsOrRequests(o.Mapping, records) && (o.KeepsFunctions || !hasEventsOfMessages(o.Mapping, records)) {
-		return NotFlat
+	if layout.HasCallsOrRequests(o.Mapping, records) {
+		if _, canBeJoined := findEventsToJoin(o.Mapping, records); o.KeepsFunctions || !canBeJoined {
+			return NotFlat
+		}
 	}
 	g := newFlatLog(o, LinesOf(o.Mapping, "", records))
 	switch {
@@ -213,8 +225,8 @@ func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
 
 // LinesOf returns the records of a file as lines, in which the entries of objects are fields too.
 func LinesOf(m mapping.Mapping, file string, records []split.Record) []Line {
-	if hasEventsOfMessages(m, records) {
-		records = joinEvents(m, records)
+	if events, ok := findEventsToJoin(m, records); ok {
+		records = events.join(records)
 	}
 	lines := make([]Line, len(records))
 	for i, rec := range records {

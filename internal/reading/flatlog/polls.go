@@ -260,8 +260,9 @@ func (g *flatLog) doubtLeaderlessNodes(polls []poll) {
 // timeBetween returns the time from one line to another. Numbers without any sign of their unit count as seconds, so
 // that a long time is not overlooked.
 func (g *flatLog) timeBetween(from, to Line) time.Duration {
-	given, _ := vocab.ParseUnit(g.TimeUnit)
-	unit := cmp.Or(time.Duration(from.at.Unit), given, vocab.UnitOfField(g.times[0], vocab.Roles["time"]), vocab.UnixUnit([]int64{from.at.Whole}), time.Second)
-	n, _ := cell.Stamp{Whole: to.at.Whole - from.at.Whole, Part: to.at.Part - from.at.Part}.ToNanoseconds(unit)
-	return time.Duration(n)
+	unit, isKnown := g.timeUnit()
+	if !isKnown {
+		unit = time.Second
+	}
+	return time.Duration(nanoseconds(cell.Stamp{Whole: to.at.Whole - from.at.Whole, Part: to.at.Part - from.at.Part}, unit))
 }

@@ -33,15 +33,19 @@ var (
 		"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm,
 		"cut-from": textForm, "shuts-down": flagForm,
 	}
-	roleFields = EventFields{EpochField: integerForm, EarliestField: integerForm, ShardField: freeForm, lateField: integerForm, "exited": flagForm}
+	roleFields = EventFields{
+		EpochField: integerForm, EarliestField: integerForm, ShardField: freeForm, lateField: integerForm, "exited": flagForm,
+		histories.FieldToken: integerForm, histories.FieldLease: integerForm, histories.FieldExpiresIn: integerForm, histories.FieldWaited: integerForm,
+		histories.FieldLogFile: textForm, histories.FieldLogLine: integerForm,
+	}
 
 	NamedEvents = map[string]EventFields{
 		"leads":           roleFields,
 		"claims":          roleFields,
 		"resigns":         roleFields,
-		"works":           {"token": integerForm, EarliestField: integerForm, lateField: integerForm},
-		lexicon.FoundDown: {},
-		MembersEvent:      {"role": textForm, lexicon.Polled: flagForm},
+		"works":           {"token": integerForm, EarliestField: integerForm, lateField: integerForm, histories.FieldLogFile: textForm, histories.FieldLogLine: integerForm},
+		lexicon.FoundDown: {histories.FieldLogFile: textForm, histories.FieldLogLine: integerForm},
+		MembersEvent:      {"role": textForm, lexicon.Polled: flagForm, histories.FieldLocks: flagForm, histories.FieldMayDie: flagForm},
 		"leader-only":     {"writes": flagForm},
 		GuaranteesEvent:   {},
 		"ordered-per-key": {},

@@ -1,12 +1,10 @@
 package vocab
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
@@ -68,7 +66,7 @@ func SaysNotHolding(word string) bool {
 
 func isContending(text string) bool {
 	contending := strings.Fields("wait waiting try trying attempt attempting retry retrying acquiring campaign campaigning restart restarted")
-	return lexicon.MayBeFailure(text) || hasAnyWord(text, contending)
+	return lexicon.MayBeFailure(text) || HasAnyWord(text, contending)
 }
 
 // SaysLocked reports whether a word for taking is about a lock or a lease, and not about leadership. folded is the word as
@@ -88,7 +86,7 @@ func IsRenewal(word string) bool { return renewalWords.MatchString(Fold(word)) }
 
 // MayBeHeartbeat reports whether a word that is no plain renewal may be one.
 func MayBeHeartbeat(word string) bool {
-	return lexicon.MayBeRenewal(word) || hasAnyWord(word, strings.Fields("heartbeat ping touch touched alive prolonged"))
+	return lexicon.MayBeRenewal(word) || HasAnyWord(word, strings.Fields("heartbeat ping touch touched alive prolonged"))
 }
 
 // The folded names of the fields with a fencing token, and with the length or the end of a lease.
@@ -110,16 +108,4 @@ func NamesLease(name string) bool {
 }
 
 // NamesEnd reports whether the name of a lease's field says that it has a time, and not a length.
-func NamesEnd(name string) bool { return hasAnyWord(name, []string{"at", "until", "end"}) }
-
-// The events that a log of locks becomes have further fields.
-func init() {
-	place := EventFields{histories.FieldLogFile: textForm, histories.FieldLogLine: integerForm}
-	for _, fields := range []EventFields{roleFields, NamedEvents["works"], NamedEvents[lexicon.FoundDown]} {
-		maps.Copy(fields, place)
-	}
-	for _, name := range []string{histories.FieldToken, histories.FieldLease, histories.FieldExpiresIn, histories.FieldWaited} {
-		roleFields[name] = integerForm
-	}
-	maps.Copy(NamedEvents[MembersEvent], EventFields{histories.FieldLocks: flagForm, histories.FieldMayDie: flagForm})
-}
+func NamesEnd(name string) bool { return HasAnyWord(name, []string{"at", "until", "end"}) }

@@ -33,5 +33,3 @@ func MayBeEvidence(text string) bool {
 func HasAnyWord(text string, words []string) bool {
 	return slices.ContainsFunc(lexicon.Words(text), func(word string) bool { return slices.Contains(words, word) })
 }
-
-func hasAnyWord(text string, words []string) bool { return HasAnyWord(text, words) }

@@ -154,6 +154,9 @@ func (t *Timeline) internLabel(it *Item) int32 {
 // AddEvent adds the next event of the file, with its additional fields if these are needed.
 func (t *Timeline) AddEvent(it *Item, extras bool) error {
 	if !it.Process.IsClient() {
+		if len(t.faults) == cap(t.faults) { // a log of locks has only such events, and append grows long lists slowly
+			t.faults = slices.Grow(t.faults, len(t.faults))
+		}
 		t.faults = append(t.faults, *it)
 		return nil
 	}

@@ -86,13 +86,21 @@ func isText(v histories.Value) bool {
 func FindClocks(records []split.Record) []string {
 	return vocab.FilterNames(split.FieldNames(records), func(name string) bool {
 		values := split.ValuesIn(records, name)
-		isOther := func(v histories.Value) bool { return !IsDate(v) }
-		return 2*len(values) > len(records) && !slices.ContainsFunc(values, isOther) && len(slices.Compact(values)) > 1
+		return 2*len(values) > len(records) && AreDates(values) && len(slices.Compact(values)) > 1
 	})
 }
 
-// IsDate reports whether a value is a date, or a number that looks like a Unix time.
-func IsDate(v histories.Value) bool {
-	at, _ := cell.ParseStamp(v, 0)
-	return at.Date || vocab.UnixUnit([]int64{at.Whole}) != 0
+// AreDates reports whether some values are all dates, or all Unix times in one unit.
+func AreDates(values []histories.Value) bool {
+	var numbers []int64
+	for _, v := range values {
+		at, err := cell.ParseStamp(v, 0)
+		if err != nil {
+			return false
+		}
+		if !at.Date {
+			numbers = append(numbers, at.Whole)
+		}
+	}
+	return len(numbers) == 0 || vocab.UnixUnit(numbers) != 0
 }

@@ -29,7 +29,7 @@ func (ev *Evidence) findGaps(h *histories.History) (found []gap) {
 		return nil
 	}
 	if !ev.Intervals && h.Operations[0].Call == histories.UnknownTime {
-		found = append(found, gap{gaps.Order, ev.refineOrder})
+		found = append(found, gap{gaps.Order, ev.refineOrder}, gap{gaps.Token, ev.refineToken})
 	}
 	if ev.SuppliesAmount {
 		found = append(found, gap{gaps.Amount, ev.refineAmount})
@@ -51,26 +51,31 @@ func (ev *Evidence) findGaps(h *histories.History) (found []gap) {
 // suspectGap returns the suspect for the fields that may have a fact.
 func (ev *Evidence) suspectGap(g gap) suspect {
 	return func(idle *IdleField, _ *histories.History) suspicion {
-		counts := xslices.Filter(ev.listedValues(idle.Name), func(c *survey.ValueCount) bool { return cell.Word(c.Value) != "" })
-		values := xslices.ConvertAll(counts, func(c *survey.ValueCount) histories.Value { return c.Value })
 		c := g.Choice(idle.Name)
-		if !g.Fits(values) || !g.refine(idle.Name, &c) {
+		if !g.Fits(ev.filledValues(idle.Name)) || !g.refine(idle.Name, &c) {
 			return suspicion{}
 		}
-		return suspicion{g.Name, counts[0].First, []mapping.Choice{c}}
+		return suspicion{g.Name, ev.listedValues(idle.Name)[0].First, []mapping.Choice{c}}
 	}
+}
+
+// filledValues returns the values that the survey lists for a field, except the empty text.
+func (ev *Evidence) filledValues(field string) []histories.Value {
+	values := xslices.ConvertAll(ev.listedValues(field), func(c *survey.ValueCount) histories.Value { return c.Value })
+	return slices.DeleteFunc(values, func(v histories.Value) bool { return cell.Word(v) == "" })
 }
 
 // refineOrder accepts a field that all calls and returns have, and that varies.
 func (ev *Evidence) refineOrder(field string, c *mapping.Choice) bool {
 	isLacking := func(g *survey.Group) bool { return g.Fields[field] == nil || g.Fields[field].All < g.All }
-	values := ev.listedValues(field)
-	isDate := gaps.IsDate(values[0].Value)
+	values := ev.filledValues(field)
+	isDate := gaps.AreDates(values)
 	if !ev.Indexed {
 		c.ChosenOrder = mapping.ByTime
 	}
 	c.IsRefuted = func(_, timed *histories.History) bool { return !isDate && !advancesLikeClock(timed) }
-	return len(values) > 1 && !slices.ContainsFunc(ev.Survey.Groups, isLacking)
+	isOfCalls := func(g *survey.Group) bool { return g.Calls }
+	return len(values) > 1 && slices.ContainsFunc(ev.Survey.Groups, isOfCalls) && !slices.ContainsFunc(ev.Survey.Groups, isLacking)
 }
 
 // advancesLikeClock reports whether the times of a history keep each client's order, and whether most operations end
@@ -104,6 +109,15 @@ func (ev *Evidence) refineAmount(field string, c *mapping.Choice) bool {
 	return !vocab.IsMeasurement(field) && slices.ContainsFunc(ev.Survey.Groups, isOfIncrements)
 }
 
+// refineToken accepts a field of grants. With times, package flatlog reads such a log. Without them, only the model
+// fenced-lock can check tokens.
+func (ev *Evidence) refineToken(field string, c *mapping.Choice) bool {
+	c.Mapping = ev.WithOutput(field)
+	c.Text += ", which --model fenced-lock checks"
+	c.MayNotFit = false
+	return ev.Survey.FieldUsage("acquire", field).All > 0 && !vocab.IsMeasurement(field)
+}
+
 // refineDuration offers a duration only to explain a failure, since longer operations allow more orders.
 func refineDuration(_ string, c *mapping.Choice) bool {
 	c.Support = mapping.Excuse
@@ -132,7 +146,7 @@ func (ev *Evidence) refineNode(field string, c *mapping.Choice) bool {
 
 // refineRole accepts a field with a word that can only be a role.
 func (ev *Evidence) refineRole(field string, _ *mapping.Choice) bool {
-	return slices.ContainsFunc(ev.listedValues(field), func(c *survey.ValueCount) bool { return cell.IsRoleWord(c.Value) })
+	return slices.ContainsFunc(ev.filledValues(field), cell.IsRoleWord)
 }
 
 // refineTerm accepts a field that changes, unless it goes back at some node.

@@ -1,0 +1,133 @@
+package flatlog
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
+)
+
+// Some logs have an invoke and a completion for each request, and yet are no operations of a model. A consumer of a queue
+// may log a delivery as one event, since it asked for nothing, and a grant of a lock may have a token or a lease. This
+// file joins such events, so that each request has one line.
+
+const (
+	// LineField has the number of each line, which orders the events of a log without times.
+	LineField = "line number"
+	// completionField has the time at which a request for a lock ended.
+	completionField = "its completion"
+)
+
+// eventFields names the fields that joining events needs. Some may be "".
+type eventFields struct {
+	mapping.Mapping
+	kind, function, value, process, id, time string
+	// areOfLocks is set if a joined line needs the times of both its events.
+	areOfLocks bool
+}
+
+// findEventsToJoin returns the fields of events that may be a flat log once they are joined.
+func findEventsToJoin(m mapping.Mapping, records []split.Record) (f eventFields, ok bool) {
+	kind := cmp.Or(layout.FieldsWithCalls(m, records)...)
+	if kind == "" {
+		return f, false
+	}
+	names := split.FieldNames(records)
+	field := func(role string) string { return m.BestNameForRole(role, names) }
+	f = eventFields{m, kind, field("f"), field("value"), field("process"), field("id"), field("time"), false}
+	isAcquire := func(rec split.Record) bool { return f.isCall(rec) && m.ModelFunction(rec.Get(f.function)) == "acquire" }
+	hasFurtherFields := slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(layout.EventRoles, name) })
+	f.areOfLocks = f.time != "" && hasFurtherFields && slices.ContainsFunc(records, isAcquire)
+	return f, f.areOfLocks || f.haveLooseDeliveries(records)
+}
+
+func (f *eventFields) isCall(rec split.Record) bool {
+	return f.MeaningOf(rec.Get(f.kind)) == vocab.Called
+}
+
+// haveLooseDeliveries reports whether some sends have invokes, while a delivery has none, or has a function that no model has.
+func (f *eventFields) haveLooseDeliveries(records []split.Record) bool {
+	isInvoked := map[histories.Value]bool{}
+	var stages cell.Memo[histories.Value, vocab.Stage]
+	var hasSends, hasDeliveries bool
+	for _, rec := range records {
+		word := rec.Get(f.function)
+		stage := stages.Get(word, func(v histories.Value) vocab.Stage { return vocab.StageOf(f.ModelFunction(v)) })
+		if stage == 0 {
+			continue
+		}
+		isCall := f.isCall(rec)
+		isInvoked[word] = isInvoked[word] || isCall
+		hasSends = hasSends || (stage == vocab.Sent && isCall)
+		if stage == vocab.Delivered && !isCall && rec.Get(f.value).Kind() != histories.ListKind {
+			hasDeliveries = hasDeliveries || !isInvoked[word] || !functions.Named(f.ModelFunction(word)).Known()
+		}
+	}
+	return hasSends && hasDeliveries
+}
+
+// join returns a record for each operation, which has the fields of both its events. The type of the completion
+// becomes its outcome. An operation that never completed has an unknown one.
+func (f *eventFields) join(records []split.Record) (joined []split.Record) {
+	open := map[[2]histories.Value]int{} // the index of each client's invoke in joined
+	for _, rec := range records {
+		meaning := f.EventMeaning(rec.Get(f.kind))
+		fields := f.withTimes(rec, meaning)
+		if meaning == 0 || split.IsOwnEvent(rec) {
+			joined = append(joined, split.Record{Line: rec.Line, Fields: fields})
+			continue
+		}
+		fields = slices.DeleteFunc(fields, func(field histories.Field) bool { return field.Name == f.kind || field.Value.IsNil() })
+		outcome := map[histories.Type]string{histories.OK: "ok", histories.Fail: "fail"}[vocab.EventTypes[meaning]]
+		fields = append(fields, textField("outcome", cmp.Or(outcome, "unknown")))
+		caller := [2]histories.Value{rec.Get(f.process), rec.Get(f.id)}
+		at, isOpen := open[caller]
+		switch {
+		case meaning == vocab.Called:
+			open[caller] = len(joined)
+		case isOpen && cmp.Or(rec.Get(f.function), joined[at].Get(f.function)) == joined[at].Get(f.function):
+			isRepeated := func(field histories.Field) bool { return !split.Record{Fields: fields}.Get(field.Name).IsNil() }
+			fields = append(fields, slices.DeleteFunc(joined[at].Fields, isRepeated)...)
+			joined[at].Fields = nil
+			delete(open, caller)
+		}
+		joined = append(joined, split.Record{Line: rec.Line, Fields: fields})
+	}
+	return slices.DeleteFunc(joined, func(rec split.Record) bool { return rec.Fields == nil })
+}
+
+// withTimes returns the fields of an event, with those that place it in its joined line. The time of a request for a lock
+// is that of its invoke.
+func (f *eventFields) withTimes(rec split.Record, meaning vocab.Meaning) []histories.Field {
+	fields := slices.Clone(rec.Fields)
+	switch {
+	case !f.areOfLocks:
+		return append(fields, histories.Field{Name: LineField, Value: histories.Int(int64(rec.Line))})
+	case meaning == 0 || meaning == vocab.Called || split.IsOwnEvent(rec):
+		return fields
+	case meaning != vocab.Uncertain:
+		fields = append(fields, histories.Field{Name: completionField, Value: rec.Get(f.time)})
+	}
+	return slices.DeleteFunc(fields, func(field histories.Field) bool { return field.Name == f.time })
+}
+
+// askAboutOrder offers each unused field of a fitting type as the time of a log that is ordered by its lines.
+func (g *flatLog) askAboutOrder() {
+	if g.times[0] != LineField {
+		return
+	}
+	for _, name := range vocab.FilterNames(g.names, g.isFree) {
+		values := xslices.ConvertAll(g.lines, func(line Line) histories.Value { return line.Get(name) })
+		if gaps.Order.Fits(values) && len(slices.Compact(values)) > 1 {
+			g.askAboutColumn(column{name: name}, g.lines[0], []mapping.Choice{gaps.Order.Choice(name)})
+		}
+	}
+}
