@@ -54,7 +54,7 @@ func TestAConversionThatFailsLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	bad := `{"index":0,"process":0,"type":"invoke","f":"write","value":1}
-{"index":1,"process":0,"type":"done","f":"write","value":1}
+{"index":1,"process":0,"type":"okay","f":"write","value":1}
 `
 	out, code := stalemate(t, bad, "convert", "-", "-o", filepath.Join(dir, "out.edn"), "--to", "edn")
 	if code != exitUsage || !strings.Contains(out, "standard input:2:") {

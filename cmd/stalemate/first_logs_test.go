@@ -167,13 +167,13 @@ a  | time=2026-03-02T10:00:04Z worker=1 op=get key=k value=1 took=1ms
 	if out, code := stalemate(t, requests, "check", "-"); code != exitViolated || !strings.Contains(out, "the system served stale reads") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
-	// The holders overlap by their own clocks, and not by the collector's.
+	// The holders overlap by their own clocks. A line may reach the collector late, so its times do not excuse that.
 	const lock = `[pod/a/main] 2026-03-02T10:00:00.1Z ts=2026-03-02T10:00:00Z event=acquired
 [pod/a/main] 2026-03-02T10:00:05.1Z ts=2026-03-02T10:00:05Z event=released
 [pod/b/main] 2026-03-02T10:00:06.1Z ts=2026-03-02T10:00:04Z event=acquired
 [pod/b/main] 2026-03-02T10:00:09.1Z ts=2026-03-02T10:00:09Z event=released
 `
-	for flags, want := range map[string]int{"": exitUsage, "--ignore collector_time": exitViolated, "--field time=collector_time": exitHolds} {
+	for flags, want := range map[string]int{"": exitViolated, "--field time=collector_time": exitHolds} {
 		if out, code := stalemate(t, lock, strings.Fields("check - "+flags)...); code != want {
 			t.Errorf("%s: exit code %d:\n%s", flags, code, out)
 		}

@@ -63,7 +63,7 @@ func TestTextThatIsNoHistoryGetsItsOwnHint(t *testing.T) {
 	t.Parallel()
 	for text, hint := range map[string]string{
 		"```json\n" + `{"process":0,"type":"invoke","f":"read"}` + "\n```\n": "Markdown code fence",
-		"the drill went well\n": "an application's log",
+		"the drill went well\n": "for each change of",
 	} {
 		if out, code := stalemate(t, text, "check", "-"); code != exitUsage || !strings.Contains(out, hint) {
 			t.Errorf("exit code %d: %s", code, out)

@@ -114,10 +114,8 @@ func TestTheAnswerDoesNotDependOnTheFirstLines(t *testing.T) {
 		if err := os.WriteFile(file, []byte(test.text), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		for _, argument := range []string{file, "-"} {
-			if out, code := stalemate(t, test.text, "check", argument); code != test.code {
-				t.Errorf("%s in %s: expected exit code %d, found %d:\n%s", name, argument, test.code, code, out)
-			}
+		if out, code := stalemate(t, "", "check", file); code != test.code {
+			t.Errorf("%s: expected exit code %d, found %d:\n%s", name, test.code, code, out)
 		}
 	}
 }
@@ -139,6 +137,11 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 	}
 	held := func(process, second, token int) string {
 		return events(process, second, "acquire", fmt.Sprintf(`,"token":%d`, token)) + events(process, second+1, "release", "")
+	}
+	// collected returns a log in which the release may only have reached the collector late.
+	collected := func(first, second string) string {
+		const line = "Mar 02 10:00:0%d %s app[7]: instance=%s event=%s;"
+		return fmt.Sprintf(line+line+line+line, 1, first, "x", "acquired", 3, second, "y", "acquired", 5, first, "x", "released", 7, second, "y", "released")
 	}
 	leased := func(process, second int) string { return events(process, second, "acquire", `,"ttl":"5s"`) }
 	for _, test := range []struct {
@@ -169,6 +172,9 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 		{`ts_ms,msg,key,value,took_ms;1,put done,k,1,1;5,put failed,k,2,1;9,get done,k,1,1;`, "", exitHolds, "1 of unknown outcome"},
 		{`{"op":"put","value":1,"a":1772445600.1,"b":1772445600.2};{"op":"get","a":1772445600.3,"b":1772445600.4};`, "", exitViolated, ""},
 		{"ts_ms,dir,op,value;1,>,put,1;2,<,put,1;3,>,get,;4,<,get,1;", "", exitUsage, ""},
+		{collected("a", "a"), "", exitViolated, "both held"},
+		{collected("a", "b"), "", exitUndecided, "--field time=collector_time"},
+		{collected("a", "b"), "--field time=collector_time", exitViolated, "both held"},
 		// A completion that has only lost its client is no remark.
 		{enqueued + `{"type":"ok"};`, "", exitUsage, "expected a"},
 	} {

@@ -203,7 +203,7 @@ func TestSentencesThatNoPatternCanReadGetNone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{string(listings), timedLines("PUT k 1", "GET k -> 1")} {
+	for _, text := range []string{string(listings), "the drill went well\n"} {
 		if out, code := stalemate(t, text, "check", "-"); code != exitUsage || !strings.Contains(out, "no --pattern can") || strings.Contains(out, "(?P<") {
 			t.Errorf("exit code %d:\n%s%s", code, text, out)
 		}
@@ -216,7 +216,7 @@ func TestTheMappingForClientGo(t *testing.T) {
 		"kubectl-one-leader.log": exitHolds, "kubectl-two-leaders.log": exitViolated,
 		"client-go-*-cut-off.log": exitHolds, "client-go-*-paused.log": exitViolated,
 		// These leaders log no loss.
-		"client-go-*-killed.log": exitUndecided, "client-go-*-released.log": exitUndecided,
+		"client-go-*-killed.log": exitUndecided, "client-go-*-released.log": exitUndecided, "client-go-*-restarted.log": exitUndecided,
 	} {
 		paths, _ := filepath.Glob(sentencesFolder + files)
 		if len(paths) == 0 {

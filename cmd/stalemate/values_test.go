@@ -16,7 +16,7 @@ func reportsOfValues(t *testing.T, name string) map[string]string {
 		t.Fatal(err)
 	}
 	formats := []string{"markdown", "junit", "html", "svg"}
-	c := program(t, "check", path)
+	c := program(t, "check", path, "--returns", "read=typed")
 	for _, format := range formats {
 		c.Args = append(c.Args, "--report", format+"=report."+format)
 	}

@@ -27,7 +27,7 @@
 //	history     event.go, operation.go, history.go, transaction*.go, messages.go, offsets.go, labels.go,
 //	            notes.go, time_order.go, origin.go, consumer_groups.go
 //	faults      fault*.go
-//	leaders     term.go, role_*.go, repeated_claims.go, election.go, shards.go
+//	leaders     term.go, role_*.go, repeated_claims.go, election.go, locks.go, shards.go
 //	cluster     what further events say: members.go, cluster_names.go, guarantees.go, leader_only.go,
 //	            ordered_per_key.go, revisions.go, store_has.go, client_caches.go
 //	building    builder.go pairs events, with answers.go, chunks.go, clients.go, draft.go, keyed.go,

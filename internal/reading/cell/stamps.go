@@ -211,6 +211,9 @@ func ParseDuration(v histories.Value) (Stamp, error) {
 		if text[0] == '.' { // as bc prints it
 			text = "0" + text
 		}
+		if number, _, isSpelledOut := strings.Cut(text, "sec"); isSpelledOut {
+			text = number + "s"
+		}
 		v = histories.String(strings.ReplaceAll(text, " ", ""))
 	}
 	if IsNever(v) || v == histories.Int(-1) {

@@ -70,6 +70,7 @@ func (r *reading) idleFieldsNote() string {
 func (r *reading) noteIdleEntries() {
 	idle := r.With(mapping.Mapping{})
 	idle.Fields = nil
+	idle.Patterns = nil
 	idle.TimeUnit = ""
 	idle.DurationUnit = ""
 	idle.LeaderPer = ""

@@ -229,8 +229,11 @@ func (f *file) checkExtras(it *timeline.Item) error {
 
 // onlyNames reports whether clients have names, such as c1, and none has a number.
 func onlyNames(items []timeline.Item) bool {
-	return !slices.ContainsFunc(items, func(it timeline.Item) bool { return it.Process.IsClient() }) &&
-		slices.ContainsFunc(items, func(it timeline.Item) bool { return it.Type == histories.Invoke && it.Process != histories.Nemesis })
+	isNamedCall := func(it timeline.Item) bool {
+		return it.Type == histories.Invoke && !it.Process.IsClient() && it.Process != histories.Nemesis
+	}
+	return !slices.ContainsFunc(items, func(it timeline.Item) bool { return it.Process.IsClient() && it.Process != cell.Nobody }) &&
+		slices.ContainsFunc(items, isNamedCall)
 }
 
 // numberClient gives a number to a client that has a name, or none.

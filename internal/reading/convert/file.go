@@ -138,6 +138,9 @@ func (f *file) addRecord(rec split.Record) error {
 	if !f.isTranslated {
 		f.lineCount++
 	}
+	if f.isCollected && !f.isTranslated {
+		f.noteProgram(rec)
+	}
 	if len(f.raw) == 0 && f.jmeter == nil && hasFields(rec, jmeterSigns...) {
 		f.jmeter = jmeterSamples{}
 	}

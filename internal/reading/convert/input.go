@@ -94,6 +94,10 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 	} else {
 		h, r, err = in.readRecords(o)
 	}
+	if _, isRefused := errors.AsType[*histories.InputError](err); isRefused && direct && in.hasLateRemarks(o) {
+		in.head = nil
+		return in.readHistory(o)
+	}
 	if err != nil {
 		return Result{}, r, r.withPatternAdvice(o, r.withAdvice(o, r.withFlagAdvice(err)))
 	}
@@ -107,6 +111,12 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 		got.FunctionAdvice = cmp.Or(in.adviseOnSentences(o, h), got.FunctionAdvice)
 	}
 	return got, r, nil
+}
+
+// hasLateRemarks reports whether a file in our own format has a line such as a summary after its beginning. Package
+// histories refuses that.
+func (in *input) hasLateRemarks(o Options) bool {
+	return in.sources[0].Reopen != nil && in.head.hasRecords() && len(in.sampleSource(o, 0, in.head.lastFile.remarks.Has)) > 0
 }
 
 // readRecords returns the history of the records. It takes a second pass if the roles on answers turn out to be about keys.

@@ -116,7 +116,7 @@ func (r *reading) detectedMapping() mapping.Mapping {
 	if !r.questions.Has("unit") && r.Strict && r.timings.GuessedUnit == 0 {
 		m.TimeUnit = cmp.Or(m.TimeUnit, r.unexplained.TimeUnit)
 	}
-	if !r.hasOpenQuestion(timing.AboutTiming) {
+	if !r.hasOpenQuestion(timing.AboutTiming) && !r.hasOpenQuestion(aboutOneSidedTimes) {
 		m = m.With(r.timings.Guessed)
 		if len(r.timings.Guessed.Fields) > 0 { // the field is then the call or the return
 			delete(m.Fields, "time")

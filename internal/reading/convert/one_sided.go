@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
@@ -20,16 +21,23 @@ import (
 // response, and a line with one time does not say how long its request took. Such times are first taken as exact. A
 // failure stands only if it remains when they order no two clients.
 
+// aboutOneSidedTimes is the id of the question about that.
+const aboutOneSidedTimes = "one-sided times"
+
 // askAboutOneSidedTimes returns the question for such a log, and otherwise nil.
 func (r *reading) askAboutOneSidedTimes(h *histories.History) *mapping.Question {
 	if r.ClockError > 0 || r.untimed {
 		return nil
 	}
 	field := cmp.Or(r.FieldOfRole["time"], r.FieldOfRole["return"])
-	q := &mapping.Question{ID: "one-sided times", Field: field}
+	q := &mapping.Question{ID: aboutOneSidedTimes, Field: field}
 	exact := mapping.Choice{Text: "the times are exact", Mapping: mapping.Mapping{Fields: map[string]string{"call": field, "return": field}}}
+	// The events of one program arrive in their order, however late. Only a lease also needs their times.
+	isOneProgram := len(r.programs) <= 1 && !r.merging
+	hasLeases := r.translation != nil && r.translation.Inferred.With(r.Mapping).Fields["lease"] != ""
+	linesGiveOrder := !r.Intervals && isOneProgram && !hasLeases
 	switch {
-	case field == vocab.CollectorTime && !r.AssignsRoleTo(field):
+	case field == vocab.CollectorTime && !r.AssignsRoleTo(field) && !linesGiveOrder:
 		q.Text = field + " is when a collector got each line, which may be long after the program wrote it; log the time in the program"
 		if r.FieldOfRole["duration"] != "" {
 			delete(exact.Fields, "call")
@@ -45,6 +53,13 @@ func (r *reading) askAboutOneSidedTimes(h *histories.History) *mapping.Question 
 	unordered := mapping.Mapping{ChosenClockError: lengthOf(h).Truncate(time.Second) + time.Second}
 	q.Choices = []mapping.Choice{exact, {Text: "the times order no two clients", Mapping: unordered, Support: mapping.Doubt}}
 	return q
+}
+
+// noteProgram notes which program wrote a line, by its prefix. It is enough to know of two.
+func (r *reading) noteProgram(rec split.Record) {
+	if len(r.programs) < 2 {
+		r.programs = xslices.AppendNew(r.programs, [...]histories.Value{rec.Get("pod"), rec.Get("container"), rec.Get("host"), rec.Get("unit")})
+	}
 }
 
 // lengthOf returns the time from the first event of a history to the beginning of its last operation or event.

@@ -10,10 +10,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/sentences"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
 const clientGoRecipe = "these lines are from the leader election of Kubernetes's client-go; set --mapping examples/logs/client-go.yaml" + inTheGuide
+
+const callsAndReturnsAdvice = "each request seems to have one sentence for its start and one for its end. In each of these patterns, capture the word that says which, " +
+	"as in (?P<type>sending) and (?P<type>ok), and give its meaning, as in --word sending=call,ok=ok:\n  "
 
 // withPatternAdvice replaces the error about a log of sentences by a command that reads them.
 func (r *reading) withPatternAdvice(o Options, err error) error {
@@ -36,12 +40,15 @@ func (r *reading) withPatternAdvice(o Options, err error) error {
 		bad.Message = clientGoRecipe
 	case len(s.Groups) == 0:
 	case !isText && !r.input.canBeReadWith(o, s): // the error is about the fields that the lines have
-	case s.LacksDurations && !o.AllowsUntimed:
+	case s.LacksDurations && slices.ContainsFunc(lines, sentences.Line.SaysCall):
 		bad.Line = 0
-		bad.Message = describeMissingDurations(lines, s)
+		bad.Message = callsAndReturnsAdvice + s.FormatFlags()
 	default:
 		bad.Line = 0
 		bad.Message = r.input.describePatterns(o, s)
+		if s.LacksDurations && !o.AllowsUntimed && !slices.ContainsFunc(lines, hasTime) {
+			bad.Message += "\nThe lines have no times. If the requests ran one at a time, add --order file. Otherwise log the time and the duration of each."
+		}
 	}
 	return err
 }
@@ -58,13 +65,8 @@ func (in *input) adviseOnSentences(o Options, h *histories.History) string {
 	return ""
 }
 
-func describeMissingDurations(lines []sentences.Line, s sentences.Suggestion) string {
-	if slices.ContainsFunc(lines, sentences.Line.SaysCall) {
-		return "each request seems to have one sentence for its start and one for its end. In each of these patterns, capture the word that says which, " +
-			"as in (?P<type>sending) and (?P<type>ok), and give its meaning, as in --word sending=call,ok=ok:\n  " + s.FormatFlags()
-	}
-	return "these requests are sentences without a duration or a second time, so no --pattern can show which of them overlapped. " +
-		`Log the time and the duration of each, as in "10:00:00.012 GET k -> 7 in 4ms"`
+func hasTime(line sentences.Line) bool {
+	return slices.ContainsFunc(line.Fields, vocab.NamesTimeOfLine)
 }
 
 func isFromClientGo(line sentences.Line) bool {

@@ -32,6 +32,9 @@ type eventFields struct {
 	kind, function, value, process, id, time string
 	// areOfLocks is set if a joined line needs the times of both its events.
 	areOfLocks bool
+	// counters has the fields with a new number in each request for a lock. They rise like tokens, but a client knows
+	// them before it has the lock.
+	counters []string
 }
 
 // findEventsToJoin returns the fields of events that may be a flat log once they are joined.
@@ -42,10 +45,19 @@ func findEventsToJoin(m mapping.Mapping, records []split.Record) (f eventFields,
 	}
 	names := split.FieldNames(records)
 	field := func(role string) string { return m.BestNameForRole(role, names) }
-	f = eventFields{m, kind, field("f"), field("value"), field("process"), field("id"), field("time"), false}
+	f = eventFields{Mapping: m, kind: kind, function: field("f"), value: field("value"), process: field("process"), id: field("id"), time: field("time")}
 	isAcquire := func(rec split.Record) bool { return f.isCall(rec) && m.ModelFunction(rec.Get(f.function)) == "acquire" }
 	hasFurtherFields := slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(layout.EventRoles, name) })
-	f.areOfLocks = f.time != "" && hasFurtherFields && slices.ContainsFunc(records, isAcquire)
+	if f.time != "" && hasFurtherFields {
+		acquires := xslices.Filter(records, isAcquire)
+		f.areOfLocks = len(acquires) > 0
+		f.counters = vocab.FilterNames(names, func(name string) bool {
+			hasRole := slices.ContainsFunc(mapping.AllRoles(), func(role string) bool { return field(role) == name })
+			isNeeded := hasRole || vocab.NamesLease(name)
+			values := split.ValuesIn(acquires, name)
+			return !isNeeded && len(values) > 1 && cell.IsNumber(values[0]) && len(slices.Compact(values)) == len(values)
+		})
+	}
 	return f, f.areOfLocks || f.haveLooseDeliveries(records)
 }
 
@@ -107,7 +119,7 @@ func (f *eventFields) join(records []split.Record) (joined []split.Record) {
 // withTimes returns the fields of an event, with those that place it in its joined line. The time of a request for a lock
 // is that of its invoke.
 func (f *eventFields) withTimes(rec split.Record, meaning vocab.Meaning) []histories.Field {
-	fields := slices.Clone(rec.Fields)
+	fields := slices.DeleteFunc(slices.Clone(rec.Fields), func(field histories.Field) bool { return slices.Contains(f.counters, field.Name) })
 	switch {
 	case !f.areOfLocks:
 		return append(fields, histories.Field{Name: LineField, Value: histories.Int(int64(rec.Line))})

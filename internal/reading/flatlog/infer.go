@@ -216,7 +216,7 @@ func (c column) namesThing() bool {
 
 // namesCircumstance reports whether the name of the column describes a line or its machine, as region and pid do.
 func (c column) namesCircumstance() bool {
-	isDescriptive := slices.Contains(strings.Fields("pid dc datacenter level severity msg message isr replicas controller"), lexicon.SubjectOf(c.name))
+	isDescriptive := slices.Contains(strings.Fields("pid dc datacenter level severity msg message rest source isr replicas controller"), lexicon.SubjectOf(c.name))
 	hint := lexicon.HintOf(c.name)
 	return isDescriptive || (hint != lexicon.Key && !c.namesGroup() && (hint != lexicon.NoHint || lexicon.NamesCircumstance(c.name)))
 }

@@ -70,6 +70,7 @@ func (g *flatLog) addElectionEvents(trace lockTrace) {
 	isMerged := slices.ContainsFunc(g.lines, func(line Line) bool { return line.File != g.lines[0].File })
 	appendTerms := g.grantTerms(trace)
 	lastClaim := map[holder]histories.Value{}
+	previous := map[holder]histories.Value{} // the time of its previous line
 	// Only a poller repeats a role. Its first sighting of a leader may then also be its last.
 	isPolled := trace.hasRoles && slices.ContainsFunc(trace.changes, func(c lockChange) bool { return c.event == vocab.TakesLead && c.wasHolder })
 	var fields []histories.Field
@@ -85,6 +86,8 @@ func (g *flatLog) addElectionEvents(trace lockTrace) {
 		fields = append(fields, intField(histories.FieldLogLine, int64(c.Line.Line)))
 		fields = appendTerms(fields, c)
 		switch {
+		case c.function == vocab.Rejoins:
+			fields = append(fields, histories.Field{Name: vocab.EarliestField, Value: previous[c.holder]})
 		case c.event == vocab.TakesLead && (c.wasHolder || isPolled):
 			lastClaim[c.holder] = c.Get(g.times[0])
 		case c.event == vocab.TakesLead:
@@ -93,6 +96,7 @@ func (g *flatLog) addElectionEvents(trace lockTrace) {
 			// "leader, leader, follower" comes from a poller, which sees the change late.
 			fields = append(fields, histories.Field{Name: vocab.EarliestField, Value: lastClaim[c.holder]})
 		}
+		previous[c.holder] = c.Get(g.times[0])
 		g.addRecord(c.Line, fields...)
 	}
 }

@@ -24,7 +24,7 @@ import (
 var (
 	instanceNames = slices.Concat(
 		strings.Fields("instance instanceid holder owner candidate identity member participant"), vocab.Roles["process"],
-		strings.Fields("node nodeid nodename pod podname container host hostname server serverid replica app service who name pid id"),
+		strings.Fields("node nodeid nodename pod podname container host hostname server serverid replica app service who name source pid id"),
 	)
 	lockNames = strings.Fields("lock lockname lockpath lockid lockkey lease leasename election resource key path znode")
 )

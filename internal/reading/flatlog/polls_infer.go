@@ -30,6 +30,7 @@ func (g *flatLog) isLeaderPolls() bool {
 	if leader == "" || g.findField("node", askedNodeNames...) == "" || g.findField("value", vocab.Roles["value"]...) != "" {
 		return false
 	}
+	isAnswer := func(line Line) bool { return !line.Get(leader).IsNil() && !line.Get(g.times[0]).IsNil() }
 	function := g.findPollWordField()
 	isOther := func(line Line) bool {
 		word := line.Get(function)
@@ -40,7 +41,7 @@ func (g *flatLog) isLeaderPolls() bool {
 		isFlagOfLeader := cell.IsFlag(line.Get(leader)) && !cell.IsNumber(line.Get(leader))
 		return isFlagOfLeader || !slices.Contains(append(pollWords, vocab.None), g.foldedFunction(word))
 	}
-	return !slices.ContainsFunc(g.lines, isOther)
+	return slices.ContainsFunc(g.lines, isAnswer) && !slices.ContainsFunc(g.lines, isOther)
 }
 
 func (g *flatLog) inferPolls() error {

@@ -108,7 +108,8 @@ func (c *Coverage) FindGap() (number int, message string) {
 
 // mayMatter reports whether an unmatched sentence looks like a request, or like the matched ones.
 func (c *Coverage) mayMatter(t topic, sentence string, words []word, usualWords map[string]bool) bool {
-	if vocab.MayBeEvidence(sentence) {
+	hasSubject := slices.ContainsFunc(words, func(w word) bool { return c.subjects[strings.Trim(w.lower, `"'`)] && w.lower != "a" })
+	if vocab.MayBeEvidence(sentence) && (t == requests || hasSubject) {
 		return true
 	}
 	if v, hasVerb := t.findVerb(words); hasVerb {
@@ -123,12 +124,12 @@ func (c *Coverage) mayMatter(t topic, sentence string, words []word, usualWords 
 			}
 		}
 	}
-	hasSubject := slices.ContainsFunc(words, func(w word) bool { return c.subjects[strings.Trim(w.lower, `"'`)] && w.lower != "a" })
 	reportsFailure := lexicon.MayBeFailure(sentence)
 	if t == locks && !reportsFailure && vocab.SaysNotHolding(sentence) {
 		return false
 	}
-	isFailedRequest := t == requests && reportsFailure && slices.ContainsFunc(words, word.isData)
+	isSummary := slices.ContainsFunc(words, func(w word) bool { return isAmong(w.lower, summaryWords) })
+	isFailedRequest := t == requests && reportsFailure && !isSummary && slices.ContainsFunc(words, word.isData)
 	isAlike := usual > 0 && 2*usual > plain && !vocab.IsAboutLifecycle(sentence)
 	return hasSubject || isFailedRequest || isAlike
 }

@@ -1,7 +1,6 @@
 package sentences
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -16,7 +15,7 @@ import (
 
 const (
 	messageNouns = "job task message msg event order item record id"
-	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request got gave result completed finished ended " + callWords
+	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request got gave result completed finished ended tried attempted " + callWords
 )
 
 // labels has the words that say what the next one is, by the group for that.
@@ -109,6 +108,9 @@ func (s *sentence) free(from, to int) (all []int) {
 // captureSubject captures the name that a sentence begins with.
 func (s *sentence) captureSubject(group string) {
 	before := s.free(0, s.verb)
+	if len(before) > 1 && vocab.IsDigits(s.words[before[0]].text) { // a line may begin with its number or a plain time
+		before = before[1:]
+	}
 	isOnlyWord := slices.Equal(before, []int{0}) && s.words[0].lower != "i"
 	if isOnlyWord || (len(before) > 0 && s.words[before[0]].isData()) {
 		s.capture(before[0], group)
@@ -155,6 +157,9 @@ func (s *sentence) captureLock() {
 
 func (s *sentence) captureMessage() {
 	s.words[s.verb].group = "event"
+	if denial := slices.IndexFunc(s.words[:s.verb], func(w word) bool { return isAmong(w.lower, "not cannot unable failed") }); denial >= 0 {
+		s.capture(denial, "error")
+	}
 	s.captureLabelled()
 	for _, i := range slices.Concat(s.free(s.verb, len(s.words)), s.free(0, s.verb)) {
 		if isAmong(lowerAt(s.words, i-1), "to from on") {
@@ -176,6 +181,9 @@ func (s *sentence) captureRequest() {
 		if isAmong(vocab.Fold(s.words[i].text+s.words[i+1].text), "notfound timedout") && !s.words[i].isPunctuation() && !s.words[i+1].isPunctuation() {
 			s.words = joinWords(s.words, i, 2)
 		}
+	}
+	if meaning := vocab.UsualWords[lowerAt(s.words, s.verb-1)]; meaning == vocab.Called || meaning == vocab.Returned {
+		s.capture(s.verb-1, "type")
 	}
 	end := s.captureFailure()
 	for i, w := range slices.Backward(s.words) {
@@ -206,7 +214,7 @@ func (s *sentence) captureRequest() {
 // groupsOfOperands returns the groups for the operands of a request, in their order.
 func (s *sentence) groupsOfOperands(operands []int) []string {
 	function := s.words[s.verb].lower
-	isStep := vocab.SignOf(cmp.Or(phrases[requests][function], function)) != 0
+	isStep := vocab.SignOf(function) != 0
 	hasAmount := len(operands) > 2 || (len(operands) == 2 && isAmong(lowerAt(s.words, operands[1]-1), "by +"))
 	switch {
 	case function == "cas":

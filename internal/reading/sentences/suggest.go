@@ -24,14 +24,14 @@ func (l Line) SaysCall() bool {
 	return ok && (isAmong(lowerAt(words, v.at-1), callWords) || isAmong(lowerAt(words, len(words)-1), callWords))
 }
 
-const callWords = "sending send sent start started starting begin invoke invoking calling"
+const callWords = "call sending send sent start started starting begin invoke invoking calling"
 
 // A Suggestion is the flags for some sentences.
 type Suggestion struct {
 	mapping.Mapping
 	// Groups lists the names of the groups, in order of appearance.
 	Groups []string
-	// LacksDurations is set if the sentences are requests with one time each.
+	// LacksDurations is set if the sentences are requests with at most one time each.
 	LacksDurations bool
 }
 
@@ -64,18 +64,17 @@ func Suggest(lines []Line) Suggestion {
 		}
 	}
 	has := func(role string) bool { return s.BestNameForRole(role, names) != "" }
-	s.LacksDurations = t == requests && !has("duration") && !has("call") && !has("return")
+	lacksType := func(pattern string) bool { return !strings.Contains(pattern, "<type>") }
+	hasTwoTimes := has("duration") || has("call") || has("return") || !slices.ContainsFunc(s.Patterns, lacksType)
+	s.LacksDurations = t == requests && !hasTwoTimes
 	const timeOfLine = string(logprefix.LoggerTime)
+	areWholeRequests := t == requests && !s.LacksDurations && !slices.Contains(s.Groups, "type")
 	switch {
-	case t != requests || s.LacksDurations || !slices.Contains(fields, timeOfLine):
+	case !areWholeRequests || !slices.Contains(fields, timeOfLine):
 	case !has("return") && has("call") != has("duration"): // such a line was logged after its request
 		s.Fields = map[string]string{"return": timeOfLine}
 	case !has("call") && !has("duration"):
 		s.Fields = map[string]string{"call": timeOfLine}
-	}
-	hasInstance := slices.ContainsFunc(names, func(name string) bool { return isAmong(name, "instance pod container host thread") })
-	if t == locks && !hasInstance && slices.Contains(names, string(logprefix.Source)) {
-		s.Fields = map[string]string{"node": string(logprefix.Source)}
 	}
 	return s
 }

@@ -28,9 +28,9 @@ type verb struct {
 // phrases has the verbs of sentences that are not the names of functions or events.
 var phrases = [...]map[string]string{
 	requests: {
-		"wrote": "write", "written": "write", "writing": "write", "stored": "write", "saved": "write", "updated": "write", "inserted": "write", "setting": "write",
+		"written": "write", "writing": "write", "stored": "write", "saved": "write", "setting": "write",
 		"got": "read", "reading": "read", "fetched": "read", "loaded": "read", "saw": "read", "observed": "read",
-		"deleted": "delete", "removed": "delete", "appended": "append", "incremented": "incr",
+		"removed": "delete", "appended": "append",
 	},
 	locks: {
 		"no longer leader": "resigns", "gave up": "resigns", "giving up": "resigns", "releasing": "resigns", "failed to renew": "resigns",
@@ -41,6 +41,8 @@ var phrases = [...]map[string]string{
 
 // vagueEndings may be about a lock, but also about a connection or a request.
 const vagueEndings = "lost expired stopped shutdown exit exited killed crashed died"
+
+const summaryWords = "summary total totals operations ops requests"
 
 // findVerb returns the verb of a sentence about a topic.
 func (t topic) findVerb(words []word) (v verb, ok bool) {
@@ -114,12 +116,14 @@ func (t topic) matters(words []word, v verb) bool {
 	case requests:
 		isBeforeVerb := vocab.IsAboutLifecycle(lowerAt(words, 0)) && words[v.at].text != strings.ToUpper(first) && !slices.ContainsFunc(words, word.hasDuration)
 		isAboutSetup := vocab.IsAboutLifecycle(text) && isAmong(first, "load loaded store read reading setting") && !slices.ContainsFunc(words, word.hasDuration)
-		isSummary := has("summary total totals")
+		isSummary := has(summaryWords)
 		return !isSummary && (lexicon.MayBeFailure(text) || (!isBeforeVerb && !isAboutSetup))
 	case locks:
 		isAttempt := isAmong(first, "lock acquire") && (vocab.SaysNotHolding(text) || has("held not cannot could unable"))
-		isAboutOthers := has("new") && first == "leader"
-		return !isAttempt && !isAboutOthers && !isAmong(lowerAt(words, v.at-1), "not never already")
+		isOnlyNoun := first == "lock" && v.length == 1 && v.at > 1 && !has("got took has holds won")
+		isAboutOthers := (has("new") && first == "leader") || (has("all") && isAmong(first, vagueEndings))
+		isDenied := isAmong(lowerAt(words, v.at-1), "not never already")
+		return !isAttempt && !isOnlyNoun && !isAboutOthers && !isDenied
 	}
 	namesMessage := has(messageNouns) || slices.ContainsFunc(words[v.at:], word.isData) || vocab.StageOf(first) == vocab.FoundEmpty
 	isAboutProgram := vocab.IsAboutLifecycle(text) && !has(messageNouns)

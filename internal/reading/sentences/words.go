@@ -21,7 +21,7 @@ type word struct {
 	group string
 }
 
-const duration = `\d+(?:\.\d+)? ?(?:ns|[µu]s|ms|s)\b`
+const duration = `\d+(?:\.\d+)? ?(?:ns|[µu]s|ms|seconds?|secs?|s)\b`
 
 var (
 	nextWord   = regexp.MustCompile(`(\s*)("[^"]*"|\B'[^']*'|<nil>|\*\*\*|[-=]>|\d{4}-\d\d-\d\d[ T]\d\d:[\d:]+(?:[.,]\d+)?(?:Z|[+-][\d:]{4,5})?|` + duration + `|-?[\pL\d_/](?:[\pL\d_/-]|[.:][\pL\d_/])*|\S)`)
@@ -116,10 +116,10 @@ func formatPattern(words []word) string {
 			quote = w.text[:1]
 			expression = "[^" + quote + "]*"
 		case isDuration(w.text) && w.group != "":
-			expression = `[\d.]+ ?[nuµm]?s`
+			expression = `[\d.]+ ?[nuµm]?s\w*`
 		case w.isData() && strings.Contains(w.text, " "): // a duration or a date
 			expression = `\S+ \S+`
-		case isAmong(w.group, "op event error status") && !w.isData(), strings.Contains(w.text, " "):
+		case isAmong(w.group, "op type event error status") && !w.isData(), strings.Contains(w.text, " "):
 			expression = regexp.QuoteMeta(w.text)
 		case w.group == "" && !w.isData() && !isValueOfPair:
 			expression = regexp.QuoteMeta(w.text)

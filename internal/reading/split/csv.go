@@ -275,7 +275,7 @@ func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summa
 			for i, name := range header {
 				names = append(names, cmp.Or(name, fmt.Sprintf("column %d", i+1)))
 			}
-		case len(row) == 0 || slices.Equal(row, header) || (cells == 1 && row[0][0] == '#'):
+		case len(row) == 0 || slices.Equal(row, header) || (cells < len(header) && strings.HasPrefix(row[0], "#")):
 		case cells == 1 && strings.HasPrefix(row[0], "```"):
 			return source.errorAt(line, "expected a row, found a Markdown code fence; remove the lines with ```")
 		case len(row) == 1 && len(header) > 1 && isRemarkLine([]byte(row[0])):

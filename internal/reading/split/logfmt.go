@@ -86,6 +86,9 @@ func startOfPairs(line string, from int) int {
 	if message, err := strconv.QuotedPrefix(line[from:]); err == nil { // as klog writes it
 		from += len(message)
 	}
+	if strings.HasPrefix(line[from:], "[") { // as in "[KafkaServer id=1] started"
+		from += strings.IndexByte(line[from:], ']') + 1
+	}
 	equals := strings.IndexByte(line[from:], '=')
 	if equals < 0 {
 		return len(line)

@@ -36,7 +36,9 @@ var (
 // startOfObject returns the offset of the object that a line has after its prefix, or -1.
 func startOfObject(line string, prefix logprefix.Prefix) int {
 	words, object, found := strings.Cut(line[prefix.End:], "{")
-	isObject := words == "" || (strings.HasPrefix(strings.TrimLeft(object, " "), `"`) && !strings.ContainsAny(words, `="[,;`))
+	mayBeRow := !prefix.Has(logprefix.Level) && strings.ContainsAny(words, `,;`)
+	isMessage := !mayBeRow && !strings.ContainsAny(words, `="[`)
+	isObject := words == "" || (isMessage && strings.HasPrefix(strings.TrimLeft(object, " "), `"`))
 	if !found || !isObject {
 		return -1
 	}

@@ -23,6 +23,9 @@ const (
 	Renews
 )
 
+// Rejoins is the word of an instance that was restarted. If it had the lead, it lost that at some unknown time before.
+const Rejoins = "rejoins"
+
 // LockEvents has the meanings of folded words.
 var LockEvents = indexByWord(map[LockEvent]string{
 	TakesLead: `leads acquire acquired lock locked lockacquired acquiredlock gotlock granted lockgranted obtained leaseacquired acquiredlease
@@ -32,7 +35,7 @@ var LockEvents = indexByWord(map[LockEvent]string{
 			lostleadership leadershiplost lostlock locklost lostlease leaselost stoppedleading onstoppedleading stepdown steppeddown steppingdown demoted
 			revoked leadershiprevoked relinquished leadershipreleased releasedleadership`,
 	EndsOrFollows: `lost expired leaseexpired lockexpired sessionexpired sessionlost follower becamefollower notleader standby
-			crash crashed killed died exit exited shutdown stopped`,
+			crash crashed killed died exit exited shutdown stopped ` + Rejoins,
 	WorksAsLeader: "works work worked working didwork",
 })
 

@@ -150,6 +150,8 @@ func (c *cutter) takeWord() bool {
 	word := firstWord(rest)
 	switch {
 	case strings.Contains(word, ":") && c.takeGluedName(rest):
+	case len(c.plainWords) == 0 && c.Has(Level) && strings.HasSuffix(word, "}:"): // a span of Rust's tracing, such as raft{id=1}:
+		c.accept(len(word), Part{Kind: Source, Text: strings.TrimSuffix(word, ":")})
 	case strings.Contains(word, "="), word[0] != '[' && strings.ContainsAny(word, `{"`):
 		return false
 	case c.takeMarkedWord(word):

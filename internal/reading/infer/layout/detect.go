@@ -55,6 +55,10 @@ func (l *Layout) eventFields(s *Sample, kind string) error {
 		l.assignRole("id", number)
 		l.assignRole("f")
 	}
+	if l.FirstField("id")+l.FirstField("process") == "" && !l.IsRoleGiven("id") { // a client or an id may have any name
+		pairing := vocab.FilterNames(rest, func(name string) bool { return l.isFree(name) && l.idsPairCallsWithReturns(s, kind, name) })
+		l.assignRole("id", cmp.Or(vocab.FilterNames(pairing, func(name string) bool { return len(s.ValuesOf(name)) > 1 })...))
+	}
 	// Porcupine has the request and the answer in one field. With the function beside it, that is a value.
 	value := cmp.Or(mapping.Mapping{}.BestNameForRole("value", vocab.FilterNames(rest, func(name string) bool { return !s.isEntry(name) })), l.FirstField("value"))
 	if value == "" && (l.FirstField("f") == "" || strings.Contains(l.FirstField("f"), ".")) {

@@ -257,7 +257,7 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	if l.Intervals && hasDurations {
 		l.StampRole = stampRole
 		hasLevel := slices.ContainsFunc(s.Names, func(name string) bool { return vocab.IsCalled(name, "level", "levelname", "severity") })
-		l.IsFromLogger = (hasLevel && slices.ContainsFunc(s.Names, lexicon.IsMessageField)) || l.BestNameForRole("time", s.Names) == vocab.CollectorTime
+		l.IsFromLogger = (hasLevel && (slices.ContainsFunc(s.Names, lexicon.IsMessageField) || len(m.Patterns) > 0)) || l.BestNameForRole("time", s.Names) == vocab.CollectorTime
 		// JMeter has both elapsed and Latency, and some samplers leave Latency at 0.
 		measured := vocab.FilterNames(l.FindAll("duration", s.Names), func(name string) bool { return s.anyValue(name, cell.IsFilled) })
 		l.assignRole("duration", cmp.Or(append(measured, l.BestNameForRole("duration", s.Names))...))

@@ -78,7 +78,8 @@ func (r *Remarks) Has(rec split.Record) bool {
 // key. An event that has only lost these has the fields of other events, and is not skipped.
 func (r *Remarks) isAboutTest(rec split.Record) bool {
 	namesRequest := hasAny(rec, r.functionField) || hasAny(rec, r.clientFields...) || hasAny(rec, r.keyFields...)
-	if r.isOfRequests == nil || namesRequest {
+	isDamagedClosingLine := rec.Get("end") == cell.Yes && hasAny(rec, "events")
+	if r.isOfRequests == nil || namesRequest || isDamagedClosingLine {
 		return false
 	}
 	isEvent := slices.ContainsFunc(r.typeFields, func(name string) bool { return r.mapping.EventMeaning(rec.Get(name)) != 0 })

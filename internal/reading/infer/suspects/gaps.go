@@ -65,24 +65,34 @@ func (ev *Evidence) filledValues(field string) []histories.Value {
 	return slices.DeleteFunc(values, func(v histories.Value) bool { return cell.Word(v) == "" })
 }
 
-// refineOrder accepts a field that all calls and returns have, and that varies.
+// refineOrder accepts a field that all calls and returns have, and that is no id of their request.
 func (ev *Evidence) refineOrder(field string, c *mapping.Choice) bool {
-	isLacking := func(g *survey.Group) bool { return g.Fields[field] == nil || g.Fields[field].All < g.All }
-	values := ev.filledValues(field)
-	isDate := gaps.AreDates(values)
+	var ofCalls, ofReturns []histories.Value
+	for _, g := range ev.Survey.Groups {
+		if g.Fields[field] == nil || g.Fields[field].All < g.All {
+			return false
+		}
+		values := xslices.ConvertAll(g.Fields[field].Values, func(c *survey.ValueCount) histories.Value { return c.Value })
+		if g.Calls {
+			ofCalls = append(ofCalls, values...)
+		} else {
+			ofReturns = append(ofReturns, values...)
+		}
+	}
 	if !ev.Indexed {
 		c.ChosenOrder = mapping.ByTime
 	}
-	c.IsRefuted = func(_, timed *histories.History) bool { return !isDate && !advancesLikeClock(timed) }
-	isOfCalls := func(g *survey.Group) bool { return g.Calls }
-	return len(values) > 1 && slices.ContainsFunc(ev.Survey.Groups, isOfCalls) && !slices.ContainsFunc(ev.Survey.Groups, isLacking)
+	if gaps.AreDates(ofReturns) {
+		return len(ofCalls) > 0
+	}
+	c.IsRefuted = func(_, timed *histories.History) bool { return !keepsClientOrder(timed) }
+	repeated := xslices.Count(ofReturns, func(v histories.Value) bool { return slices.Contains(ofCalls, v) })
+	return len(ofCalls) > 0 && 4*repeated < 3*len(ofReturns)
 }
 
-// advancesLikeClock reports whether the times of a history keep each client's order, and whether most operations end
-// after they begin. The id of a request or of a process is the same at both ends.
-func advancesLikeClock(h *histories.History) bool {
+// keepsClientOrder reports whether the operations of each client are still in the order of their lines.
+func keepsClientOrder(h *histories.History) bool {
 	lastLine := map[int32]int{}
-	lasting := 0
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		line := h.OriginOf(op).Line
@@ -90,11 +100,8 @@ func advancesLikeClock(h *histories.History) bool {
 			return false
 		}
 		lastLine[op.Process] = line
-		if op.Return > op.Call {
-			lasting++
-		}
 	}
-	return 2*lasting > len(h.Operations)
+	return true
 }
 
 // refineAmount accepts a field of increments. If reads have it beside their results, it is more likely about the
