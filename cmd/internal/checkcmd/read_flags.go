@@ -57,7 +57,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.Var(&f.fields, "field", "where to find fields that have unusual names, such as call=t0,output=reply.data; see docs/check-a-history.md")
 	f.set.Var(&f.functions, "function", "what functions with unusual names mean, such as 0=get,1=put")
 	f.set.Var(&f.words, "word", "what words for events and outcomes mean: call, return, ok, fail, unknown or absent, such as 503=unknown, or cas:won:false=fail for one field of one function")
-	f.set.Var(&f.returns, "returns", "which value a change returns: old, new or none, such as append=old")
+	f.set.Var(&f.returns, "returns", "which value a change returns: old, new or none, such as append=old; or read=text if reads return numbers as text")
 	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
 	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")

@@ -168,7 +168,7 @@ func (s Splitter) splitByPatterns(t Text) (Summary, error) {
 	if err != nil {
 		return summary, err
 	}
-	prefixes := newPrefixReader(t)
+	prefixes := s.newPrefixReader(t)
 	isCollected := slices.ContainsFunc(headLines(t.Head()), func(line string) bool { return prefixes.cut(line).CollectorEnd > 0 })
 	s.Begin(Syntax{IsLogfmt: true, IsForeign: true, IsCollected: isCollected})
 	lines := &lineCounter{Reader: t.Plaintext}

@@ -179,7 +179,7 @@ func (s Splitter) splitPrefixed(t Text) (summary Summary, err error) {
 	if bytes.HasPrefix(t.Head(), []byte("{")) {
 		return s.splitByFormat(t)
 	}
-	prefixes := newPrefixReader(t)
+	prefixes := s.newPrefixReader(t)
 	syntax := findPrefixedSyntax(headLines(t.Head()), prefixes)
 	if syntax == plainLine {
 		return s.splitByFormat(t)

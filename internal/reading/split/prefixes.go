@@ -20,9 +20,12 @@ type prefixReader struct {
 	clock     *logprefix.Clock
 }
 
-func newPrefixReader(t Text) prefixReader {
+// newPrefixReader takes the first time in each line for a collector's if the mapping or the lines say so.
+func (s Splitter) newPrefixReader(t Text) prefixReader {
 	lines := headLines(t.Head())
-	r := prefixReader{isStamped: isStampedOnArrival(lines), clock: t.calendar.NewClock()}
+	isNamed := s.Mapping.AssignsRoleTo(vocab.CollectorTime) || slices.Contains(s.Mapping.Ignore, vocab.CollectorTime)
+	isStamped := isNamed || isStampedOnArrival(lines)
+	r := prefixReader{isStamped: isStamped, clock: t.calendar.NewClock()}
 	for _, line := range lines { // so that the calendar knows of a leap day before it places a line of March
 		r.appendParts(nil, r.cut(line).Parts)
 	}

@@ -61,7 +61,7 @@ func parseStructured(text string) (fields []histories.Field) {
 // none if most lines are objects, pairs or rows without a message.
 func Sentences(t Text) (all []sentences.Line) {
 	const maxLines = 20_000
-	prefixes := newPrefixReader(t)
+	prefixes := Splitter{}.newPrefixReader(t)
 	records := 0
 	_ = Splitter{}.eachLine(t, t.Plaintext, func(_ int, text []byte) error { // the real reading reports errors
 		if len(all)+records == maxLines {
