@@ -29,7 +29,7 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 	if err := validateElection(h, o); err != nil {
 		return nil, err
 	}
-	measured := leaders.MeasureElection(h)
+	measured := leaders.MeasureElection(h, o.Model == FencedLock)
 	v := draftOfElection(h, measured)
 	v.concludeElection()
 	v.Incident = v.IncidentBy(nil)

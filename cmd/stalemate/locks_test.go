@@ -124,6 +124,26 @@ func TestLocksWithTokens(t *testing.T) {
 	})
 }
 
+func TestAnOldLeaderMayKeepItsRoleInALowerTerm(t *testing.T) {
+	t.Parallel()
+	const overlap = "ts_s,node,event,term 1,a,elected,4 2,b,elected,5 3,a,resigned,5 4,b,resigned,5"
+	const silence = "ts_s,node,event,term 1,a,elected,4 2,b,elected,5 4,b,resigned,5"
+	const fenced = "--model fenced-lock"
+	checkLockCases(t, []lockCase{
+		{"it steps down late", overlap, "", exitUndecided, fenced},
+		{"it never steps down", silence, "", exitUndecided, fenced},
+		{"terms depose it", overlap, fenced, exitHolds, "the old leader had a lower term"},
+		{"terms depose a silent one", silence, fenced, exitHolds, ""},
+		{"no overlap is allowed", overlap, "--fail-on stale-leader", exitViolated, "both acted as leader"},
+		{"the terms are ignored", overlap, "--ignore term", exitViolated, "both acted as leader"},
+		{"both have one term", strings.ReplaceAll(overlap, ",5", ",4"), fenced, exitViolated, "given out twice"},
+		{"it works on", strings.Replace(overlap, " 3,", " 2.5,a,works,4 3,", 1), fenced, exitViolated, "both acted as leader"},
+		{"it has a lease", "ts_s,node,event,term,ttl_s 1,a,elected,4,10 2,b,elected,5,10 3,a,resigned,5, 4,b,resigned,5,", fenced + " --field lease=ttl_s", exitViolated, ""},
+		{"it holds a lock", strings.NewReplacer("elected", "acquired", "resigned", "released").Replace(overlap), fenced, exitViolated, ""},
+		{"the log has no times", `{"node":"a","event":"elected","term":4} {"node":"b","event":"elected","term":5}`, "", exitUsage, "cannot be checked without times"},
+	})
+}
+
 func TestLocksWithWholeRequests(t *testing.T) {
 	t.Parallel()
 	const timed = "ts_ms,latency_ms,client,op,token 10,2,a,acquire,5 100,2,a,release,5 "

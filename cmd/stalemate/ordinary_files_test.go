@@ -13,7 +13,6 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 	const (
 		byTime  = " --field time=t_ns --order time"
 		lagging = " --require ordered-lag"
-		wallet  = " --field f=msg --function audit=read"
 	)
 	for _, test := range []struct {
 		args        string
@@ -55,8 +54,8 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 		{"six-logs/2-py-bad.csv", exitViolated, "", ""},
 		{"six-logs/3-jobs-ok.log", exitHolds, "", ""},
 		{"six-logs/3-jobs-bad.log", exitViolated, "came twice", ""},
-		{"six-logs/6-wallet-ok.jsonl" + wallet, exitHolds, "model bank", ""},
-		{"six-logs/6-wallet-bad.jsonl" + wallet, exitViolated, "add up to 170", ""},
+		{"six-logs/6-wallet-ok.jsonl", exitHolds, "model bank", ""},
+		{"six-logs/6-wallet-bad.jsonl", exitViolated, "add up to 170", ""},
 	} {
 		out, code := stalemate(t, "", strings.Fields("check testdata/ordinary/"+test.args)...)
 		out = strings.Join(strings.Fields(out), " ")
@@ -123,13 +122,14 @@ func TestTheAnswerDoesNotDependOnTheFirstLines(t *testing.T) {
 func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 	t.Parallel()
 	const (
-		enqueued = `{"process":0,"type":"invoke","f":"enqueue","value":1};{"process":0,"type":"ok","f":"enqueue","value":1};`
-		dequeued = `{"process":1,"type":"ok","f":"dequeue","value":1};`
-		balances = `{"process":0,"type":"invoke","f":"read"};{"process":0,"type":"ok","f":"read","value":{"a":%d,"b":%d}};`
-		transfer = `{"process":0,"type":"invoke","f":"transfer","from":"a","to":"b","amount":3};{"process":0,"type":"ok","f":"transfer"};`
-		oneTime  = "ts_ms,client,op,value;100,1,put,1;200,1,put,2;"
-		untimed  = "client,op,value;1,put,1;1,put,2;"
-		counter  = "op,amount,result,start_ms,end_ms;set,5,OK,0,1;incrby,2,7,2,3;"
+		enqueued  = `{"process":0,"type":"invoke","f":"enqueue","value":1};{"process":0,"type":"ok","f":"enqueue","value":1};`
+		dequeued  = `{"process":1,"type":"ok","f":"dequeue","value":1};`
+		balances  = `{"process":0,"type":"invoke","f":"read"};{"process":0,"type":"ok","f":"read","value":{"a":%d,"b":%d}};`
+		transfer  = `{"process":0,"type":"invoke","f":"transfer","from":"a","to":"b","amount":3};{"process":0,"type":"ok","f":"transfer"};`
+		snapshots = "start_ms=0 end_ms=1 op=snapshot a=5 b=5;start_ms=2 end_ms=3 op=transfer from=a to=b amount=3;start_ms=4 end_ms=5 op=snapshot a=%d b=%d;"
+		oneTime   = "ts_ms,client,op,value;100,1,put,1;200,1,put,2;"
+		untimed   = "client,op,value;1,put,1;1,put,2;"
+		counter   = "op,amount,result,start_ms,end_ms;set,5,OK,0,1;incrby,2,7,2,3;"
 	)
 	events := func(process, second int, f, answer string) string {
 		const event = `{"process":%d,"type":%q,"f":%q,"time":%d%s};`
@@ -175,6 +175,12 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 		{collected("a", "a"), "", exitViolated, "both held"},
 		{collected("a", "b"), "", exitUndecided, "--field time=collector_time"},
 		{collected("a", "b"), "--field time=collector_time", exitViolated, "both held"},
+		{"op,counter,by,reply,start_ms,end_ms;INCRBY,a,2,2,0,1;INCRBY,b,3,3,2,3;GET,a,,2,4,5;", "", exitHolds, ""},
+		{"op,counter,by,reply,start_ms,end_ms;INCRBY,a,2,2,0,1;INCRBY,b,3,3,2,3;GET,a,,5,4,5;", "", exitViolated, ""},
+		{fmt.Sprintf(snapshots, 2, 8), "", exitHolds, "model bank"},
+		{fmt.Sprintf(snapshots, 2, 5), "", exitViolated, "add up to 7"},
+		{`op,from,to,amount,result,start_ms,end_ms;audit,,,,a=5 b=5,0,1;transfer,a,b,3,,2,3;audit,,,,a=2 b=5,4,5;`, "", exitViolated, "add up to 7"},
+		{`op,from,to,amount,start_ms,end_ms;transfer,a,b,3.50,2,3;`, "", exitUsage, "log cents"},
 		// A completion that has only lost its client is no remark.
 		{enqueued + `{"type":"ok"};`, "", exitUsage, "expected a"},
 	} {

@@ -30,7 +30,7 @@ func timedLines(sentences ...string) (text string) {
 
 var (
 	quotedWord   = regexp.MustCompile(`(?:'[^']*'|\\'|[^\s'])+`)
-	adviceToRead = regexp.MustCompile(`(?:and run:\n  stalemate check \S+|and add:\n ) (.*)`)
+	adviceToRead = regexp.MustCompile(`(?:run:\n  stalemate check \S+|and add:\n ) (.*)`)
 )
 
 // suggestedFlags returns the flags that a refusal shows for reading its lines, as a shell would split them.
@@ -67,6 +67,7 @@ func TestSuggestedPatternsReadRequests(t *testing.T) {
 		{"put(x, #) => OK [3ms]", "get(x) => # [3ms]", "get(x) => None [3ms]", "put(x, #) => TimeoutError [3ms]"},
 		{"wrote # to x took=3ms", "read # from x took=3ms", "read nil from x took=3ms", "write # to x timed out took=3ms"},
 		{"write key=x value=# in 0.003s with password hunter", "read key=x returned # in 0.003s", "read key=x returned nothing in 0.003s", "write key=x value=# failed in 0.003s"},
+		{"smoke: Set x to # (took 3 ms)", "smoke: Got # for x (took 3 ms)", "smoke: Got None for x (took 3 ms)", "smoke: Timed out setting x to # after 3 ms"},
 		{`{"msg":"SET x to #, took 3ms"}`, `{"msg":"GET x returned #, took 3ms"}`, `{"msg":"GET x returned (nil), took 3ms"}`, `{"msg":"SET x to # failed, took 3ms"}`},
 		{`msg="put x = #" took=3ms secret=hunter`, `msg="get x = #" took=3ms`, `msg="get x = <nil>" took=3ms`, `msg="put x = #" took=3ms err="deadline exceeded"`},
 	} {
@@ -83,6 +84,59 @@ func TestSuggestedPatternsReadTwoTimesAndAmounts(t *testing.T) {
 	expectAnswerWithSuggestedPatterns(t, "10:00:00.101 10:00:00.105 PUT k 1\n10:00:00.201 10:00:00.205 PUT k 2\n10:00:00.301 10:00:00.305 GET k 1\n", exitViolated)
 	expectAnswerWithSuggestedPatterns(t, timedLines("PUT k 1, started at 2026-03-02 10:00:00.051", "GET k -> 1, started at 2026-03-02 10:00:01.051"), exitHolds)
 	expectAnswerWithSuggestedPatterns(t, timedLines("INCR hits by 5 -> 5 (2ms)", "INCR hits by 2 -> 7 (2ms)", "GET hits -> 7 (2ms)"), exitHolds)
+}
+
+func TestSuggestedPatternsLeaveOutWhatOnlyAnnouncesARequest(t *testing.T) {
+	t.Parallel()
+	for last, want := range map[string]int{"blue": exitHolds, "red": exitViolated} {
+		text := timedLines("Setting color to red", "Set color to red (took 3 ms)", "Setting color to blue", "Set color to blue (took 3 ms)",
+			"Reading color from db2", "Got "+last+" for color (took 3 ms)", "Done. 3 operations")
+		expectAnswerWithSuggestedPatterns(t, text, want)
+	}
+}
+
+func TestSuggestedPatternsReadTransfers(t *testing.T) {
+	t.Parallel()
+	for last, want := range map[string]int{"80": exitHolds, "50": exitViolated} {
+		text := timedLines("SNAPSHOT alice=100 bob=100", "TRANSFER alice -> bob 30 COMMITTED", "TRANSFER bob -> alice 50 COMMITTED",
+			"TRANSFER bob -> alice 20 ABORTED", "SNAPSHOT alice=120 bob="+last)
+		expectAnswerWithSuggestedPatterns(t, text, want)
+		text = timedLines("SEED balances={alice=100, bob=100}", "Transfer[from=bob, to=alice, amount=20] -> COMMITTED", "AUDIT balances={alice=120, bob="+last+"}")
+		expectAnswerWithSuggestedPatterns(t, text, want)
+	}
+}
+
+func TestSuggestedPatternsLeaveOutStackTracesAndSummaries(t *testing.T) {
+	t.Parallel()
+	const trace = "java.net.SocketTimeoutException: Read timed out\n\tat com.example.Store.put(Store.java:88)\n"
+	for last, want := range map[string]int{"2": exitHolds, "3": exitViolated} {
+		text := timedLines("PUT k 1 in 2ms", "PUT k 2 timed out after 2ms", "GET k -> "+last+" in 2ms", "Finished: ok=2, failed=1")
+		expectAnswerWithSuggestedPatterns(t, strings.Replace(text, "after 2ms\n", "after 2ms\n"+trace, 1), want)
+	}
+}
+
+func TestAnElectionInSentencesNeedsTimes(t *testing.T) {
+	t.Parallel()
+	out, code := stalemate(t, "n1 became leader in term 1\nno leader was elected in term 2\nn2 became leader in term 3\n", "check", "-")
+	if code != exitUsage || !strings.Contains(out, "cannot be checked without times") || strings.Contains(out, "(?P<event>elected)") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
+func TestSuggestedPatternsReadTimesSinceTheStart(t *testing.T) {
+	t.Parallel()
+	const text = "[00:58.100] node-a became leader\n[%s] node-a stepping down\n[01:00.100] node-b became leader\n[01:02.100] node-b stepping down\n"
+	expectAnswerWithSuggestedPatterns(t, fmt.Sprintf(text, "00:59.900"), exitHolds)
+	expectAnswerWithSuggestedPatterns(t, fmt.Sprintf(text, "01:01.900"), exitViolated)
+}
+
+func TestSuggestedPatternsReadALeaseInWords(t *testing.T) {
+	t.Parallel()
+	for lease, want := range map[string]int{"1 second": exitHolds, "15 seconds": exitViolated} {
+		text := timedLines("app-1 acquired lock on orders for "+lease, "app-2 waiting for lock on orders", "app-2 waiting for lock on orders",
+			"app-2 acquired lock on orders for "+lease, "app-2 released lock on orders")
+		expectAnswerWithSuggestedPatterns(t, text, want)
+	}
 }
 
 func TestSuggestedPatternsReadLocks(t *testing.T) {

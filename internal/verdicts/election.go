@@ -110,7 +110,7 @@ type Takeover struct {
 	// Work counts the pieces of work that Old surely did while New led.
 	Work int `json:"work,omitempty"`
 	// Fencing says whether the tokens would let a resource refuse the work of Old. It is empty unless
-	// the two may have overlapped, and work has tokens. OldToken is the highest token of Old's work
+	// the two may have overlapped, and have tokens or terms. OldToken is the highest token of Old's work
 	// up to the end of New's tenure. NewToken is the lowest token of New's work.
 	Fencing  Fencing `json:"fencing,omitempty"`
 	OldToken *int64  `json:"old_token,omitempty"`
@@ -176,6 +176,8 @@ const (
 	Unfenced Fencing = "unfenced"
 	// MaybeFenced means that the history does not decide it.
 	MaybeFenced Fencing = "unknown"
+	// LowerTerm means that the old leader had a lower term, and only kept its role. Raft allows that, but a lease does not.
+	LowerTerm Fencing = "lower-term"
 )
 
 // IsUnsafe reports whether two leaders surely acted at once, and either there were no fencing tokens,

@@ -27,6 +27,9 @@ import (
 // notices both the resignation and the election, and so cannot tell which came first.
 const MaxUnseenOverlapMS = 1000
 
+// FencedByTermAdvice is for a log in which an old leader may keep its role after another one has won a higher term.
+const FencedByTermAdvice = "add --model fenced-lock if a higher term deposes the old leader"
+
 // ElectionFindings is the part of a verdict that the conditions on an election read.
 type ElectionFindings struct {
 	*Election
@@ -86,8 +89,15 @@ func (f ElectionFindings) OneLeader() ConditionResult {
 	if t := f.longestOverlap(hasUnknownFencing); t != nil {
 		return conditionUndecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
+	if t := f.longestOverlap(func(t Takeover) bool { return t.Fencing == LowerTerm }); t != nil {
+		return conditionUndecided(f.summary(t)+" in different terms, which Raft allows", FencedByTermAdvice+", or else --fail-on stale-leader")
+	}
 	isFenced := func(t Takeover) bool { return t.Fencing == Fenced }
-	return f.holdsOrUndecided(MaxUnseenOverlapMS, isFenced, ", but all the old leader's work had a lower token")
+	excuse := ", but all the old leader's work had a lower token"
+	if t := f.longestOverlap(isFenced); t != nil && t.OldToken == nil {
+		excuse = ", but the old leader had a lower term, and did no work meanwhile"
+	}
+	return f.holdsOrUndecided(MaxUnseenOverlapMS, isFenced, excuse)
 }
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.

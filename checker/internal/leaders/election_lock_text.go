@@ -109,6 +109,10 @@ func (s succession) takeoverClause(key string, isOfLock bool) string {
 
 // silenceDoubt says why the log does not decide a takeover from a holder that may have died.
 func (s succession) silenceDoubt(key string, isOfLock bool) string {
+	if !isOfLock && s.isByHigherTerm() {
+		return fmt.Sprintf("%s had not stepped down when %s in a higher term, which Raft allows; %s",
+			words.Node(s.old.node), s.takeoverClause(key, isOfLock), verdicts.FencedByTermAdvice)
+	}
 	return fmt.Sprintf("the log cannot show whether %[1]s had died when %[2]s, since %[1]s logged no release; "+
 		"if it had a lease, name that field with --field lease=NAME, or else add a line crashed, expired or released, with the time at which %[1]s stopped",
 		words.Node(s.old.node), s.takeoverClause(key, isOfLock))

@@ -68,12 +68,14 @@ type electionContext struct {
 	allFaults       faultList
 	faults          electionFaults
 	hasResignations bool
+	// termsFence is set if a higher term deposes a leader, whether or not that leader has heard of it.
+	termsFence bool
 }
 
-// MeasureElection measures an election, whose events must have times.
-func MeasureElection(h *histories.History) *MeasuredElection {
+// MeasureElection measures an election, whose events must have times. termsFence is as in electionContext.
+func MeasureElection(h *histories.History, termsFence bool) *MeasuredElection {
 	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances()}}
-	x := electionContext{ElectionTraits: h.ElectionTraits(), clock: clockOf(h), historySpan: span{histories.OpenTime, 0}}
+	x := electionContext{ElectionTraits: h.ElectionTraits(), clock: clockOf(h), historySpan: span{histories.OpenTime, 0}, termsFence: termsFence}
 	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
 		x.historySpan.from = min(x.historySpan.from, h.Faults[i].Time)
@@ -154,7 +156,7 @@ func (m *MeasuredElection) addContest(c *contest, x electionContext) {
 	for i := range events {
 		end = max(end, events[i].recordedAt)
 	}
-	m.addTakeovers(tenures, c.key, x.faults, end+x.clock.maxError)
+	m.addTakeovers(tenures, c.key, x, end+x.clock.maxError)
 	if m.Keys <= 1 {
 		m.addVacancies(tenures, x.faults, x.historySpan.to)
 	}
@@ -240,19 +242,22 @@ func (m *MeasuredElection) addTenure(t *instanceTenure, key string) {
 // addTakeovers adds a Takeover for each pair of tenures that followed each other or may have
 // overlapped. It adds an Overlap for the pairs that surely overlapped. end is when the history
 // ends.
-func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, key string, faults electionFaults, end int64) {
+func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, key string, x electionContext, end int64) {
 	// Two holders of a lock are a failure, whatever their tokens.
 	hasTokens := setLowestLaterTokens(tenures) && !m.OfLocks
 	worst := worstOverlaps{indexByEnd: map[int64]int{}}
 	for _, pair := range findLeaderPairs(tenures, end) {
 		// Find the faults behind the takeover. The field isChange is true if pair.next directly followed
 		// pair.old, and false if the pair is listed only because the two may have overlapped.
-		faults.findCauses(pair)
+		x.faults.findCauses(pair)
 		// Find out whether the test cut the overlap short, for example by healing a partition.
-		pair.truncation = pair.findTruncation(faults, end)
+		pair.truncation = pair.findTruncation(x.faults, end)
 		t := pair.measureTakeover(end, hasTokens)
 		t.Key = key
 		t.OfLock = m.OfLocks
+		if t.Overlapped && t.Fencing == "" {
+			t.Fencing = pair.fencingByTerms(x)
+		}
 		if t.Overlapped && t.OfLock {
 			pair.addLockFacts(&t)
 		}

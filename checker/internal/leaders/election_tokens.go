@@ -117,6 +117,26 @@ func (p tenurePair) compareTokens(t *verdicts.Takeover) {
 	}
 }
 
+// fencingByTerms judges an overlap in the instances' own log of an election. It returns "" unless the old leader had a
+// lower term, and only kept its role.
+func (p tenurePair) fencingByTerms(x electionContext) verdicts.Fencing {
+	onlyKeptRole := !p.old.isPolled && len(p.oldWorkBesideNext()) == 0
+	switch {
+	case !x.InstancesMayDie || x.IsOfLocks || !onlyKeptRole || !(succession{p.old.first, p.next.first}).isByHigherTerm():
+		return ""
+	case x.termsFence:
+		return verdicts.Fenced
+	}
+	return verdicts.LowerTerm
+}
+
+// isByHigherTerm reports whether the next leader has a higher term than the old one, which has no lease.
+func (s succession) isByHigherTerm() bool {
+	old, hasOld := s.old.term.Get()
+	next, hasNext := s.next.term.Get()
+	return hasOld && hasNext && old < next && s.old.source.Grant().Lease == 0
+}
+
 // hasLowerSuccessor reports whether the later tenure has only lower tokens than the earlier one.
 func (p tenurePair) hasLowerSuccessor() bool {
 	old, next := &p.old.tokens, &p.next.tokens

@@ -91,7 +91,8 @@ func (f *file) findMissingParts() (missing missingParts) {
 	needsValues := function == "NAME"
 	for _, v := range split.ValuesIn(operations, function) {
 		marker, _ := vocab.MarkerOf(cell.Word(v))
-		isUnknown := marker == "" && m.Functions[cell.Word(v)] == "" && !functions.Named(m.ModelFunction(v)).Known()
+		isKnown := functions.Named(m.ModelFunction(v)).Known() || vocab.SignOf(m.ModelFunction(v)) != 0
+		isUnknown := marker == "" && m.Functions[cell.Word(v)] == "" && !isKnown
 		if isUnknown && len(missing.flags.Functions) < maxWords {
 			missing.flags.Functions[cell.Word(v)] = "FUNCTION"
 		}
@@ -155,13 +156,26 @@ func (p missingParts) describe(given mapping.Mapping, sources []split.Source) st
 // withMissingParts replaces an error about one part that a file lacks by a list of all, so that one more run can succeed.
 func (f *file) withMissingParts(err error) error {
 	bad, ok := errors.AsType[*histories.InputError](err)
-	if missing := f.findMissingParts(); ok && len(missing.texts) > 0 {
+	missing := f.findMissingParts()
+	switch {
+	case !ok || len(missing.texts) == 0:
+	case missing.flags.Fields["call"] == "NAME" && slices.ContainsFunc(f.raw, reportsElection):
+		bad.Message = untimedElection + ", or name its field with --field time=NAME"
+	default:
 		bad.Message = fmt.Sprintf("the fields %s do not show what each record means. %s", vocab.ListFirstNames(split.FieldNames(f.raw)), missing.describe(f.Mapping, f.input.sources))
 		if hint, hasHint := strings.CutPrefix(f.layout.UntimedHint, "; "); hasHint {
 			bad.Message += "\n" + english.Capitalized(hint)
 		}
 	}
 	return err
+}
+
+// reportsElection reports whether a record has words such as "became leader", which are no function of a request.
+func reportsElection(rec split.Record) bool {
+	return slices.ContainsFunc(rec.Fields, func(field histories.Field) bool {
+		word := vocab.FoldLockWord(cell.Word(field.Value))
+		return vocab.LockEvents[word] == vocab.TakesLead && !cell.IsRoleWord(field.Value) && !functions.Named(word).Known() && word != "lock"
+	})
 }
 
 // adviseOnFunctions says how to explain the functions of the files that no built-in model has. It returns "" if there are none.

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -42,8 +43,11 @@ func (r *reading) askAboutOneSidedTimes(h *histories.History) *mapping.Question 
 		if r.FieldOfRole["duration"] != "" {
 			delete(exact.Fields, "call")
 		}
-	case r.SuppliesDuration:
+	case r.suppliesDuration:
 		q.Text = "each line has only one time, so requests may have overlapped; log their durations too"
+		for _, name := range r.FieldsThatFit(gaps.Duration) {
+			q.Text += fmt.Sprintf(", or if %s has them, set %s", name, mapping.FieldFlag("duration", name))
+		}
 	default:
 		return nil
 	}
@@ -153,5 +157,5 @@ func (f *file) supplyDuration() {
 	field := f.layoutMapping().BestNameForRole("time", split.FieldNames(f.raw))
 	delete(f.inferred.Fields, "time")
 	f.inferred = f.inferred.With(mapping.Mapping{Fields: map[string]string{"call": field, "return": field}})
-	f.SuppliesDuration = true
+	f.suppliesDuration = true
 }

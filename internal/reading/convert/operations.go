@@ -149,10 +149,9 @@ func (f *file) setCallValue(call *timeline.Item) error {
 	case name == "cas" && !l.Explicit && call.Value.Kind() != histories.ListKind:
 		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME" + f.listCandidates())
 	case name == "transfer" && !cell.IsMap(call.Value) && !f.KeepsFunctions:
-		if !c.HasRole(layout.ExpectedRole) || !c.HasRole(layout.NewRole) || !c.HasRole(layout.ValueRole) {
-			return errors.New("expected a transfer to have the fields from, to and amount; name others with --field expected=FROM,new=TO,value=AMOUNT" + f.listCandidates())
+		if err := f.convertTransfer(call); err != nil {
+			return err
 		}
-		call.Value = transferOf(c.Get(layout.ExpectedRole), c.Get(layout.NewRole), call.Value)
 	case name == "write":
 		call.Value = f.values.WrittenValue(name, cmp.Or(call.Value, c.Get(layout.NewRole)))
 		if c.HasRole(layout.ConditionRole) || c.HasRole(layout.ExpectedRole) {
@@ -169,14 +168,6 @@ func (f *file) setCallValue(call *timeline.Item) error {
 	}
 	f.surveyChange(call)
 	return nil
-}
-
-// transferOf returns the value of a transfer.
-func transferOf(from, to, amount histories.Value) histories.Value {
-	entry := func(name string, v histories.Value) histories.Pair {
-		return histories.Pair{Key: histories.String(name), Value: v}
-	}
-	return histories.Map(entry("from", from), entry("to", to), entry("amount", amount))
 }
 
 // convertConditionalWrite turns a write into a cas if its record has the value that it expected.
@@ -249,6 +240,10 @@ func (f *file) readOutput(call, done *timeline.Item) (output histories.Value) {
 	}
 	if f.values.Result != nil && !f.values.Result.HasResults {
 		f.values.Result = nil
+	}
+	if l.HasTransfers && call.F == "read" {
+		output = f.balancesOf(output)
+		done.Value = output
 	}
 	isNoValue := call.Value.IsNil() && output == cell.Zero && vocab.WritesItsValue(call.F) // see values.Interpreter.WrittenValue
 	isArgument := isInValue && (l.Intervals || isNoValue || (call.F == "cas" && c.HasRole(layout.ExpectedRole) && !cell.IsBool(output) && f.meaningOf(output) == 0))

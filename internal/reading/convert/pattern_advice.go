@@ -16,6 +16,8 @@ import (
 
 const clientGoRecipe = "these lines are from the leader election of Kubernetes's client-go; set --mapping examples/logs/client-go.yaml" + inTheGuide
 
+const untimedElection = "these lines seem to be about a lock or an election, which cannot be checked without times; log the time of each line"
+
 const callsAndReturnsAdvice = "each request seems to have one sentence for its start and one for its end. In each of these patterns, capture the word that says which, " +
 	"as in (?P<type>sending) and (?P<type>ok), and give its meaning, as in --word sending=call,ok=ok:\n  "
 
@@ -40,6 +42,9 @@ func (r *reading) withPatternAdvice(o Options, err error) error {
 		bad.Message = clientGoRecipe
 	case len(s.Groups) == 0:
 	case !isText && !r.input.canBeReadWith(o, s): // the error is about the fields that the lines have
+	case s.NeedsTimes && !slices.ContainsFunc(lines, hasTime):
+		bad.Line = 0
+		bad.Message = untimedElection + ". If the lines do have one, add a group such as (?P<time>\\S+) to each of these patterns:\n  " + s.FormatFlags()
 	case s.LacksDurations && slices.ContainsFunc(lines, sentences.Line.SaysCall):
 		bad.Line = 0
 		bad.Message = callsAndReturnsAdvice + s.FormatFlags()
@@ -107,5 +112,5 @@ func (in *input) describePatterns(o Options, s sentences.Suggestion) string {
 		command += " --merge"
 	}
 	return fmt.Sprintf("the lines are sentences, which need a --pattern to name their fields. These patterns are made from your lines. "+
-		"Check that the groups %s capture the right words, and run:\n  %s %s", strings.Join(s.Groups, ", "), command, s.With(o.Mapping).FormatFlags())
+		"Check that the groups %s capture the right words, and that any pattern without a group leaves out only what does not matter. Then run:\n  %s %s", strings.Join(s.Groups, ", "), command, s.With(o.Mapping).FormatFlags())
 }

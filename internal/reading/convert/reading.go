@@ -52,7 +52,8 @@ type reading struct {
 	clientLabels  map[int32]int // see timeline.Findings.Labels
 	clientNumbers []int         // one for each name in clients
 
-	programs [][4]histories.Value // see noteProgram
+	suppliesDuration bool                 // each operation has only one time
+	programs         [][4]histories.Value // see noteProgram
 
 	// How records with a duration are read.
 	timings            timing.Chooser

@@ -47,6 +47,7 @@ func (f *file) inferWords() {
 		}
 		return f.input.sampleSource(f.Options, f.number, isRead)
 	})
+	f.inferred = f.inferred.With(layout.InferBankWords(f.Mapping, f.raw))
 	for _, note := range notes {
 		f.addNote("%s", note)
 	}

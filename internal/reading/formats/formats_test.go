@@ -353,7 +353,7 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 		"op,value,call,return\nput,5,45659.41,45659.42\n":                                  "--time-unit",
 		"op;value;call_ms;return_ms\nput;5;20;990\nget;5;1.500;1.510\n":                    "f0:3: the point in the time 1.500 may separate thousands",
 		"op,value,call,return\nput,5,3\n":                                                  "f0:2: expected 4 columns",
-		"op,value,got,call,return\nget,,5,0,1\n":                                           "--field output=got",
+		"op,value,xyz,call,return\nget,,5,0,1\n":                                           "--field output=xyz",
 		`{"op":"get","value":7,"result":null,"call":0,"return":1}`:                         "--field output=value,value=value",
 		`{"op":"get","output":{"x":1},"call":0,"return":1}`:                                "--field 'output=output.x|output'",
 		`{"client":0,"op":"get","t0":0,"t1":1}`:                                            "--field call=NAME",

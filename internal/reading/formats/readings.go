@@ -153,6 +153,8 @@ func (s *readingSearch) tryBranch(b *branch, c mapping.Choice) (Answer, error) {
 		return notTried, nil
 	case b.isUnsupported:
 		s.triedUnsupported++
+	case s.tried == maxReadings && s.answer == refusedInput: // that error says more than the questions would
+		return "", nil
 	case s.tried == maxReadings:
 		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d ways to interpret the file", maxReadings))
 	default:

@@ -52,7 +52,7 @@ func (c *Coverage) AddMatched(pattern int, sentence string, fields []histories.F
 		return
 	}
 	if c.isNewShape("matched " + shapeOf(sentence)) {
-		c.matched = append(c.matched, sentence)
+		c.matched = append(c.matched, fmt.Sprintf("%.*s", maxSentenceBytes, sentence))
 	}
 	for _, f := range fields {
 		isSubject := vocab.IsCalled(f.Name, slices.Concat(vocab.Roles["f"], vocab.Roles["key"], []string{"event", "lock", "messageid", "jobid"})...)
@@ -73,13 +73,9 @@ func (c *Coverage) AddUnmatched(number int, sentence string) {
 // FindGap returns the first missed line and a message about it. The message is empty if no line was missed.
 func (c *Coverage) FindGap() (number int, message string) {
 	var matched, unmatched [][]word
-	usualWords := map[string]bool{}
+	usualWords := c.usualWords()
 	for _, sentence := range c.matched {
-		words := splitWords(fmt.Sprintf("%.*s", maxSentenceBytes, sentence))
-		matched = append(matched, words)
-		for _, w := range words {
-			usualWords[w.lower] = true
-		}
+		matched = append(matched, splitWords(sentence))
 	}
 	for _, line := range c.unmatched {
 		unmatched = append(unmatched, splitWords(line.sentence))
@@ -106,10 +102,19 @@ func (c *Coverage) FindGap() (number int, message string) {
 	return first.number, t.describeGap(first.sentence, missed)
 }
 
+// usualWords returns the words of the matched sentences, in lower case.
+func (c *Coverage) usualWords() map[string]bool {
+	usual := map[string]bool{}
+	for _, w := range splitWords(strings.Join(c.matched, " ")) {
+		usual[w.lower] = true
+	}
+	return usual
+}
+
 // mayMatter reports whether an unmatched sentence looks like a request, or like the matched ones.
 func (c *Coverage) mayMatter(t topic, sentence string, words []word, usualWords map[string]bool) bool {
 	hasSubject := slices.ContainsFunc(words, func(w word) bool { return c.subjects[strings.Trim(w.lower, `"'`)] && w.lower != "a" })
-	if vocab.MayBeEvidence(sentence) && (t == requests || hasSubject) {
+	if vocab.MayBeEvidence(sentence) && (hasSubject || (t == requests && !vocab.IsAboutLifecycle(sentence))) {
 		return true
 	}
 	if v, hasVerb := t.findVerb(words); hasVerb {
@@ -128,21 +133,19 @@ func (c *Coverage) mayMatter(t topic, sentence string, words []word, usualWords 
 	if t == locks && !reportsFailure && vocab.SaysNotHolding(sentence) {
 		return false
 	}
-	isSummary := slices.ContainsFunc(words, func(w word) bool { return isAmong(w.lower, summaryWords) })
-	isFailedRequest := t == requests && reportsFailure && !isSummary && slices.ContainsFunc(words, word.isData)
+	isFailedRequest := t == requests && reportsFailure && !isSummary(words) && slices.ContainsFunc(words, word.isData)
 	isAlike := usual > 0 && 2*usual > plain && !vocab.IsAboutLifecycle(sentence)
 	return hasSubject || isFailedRequest || isAlike
 }
 
 // describeGap says how to read or to leave out the missed sentences, of which it quotes the first.
 func (t topic) describeGap(first string, missed [][]word) string {
-	const maxWordsToLeaveOut = 8
 	message := "no --pattern matches this line, and the answer may depend on it:\n  " + first
 	if _, hasVerb := t.findVerb(missed[0]); hasVerb && len(t.suggest(missed[:1]).Patterns) > 0 {
 		message += "\nTo read it and the lines like it, check the names of the groups, and add:\n  " + t.suggest(missed).FormatFlags()
 	} else {
 		message += "\nTo read it, put named groups such as (?P<key>\\S+) into the following pattern."
 	}
-	leaveOut := mapping.Mapping{Patterns: []string{formatPattern(missed[0][:min(len(missed[0]), maxWordsToLeaveOut)])}}
+	leaveOut := mapping.Mapping{Patterns: []string{patternToLeaveOut(missed[0])}}
 	return message + "\nIf it does not matter, leave it out with a last pattern that has no named group:\n  " + leaveOut.FormatFlags()
 }

@@ -59,7 +59,7 @@ func (s *sentence) isFree(at int) bool {
 	}
 	w := s.words[at]
 	isFiller := isAmong(w.lower, fillers) && w.lower != "a" // which is a common name of a key
-	return w.group == "" && !w.isPunctuation() && !isDuration(w.text) && !isFiller && s.groupAfter(w.lower) == ""
+	return w.group == "" && !w.isOfAll && !w.isPunctuation() && !isDuration(w.text) && !isFiller && s.groupAfter(w.lower) == ""
 }
 
 // groupAfter returns the group for the word that follows a label, or "" if a word is no label.
@@ -177,9 +177,10 @@ func (s *sentence) captureMessage() {
 
 func (s *sentence) captureRequest() {
 	s.words[s.verb].group = "op"
-	for i := len(s.words) - 2; i > s.verb; i-- {
-		if isAmong(vocab.Fold(s.words[i].text+s.words[i+1].text), "notfound timedout") && !s.words[i].isPunctuation() && !s.words[i+1].isPunctuation() {
+	for i := len(s.words) - 2; i >= 0; i-- {
+		if isAmong(vocab.Fold(s.words[i].text+s.words[i+1].text), "notfound timedout rolledback") && !s.words[i].isPunctuation() && !s.words[i+1].isPunctuation() {
 			s.words = joinWords(s.words, i, 2)
+			s.verb = slices.IndexFunc(s.words, func(w word) bool { return w.group == "op" })
 		}
 	}
 	if meaning := vocab.UsualWords[lowerAt(s.words, s.verb-1)]; meaning == vocab.Called || meaning == vocab.Returned {
@@ -217,6 +218,12 @@ func (s *sentence) groupsOfOperands(operands []int) []string {
 	isStep := vocab.SignOf(function) != 0
 	hasAmount := len(operands) > 2 || (len(operands) == 2 && isAmong(lowerAt(s.words, operands[1]-1), "by +"))
 	switch {
+	case strings.HasPrefix(function, "transfer") && len(operands) > 0 && vocab.IsDigits(s.words[operands[0]].text):
+		return []string{"amount", "from", "to"}
+	case strings.HasPrefix(function, "transfer"):
+		return []string{"from", "to", "amount"}
+	case slices.Contains(vocab.BalanceWords, function):
+		return nil // its pairs become fields
 	case function == "cas":
 		return []string{"key", "expected", "new"}
 	case isStep && hasAmount:
@@ -270,7 +277,8 @@ func (s *sentence) captureFailure() (end int) {
 // hasPair reports whether a pair such as key=k has a role.
 func (s *sentence) hasPair(role string) bool {
 	for i, w := range s.words {
-		if lowerAt(s.words, i+1) == "=" && w.group == "" && vocab.IsCalled(w.text, vocab.Roles[role]...) && !s.isAssignment(i) {
+		hasRole := w.lower == role || vocab.IsCalled(w.text, vocab.Roles[role]...)
+		if lowerAt(s.words, i+1) == "=" && w.group == "" && hasRole && !s.isAssignment(i) {
 			return true
 		}
 	}
@@ -282,7 +290,8 @@ func (s *sentence) isAssignment(at int) bool {
 	isFieldName := len(s.words[at].text) > 1 && slices.ContainsFunc(mapping.AllRoles(), func(role string) bool { return vocab.IsCalled(s.words[at].text, vocab.Roles[role]...) })
 	followsVerb := len(s.free(s.verb, at)) == 0 && !slices.ContainsFunc(s.words[s.verb:at], func(w word) bool { return w.text == "=" })
 	hasValuePair := at+4 < len(s.words) && s.words[at+4].text == "=" && vocab.IsCalled(s.words[at+3].text, vocab.Roles["value"]...)
-	return at > s.verb && lowerAt(s.words, at+1) == "=" && followsVerb && !isFieldName && !hasValuePair
+	hasKeys := !strings.HasPrefix(s.words[s.verb].lower, "transfer")
+	return hasKeys && at > s.verb && lowerAt(s.words, at+1) == "=" && followsVerb && !isFieldName && !hasValuePair
 }
 
 // findOperands returns the indexes of the words after the verb that may be the key, the value or the node.

@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
@@ -15,6 +18,8 @@ import (
 type Line struct {
 	Text   string
 	Fields []string
+	// IsException is set if the line begins a stack trace, and so only explains an earlier line.
+	IsException bool
 }
 
 // SaysCall reports whether the line is about a request that has only begun.
@@ -33,6 +38,8 @@ type Suggestion struct {
 	Groups []string
 	// LacksDurations is set if the sentences are requests with at most one time each.
 	LacksDurations bool
+	// NeedsTimes is set if they are about a lock or an election, and no field has their time.
+	NeedsTimes bool
 }
 
 const (
@@ -44,17 +51,27 @@ const (
 // Suggest returns a pattern for each shape of sentence that matters. There is none if no sentence has a known verb.
 func Suggest(lines []Line) Suggestion {
 	var all [][]word
-	var fields []string
+	var fields, exceptions []string
 	isKnownShape := map[string]bool{}
 	for _, line := range lines {
-		if shape := shapeOf(line.Text); !isKnownShape[shape] && len(line.Text) <= maxSentenceBytes {
-			isKnownShape[shape] = true
-			all = append(all, splitWords(withoutSecrets(line.Text)))
-			fields = append(fields, line.Fields...)
+		shape := shapeOf(line.Text)
+		if isKnownShape[shape] || len(line.Text) > maxSentenceBytes {
+			continue
 		}
+		isKnownShape[shape] = true
+		words := splitWords(withoutSecrets(line.Text))
+		if line.IsException {
+			exceptions = xslices.AppendNew(exceptions, patternToLeaveOut(words))
+			continue
+		}
+		all = append(all, words)
+		fields = append(fields, line.Fields...)
 	}
+	markCommonBeginning(all)
 	t := findTopic(all)
 	s := t.suggest(all)
+	s.leaveOutHarmless(t, all)
+	s.Patterns = append(s.Patterns, exceptions[:min(len(exceptions), maxPatterns)]...)
 	names := slices.Concat(s.Groups, fields)
 	for _, words := range all {
 		for i, w := range words {
@@ -64,9 +81,12 @@ func Suggest(lines []Line) Suggestion {
 		}
 	}
 	has := func(role string) bool { return s.BestNameForRole(role, names) != "" }
-	lacksType := func(pattern string) bool { return !strings.Contains(pattern, "<type>") }
+	lacksType := func(pattern string) bool {
+		return strings.Contains(pattern, "<op>") && !strings.Contains(pattern, "<type>")
+	}
 	hasTwoTimes := has("duration") || has("call") || has("return") || !slices.ContainsFunc(s.Patterns, lacksType)
 	s.LacksDurations = t == requests && !hasTwoTimes
+	s.NeedsTimes = t == locks && !has("time")
 	const timeOfLine = string(logprefix.LoggerTime)
 	areWholeRequests := t == requests && !s.LacksDurations && !slices.Contains(s.Groups, "type")
 	switch {
@@ -77,6 +97,55 @@ func Suggest(lines []Line) Suggestion {
 		s.Fields = map[string]string{"call": timeOfLine}
 	}
 	return s
+}
+
+func markCommonBeginning(all [][]word) {
+	isOther := func(words []word) bool { return lowerAt(words, 0) != lowerAt(all[0], 0) || lowerAt(words, 1) != ":" }
+	if len(all) < 2 || slices.ContainsFunc(all, isOther) {
+		return
+	}
+	for _, words := range all {
+		words[0].isOfAll = true
+	}
+}
+
+// leaveOutHarmless adds a pattern without groups for each sentence that only resembles those that matter. The command
+// would otherwise be refused for it.
+func (s *Suggestion) leaveOutHarmless(t topic, all [][]word) {
+	var coverage Coverage
+	var others [][]word
+	for _, words := range all {
+		v, ok := t.findVerb(words)
+		if !ok || !t.matters(words, v) || t.isAnnouncement(words, v, all) {
+			others = append(others, words)
+			continue
+		}
+		for _, w := range t.captureGroups(words, v) {
+			coverage.AddMatched(len(coverage.matched), textOf(words), []histories.Field{{Name: w.group, Value: histories.String(w.text)}})
+		}
+	}
+	usualWords := coverage.usualWords()
+	for _, words := range others {
+		v, hasVerb := t.findVerb(words)
+		sentence := textOf(words)
+		pattern := patternToLeaveOut(words)
+		switch {
+		case hasVerb && t.isAnnouncement(words, v, all):
+			pattern = formatPattern(words[:v.at+1]) + " "
+		case !coverage.mayMatter(t, sentence, words, usualWords) || (t == requests && coverage.mayMatter(t, sentence, words, nil)):
+			continue
+		}
+		if len(s.Groups) > 0 && len(s.Patterns) < 2*maxPatterns {
+			s.Patterns = xslices.AppendNew(s.Patterns, pattern)
+		}
+	}
+}
+
+// isAnnouncement reports whether a sentence such as "Setting x to 1" only precedes one that has the duration.
+func (t topic) isAnnouncement(words []word, v verb, all [][]word) bool {
+	hasDuration := func(words []word) bool { return slices.ContainsFunc(words, word.hasDuration) }
+	isProgressive := t == requests && strings.HasSuffix(words[v.at].lower, "ing") && !lexicon.MayBeFailure(textOf(words))
+	return isProgressive && !hasDuration(words) && slices.ContainsFunc(all, hasDuration)
 }
 
 // shapeOf is the same for sentences that differ only in their numbers.
@@ -101,7 +170,7 @@ func (t topic) suggest(all [][]word) (s Suggestion) {
 	s.Words = map[string]string{}
 	for _, words := range all {
 		v, ok := t.findVerb(words)
-		if !ok || !t.matters(words, v) {
+		if !ok || !t.matters(words, v) || t.isAnnouncement(words, v, all) {
 			continue
 		}
 		captured := t.captureGroups(words, v)
@@ -112,7 +181,7 @@ func (t topic) suggest(all [][]word) (s Suggestion) {
 		if !s.addPattern(pattern) {
 			continue
 		}
-		text := captured[v.at].text
+		text := xslices.Find(captured, func(w word) bool { return w.group == "op" || w.group == "event" }).text
 		if v.meaning != "" {
 			s.Functions[text] = v.meaning
 		}

@@ -31,6 +31,7 @@ var phrases = [...]map[string]string{
 		"written": "write", "writing": "write", "stored": "write", "saved": "write", "setting": "write",
 		"got": "read", "reading": "read", "fetched": "read", "loaded": "read", "saw": "read", "observed": "read",
 		"removed": "delete", "appended": "append",
+		"snapshot": "read", "audit": "read", "balances": "read",
 	},
 	locks: {
 		"no longer leader": "resigns", "gave up": "resigns", "giving up": "resigns", "releasing": "resigns", "failed to renew": "resigns",
@@ -42,7 +43,12 @@ var phrases = [...]map[string]string{
 // vagueEndings may be about a lock, but also about a connection or a request.
 const vagueEndings = "lost expired stopped shutdown exit exited killed crashed died"
 
-const summaryWords = "summary total totals operations ops requests"
+// isSummary reports whether a sentence counts requests, as "Done. 14 operations" and "done: 4 committed" do.
+func isSummary(words []word) bool {
+	hasCount := vocab.IsDigits(lowerAt(words, 2)) || (lowerAt(words, 3) == "=" && vocab.IsDigits(lowerAt(words, 4)))
+	hasHeading := isAmong(lowerAt(words, 0), "done finished") && isAmong(lowerAt(words, 1), ": .") && hasCount
+	return hasHeading || slices.ContainsFunc(words, func(w word) bool { return isAmong(w.lower, "summary total totals operations ops requests") })
+}
 
 // findVerb returns the verb of a sentence about a topic.
 func (t topic) findVerb(words []word) (v verb, ok bool) {
@@ -69,7 +75,8 @@ func (t topic) findVerb(words []word) (v verb, ok bool) {
 		}
 	}
 	if len(found) == 0 {
-		return v, false
+		hasBalances := t == requests && lowerAt(words, 1) == "balances" && !words[0].isData() // as in "SEED balances={a=5}"
+		return verb{0, 1, "read"}, hasBalances
 	}
 	// In "query SELECT k" and "lock x acquired", the first candidate is a noun.
 	rank := func(v verb) int {
@@ -93,7 +100,7 @@ func (t topic) knows(phrase string) bool {
 	isOneWord := !strings.Contains(phrase, " ")
 	switch t {
 	case requests:
-		return isOneWord && (vocab.RegisterFunction(phrase) != "" || vocab.SignOf(phrase) != 0 || isAmong(phrase, "append add"))
+		return isOneWord && (vocab.RegisterFunction(phrase) != "" || vocab.SignOf(phrase) != 0 || isAmong(phrase, "append add transfer transferred"))
 	case locks:
 		event := vocab.LockEvents[vocab.Fold(phrase)]
 		isChange := event != 0 && event != vocab.WorksAsLeader && !isAmong(phrase, "leader leading")
@@ -107,22 +114,18 @@ func (t topic) matters(words []word, v verb) bool {
 	has := func(list string) bool {
 		return slices.ContainsFunc(words, func(w word) bool { return isAmong(w.lower, list) })
 	}
-	text := ""
-	for _, w := range words {
-		text += w.spaces + w.text
-	}
+	text := textOf(words)
 	first := words[v.at].lower
 	switch t {
 	case requests:
 		isBeforeVerb := vocab.IsAboutLifecycle(lowerAt(words, 0)) && words[v.at].text != strings.ToUpper(first) && !slices.ContainsFunc(words, word.hasDuration)
 		isAboutSetup := vocab.IsAboutLifecycle(text) && isAmong(first, "load loaded store read reading setting") && !slices.ContainsFunc(words, word.hasDuration)
-		isSummary := has(summaryWords)
-		return !isSummary && (lexicon.MayBeFailure(text) || (!isBeforeVerb && !isAboutSetup))
+		return !isSummary(words) && (lexicon.MayBeFailure(text) || (!isBeforeVerb && !isAboutSetup))
 	case locks:
 		isAttempt := isAmong(first, "lock acquire") && (vocab.SaysNotHolding(text) || has("held not cannot could unable"))
 		isOnlyNoun := first == "lock" && v.length == 1 && v.at > 1 && !has("got took has holds won")
 		isAboutOthers := (has("new") && first == "leader") || (has("all") && isAmong(first, vagueEndings))
-		isDenied := isAmong(lowerAt(words, v.at-1), "not never already")
+		isDenied := isAmong(lowerAt(words, v.at-1), "not never already") || isAmong(words[0].lower, "no nobody")
 		return !isAttempt && !isOnlyNoun && !isAboutOthers && !isDenied
 	}
 	namesMessage := has(messageNouns) || slices.ContainsFunc(words[v.at:], word.isData) || vocab.StageOf(first) == vocab.FoundEmpty

@@ -19,6 +19,8 @@ type word struct {
 	spaces string
 	// group names the group that captures it, if any.
 	group string
+	// isOfAll is set for a word with which all sentences begin, such as the name of their logger.
+	isOfAll bool
 }
 
 const duration = `\d+(?:\.\d+)? ?(?:ns|[µu]s|ms|seconds?|secs?|s)\b`
@@ -91,7 +93,9 @@ func (w word) isPunctuation() bool {
 
 // isData reports whether a word is plainly a name or a value, which differs from line to line.
 func (w word) isData() bool {
-	return w.isQuoted() || w.text == secrets.Hidden || logprefix.HasDigit(w.text) || (len(w.text) > 1 && strings.ContainsAny(w.text, "/"))
+	isPath := len(w.text) > 1 && strings.Contains(w.text, "/")
+	isLettered := len(w.text) > 2 && w.text[len(w.text)-2] == '-' // as node-a is
+	return w.isQuoted() || w.text == secrets.Hidden || logprefix.HasDigit(w.text) || isPath || isLettered
 }
 
 // formatPattern returns the regular expression for some words.
@@ -130,4 +134,17 @@ func formatPattern(words []word) string {
 		pattern += quote + expression + quote
 	}
 	return pattern
+}
+
+// patternToLeaveOut returns a pattern without groups for the beginning of a sentence.
+func patternToLeaveOut(words []word) string {
+	const maxWords = 8
+	return formatPattern(words[:min(len(words), maxWords)])
+}
+
+func textOf(words []word) (text string) {
+	for _, w := range words {
+		text += w.spaces + w.text
+	}
+	return text
 }

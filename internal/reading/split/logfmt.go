@@ -123,7 +123,7 @@ func (s Splitter) splitLogfmt(t Text, text io.Reader, style logfmtStyle) (Summar
 			return t.errorAt(number, "expected pairs such as key=value; remove the line if it is no request")
 		}
 		if fields, err = parseLogfmt(line, fields); err != nil {
-			return t.errorAt(number, "expected logfmt: %v", err)
+			return t.errorAt(number, "expected logfmt: %v; --pattern reads lines of another form", err)
 		}
 		return s.Take(Record{Line: number, Fields: fields})
 	})

@@ -114,7 +114,7 @@ func (m match) overlapsGroup(from, to int) bool {
 	return false
 }
 
-var pairInSentence = regexp.MustCompile(`([\pL_@][\w.@-]*)=("(?:\\.|[^"\\])*"|[^\s,;)\]"]*)`)
+var pairInSentence = regexp.MustCompile(`([\pL_@][\w.@-]*)=("(?:\\.|[^"\\])*"|\{[^{}]*\}|[^\s,;)\]"]*)`)
 
 // appendPairs appends the pairs that the groups leave, and returns the text with spaces in their place.
 func (m match) appendPairs(fields []histories.Field) ([]histories.Field, string) {

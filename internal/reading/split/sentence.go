@@ -2,6 +2,7 @@ package split
 
 import (
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -72,7 +73,8 @@ func Sentences(t Text) (all []sentences.Line) {
 			records++
 			return nil
 		}
-		all = append(all, sentences.Line{Text: line.sentence, Fields: FieldNames([]Record{{Fields: prefixes.appendParts(line.others, line.prefix.Parts)}})})
+		fields := FieldNames([]Record{{Fields: prefixes.appendParts(line.others, line.prefix.Parts)}})
+		all = append(all, sentences.Line{Text: line.sentence, Fields: fields, IsException: exceptionLine.Match(text)})
 		return nil
 	})
 	if records > len(all) {
@@ -81,4 +83,7 @@ func Sentences(t Text) (all []sentences.Line) {
 	return all
 }
 
-var errEnoughLines = errors.New("enough lines")
+var (
+	errEnoughLines = errors.New("enough lines")
+	exceptionLine  = regexp.MustCompile(`^(?:Caused by: )?[\w.$]+(?:Exception|Error): +\S`)
+)

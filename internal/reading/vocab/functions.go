@@ -14,6 +14,8 @@ var (
 		userid item object entity document doc resource uri url name keyid`)
 	ValueWords = strings.Fields("value val balance amount data payload body content contents result counter")
 
+	// BalanceWords are the words for reading all balances of a bank.
+	BalanceWords = strings.Fields("audit snapshot balances")
 	// verbs has the functions of registers for the folded words of databases and HTTP.
 	verbs = indexByWord(map[string]string{
 		"read":   "select hget getdata getitem getobject find findone fetch load lookup query",

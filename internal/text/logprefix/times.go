@@ -46,6 +46,7 @@ var timeForms = sync.OnceValue(func() []timeForm {
 		form(weekday+monthGroup+` +(?P<day>\d\d?) `+clockGroup+`(?: `+anyZone+`)? (?P<year>\d{4})`, false), // date
 		form(monthGroup+` +(?P<day>\d\d?) `+clockGroup, true),
 		form(`(?P<day>\d\d?)[ /-]`+monthGroup+`[ /-](?P<year>\d{4})[ :]`+clockGroup+plainZone, false), // Redis and Apache
+		form(`(?P<minutes>\d\d?:\d\d\.\d+)`, false),                                                   // since the start
 		form(`(?P<text>\d+\.\d{6})`, true),
 		form(`(?P<text>1\d{9}(?:\.\d+|\d{3})?|\d+\.\d{3}s?)`, false),
 	}
@@ -108,6 +109,8 @@ func (t *Time) setPart(name, text string) {
 	switch name {
 	case "text":
 		t.Text = text
+	case "minutes":
+		t.Text = strings.Replace(text, ":", "m", 1) + "s"
 	case "year":
 		t.year, _ = strconv.Atoi(text)
 	case "month":

@@ -30,7 +30,7 @@ type Fact struct {
 var (
 	// Order is by default the order of the lines.
 	Order = Fact{"the time", "time", isTime}
-	// Duration is by default 0, so that a request takes effect at its one time.
+	// Duration is by default unknown, so a failure that depends on it is undecided.
 	Duration = Fact{"the duration", "duration", isDuration}
 	// Amount is by default 1.
 	Amount = Fact{"the amount", "value", cell.IsNumber}

@@ -36,6 +36,7 @@ type Layout struct {
 	filled            []string // fields that are filled in the sample
 	Unused            unusedZeros
 	ReturnsByFunction map[string]string        // Returns, by our names of the functions
+	HasTransfers      bool                     // some function is a transfer
 	Steps             bool                     // some function is an increment or a decrement
 	NumbersAreText    bool                     // 7 and "7" are the same value
 	Rewrites          bool                     // some function returns its old or new value
@@ -332,46 +333,6 @@ func (l *Layout) takeTimeOfLineAsReturn(s *Sample, kind string) {
 	if slices.ContainsFunc(s.Records, isAfterStart) {
 		l.Fields["return"] = stamp
 		l.Notes = append(l.Notes, "assumed that "+stamp+" is the end, since a line is logged after the response")
-	}
-}
-
-// addValueField gives the role value to a field, if only one fits. It takes precedence over another field with that role,
-// which then has what operations return.
-func (l *Layout) addValueField(names []string, fits func(name string) bool) {
-	fitting := vocab.FilterNames(names, fits)
-	if len(fitting) != 1 || l.IsRoleGiven("value") {
-		return
-	}
-	if len(l.Of["output"]) == 0 {
-		l.assignRole("output", l.Of["value"]...)
-	}
-	l.Of["value"] = append(fitting, l.Of["value"]...)
-}
-
-// findArguments notices increments, transfers and transactions, which have their arguments in fields of their own. Without a
-// cas, a field such as new_value has the sum that an increment returns.
-func (l *Layout) findArguments(s *Sample) {
-	used := map[string]bool{}
-	s.forEachRecord(l, func(_ *Columns, f string) {
-		l.Steps = l.Steps || vocab.SignOf(f) != 0
-		used[f] = true
-	})
-	l.Changed = l.Changed || l.Steps
-	if l.Steps && !used["cas"] && len(l.Of["new"]) > 0 && len(l.Of["output"]) == 0 && !l.IsRoleGiven("new") {
-		l.assignRole("output", slices.Concat(l.Of["new"], l.Of["value"])...)
-		l.Of["new"] = nil
-	}
-	free := vocab.FilterNames(s.Names, l.isFree)
-	if l.Steps || used["add"] || used["transfer"] {
-		l.addValueField(free, func(name string) bool { return vocab.IsCalled(name, "amount", "delta", "by") })
-	}
-	if used["txn"] {
-		l.addValueField(free, func(name string) bool { return s.anyValue(name, cell.MayBeSteps) })
-	}
-	for role, words := range map[string][]string{"expected": {"from", "src", "source"}, "new": {"to", "dst", "dest", "destination"}} {
-		if used["transfer"] && len(l.Of[role]) == 0 { // the accounts have the roles that from and to have in a cas
-			l.assignRole(role, vocab.FilterNames(free, func(name string) bool { return vocab.HasAnyWord(vocab.LastPart(name), words) })...)
-		}
 	}
 }
 

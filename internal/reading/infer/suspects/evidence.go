@@ -26,8 +26,7 @@ type Evidence struct {
 	Anonymous      bool // operations do not say whose they are
 	Indexed        bool // the file numbers its events
 
-	SuppliesAmount   bool // some increment has no amount
-	SuppliesDuration bool // each operation has only one time
+	SuppliesAmount bool // some increment has no amount
 
 	// FieldOfRole has the first field of each role.
 	FieldOfRole     map[string]string

@@ -34,9 +34,6 @@ func (ev *Evidence) findGaps(h *histories.History) (found []gap) {
 	if ev.SuppliesAmount {
 		found = append(found, gap{gaps.Amount, ev.refineAmount})
 	}
-	if ev.SuppliesDuration {
-		found = append(found, gap{gaps.Duration, refineDuration})
-	}
 	switch {
 	case len(h.Nodes) <= 1:
 		found = append(found, gap{gaps.Node, ev.refineNode})
@@ -57,6 +54,16 @@ func (ev *Evidence) suspectGap(g gap) suspect {
 		}
 		return suspicion{g.Name, ev.listedValues(idle.Name)[0].First, []mapping.Choice{c}}
 	}
+}
+
+// FieldsThatFit returns the unused fields whose values are of a fact's type.
+func (ev *Evidence) FieldsThatFit(fact gaps.Fact) (names []string) {
+	for _, idle := range ev.Idle {
+		if !idle.IsIgnored && fact.Fits(ev.filledValues(idle.Name)) && len(ev.filledValues(idle.Name)) > 1 {
+			names = append(names, idle.Name)
+		}
+	}
+	return names
 }
 
 // filledValues returns the values that the survey lists for a field, except the empty text.
@@ -123,12 +130,6 @@ func (ev *Evidence) refineToken(field string, c *mapping.Choice) bool {
 	c.Text += ", which --model fenced-lock checks"
 	c.MayNotFit = false
 	return ev.Survey.FieldUsage("acquire", field).All > 0 && !vocab.IsMeasurement(field)
-}
-
-// refineDuration offers a duration only to explain a failure, since longer operations allow more orders.
-func refineDuration(_ string, c *mapping.Choice) bool {
-	c.Support = mapping.Excuse
-	return true
 }
 
 // refineNode accepts a field of reads if the answer may depend on the node. Even if it does not, the node tells lag from

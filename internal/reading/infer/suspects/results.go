@@ -129,9 +129,9 @@ func (ev *Evidence) OnlyResultField() string {
 		if len(reads) == 0 || idle.IsIgnored || vocab.IsMeasurement(idle.Name) || ev.isInRequests(idle.Name) || slices.ContainsFunc(reads, func(c *survey.ValueCount) bool { return c.Results > 0 }) {
 			continue
 		}
-		isNamed := ev.Given.BestNameForRole("output", []string{idle.Name}) != ""
+		isNamed := ev.Given.BestNameForRole("output", []string{idle.Name}) != "" || (idle.hint == lexicon.Result && !ev.Explicit)
 		wasWritten := slices.ContainsFunc(reads, func(c *survey.ValueCount) bool { return !cell.IsFlag(c.Value) && ev.Survey.Written[c.Value] })
-		isState := ev.hasTransfers() && cell.IsMap(reads[0].Value) // the balances of a bank
+		isState := ev.hasTransfers() && (cell.IsMap(reads[0].Value) || vocab.IsCalled(idle.Name, vocab.BalanceWords...))
 		if isNamed || isState || (wasWritten && !ev.Explicit && !ev.isOfChanges(idle.Name) && !survey.FactTests[survey.ReadsHaveResults](ev.Survey, survey.Fact{})) {
 			found = append(found, idle.Name)
 		}
