@@ -144,6 +144,15 @@ func TestAnOldLeaderMayKeepItsRoleInALowerTerm(t *testing.T) {
 	})
 }
 
+func TestALineWithoutItsInstanceIsNoFurtherInstance(t *testing.T) {
+	t.Parallel()
+	const log = "ts_s,instance,host,event 1,a,a,acquired 2,,a,released 3,b,b,acquired 4,b,b,released 5,a,a,acquired"
+	checkLockCases(t, []lockCase{
+		{"an empty cell", log, "", exitUsage, "log.csv:3: expected the instance in the field instance"},
+		{"another field has it", log, "--field node=host", exitHolds, ""},
+	})
+}
+
 func TestLocksWithWholeRequests(t *testing.T) {
 	t.Parallel()
 	const timed = "ts_ms,latency_ms,client,op,token 10,2,a,acquire,5 100,2,a,release,5 "

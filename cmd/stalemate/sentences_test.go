@@ -64,6 +64,7 @@ func TestSuggestedPatternsReadRequests(t *testing.T) {
 		{"worker-1: set x=# (3ms)", "worker-2: get x=# (3ms)", "worker-2: get x not found (3ms)", "worker-1: set x=# failed: connection reset (3ms)"},
 		{`PUT /kv/x 200 "v#" 3ms`, `GET /kv/x 200 "v#" 3ms`, `GET /kv/x 404 "" 3ms`, `PUT /kv/x 504 "v#" 3ms`},
 		{"Wrote key x with value # on db1 in 3 ms", "Read key x from db2, got # in 3 ms", "Read key x from db2, got null in 3 ms", "Timeout writing key x with value # after 3 ms"},
+		{"client A wrote # to x in 3ms", "client B read x and got # in 3ms", "client B read x and got nil in 3ms", "client A tried to write # to x but timed out after 3ms"},
 		{"put(x, #) => OK [3ms]", "get(x) => # [3ms]", "get(x) => None [3ms]", "put(x, #) => TimeoutError [3ms]"},
 		{"wrote # to x took=3ms", "read # from x took=3ms", "read nil from x took=3ms", "write # to x timed out took=3ms"},
 		{"write key=x value=# in 0.003s with password hunter", "read key=x returned # in 0.003s", "read key=x returned nothing in 0.003s", "write key=x value=# failed in 0.003s"},
@@ -146,6 +147,8 @@ func TestSuggestedPatternsReadLocks(t *testing.T) {
 		{"[@] I am now the leader", "[@] new leader is app-1", "[@] I am no longer the leader"},
 		{"@: Lock 'orders' acquired", "@: Failed to acquire lock 'orders'", "@: Lock 'orders' released"},
 		{"lock orders granted to @", "lock orders is held, @ must wait", "lock orders released by @"},
+		{"@ won the election", "@ granted vote to app-1", "@ lost contact with quorum, stepping down"},
+		{"@ is now leader", "@ lost heartbeat from leader", "@ stepped down"},
 		{"[@] became leader", "[@] starting election", "[@] lost leadership, stepping down"},
 	} {
 		first := strings.NewReplacer("@", "app-1").Replace

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -35,7 +36,10 @@ var balanceInText = regexp.MustCompile(`([\pL\d_-]+)['"]? ?[=:] ?(-?[\d.]+)`)
 // one field for each account.
 func (f *file) balancesOf(output histories.Value) histories.Value {
 	var balances []histories.Pair
-	text, _ := output.AsString()
+	text, isText := output.AsString()
+	if !isText && strings.Contains(output.String(), "=") { // Java's {a=1, b=2} is also valid EDN
+		text = output.String()
+	}
 	for _, found := range balanceInText.FindAllStringSubmatch(text, -1) {
 		balances = append(balances, entry(found[1], cell.Parse(found[2])))
 	}

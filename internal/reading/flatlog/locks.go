@@ -22,6 +22,9 @@ func (g *flatLog) translateLocks() error {
 			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME (candidates: %s)",
 			len(trace.instances), vocab.ListFirstNames(vocab.FilterNames(g.names, g.isFree)))
 	}
+	if err := g.checkInstancesAreNamed(trace); err != nil {
+		return err
+	}
 	if err := g.askAboutLocks(trace); err != nil {
 		return err
 	}
@@ -47,6 +50,21 @@ func (g *flatLog) translateLocks() error {
 	g.RecordMapping.Fields = map[string]string{"time": g.times[0]}
 	g.AreEvents = true
 	return nil
+}
+
+// checkInstancesAreNamed refuses a file in which only some changes name their instance. The name of the file would
+// otherwise stand for a further instance.
+func (g *flatLog) checkInstancesAreNamed(trace lockTrace) error {
+	hasNames := map[string]bool{}
+	for _, c := range trace.changes {
+		hasNames[c.File] = hasNames[c.File] || c.instance != c.File
+	}
+	i := slices.IndexFunc(trace.changes, func(c lockChange) bool { return c.instance == c.File && hasNames[c.File] })
+	if i < 0 {
+		return nil
+	}
+	return trace.changes[i].errorf("expected the instance in the field %s, as in other lines; if another field has it in all lines, set --field node=NAME (candidates: %s)",
+		strings.Join(g.fieldsOf(g.instanceRole()), " or "), vocab.ListFirstNames(vocab.FilterNames(g.names, g.isFree)))
 }
 
 var infoType = textField("type", "info")

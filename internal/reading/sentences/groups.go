@@ -15,7 +15,7 @@ import (
 
 const (
 	messageNouns = "job task message msg event order item record id"
-	fillers      = "a an the of to into under for from on at by via with in as is was has been now and after took successfully returned returns ok done success succeeded acked request got gave result completed finished ended tried attempted " + callWords
+	fillers      = "a an the of to into under for from on at by via with in as is was has been now and but then after took successfully returned returns ok done success succeeded acked request got gave result completed finished ended tried attempted " + callWords
 )
 
 // labels has the words that say what the next one is, by the group for that.
@@ -290,7 +290,7 @@ func (s *sentence) isAssignment(at int) bool {
 	isFieldName := len(s.words[at].text) > 1 && slices.ContainsFunc(mapping.AllRoles(), func(role string) bool { return vocab.IsCalled(s.words[at].text, vocab.Roles[role]...) })
 	followsVerb := len(s.free(s.verb, at)) == 0 && !slices.ContainsFunc(s.words[s.verb:at], func(w word) bool { return w.text == "=" })
 	hasValuePair := at+4 < len(s.words) && s.words[at+4].text == "=" && vocab.IsCalled(s.words[at+3].text, vocab.Roles["value"]...)
-	hasKeys := !strings.HasPrefix(s.words[s.verb].lower, "transfer")
+	hasKeys := !strings.HasPrefix(s.words[s.verb].lower, "transfer") && s.words[at].lower != "balances"
 	return hasKeys && at > s.verb && lowerAt(s.words, at+1) == "=" && followsVerb && !isFieldName && !hasValuePair
 }
 

@@ -43,6 +43,9 @@ var phrases = [...]map[string]string{
 // vagueEndings may be about a lock, but also about a connection or a request.
 const vagueEndings = "lost expired stopped shutdown exit exited killed crashed died"
 
+// otherObjects are granted or lost in an election without any change of its leader.
+const otherObjects = "vote votes pre-vote prevote heartbeat heartbeats connection contact"
+
 // isSummary reports whether a sentence counts requests, as "Done. 14 operations" and "done: 4 committed" do.
 func isSummary(words []word) bool {
 	hasCount := vocab.IsDigits(lowerAt(words, 2)) || (lowerAt(words, 3) == "=" && vocab.IsDigits(lowerAt(words, 4)))
@@ -126,7 +129,9 @@ func (t topic) matters(words []word, v verb) bool {
 		isOnlyNoun := first == "lock" && v.length == 1 && v.at > 1 && !has("got took has holds won")
 		isAboutOthers := (has("new") && first == "leader") || (has("all") && isAmong(first, vagueEndings))
 		isDenied := isAmong(lowerAt(words, v.at-1), "not never already") || isAmong(words[0].lower, "no nobody")
-		return !isAttempt && !isOnlyNoun && !isAboutOthers && !isDenied
+		hasOtherObject := isAmong(lowerAt(words, v.at+v.length), otherObjects) || isAmong(lowerAt(words, v.at-1), otherObjects)
+		isAboutProtocol := hasOtherObject && v.length == 1 && isAmong(first, "granted won "+vagueEndings)
+		return !isAttempt && !isOnlyNoun && !isAboutOthers && !isDenied && !isAboutProtocol
 	}
 	namesMessage := has(messageNouns) || slices.ContainsFunc(words[v.at:], word.isData) || vocab.StageOf(first) == vocab.FoundEmpty
 	isAboutProgram := vocab.IsAboutLifecycle(text) && !has(messageNouns)
