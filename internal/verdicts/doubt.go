@@ -35,6 +35,17 @@ func (v *Verdict) Doubt(code Code, text string) {
 	v.HistoryResult.Doubt(code, text)
 }
 
+// DoubtAboveAll is like Doubt, and also replaces any other reason why the promise is undecided.
+func (v *Verdict) DoubtAboveAll(code Code, text string) {
+	v.Doubt(code, text)
+	for _, part := range v.Parts() {
+		if part.Kept == Undecided {
+			part.replaceReason(text)
+			part.Doubts = []Note{{Code: code, Text: text}}
+		}
+	}
+}
+
 // IsInDoubt reports whether the history shows less than it seems to, so that nothing may pass. See Doubt.
 func (v *PathResult) IsInDoubt() bool {
 	return v.Levels[None] == Undecided // every history keeps that level, so only a doubt makes it undecided

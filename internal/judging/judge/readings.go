@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -32,7 +33,13 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		o.Check.Default = reading.Initial
 		return Judge(ctx, s, o)
 	}
+	start := time.Now()
 	r := judgeReading(formats.Reading{History: read.History, Initial: o.Check.Default, Notes: read.Notes})
+	if r.Answer() == verdicts.Violated {
+		if unproven, isUnproven := judgeDoubt(ctx, s, read, o, time.Since(start)); isUnproven {
+			return unproven
+		}
+	}
 	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
 	agreement, err := read.Confirm(r.answerAndClass(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
 		other := judgeReading(formats.Reading{History: h, Initial: initial})
@@ -49,9 +56,6 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		return Failed(s.Name, errReadingsUnchecked)
 	default: // the verdict already says that it is undecided, and why
 		r.Remark(readingsUncheckedText)
-	}
-	if agreement.Unproven != nil {
-		r = judgeReading(*agreement.Unproven)
 	}
 	if r.Err != nil && read.FunctionAdvice != "" && o.Check.Model == (checker.Model{}) {
 		return Failed(s.Name, fmt.Errorf("%w; %s", r.Err, read.FunctionAdvice))
@@ -92,6 +96,32 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Verdict.RoutineInput = append(r.Verdict.RoutineInput, agreement.Note)
 	}
 	return r
+}
+
+// judgeDoubt returns the result for a failing history whose times may not prove the failure. With hardly any order to
+// go by, a search could take very long, and could at best end in undecided. So it gets about as long as the first check.
+func judgeDoubt(ctx context.Context, s Subject, read formats.Result, o Options, firstCheck time.Duration) (r Result, isUnproven bool) {
+	doubt, err := read.ReadDoubt()
+	if err != nil {
+		return Failed(s.Name, err), true
+	}
+	if doubt == nil {
+		return r, false
+	}
+	s.History = doubt.History
+	s.Input = doubt.Notes
+	o.Check.Default = doubt.Initial
+	o.Check.Timeout = firstCheck + 2*time.Second
+	r = Judge(ctx, s, o)
+	if r.Err != nil || r.Answer() == verdicts.Violated {
+		return r, r.Err != nil
+	}
+	r.Verdict.DoubtAboveAll(histories.CodeInconclusiveLog, doubt.Text)
+	r.applyRequirements(ctx)
+	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
+		return !slices.Contains(read.RoutineNotes, note) || slices.Contains(read.Summary, note)
+	})
+	return r, true
 }
 
 // answerAndClass returns the part of the result that is compared between readings.

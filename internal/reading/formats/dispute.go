@@ -2,7 +2,6 @@ package formats
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -40,26 +39,4 @@ func (s *readingSearch) compareClasses(q *mapping.Question, c mapping.Choice, pa
 	case s.class == verdicts.ClassDivergent && other.class == verdicts.ClassOrderedLag:
 		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifOther, ifFirst), other.reading, first}
 	}
-}
-
-// tryDoubts returns a reading in which a history does not fail, if a doubt has one.
-func (s *readingSearch) tryDoubts() (*Reading, error) {
-	for _, q := range s.first.Questions {
-		if !q.IsDoubt() || s.answer != fails {
-			continue
-		}
-		other := branch{chosen: q.Choices[1].Mapping}
-		answer, err := s.tryBranch(&other, q.Choices[1])
-		if err != nil {
-			return nil, err
-		}
-		if answer == fails || other.reading.History == nil {
-			continue
-		}
-		text := fmt.Sprintf("the history fails if %s (%s), but %s", q.Choices[0].Text, q.Choices[0].FormatFlags(), q.Text)
-		h := other.reading.History
-		h.Notes = slices.Insert(h.Notes, 0, histories.Note{Code: histories.CodeInconclusiveLog, Text: text})
-		return &other.reading, nil
-	}
-	return nil, nil
 }

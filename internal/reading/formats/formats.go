@@ -38,10 +38,10 @@ func Events(o convert.Options, s split.Source, judge Judge, take func(*histories
 		return convert.Events(o, s, nil, take)
 	}
 	confirm := func(got convert.Result) (bool, error) {
-		agreement, err := Result{got}.ConfirmWith(judge)
-		if agreement.Unproven != nil { // a converted file cannot say that its times are in doubt
-			err = &histories.InputError{File: s.Name, Message: agreement.Unproven.History.Notes[0].Text, Code: histories.CodeDoubtful}
+		if err := (Result{got}).refuseIfUnproven(s.Name, judge); err != nil {
+			return false, err
 		}
+		agreement, err := Result{got}.ConfirmWith(judge)
 		return agreement.Note != "", err
 	}
 	return convert.Events(o, s, confirm, take)

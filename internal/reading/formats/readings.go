@@ -34,18 +34,12 @@ type Agreement struct {
 	Assumptions []string
 	// Dispute is nil unless some of the readings lag and others are divergent.
 	Dispute *Dispute
-	// Unproven is nil unless a failure may be due to how the history was recorded. It is then the reading that does not
-	// fail, with a warning that makes it undecided.
-	Unproven *Reading
 }
 
 // Confirm checks the other readings. first is the answer for r.History. If a supported reading gives
 // another answer, the error names the flags which select a reading.
 func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 	search := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: 1, agreed: 1}
-	if unproven, err := search.tryDoubts(); unproven != nil || err != nil {
-		return Agreement{Unproven: unproven}, err
-	}
 	queue := []branch{{questions: r.Questions}}
 	for i := 0; i < len(queue); i++ {
 		more, err := search.tryOtherChoices(queue[i])
