@@ -65,6 +65,7 @@ func TestSuggestedPatternsReadRequests(t *testing.T) {
 		{`PUT /kv/x 200 "v#" 3ms`, `GET /kv/x 200 "v#" 3ms`, `GET /kv/x 404 "" 3ms`, `PUT /kv/x 504 "v#" 3ms`},
 		{"Wrote key x with value # on db1 in 3 ms", "Read key x from db2, got # in 3 ms", "Read key x from db2, got null in 3 ms", "Timeout writing key x with value # after 3 ms"},
 		{"client A wrote # to x in 3ms", "client B read x and got # in 3ms", "client B read x and got nil in 3ms", "client A tried to write # to x but timed out after 3ms"},
+		{"writer-1: set x to # (3ms)", "auditor: read # from x (3ms)", "auditor: read nil from x (3ms)", "writer-1: set x to # timed out (3ms)"},
 		{"put(x, #) => OK [3ms]", "get(x) => # [3ms]", "get(x) => None [3ms]", "put(x, #) => TimeoutError [3ms]"},
 		{"wrote # to x took=3ms", "read # from x took=3ms", "read nil from x took=3ms", "write # to x timed out took=3ms"},
 		{"write key=x value=# in 0.003s with password hunter", "read key=x returned # in 0.003s", "read key=x returned nothing in 0.003s", "write key=x value=# failed in 0.003s"},

@@ -70,6 +70,9 @@ func Suggest(lines []Line) Suggestion {
 	markCommonBeginning(all)
 	t := findTopic(all)
 	s := t.suggest(all)
+	if t == requests {
+		s.dropClientUnlessInAll()
+	}
 	s.leaveOutHarmless(t, all)
 	s.Patterns = append(s.Patterns, exceptions[:min(len(exceptions), maxPatterns)]...)
 	names := slices.Concat(s.Groups, fields)
@@ -107,6 +110,18 @@ func markCommonBeginning(all [][]word) {
 	for _, words := range all {
 		words[0].isOfAll = true
 	}
+}
+
+// dropClientUnlessInAll takes the name from the group client if some patterns lack it, since all requests need one, or none.
+func (s *Suggestion) dropClientUnlessInAll() {
+	const client = "(?P<client>"
+	if !slices.ContainsFunc(s.Patterns, func(pattern string) bool { return !strings.Contains(pattern, client) }) {
+		return
+	}
+	for i := range s.Patterns {
+		s.Patterns[i] = strings.Replace(s.Patterns[i], client, "(?:", 1)
+	}
+	s.Groups = slices.DeleteFunc(s.Groups, func(group string) bool { return group == "client" })
 }
 
 // leaveOutHarmless adds a pattern without groups for each sentence that only resembles those that matter. The command
