@@ -114,8 +114,8 @@ var errNoInstances = fmt.Errorf("%w: it has no operations. To check it as an ele
 func validateElection(h *histories.History, o Options) error {
 	// To have one holder at a time is what it means for a lock to be linearizable.
 	isOfLock := o.Model == Mutex || o.Model == FencedLock
-	hasKeys := slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.IsOfInstance() && e.NamesKeyOrShard() })
-	isAboutLocks := isOfLock || hasKeys || h.ElectionTraits().IsOfLocks
+	hasKeys := slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return histories.IsOfInstance(&e) && histories.NamesKeyOrShard(&e) })
+	isAboutLocks := isOfLock || hasKeys || histories.TraitsOf(h).IsOfLocks
 	hasLevel := o.Promise != "" && o.Promise != None && !isAboutLocks
 	hasModel := o.Model != (Model{}) && !isOfLock
 	hasOptionAboutReads := hasModel || hasLevel || o.MaxStaleness > 0 || len(o.Paths) > 0
@@ -126,7 +126,7 @@ func validateElection(h *histories.History, o Options) error {
 	if i := slices.IndexFunc(h.Faults, func(e histories.Event) bool { return e.Time == histories.UnknownTime }); i >= 0 {
 		return fmt.Errorf("event %d has no time, which each event of an election needs", h.Faults[i].Index)
 	}
-	lacksKey := func(e histories.Event) bool { return e.Key.IsNil() && e.IsOfInstance() }
+	lacksKey := func(e histories.Event) bool { return e.Key.IsNil() && histories.IsOfInstance(&e) }
 	if hasKeys && slices.ContainsFunc(h.Faults, lacksKey) {
 		return errors.New("the election has several locks or shards, so each of its events needs the field key")
 	}

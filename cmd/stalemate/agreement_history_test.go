@@ -38,6 +38,7 @@ type plainEvent struct {
 	Value                                  json.RawMessage
 	Version                                *int64
 	End, Complete, Uncertain               bool
+	MayDie                                 bool `json:"may_die"`
 }
 
 // elements returns the event's value as a list. It is empty if the value is no list.
@@ -209,11 +210,19 @@ func (h *plainHistory) faults() (starts []plainEvent) {
 // leaderChanges counts how often another node became the leader of the cluster, a shard or a key.
 func (h *plainHistory) leaderChanges() (changes int) {
 	leaders := map[[2]plainValue]plainValue{}
+	isFree := map[[2]plainValue]bool{}
+	mayDie := false
 	for _, e := range h.events {
-		if e.F != "leads" {
+		scope := [2]plainValue{e.Key, e.Shard}
+		mayDie = mayDie || e.MayDie
+		if e.F == "resigns" && e.Node == leaders[scope] {
+			isFree[scope] = true
+		}
+		isReturn := mayDie && e.F == "claims" && isFree[scope] // of a holder that died without a trace
+		if e.F != "leads" && !isReturn {
 			continue
 		}
-		scope := [2]plainValue{e.Key, e.Shard}
+		isFree[scope] = false
 		if old := leaders[scope]; old != "" && old != e.Node {
 			changes++
 		}

@@ -89,7 +89,8 @@ func TestTheWordsOfServicesAreUnderstood(t *testing.T) {
 	)
 	for text, want := range map[string]int{
 		raft + "a  | 2026-03-02T10:00:03Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:04Z INFO became leader term=2;b  | 2026-03-02T10:00:09Z INFO stepping down": exitHolds,
-		raft + "b  | 2026-03-02T10:00:04Z INFO became leader term=2;a  | 2026-03-02T10:00:08Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:09Z INFO stepping down": exitViolated,
+		raft + "b  | 2026-03-02T10:00:04Z INFO became leader term=2;a  | 2026-03-02T10:00:08Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:09Z INFO stepping down": exitUndecided,
+		raft + "b  | 2026-03-02T10:00:04Z INFO became leader term=1;a  | 2026-03-02T10:00:08Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:09Z INFO stepping down": exitViolated,
 
 		jobs + "2,job_failed,1;3,job_started,1;4,job_completed,1":                   exitHolds,
 		jobs + "2,retry_scheduled,1;3,job_started,1;4,job_completed,1":              exitHolds,

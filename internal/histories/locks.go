@@ -34,8 +34,8 @@ type ElectionTraits struct {
 	IsOfLocks, InstancesMayDie bool
 }
 
-// ElectionTraits returns the traits of an election.
-func (h *History) ElectionTraits() (traits ElectionTraits) {
+// TraitsOf returns the traits of an election.
+func TraitsOf(h *History) (traits ElectionTraits) {
 	for i := range h.Faults {
 		if e := &h.Faults[i]; e.F == fMembers {
 			traits.IsOfLocks = traits.IsOfLocks || e.extraField(FieldLocks) == Bool(true)
@@ -46,13 +46,13 @@ func (h *History) ElectionTraits() (traits ElectionTraits) {
 }
 
 // IsOfInstance reports whether an event is "leads", "claims", "resigns" or "works".
-func (e *Event) IsOfInstance() bool {
+func IsOfInstance(e *Event) bool {
 	_, reportsRole := roleReportKinds[e.F]
 	return reportsRole || e.F == fWorks
 }
 
 // NamesKeyOrShard reports whether an event is about only one key or shard.
-func (e *Event) NamesKeyOrShard() bool { return !e.Key.IsNil() || !e.extraField(fieldShard).IsNil() }
+func NamesKeyOrShard(e *Event) bool { return !e.Key.IsNil() || !e.extraField(fieldShard).IsNil() }
 
 // Grant has the conditions under which an instance got or kept a lock, or the lead.
 type Grant struct {
@@ -65,8 +65,8 @@ type Grant struct {
 	Waited int64
 }
 
-// Grant returns what an event "leads" or "claims" says about its grant.
-func (e *Event) Grant() (g Grant) {
+// GrantOf returns what an event "leads" or "claims" says about its grant.
+func GrantOf(e *Event) (g Grant) {
 	for _, f := range e.Extra {
 		n, isInteger := integer(f.Value)
 		if !isInteger {
@@ -88,7 +88,7 @@ func (e *Event) Grant() (g Grant) {
 }
 
 // PlaceInLog returns a text such as "line 4" or "a.log:4", or "" if the event was not converted from a log.
-func (e *Event) PlaceInLog() string {
+func PlaceInLog(e *Event) string {
 	line, hasLine := integer(e.extraField(FieldLogLine))
 	if !hasLine {
 		return ""

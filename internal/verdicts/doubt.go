@@ -35,8 +35,8 @@ func (v *Verdict) Doubt(code Code, text string) {
 	v.HistoryResult.Doubt(code, text)
 }
 
-// DoubtAboveAll is like Doubt, and also replaces any other reason why the promise is undecided.
-func (v *Verdict) DoubtAboveAll(code Code, text string) {
+// DoubtAboveAll is like Verdict.Doubt, and also replaces any other reason why the promise is undecided.
+func DoubtAboveAll(v *Verdict, code Code, text string) {
 	v.Doubt(code, text)
 	for _, part := range v.Parts() {
 		if part.Kept == Undecided {

@@ -38,7 +38,7 @@ func collectContests(h *histories.History, reports []histories.RoleReport, hasRe
 		var e instanceEvent
 		switch {
 		case len(reports) > 0 && reports[0].At.Position == position:
-			e = eventOfReport(&reports[0], source.Grant(), hasResignations)
+			e = eventOfReport(&reports[0], histories.GrantOf(source), hasResignations)
 			reports = reports[1:]
 		case len(work) > 0 && work[0].At.Position == position:
 			e = instanceEvent{node: work[0].Node, kind: workEvent, at: work[0].At, token: work[0].Token}

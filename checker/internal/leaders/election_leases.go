@@ -142,7 +142,7 @@ func (t *leaseTracker) remove(h *holding) {
 
 // grant begins or renews a holding, and returns the event with what it has learned.
 func (t *leaseTracker) grant(e instanceEvent) instanceEvent {
-	grant := e.source.Grant()
+	grant := histories.GrantOf(e.source)
 	h := t.holders[e.node]
 	isRenewal := h != nil
 	if !isRenewal {

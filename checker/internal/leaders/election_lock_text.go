@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
@@ -66,7 +67,7 @@ func (s instanceEvent) grantClause(lock string) string {
 	if token, hasToken := s.token.Get(); hasToken {
 		clause += fmt.Sprintf(" with token %d", token)
 	}
-	if lease := s.source.Grant().Lease; lease > 0 {
+	if lease := histories.GrantOf(s.source).Lease; lease > 0 {
 		clause += ", for " + verdicts.OverlapLength(words.MS(lease))
 	}
 	return clause
@@ -93,7 +94,7 @@ func (s instanceEvent) inPlace() string {
 	if s.source == nil {
 		return ""
 	}
-	return verdicts.InPlace(s.source.PlaceInLog())
+	return verdicts.InPlace(histories.PlaceInLog(s.source))
 }
 
 // takeoverClause says who took over what.

@@ -75,7 +75,7 @@ type electionContext struct {
 // MeasureElection measures an election, whose events must have times. termsFence is as in electionContext.
 func MeasureElection(h *histories.History, termsFence bool) *MeasuredElection {
 	m := &MeasuredElection{Election: verdicts.Election{Instances: h.Instances()}}
-	x := electionContext{ElectionTraits: h.ElectionTraits(), clock: clockOf(h), historySpan: span{histories.OpenTime, 0}, termsFence: termsFence}
+	x := electionContext{ElectionTraits: histories.TraitsOf(h), clock: clockOf(h), historySpan: span{histories.OpenTime, 0}, termsFence: termsFence}
 	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
 		x.historySpan.from = min(x.historySpan.from, h.Faults[i].Time)

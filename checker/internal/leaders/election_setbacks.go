@@ -25,7 +25,7 @@ type numberedGrant struct {
 }
 
 func (g numberedGrant) forVerdict() verdicts.NumberedGrant {
-	return verdicts.NumberedGrant{Node: g.node, Number: g.number, AtMS: words.MS(g.recordedAt), Place: g.source.PlaceInLog()}
+	return verdicts.NumberedGrant{Node: g.node, Number: g.number, AtMS: words.MS(g.recordedAt), Place: histories.PlaceInLog(g.source)}
 }
 
 // findNumberedGrants returns the grants of one lock that have a token, or else a term, without those that only repeat

@@ -134,7 +134,7 @@ func (p tenurePair) fencingByTerms(x electionContext) verdicts.Fencing {
 func (s succession) isByHigherTerm() bool {
 	old, hasOld := s.old.term.Get()
 	next, hasNext := s.next.term.Get()
-	return hasOld && hasNext && old < next && s.old.source.Grant().Lease == 0
+	return hasOld && hasNext && old < next && histories.GrantOf(s.old.source).Lease == 0
 }
 
 // hasLowerSuccessor reports whether the later tenure has only lower tokens than the earlier one.

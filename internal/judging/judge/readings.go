@@ -116,7 +116,7 @@ func judgeDoubt(ctx context.Context, s Subject, read formats.Result, o Options, 
 	if r.Err != nil || r.Answer() == verdicts.Violated {
 		return r, r.Err != nil
 	}
-	r.Verdict.DoubtAboveAll(histories.CodeInconclusiveLog, doubt.Text)
+	verdicts.DoubtAboveAll(r.Verdict, histories.CodeInconclusiveLog, doubt.Text)
 	r.applyRequirements(ctx)
 	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
 		return !slices.Contains(read.RoutineNotes, note) || slices.Contains(read.Summary, note)
