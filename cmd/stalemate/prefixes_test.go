@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -74,6 +75,7 @@ var drillSyntaxes = []struct{ header, format, pattern string }{
 }
 
 func TestAPrefixChangesNoAnswer(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for seed := range uint64(300 + scale.Count(t, 3000)) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -134,6 +136,7 @@ func TestMergedFilesAndUnorderedLinesMayCrossNewYearAndMidnight(t *testing.T) {
 }
 
 func TestTheFirstRecordMayBeLong(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, syntax := range []struct {
 		header, format string
