@@ -88,9 +88,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 			r.Remark(assumption)
 		}
 	}
-	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
-		return !slices.Contains(read.RoutineNotes, note) || (r.Answer() != verdicts.Violated && slices.Contains(read.Summary, note))
-	})
+	r.markRoutineNotes(read)
 	if agreement.Note != "" {
 		r.Remark(agreement.Note)
 		r.Verdict.RoutineInput = append(r.Verdict.RoutineInput, agreement.Note)
@@ -118,10 +116,15 @@ func judgeDoubt(ctx context.Context, s Subject, read formats.Result, o Options, 
 	}
 	verdicts.DoubtAboveAll(r.Verdict, histories.CodeInconclusiveLog, doubt.Text)
 	r.applyRequirements(ctx)
-	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
-		return !slices.Contains(read.RoutineNotes, note) || slices.Contains(read.Summary, note)
-	})
+	r.markRoutineNotes(read)
 	return r, true
+}
+
+// markRoutineNotes lists the notes on the input that a short report may leave out.
+func (r *Result) markRoutineNotes(read formats.Result) {
+	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
+		return !slices.Contains(read.RoutineNotes, note) || (r.Answer() != verdicts.Violated && slices.Contains(read.Summary, note))
+	})
 }
 
 // answerAndClass returns the part of the result that is compared between readings.

@@ -39,7 +39,8 @@ func (f *file) nameFunction(v histories.Value) *namedFunction {
 	f.usedFunctions[name] = true
 	f.usedFunctions[meant] = true
 	named := &namedFunction{name: meant, word: wordForProofs(name, meant), bit: f.cols.Shapes.ReturnBit(meant)}
-	named.reportsFailure = meant != name && f.layout.Functions[name] == "" && lexicon.MayBeFailure(name) && len(lexicon.Words(name)) <= maxWordsOfPhrase
+	isInferred := meant != name && f.layout.Functions[name] == ""
+	named.reportsFailure = isInferred && lexicon.MayBeFailure(name) && len(lexicon.Words(name)) <= maxWordsOfPhrase
 	named.marker, named.markerProcess = vocab.MarkerOf(meant)
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these

@@ -132,8 +132,8 @@ func guessFunctionField(operations []split.Record, names []string) string {
 	})...)
 }
 
-// describe returns a text that lists the parts, with a command line for some files.
-func (p missingParts) describe(given mapping.Mapping, sources []split.Source) string {
+// checkCommand returns the command that checks some sources as one history.
+func checkCommand(sources []split.Source) string {
 	command := "stalemate check"
 	for _, s := range sources {
 		command += " " + shell.Word(cmp.Or(s.Argument, s.Name))
@@ -141,6 +141,12 @@ func (p missingParts) describe(given mapping.Mapping, sources []split.Source) st
 	if len(sources) > 1 {
 		command += " --merge"
 	}
+	return command
+}
+
+// describe returns a text that lists the parts, with a command line for some files.
+func (p missingParts) describe(given mapping.Mapping, sources []split.Source) string {
+	command := checkCommand(sources)
 	instruction := "Run"
 	if p.hasBlanks {
 		instruction = "Replace the words in capitals, and run"

@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/sentences"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
 const clientGoRecipe = "these lines are from the leader election of Kubernetes's client-go; set --mapping examples/logs/client-go.yaml" + inTheGuide
@@ -104,13 +102,7 @@ func (in *input) canBeReadWith(o Options, s sentences.Suggestion) bool {
 }
 
 func (in *input) describePatterns(o Options, s sentences.Suggestion) string {
-	command := "stalemate check"
-	for _, source := range in.sources {
-		command += " " + shell.Word(cmp.Or(source.Argument, source.Name))
-	}
-	if len(in.sources) > 1 {
-		command += " --merge"
-	}
+	command := checkCommand(in.sources)
 	return fmt.Sprintf("the lines are sentences, which need a --pattern to name their fields. These patterns are made from your lines. "+
 		"Check that the groups %s capture the right words, and that any pattern without a group leaves out only what does not matter. Then run:\n  %s %s", strings.Join(s.Groups, ", "), command, s.With(o.Mapping).FormatFlags())
 }

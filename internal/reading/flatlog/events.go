@@ -116,8 +116,8 @@ func (f *eventFields) join(records []split.Record) (joined []split.Record) {
 	return slices.DeleteFunc(joined, func(rec split.Record) bool { return rec.Fields == nil })
 }
 
-// withTimes returns the fields of an event, with those that place it in its joined line. The time of a request for a lock
-// is that of its invoke.
+// withTimes returns the fields of an event, with those that place it in its joined line. A request for a lock keeps
+// the time of its invoke.
 func (f *eventFields) withTimes(rec split.Record, meaning vocab.Meaning) []histories.Field {
 	fields := slices.DeleteFunc(slices.Clone(rec.Fields), func(field histories.Field) bool { return slices.Contains(f.counters, field.Name) })
 	switch {

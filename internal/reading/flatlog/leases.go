@@ -26,7 +26,7 @@ type leaseField struct {
 	name string
 	// isEnd is set if the values are the times at which leases end, and not their lengths.
 	isEnd bool
-	// unit is that of the field's numbers, and timeUnit that of the times of the lines.
+	// unit applies to the field's numbers, and timeUnit to the times of the lines.
 	unit, timeUnit time.Duration
 	// otherUnits has the further units that the numbers may have, if the file gives none.
 	otherUnits []time.Duration

@@ -75,7 +75,7 @@ func (g *flatLog) hasTimedRequests(word string) bool {
 	return len(g.times) > 1 && !g.hasReturnTime() && slices.ContainsFunc(g.lines, isRequest)
 }
 
-// replaceDurations puts the start of each request into the field of its time, and the end into that of its duration.
+// replaceDurations writes each request's start into the time field, and its end into the duration field.
 func (g *flatLog) replaceDurations() error {
 	stamp, duration := g.times[0], g.times[1]
 	timeUnit, hasTimeUnit := g.timeUnit()

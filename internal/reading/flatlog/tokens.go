@@ -21,7 +21,7 @@ type sequence struct {
 	numbers []int64
 	// steps counts the holdings that follow another one of their lock, and setbacks those whose number is not higher.
 	steps, setbacks int
-	// changes counts the releases whose number is not that of their holding.
+	// changes counts the releases that have another number than their grant.
 	changes int
 	// first has the first number of each instance. isPersonal is set if none ever has another.
 	first      map[string]int64

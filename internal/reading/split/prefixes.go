@@ -105,7 +105,7 @@ func appendWords(fields []histories.Field, words string, expectsMessage bool) []
 	return fields
 }
 
-// withPrefix returns the fields of a record, and then those of its prefix.
+// withPrefix returns a record's fields, followed by its prefix's fields.
 func withPrefix(fields, prefix []histories.Field) []histories.Field {
 	own := slices.Clip(fields)
 	fields = append(make([]histories.Field, 0, len(own)+len(prefix)), own...)
