@@ -21,7 +21,7 @@ unit: ## run the quick tests that need no server
 
 lint: lint-go lint-scripts lint-workflows ## run the linters
 
-bench: ## measure the speed of checks; BENCH="-only 'model bank'" measures some rows
+bench: ## measure the speed of checks; BENCH="-only ^bank" measures some rows
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
 	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./internal/forensics)
 

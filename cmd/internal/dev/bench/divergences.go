@@ -5,26 +5,26 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"math/rand/v2"
 )
 
-// divergingStore is some registers with versions on three nodes. One node goes back again and again, so the verdict
-// tells as many stories as it ever does.
+// divergingStore is some registers with versions on three nodes. In a broken history one node goes back again and
+// again, so the verdict tells as many stories as it ever does.
 type divergingStore struct{ keys int }
 
-func (s divergingStore) write(out *bufio.Writer, operations int) error {
-	const every, versionsBack = 5000, 20
-	random := rand.New(rand.NewPCG(3, 3))
+func (s divergingStore) write(out *bufio.Writer, of sample) error {
+	const versionsBack = 20
+	every := max(of.Size/200, 50)
+	random := of.newRandom()
 	versions := make([]int, s.keys)
-	for i := range operations {
+	for i := range of.Size {
 		key := random.IntN(s.keys)
 		node := random.IntN(3)
 		function := "read"
 		version := versions[key]
 		switch {
-		case i%every == 0 && version > versionsBack:
+		case of.Broken && i%every == 0 && version > 1:
 			node = 2
-			version -= versionsBack
+			version = max(1, version-versionsBack)
 		case version == 0 || random.IntN(2) == 0:
 			function = "write"
 			version++

@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"math/rand/v2"
 )
 
 // failoverStore is five registers whose leader changes again and again. Each old leader serves stale reads for a while.
@@ -19,10 +18,10 @@ type failoverStore struct {
 	polled bool
 }
 
-func (s failoverStore) write(out *bufio.Writer, operations int) error {
-	random := rand.New(rand.NewPCG(2, 2))
+func (s failoverStore) write(out *bufio.Writer, of sample) error {
+	random := of.newRandom()
 	var values, oldValues [5]int
-	for i := range operations {
+	for i := range of.Size {
 		now := int64(i) * 100e6
 		term := i / s.every
 		if i%s.every == 0 {

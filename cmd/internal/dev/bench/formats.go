@@ -3,211 +3,164 @@
 package main
 
 import (
-	"bufio"
-	"cmp"
-	"fmt"
-	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// fileFormat is a format in which one history of registers is saved. In line, $ and a letter stand
-// for a part of an event; see formatEvent.append.
-type fileFormat struct {
-	name, head, line, tail string
-	whole                  bool // a line is an operation
-	merged                 bool // each client has its own file
+// A format is a way to save a history. In line, each name in angle brackets stands for a part of a record.
+type format struct {
+	extension, head, line, separator, tail string
+	// hasOperations says that a line is a whole operation, and not an event.
+	hasOperations bool
+	// renameClient, if it is not nil, returns the client of each line.
+	renameClient func(client int) int
 }
 
-const ourLine = `{"index":$i,"time":$t,"process":$p,"type":"$y","f":"$f","key":$k,"value":$v}`
+const ourLine = `{"time":<time>,"process":<client>,"type":"<type>","f":"<f>"<key field>,"value":<value><version field>}`
 
-// spellings begins with our JSONL, with which the others are compared.
-var spellings = []fileFormat{
-	{name: "JSONL", line: ourLine},
-	{name: "JSON array", head: "[", line: "$," + ourLine, tail: "]"},
-	{name: "EDN", line: `{:index $i, :time $t, :process $p, :type :$y, :f :$f, :value [$k $e]}`},
-	{name: "text", line: "$p\t:$y\t:$f\t[$k $e]"},
-	{name: "JSONL with ISO times", line: `{"time":"$T","process":$p,"type":"$y","f":"$f","key":$k,"value":$v}`},
-	{name: "CSV of events", head: "time,process,type,f,key,value\n", line: "$t,$p,$y,$f,$k,$v"},
-	{name: "CSV of operations", head: "client,op,key,value,call,return\n", line: "$p,$f,$k,$v,$c,$t", whole: true},
-	{name: "porcupine's operations", head: "[", tail: "]", whole: true,
-		line: `$,{"ClientId":$p,"Input":{"Op":"$f","Key":$k,"Value":$w},"Call":$c,"Output":{"Value":$r},"Return":$t}`},
-	{name: "calls and returns with ids", line: `{"id":$c,"client_id":$p,"kind":"$Y","op":"$f","key":$k,"value":$v,"time_ns":$t,"status":"ok"}`},
-	{name: "JSONL, ten files merged", line: ourLine, merged: true},
-}
+var (
+	ourJSONL      = format{extension: ".jsonl", line: ourLine, tail: `{"end":true,"events":<count>}`}
+	jsonArray     = format{head: "[", line: ourLine, separator: ",", tail: "]"}
+	isoTimesJSONL = format{line: strings.Replace(ourLine, "<time>", `"<ISO time>"`, 1)}
+	spacedJSONL   = format{line: `{"time": <time>, "process": <client>, "type": "<type>", "f": "<f>", "key": "k<key>", "value": <value as text>}`}
+	jepsenEDN     = format{line: `{:time <time>, :process <client>, :type :<type>, :f :<f>, :value [<key> <value as EDN>]}`}
+	jepsenText    = format{line: "<client>\t:<type>\t:<f>\t[<key> <value as EDN>]"}
+	eventCSV      = format{head: "time,process,type,f,key,value\n", line: "<time>,<client>,<type>,<f>,<key>,<value>"}
 
-// formatEvent is an event, and the operation that it belongs to. The value 0 is none.
-type formatEvent struct {
-	index, time, call, client, key, value int64
-	write, done                           bool
-}
-
-func (h *formatEvent) append(text []byte, part byte, first bool) []byte {
-	value := func(has bool, none string) []byte {
-		if !has || h.value == 0 {
-			return append(text, none...)
-		}
-		return strconv.AppendInt(text, h.value, 10)
+	callsAndReturns = format{
+		line: `{"id":<call>,"client_id":<client>,"kind":"<call or return>","op":"<f>","key":<key>,"value":<value>,"time_ns":<time>,"status":"ok"}`,
 	}
-	either := func(b bool, yes, no string) []byte {
-		if b {
-			return append(text, yes...)
-		}
-		return append(text, no...)
+	scriptJSONL = format{
+		extension: ".jsonl", hasOperations: true,
+		line: `{"client": <client>, "op": "<f>"<key field>, "input": <input>, "output": <output><version field>, ` +
+			`"start_ns": <call>, "end_ns": <time>, "status": "<type>"}`,
 	}
-	switch part {
-	case ',':
-		return either(first, "", ",")
-	case 'y':
-		return either(h.done, "ok", "invoke")
-	case 'Y':
-		return either(h.done, "return", "call")
-	case 'f':
-		return either(h.write, "write", "read")
-	case 'T':
-		return time.Unix(1767225600, h.time).UTC().AppendFormat(text, time.RFC3339Nano)
-	case 'v':
-		return value(true, "null")
-	case 'e':
-		return value(true, "nil")
-	case 'w':
-		return value(h.write, "null")
-	case 'r':
-		return value(!h.write, "null")
+	scriptCSV = format{
+		extension: ".csv", hasOperations: true,
+		head: "client,op,key,value,start_ns,end_ns,status\n", line: "<client>,<f>,k<key>,<value>,<call>,<time>,<type>",
 	}
-	return strconv.AppendInt(text, [...]int64{h.index, h.time, h.call, h.client, h.key}[strings.IndexByte("itcpk", part)], 10)
+	prefixedJSONL = format{hasOperations: true, line: "[pod/tester-<client>/app] <ISO time> " + scriptJSONL.line}
+	logfmt        = format{
+		hasOperations: true,
+		line:          "level=INFO client=<client> op=<f> key=k<key> value=<value> start_ns=<call> end_ns=<time> status=<type>",
+	}
+	porcupineJSON = format{
+		hasOperations: true, head: "[", separator: ",", tail: "]",
+		line: `{"ClientId":<client>,"Input":{"Op":"<f>","Key":<key>,"Value":<input>},"Call":<call>,"Output":{"Value":<output>},"Return":<time>}`,
+	}
+)
+
+// A record is an event of a client, and the invoke of its operation, which may be the same event.
+type record struct {
+	event, invoke *histories.Event
+	client        int
 }
 
-const spellingClients = 10
-
-// newGenerator returns a generator of a linearizable history of 100 registers, or of one client's part.
-func (s fileFormat) newGenerator(client int) generator {
-	return func(out *bufio.Writer, operations int) error {
-		random := rand.New(rand.NewPCG(1, 1))
-		parts := strings.Split(s.line, "$")
-		var clients [spellingClients]formatEvent
-		var values [100]int64
-		out.WriteString(s.head)
-		for index, now, begun, first := int64(0), int64(0), int64(0), true; index < 2*int64(operations); {
-			c := random.IntN(len(clients))
-			h := &clients[c]
-			switch now += 5000 + random.Int64N(25_000); {
-			case h.call != 0 && !h.done:
-				h.done = true
-				if h.write {
-					values[h.key] = h.value
-				}
-				h.value = values[h.key]
-			case begun == int64(operations):
-				continue
-			default:
-				begun++
-				*h = (formatEvent{call: now, client: int64(c), key: random.Int64N(100), write: random.IntN(2) == 0})
-				if h.write {
-					h.value = begun
-				}
-			}
-			h.index = index
-			h.time = now
-			index++
-			if (s.whole && !h.done) || (s.merged && c != client) {
-				continue
-			}
-			text := append(out.AvailableBuffer(), parts[0]...)
-			for _, part := range parts[1:] {
-				text = append(h.append(text, part[0], first), part[1:]...)
-			}
-			out.Write(append(text, '\n')) // Flush tells of errors
-			first = false
-		}
-		_, err := out.WriteString(s.tail)
+// readRecords calls take for each event of a file in our format, all of whose events are those of clients.
+func readRecords(file string, take func(record)) error {
+	f, err := os.Open(file)
+	if err != nil {
 		return err
 	}
-}
-
-// saveHistory writes a history into a folder, and returns its check and its size.
-func (s fileFormat) saveHistory(binary, dir string, operations int) (check checkCommand, size int64, err error) {
-	var args []string
-	for client := 0; client == 0 || (s.merged && client < spellingClients); client++ {
-		name := filepath.Join(dir, fmt.Sprint("history", client))
-		if err := cmp.Or(os.MkdirAll(dir, 0o777), s.newGenerator(client).toFile(name, operations)); err != nil {
-			return check, 0, err
+	defer f.Close()
+	invokes := map[int]*histories.Event{}
+	_, err = histories.ReadEvents(f, histories.ReadOptions{}, func(e *histories.Event) error {
+		event := *e
+		client := e.Process.Client
+		if e.Type == histories.Invoke {
+			invokes[client] = &event
 		}
-		info, err := os.Stat(name)
-		if err != nil {
-			return check, 0, err
-		}
-		args = append(args, name)
-		size += info.Size()
-	}
-	if s.merged {
-		args = append(args, "--merge")
-	}
-	return checkCommand{binary: binary, args: args}, size, nil
-}
-
-// checkFormats measures one history in several formats. Each takes turns with our JSONL.
-func (b *bench) checkFormats(binary, dir string, formats []fileFormat) error {
-	if len(formats) == 0 {
+		take(record{event: &event, invoke: invokes[client], client: client})
 		return nil
-	}
-	t := table{format: "%-40s %10v %8v %8v %10v %8v %9v\n", head: []any{"format, stalemate check, median", "operations", "file MB", "CPU", "memory MB", "x CPU", "x memory"}}
-	ourDir := filepath.Join(dir, "ours")
-	otherDir := filepath.Join(dir, "other")
-	for _, operations := range b.sizes {
-		ours, ourSize, err := spellings[0].saveHistory(binary, ourDir, operations)
-		if err != nil {
-			return err
-		}
-		rounds := 5
-		if operations > 2e6 {
-			rounds = 1
-		}
-		var all []cost
-		for _, s := range formats {
-			other, size, err := s.saveHistory(binary, otherDir, operations)
-			if err != nil {
-				return err
-			}
-			base, c, err := inTurns(rounds, ours, other)
-			if err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
-			}
-			t.printRow(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, formatRatio(c.cpu, base.cpu), formatRatio(c.bytes, base.bytes))
-			all = append(all, base)
-			if os.RemoveAll(otherDir) != nil {
-				return fmt.Errorf("cannot remove %s", otherDir)
-			}
-		}
-		c := medianCost(all)
-		t.printRow(spellings[0].name, operations, ourSize>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, "", "")
-	}
-	return os.RemoveAll(ourDir)
+	})
+	return err
 }
 
-// medianCost returns the cost with the middle CPU time.
-func medianCost(costs []cost) cost {
-	return median.By(costs, func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
-}
-
-// inTurns measures two commands in turns, and returns the median cost of each.
-func inTurns(rounds int, first, second checkCommand) (ofFirst, ofSecond cost, err error) {
-	var costs [2][]cost
-	for range rounds {
-		for n, check := range []checkCommand{first, second} {
-			c, err := check.measure()
-			if err != nil {
-				return cost{}, cost{}, err
-			}
-			costs[n] = append(costs[n], c)
+// convert saves a file that is in our format. fileOf returns the path of the file to which a record belongs.
+func (f format) convert(file string, fileOf func(record) string) error {
+	pieces := strings.Split(strings.ReplaceAll(f.line, ">", "<"), "<") // literal text and names take turns
+	files := outputFiles{}
+	counts := map[string]int{}
+	err := readRecords(file, func(r record) {
+		if f.hasOperations && r.event.Type == histories.Invoke {
+			return
 		}
+		if f.renameClient != nil {
+			r.client = f.renameClient(r.client)
+		}
+		path := fileOf(r)
+		text := append(files[path], f.separator...)
+		if counts[path] == 0 {
+			text = []byte(f.head)
+		}
+		for n, piece := range pieces {
+			if n%2 == 1 {
+				piece = r.part(piece)
+			}
+			text = append(text, piece...)
+		}
+		files[path] = append(text, '\n')
+		counts[path]++
+	})
+	if err != nil {
+		return err
 	}
-	return medianCost(costs[0]), medianCost(costs[1]), nil
+	for path, count := range counts {
+		files[path] = append(files[path], strings.Replace(f.tail, "<count>", strconv.Itoa(count), 1)...)
+	}
+	return files.save()
 }
 
-func formatRatio[N ~int64](n, base N) string { return fmt.Sprintf("%.2f", float64(n)/float64(base)) }
+// part returns the text of a name in a format's line.
+func (r record) part(name string) string {
+	e := r.event
+	switch name {
+	case "time":
+		return strconv.FormatInt(e.Time, 10)
+	case "ISO time":
+		return logStart.Add(time.Duration(e.Time)).Format(time.RFC3339Nano)
+	case "call":
+		return strconv.FormatInt(r.invoke.Time, 10)
+	case "client":
+		return strconv.Itoa(r.client)
+	case "type":
+		return e.Type.String()
+	case "call or return":
+		return choose(e.Type == histories.Invoke, "call", "return")
+	case "f":
+		return e.F
+	case "key":
+		return toJSON(e.Key)
+	case "key field":
+		return choose(e.Key.IsNil(), "", `,"key":`+toJSON(e.Key))
+	case "version field":
+		return choose(e.Version == histories.Version{}, "", `,"version":`+e.Version.String())
+	case "value":
+		return toJSON(e.Value)
+	case "value as EDN":
+		return e.Value.EDN()
+	case "value as text":
+		return choose(e.Value.IsNil(), "null", `"value-`+toJSON(e.Value)+`"`)
+	case "input":
+		return toJSON(r.invoke.Value)
+	case "output":
+		return choose(e.Value == r.invoke.Value && e.F != "txn", "null", toJSON(e.Value))
+	}
+	panic("a format has the unknown name " + name)
+}
+
+func choose(condition bool, ifTrue, ifFalse string) string {
+	if condition {
+		return ifTrue
+	}
+	return ifFalse
+}
+
+func toJSON(v histories.Value) string {
+	text, _ := v.MarshalJSON() // it fails for no value that was read from JSON
+	return string(text)
+}

@@ -1,21 +1,24 @@
 //go:build unix
 
-// Command bench prints the tables of docs/results/speed.md: how fast each model is checked
-// beside porcupine, how fast the command checks a file, and what the tool itself adds to an
-// operation on a live system.
+// Command bench measures the checks for docs/results/speed.md, and prints the worst rows first.
 //
-//	go run ./cmd/internal/dev/bench [-only regexp] [-operations 10000] [-limit 5s] [-sizes 1000000] [-against PROGRAM]
+//	go run ./cmd/internal/dev/bench [-only regexp] [-size 100000] [-seed N] [-limit 10s] [-against PROGRAM] [-keep FOLDER]
 //
-// A row is named by its table (model, level, format, file or overhead) and its first column, as in
-// -only 'model bank|file .*spaces'.
+// A row is a workload in an interface, which either passes or fails, such as "bank / merged / fail". workloads.go lists
+// the workloads, and interfaces.go the interfaces. Each row is measured at two sizes, of which one is a tenth of the
+// other. A last table, which -only knows as "overhead", has what stalemate adds to an operation on a live system.
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,48 +27,73 @@ import (
 
 // bench is what to measure.
 type bench struct {
-	only       regexp.Regexp
-	operations int
-	limit      time.Duration
-	sizes      []int
-	against    string
+	only  regexp.Regexp
+	size  int
+	seed  uint64
+	limit time.Duration
+	// program is the command that is measured, and against another one with its flags.
+	program string
+	against []string
+	keep    string
 }
 
 func main() {
-	b := bench{sizes: []int{1e6, 1e7}}
-	flag.TextVar(&b.only, "only", regexp.MustCompile(""), "regular `expression` of the rows to measure")
-	flag.IntVar(&b.operations, "operations", 10_000, "length of the history of each model")
-	flag.DurationVar(&b.limit, "limit", 5*time.Second, "CPU time after which porcupine is stopped, if that is twice our own")
-	flag.Func("sizes", "lengths of the history that is read in each format (default 1000000,10000000)", func(text string) error {
-		b.sizes = nil
-		for size := range strings.SplitSeq(text, ",") {
-			n, err := strconv.Atoi(size)
-			if err != nil {
-				return err
-			}
-			b.sizes = append(b.sizes, n)
-		}
-		return nil
-	})
-	flag.StringVar(&b.against, "against", "", "another stalemate, such as a release, that takes turns with this one on each file")
+	runTaskIfChild()
+	var b bench
+	flag.TextVar(&b.only, "only", regexp.MustCompile(""), "regular `expression` of the rows to measure, such as '^bank.* / ours / fail'")
+	flag.IntVar(&b.size, "size", 100_000, "the larger number of operations, or of lines for logs of messages, locks and leaders")
+	flag.Uint64Var(&b.seed, "seed", 0, "seed of the inputs (default: a new one)")
+	flag.DurationVar(&b.limit, "limit", 10*time.Second, "CPU time after which a check is stopped")
+	against := flag.String("against", "", "another stalemate to measure on the same files, such as a release; flags of check may follow its name")
+	flag.StringVar(&b.keep, "keep", "", "`folder` in which to keep the inputs, for profiling")
 	flag.Parse()
+	b.against = strings.Fields(*against)
+	if b.seed == 0 {
+		b.seed = 1 + rand.Uint64N(1e6)
+	}
 	tool.ExitOnError("bench", b.run())
 }
 
 func (b *bench) run() error {
+	if b.size < 10*minSize {
+		return fmt.Errorf("-size must be at least %d", 10*minSize)
+	}
+	rows := slices.DeleteFunc(allRows(), func(r row) bool { return !b.only.MatchString(r.name()) })
+	wantsOverhead := b.only.MatchString("overhead")
+	if len(rows) == 0 && !wantsOverhead {
+		return errors.New("-only matches no row")
+	}
 	dir, err := os.MkdirTemp("", "stalemate-bench")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	// On Linux a command's peak memory is at least its parent's memory, so files come first.
-	if err := b.checkFiles(dir); err != nil {
-		return err
+	if len(rows) > 0 {
+		err = b.printRows(rows, dir)
 	}
-	if err := b.checkModels(); err != nil || !b.only.MatchString("overhead") {
+	if err != nil || !wantsOverhead {
 		return err
 	}
 	table, err := measureOverhead(dir, 20_000)
 	fmt.Print("\n", table)
 	return err
+}
+
+// printRows measures rows and prints their table. It is an error if an answer is wrong.
+func (b *bench) printRows(rows []row, dir string) error {
+	if err := b.buildProgram(dir); err != nil {
+		return err
+	}
+	fmt.Printf("%d rows with -size %d -seed %d\n", len(rows), b.size, b.seed)
+	measured, err := b.measureRows(rows, dir, os.Stderr)
+	if err != nil {
+		return err
+	}
+	fmt.Print("\n", measured)
+	return measured.errIfWrong()
+}
+
+func (b *bench) buildProgram(dir string) error {
+	b.program = filepath.Join(dir, "stalemate")
+	return tool.Run(exec.Command("go", "build", "-o", b.program, "github.com/stalemate-io/stalemate/cmd/stalemate"))
 }

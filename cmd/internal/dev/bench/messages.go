@@ -5,16 +5,7 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"math/rand/v2"
 )
-
-// logStore answers clients that send messages to logs and poll them, as in Jepsen's Kafka
-// workload. Every message is sent on its own, which gives the longest history. The zero
-// value delivers every message once and in order.
-type logStore struct {
-	// If lose is not 0, one in this many acknowledged messages is never delivered.
-	lose int
-}
 
 const (
 	producers = 10
@@ -23,7 +14,10 @@ const (
 	pollSize  = 10
 )
 
-func (s logStore) write(out *bufio.Writer, messages int) error {
+// writeLogHistory writes how clients send messages to logs and poll them, as in Jepsen's Kafka workload. Every message is
+// sent on its own, which gives the longest history. A broken history loses one acknowledged message in 1,000.
+func writeLogHistory(out *bufio.Writer, s sample) error {
+	messages := s.Size * pollSize / (pollSize + 1) // the other operations are polls
 	events := 0
 	event := func(client int, kind, f, format string, a ...any) {
 		fmt.Fprintf(out, `{"index":%d,"time":%d,"process":%d,"type":"%s","f":"%s","value":[["%[5]s"`, events, 1000*events, client, kind, f)
@@ -47,14 +41,14 @@ func (s logStore) write(out *bufio.Writer, messages int) error {
 		event(producers+consumer, "ok", "poll", ",{%s}", polled[min(1, len(polled)):])
 		behind[consumer] = 0
 	}
-	r := rand.New(rand.NewPCG(1, 1))
+	r := s.newRandom()
 	var open [producers]struct{ log, value int }
 	for sent, acknowledged := 0, 0; acknowledged < messages; {
 		client := r.IntN(producers)
 		switch m := &open[client]; {
 		case m.value > 0:
 			event(client, "ok", "send", ",%d,[%d,%d]", m.log, offsets[m.log], m.value)
-			if acknowledged++; s.lose == 0 || acknowledged%s.lose != 0 {
+			if acknowledged++; !s.Broken || acknowledged%1000 != 500 {
 				unread[m.log] = fmt.Appendf(unread[m.log], ",[%d,%d]", offsets[m.log], m.value)
 			}
 			offsets[m.log]++

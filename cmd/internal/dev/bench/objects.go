@@ -4,7 +4,6 @@ package main
 
 import (
 	"bufio"
-	"cmp"
 	"math/rand/v2"
 	"slices"
 
@@ -12,21 +11,27 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// store has objects of one model. Each operation takes effect at some moment while it is open.
+// store has objects of one model. Each operation takes effect at some moment while it is open. In a broken
+// history, one result near the end is wrong.
 type store struct {
 	model   checker.Model
 	clients int
-	keys    int  // 0 for a single object
-	values  int  // how many different ones registers hold; 0 if none repeats
-	unknown int  // percent of the outcomes
-	broken  bool // one result is wrong
-	wrongAt int  // after how many percent of the operations; 0 for 90
+	keys    int // 0 for a single object
+	values  int // how many different ones registers hold; 0 if none repeats
+	unknown int // percent of the outcomes
+	// returnsSums makes the additions to a counter return its new value.
+	returnsSums bool
+	// maxLag sends the reads of a bank or a counter to a replica that is up to this many changes behind.
+	maxLag int
+	// loseEvery makes a broken set lose one in this many additions, instead of giving one wrong result.
+	loseEvery int
 }
 
-func (s store) write(out *bufio.Writer, operations int) error {
+func (s store) write(out *bufio.Writer, of sample) error {
+	operations := of.Size
 	now := int64(0)
 	recorder := histories.NewRecorderAt(out, func() int64 { now += 1000; return now })
-	p := storeSimulation{store: s, r: rand.New(rand.NewPCG(1, 1)), objects: make([]object, max(1, s.keys))}
+	p := storeSimulation{store: s, sample: of, r: of.newRandom(), objects: make([]object, max(1, s.keys))}
 	clients := make([]client, s.clients)
 	for i := range clients {
 		clients[i].Client = recorder.Client()
@@ -36,7 +41,7 @@ func (s store) write(out *bufio.Writer, operations int) error {
 		case c.pending == nil && p.begun < operations:
 			p.begun++
 			open++
-			p.wrong = p.wrong || (s.broken && p.begun == operations*cmp.Or(s.wrongAt, 90)/100)
+			p.wrong = p.wrong || (s.loseEvery == 0 && of.isDefectAt(p.begun, operations))
 			c.key = p.r.IntN(len(p.objects))
 			c.event = histories.Event{}
 			if s.keys > 0 {
@@ -98,11 +103,14 @@ type object struct {
 // storeSimulation is the state of a simulated store while it generates a history.
 type storeSimulation struct {
 	store
+	sample
 	r       *rand.Rand
 	objects []object
 	begun   int
 	written int
 	wrong   bool // the next result that can be wrong is
+	// replica has the state that a lagging replica is in, and all later ones.
+	replica []object
 }
 
 func intValue(n int) histories.Value { return histories.Int(int64(n)) }
@@ -131,6 +139,8 @@ func (p *storeSimulation) nextValue() histories.Value {
 func (p *storeSimulation) randomRequest(c *client) (f string, v histories.Value) {
 	reads := p.r.IntN(2) == 0
 	cells := len(object{}.cells)
+	// A read of all elements is long, so a history has only 20 of them.
+	readsAll := p.begun%max(50, p.Size/20) == 0
 	switch {
 	case p.hasModel(checker.UniqueIDs):
 		return "generate", v
@@ -154,17 +164,17 @@ func (p *storeSimulation) randomRequest(c *client) (f string, v histories.Value)
 			}
 		}
 		return "txn", histories.List(steps...)
-	case p.hasModel(checker.Set) && p.r.IntN(50) > 0: // reads are long
+	case p.hasModel(checker.Set) && !readsAll:
 		return "add", p.nextValue()
-	case p.hasModel(checker.Coordination) && p.r.IntN(50) > 0:
+	case p.hasModel(checker.Coordination) && !readsAll:
 		return "create", mapOf(histories.String("name"), histories.String("n"+p.nextValue().String()))
 	case reads || p.hasModel(checker.Set, checker.Coordination):
 		return "read", v
 	case p.hasModel(checker.Counter):
-		return "add", intValue(1 + p.r.IntN(max(1, p.values)))
+		return choose(p.returnsSums, "add-and-get", "add"), intValue(1 + p.r.IntN(max(1, p.values)))
 	case p.hasModel(checker.Bank):
 		from := p.r.IntN(cells)
-		return "transfer", mapOf(histories.String("from"), intValue(from), histories.String("to"), intValue((from+1+p.r.IntN(cells-1))%cells), histories.String("amount"), intValue(1+p.r.IntN(5)))
+		return "transfer", mapOf(histories.String("from"), accountName(from), histories.String("to"), accountName((from+1+p.r.IntN(cells-1))%cells), histories.String("amount"), intValue(1+p.r.IntN(5)))
 	case p.hasModel(checker.KeyValue) && p.r.IntN(3) > 0:
 		return "append", histories.String(p.nextValue().String() + ";")
 	case p.hasModel(checker.KeyValue):
@@ -187,10 +197,14 @@ func mapOf(all ...histories.Value) histories.Value {
 // opening is what each account has at first.
 const opening = 1_000_000
 
+func accountName(number int) histories.Value { return histories.String(string(rune('a' + number))) }
+
+func accountNumber(name histories.Value) int { return int(asText(name)[0] - 'a') }
+
 func (o *object) balancesValue(extra int) histories.Value {
 	var all []histories.Value
 	for account, gained := range o.cells {
-		all = append(all, intValue(account), intValue(opening+gained+extra))
+		all = append(all, accountName(account), intValue(opening+gained+extra))
 		extra = 0
 	}
 	return mapOf(all...)
@@ -200,9 +214,12 @@ func (o *object) balancesValue(extra int) histories.Value {
 func (p *storeSimulation) applyRequest(c *client, o *object) {
 	e := &c.event
 	parts, _ := e.Value.Elements()
+	if p.maxLag > 0 && (e.F != "read" || p.replica == nil) {
+		p.replica = append(p.replica, *o)
+	}
 	switch e.F {
 	case "read":
-		e.Value = p.read(o)
+		e.Value = p.read(p.stateToRead(o))
 	case "write":
 		o.value = e.Value
 		o.count++
@@ -218,7 +235,13 @@ func (p *storeSimulation) applyRequest(c *client, o *object) {
 		o.value = histories.String(before + more)
 	case "add", "enqueue":
 		o.count += asInt(e.Value)
-		o.elements = append(o.elements, e.Value)
+		isLost := p.Broken && p.loseEvery > 0 && p.r.IntN(p.loseEvery) == 0
+		if !isLost {
+			o.elements = append(o.elements, e.Value)
+		}
+	case "add-and-get":
+		o.count += asInt(e.Value)
+		e.Value = intValue(o.count)
 	case "create":
 		pairs, _ := e.Value.Pairs()
 		o.elements = append(o.elements, pairs[0].Value)
@@ -237,14 +260,24 @@ func (p *storeSimulation) applyRequest(c *client, o *object) {
 		e.Value = p.nextFencingToken(o)
 	case "transfer":
 		pairs, _ := e.Value.Pairs() // amount, from, to
-		o.cells[asInt(pairs[1].Value)] -= asInt(pairs[0].Value)
-		o.cells[asInt(pairs[2].Value)] += asInt(pairs[0].Value)
+		o.cells[accountNumber(pairs[1].Value)] -= asInt(pairs[0].Value)
+		o.cells[accountNumber(pairs[2].Value)] += asInt(pairs[0].Value)
 	case "txn":
 		e.Value = p.applyTransaction(o, parts)
 	}
 	if p.hasModel(checker.VersionedRegister, checker.Leadership) {
 		e.Version = histories.At(int64(o.count))
 	}
+}
+
+// stateToRead lets the replica apply some changes, and returns its state. Without lag, it returns the current state.
+func (p *storeSimulation) stateToRead(current *object) *object {
+	if p.maxLag == 0 {
+		return current
+	}
+	lag := 1 + p.r.IntN(p.maxLag)
+	p.replica = p.replica[max(0, len(p.replica)-lag):]
+	return &p.replica[0]
 }
 
 func (p *storeSimulation) read(o *object) histories.Value {

@@ -24,23 +24,25 @@ type replicaHistoryWriter struct {
 
 const operationsPerRound = 4
 
-// writeStuckFollower writes a history in which one follower stops applying writes, so that nearly every key is violated.
-func writeStuckFollower(out *bufio.Writer, operations int) error {
+// writeStuckFollower writes a history of many keys. If it is broken, one follower stops applying writes, so that nearly
+// every key is violated.
+func writeStuckFollower(out *bufio.Writer, s sample) error {
 	const stuckNode, lastAppliedRound = 2, 50
-	r := newReplicas(out, operations/10)
-	for round := 1; round < operations/operationsPerRound; round++ {
-		r.runRound(round, func(node int) bool { return node != stuckNode || round <= lastAppliedRound })
+	r := newReplicas(out, s, s.Size/10)
+	for round := 1; round < s.Size/operationsPerRound; round++ {
+		r.runRound(round, func(node int) bool { return !s.Broken || node != stuckNode || round <= lastAppliedRound })
 	}
 	r.readFinalValues()
 	return nil
 }
 
-// writeLossyFailovers writes a history in which each leader is killed before it has replicated its last writes.
-func writeLossyFailovers(out *bufio.Writer, operations int) error {
+// writeLossyFailovers writes a history in which each leader is killed. If it is broken, that happens before the leader
+// has replicated its last writes.
+func writeLossyFailovers(out *bufio.Writer, s sample) error {
 	const keys, roundsPerTerm, replicatedRounds = 20, 50, 46
-	r := newReplicas(out, keys)
-	for round := 1; round < operations/operationsPerRound; round++ {
-		r.runRound(round, func(node int) bool { return node == r.leader || round%roundsPerTerm < replicatedRounds })
+	r := newReplicas(out, s, keys)
+	for round := 1; round < s.Size/operationsPerRound; round++ {
+		r.runRound(round, func(node int) bool { return !s.Broken || node == r.leader || round%roundsPerTerm < replicatedRounds })
 		if round%roundsPerTerm == roundsPerTerm-1 {
 			r.failOver()
 		}
@@ -49,8 +51,8 @@ func writeLossyFailovers(out *bufio.Writer, operations int) error {
 	return nil
 }
 
-func newReplicas(out *bufio.Writer, keys int) *replicaHistoryWriter {
-	r := &replicaHistoryWriter{out: out, random: rand.New(rand.NewPCG(1, 1)), keys: keys, values: [3]map[int]int{{}, {}, {}}}
+func newReplicas(out *bufio.Writer, s sample, keys int) *replicaHistoryWriter {
+	r := &replicaHistoryWriter{out: out, random: s.newRandom(), keys: keys, values: [3]map[int]int{{}, {}, {}}}
 	r.recordLeader()
 	return r
 }

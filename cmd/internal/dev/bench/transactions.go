@@ -5,16 +5,14 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 )
 
 // txnStore answers transactions of four steps on average that append to lists and read
 // them, as in Jepsen's list-append workload. The zero value is strict serializable.
+// In a broken history, two transactions see two appends in opposite orders.
 type txnStore struct {
-	// fork is the transaction after which two others see two appends in opposite orders.
-	fork int
 	// skew has transactions read what was there when they began.
 	skew bool
 }
@@ -68,9 +66,10 @@ func (w *txnWriter) writeEvent(client int, kind string, steps []txnStep) {
 	w.out.Write(w.line) // Flush tells of errors
 }
 
-func (s txnStore) write(out *bufio.Writer, transactions int) error {
+func (s txnStore) write(out *bufio.Writer, of sample) error {
+	transactions := of.Size
 	w := &txnWriter{out: out, lists: make([][]int, keysAtOnce), given: make([]int, keysAtOnce)}
-	r := rand.New(rand.NewPCG(1, 1))
+	r := of.newRandom()
 	var keys [keysAtOnce]int
 	for n := range keys {
 		keys[n] = n
@@ -87,7 +86,7 @@ func (s txnStore) write(out *bufio.Writer, transactions int) error {
 		if begun == transactions {
 			continue
 		}
-		if begun == s.fork && s.fork > 0 {
+		if of.isDefectAt(begun, transactions) {
 			w.writeLongFork()
 		}
 		var steps []txnStep

@@ -13,18 +13,19 @@ import (
 
 func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 	for _, c := range []struct {
-		store generator
-		holds verdicts.Level
-		class verdicts.Class
+		store  generator
+		broken bool
+		holds  verdicts.Level
+		class  verdicts.Class
 	}{
-		{txnStore{}.write, verdicts.StrictSerializable, verdicts.ClassLinearizable},
-		{txnStore{skew: true}.write, "strong-snapshot-isolation", verdicts.ClassOrderedLag},
-		{txnStore{fork: 500}.write, verdicts.ReadCommitted, verdicts.ClassDivergent},
-		{logStore{}.write, "exactly-once", verdicts.ClassOrderedLag},
-		{logStore{lose: 100}.write, "at-most-once", verdicts.ClassOrderedLag},
+		{txnStore{}.write, false, verdicts.StrictSerializable, verdicts.ClassLinearizable},
+		{txnStore{skew: true}.write, false, "strong-snapshot-isolation", verdicts.ClassOrderedLag},
+		{txnStore{}.write, true, verdicts.ReadCommitted, verdicts.ClassDivergent},
+		{writeLogHistory, false, "exactly-once", verdicts.ClassOrderedLag},
+		{writeLogHistory, true, "at-most-once", verdicts.ClassOrderedLag},
 	} {
 		file := filepath.Join(t.TempDir(), "history.jsonl")
-		if err := c.store.toFile(file, 2000); err != nil {
+		if err := c.store.toFile(file, sample{Size: 2000, Seed: 1, Broken: c.broken}); err != nil {
 			t.Fatal(err)
 		}
 		h, err := histories.ReadFile(file, histories.ReadOptions{})
