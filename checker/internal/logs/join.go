@@ -104,7 +104,7 @@ func join(of *histories.History) (*history, error) {
 	if err := h.group(); err != nil {
 		return nil, err
 	}
-	known := numbers{small: make([]int32, len(h.sightings))}
+	known := numbers{small: make([]int32, 2*len(h.sightings))}
 	for key := range h.logs {
 		if err := h.identify(&h.logs[key], &known); err != nil {
 			return nil, err
@@ -206,8 +206,8 @@ func (h *history) identify(l *log, known *numbers) error {
 	return nil
 }
 
-// numbers finds the numbers of messages by their values. Small integers, which nearly all values
-// are, need no hashing.
+// numbers finds the numbers of messages by their values. Nearly all data are small integers or indexes into the
+// history's table, and need no hashing.
 type numbers struct {
 	first  int32             // of the current log
 	values []histories.Datum // of its sightings
@@ -217,11 +217,11 @@ type numbers struct {
 
 // of returns a pointer to the number of a value, plus one; it is 0 for a new value.
 func (n *numbers) of(value histories.Datum) *int32 {
-	if i := value >> 1; value&1 == 1 && i < histories.Datum(len(n.small)) {
-		if n.small[i] <= n.first {
-			n.small[i] = 0 // it was for another log
+	if value < histories.Datum(len(n.small)) {
+		if n.small[value] <= n.first {
+			n.small[value] = 0 // it was for another log
 		}
-		return &n.small[i]
+		return &n.small[value]
 	}
 	if n.others[value] == nil {
 		n.others[value] = new(int32)

@@ -24,13 +24,16 @@ import (
 // it. Equal messages count as one.
 type queued struct{ puts, taken []int32 }
 
+// A matcher matches the deliveries of a message with its enqueues. It reuses its lists for the next message.
+type matcher struct{ free, from, left []int32 }
+
 // match finds the enqueue that each delivery came from: one that began before the delivery
 // ended, and a different one for each. It prefers acknowledged ones, the first to end
 // first, then those of unknown outcome, and last failed ones. So as few messages as
 // possible are missing, delivered again or from a failed enqueue. Deliveries are sorted by
 // their ends; from has noOp for those without an enqueue. left lists the acknowledged
 // enqueues whose message was not delivered.
-func (m *queued) match(h *histories.History) (from, left []int32) {
+func (lists *matcher) match(h *histories.History, m queued) (from, left []int32) {
 	ops := h.Operations
 	slices.SortFunc(m.taken, func(a, b int32) int { return cmp.Compare(ops[a].Completed, ops[b].Completed) })
 	better := func(a, b int32) int {
@@ -39,43 +42,75 @@ func (m *queued) match(h *histories.History) (from, left []int32) {
 		}
 		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(ops[a].Completed, ops[b].Completed), cmp.Compare(a, b))
 	}
-	var free []int32 // the best first
+	free, used := lists.free[:0], 0 // the best first, after those that are used
+	from, left = lists.from[:0], lists.left[:0]
 	puts := m.puts
 	for _, i := range m.taken {
 		for ; len(puts) > 0 && ops[puts[0]].Invoked < ops[i].Completed; puts = puts[1:] {
-			at, _ := slices.BinarySearchFunc(free, puts[0], better)
-			free = slices.Insert(free, at, puts[0])
+			at, _ := slices.BinarySearchFunc(free[used:], puts[0], better)
+			free = slices.Insert(free, used+at, puts[0])
 		}
-		if len(free) == 0 {
+		if used == len(free) {
 			from = append(from, model.NoOp)
 			continue
 		}
-		from, free = append(from, free[0]), free[1:]
+		from = append(from, free[used])
+		used++
 	}
-	left = xslices.Filter(slices.Concat(free, puts), func(i int32) bool { return ops[i].Outcome == histories.Happened })
+	free = append(free, puts...)
+	for _, i := range free[used:] {
+		if ops[i].Outcome == histories.Happened {
+			left = append(left, i)
+		}
+	}
+	*lists = matcher{free, from, left}
 	return from, left
 }
 
 // queue records what happened to a queue.
 type queue struct {
-	group    histories.Value // of its consumers, or Nil
-	messages map[histories.Datum]*queued
-	order    []histories.Datum // order of first appearance
+	group histories.Value // of its consumers, or Nil
+	// numbers numbers the messages in the order of their first appearance.
+	numbers     map[histories.Datum]int32
+	puts, taken []use
 	// empty lists the operations that found the queue empty, unknown those that may have
 	// taken a message without returning it.
 	empty, unknown []int32
 	drained        int32 // start of an operation that may have taken all, or Open
 }
 
-func (q *queue) message(x histories.Datum) *queued {
-	m := q.messages[x]
-	if m == nil {
-		m = &queued{}
-		q.messages[x] = m
-		q.order = append(q.order, x)
+// A use is an operation that enqueued or took the message with some number.
+type use struct{ message, op int32 }
+
+func (q *queue) newUse(message histories.Datum, op int32) use {
+	number, isKnown := q.numbers[message]
+	if !isKnown {
+		number = int32(len(q.numbers))
+		q.numbers[message] = number
 	}
-	return m
+	return use{number, op}
 }
+
+// opsByMessage has the operations of some uses. Those of message n are from starts[n] up to starts[n+1].
+type opsByMessage struct{ starts, ops []int32 }
+
+func groupByMessage(uses []use, messages int) opsByMessage {
+	starts := make([]int32, messages+1)
+	for _, u := range uses {
+		starts[u.message]++
+	}
+	for n := range messages {
+		starts[n+1] += starts[n]
+	}
+	ops := make([]int32, len(uses))
+	for _, u := range slices.Backward(uses) {
+		starts[u.message]--
+		ops[starts[u.message]] = u.op
+	}
+	return opsByMessage{starts, ops}
+}
+
+func (g opsByMessage) of(message int32) []int32 { return g.ops[g.starts[message]:g.starts[message+1]] }
 
 // followQueues checks messages in queues.
 func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
@@ -106,7 +141,7 @@ func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
 	}
 	x := &explain.Explainer{History: c.History, Faults: c.Faults}
 	for _, q := range slices.Concat(queues...) {
-		v.Takings = append(v.Takings, q.settle(x, a)...)
+		v.Takings = q.settle(x, a, v.Takings)
 	}
 	return a, nil
 }
@@ -114,10 +149,21 @@ func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
 // queuesOfGroups returns, by key, an empty queue for each consumer group that has had an answer, and at least one.
 func queuesOfGroups(h *histories.History) [][]*queue {
 	queues := make([][]*queue, len(h.Keys))
-	add := func(key int32, group histories.Value) {
-		if !slices.ContainsFunc(queues[key], func(q *queue) bool { return q.group == group }) {
-			queues[key] = append(queues[key], &queue{group: group, messages: map[histories.Datum]*queued{}, drained: histories.Open})
+	enqueues := make([]int, len(h.Keys))
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F == histories.Enqueue {
+			enqueues[op.Key]++
 		}
+	}
+	add := func(key int32, group histories.Value) {
+		if slices.ContainsFunc(queues[key], func(q *queue) bool { return q.group == group }) {
+			return
+		}
+		room := enqueues[key]
+		queues[key] = append(queues[key], &queue{
+			group: group, drained: histories.Open,
+			numbers: make(map[histories.Datum]int32, room), puts: make([]use, 0, room), taken: make([]use, 0, room),
+		})
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -140,8 +186,7 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 	switch {
 	case name == "ack":
 	case name == "enqueue":
-		m := q.message(op.Argument)
-		m.puts = append(m.puts, i)
+		q.puts = append(q.puts, q.newUse(op.Argument, i))
 	case op.Outcome == histories.Failed:
 	case op.Outcome == histories.Unknown:
 		q.unknown = append(q.unknown, i)
@@ -152,22 +197,20 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 		q.empty = append(q.empty, i)
 		taken := h.Data.Unpack(op.Result)
 		if !taken.IsNil() && !taken.EachElement(func(v histories.Value) {
-			m := q.message(h.Data.Pack(v))
-			m.taken = append(m.taken, i)
+			q.taken = append(q.taken, q.newUse(h.Data.Pack(v), i))
 		}) {
 			return fmt.Errorf("event %d: expected a drain to return the list of what was left, found %v", op.Invoked, taken)
 		}
 	case op.Result == model.NilDatum:
 		q.empty = append(q.empty, i)
 	default:
-		m := q.message(op.Result)
-		m.taken = append(m.taken, i)
+		q.taken = append(q.taken, q.newUse(op.Result, i))
 	}
 	return nil
 }
 
-// settle decides what became of each message, and returns who took the acknowledged ones.
-func (q *queue) settle(x *explain.Explainer, a *account) (takings []verify.Taking) {
+// settle decides what became of each message, and appends to takings who took the acknowledged ones.
+func (q *queue) settle(x *explain.Explainer, a *account, takings []verify.Taking) []verify.Taking {
 	h := x.History
 	forGroup := ""
 	if !q.group.IsNil() {
@@ -184,10 +227,13 @@ func (q *queue) settle(x *explain.Explainer, a *account) (takings []verify.Takin
 		})
 	}
 	var missing []absent
-	var passed []transit
-	for _, value := range q.order {
-		m := q.messages[value]
-		from, left := m.match(h)
+	var lists matcher
+	passed := make([]transit, 0, len(q.taken))
+	takings = slices.Grow(takings, len(q.taken))
+	puts, taken := groupByMessage(q.puts, len(q.numbers)), groupByMessage(q.taken, len(q.numbers))
+	for number := range int32(len(q.numbers)) {
+		m := queued{puts.of(number), taken.of(number)}
+		from, left := lists.match(h, m)
 		for n, put := range from {
 			if put != model.NoOp && h.Operations[put].Outcome == histories.Happened {
 				takings = append(takings, verify.Taking{Enqueue: put, Taker: m.taken[n]})
@@ -219,7 +265,7 @@ func (q *queue) settle(x *explain.Explainer, a *account) (takings []verify.Takin
 	}
 	most := q.lost(h, missing)
 	for n, m := range missing {
-		isRepeated := len(q.messages[h.Operations[m.put].Argument].taken) > 0
+		isRepeated := len(taken.of(q.numbers[h.Operations[m.put].Argument])) > 0
 		switch {
 		case n < most && isRepeated:
 			tell(verdicts.KindLostWrite, "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)

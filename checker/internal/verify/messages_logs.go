@@ -24,12 +24,6 @@ func refuseAt(op *histories.Operation, reason error) error {
 	return fmt.Errorf("at event %d, %w", op.Invoked, reason)
 }
 
-// messageID is a value in a log or a queue.
-type messageID struct {
-	key   int32
-	value histories.Datum
-}
-
 type logOffset struct {
 	log    int32
 	offset int64
@@ -40,37 +34,41 @@ type loggedMessage struct {
 	firstSent int32 // the position at which that first began
 	// isPolled is set if any operation polled the message, and isDelivered if one that succeeded did.
 	isPolled, isDelivered bool
+	// polledAt is an offset at which the message was polled, if isPolled is set.
+	polledAt int64
 }
 
-// logProgress has the highest offset and the latest firstSent among the delivered messages of a log.
-type logProgress struct {
-	offset    int64
-	firstSent int32
+// replayedLog is what was sent to a log and polled from it.
+type replayedLog struct {
+	numbers  map[histories.Datum]int32 // indexes into Logs.messages
+	polledAt map[int64]histories.Datum
+	// lastOffset is the highest offset, and lastSent the latest firstSent, among the delivered messages.
+	lastOffset int64
+	lastSent   int32
 }
 
 // Logs is a history of logs that has ordered lag.
 type Logs struct {
 	h        *histories.History
-	numbers  map[messageID]int32 // indexes into messages
+	logs     []replayedLog
 	messages []loggedMessage
-	polledAt map[logOffset]histories.Datum
-	progress []logProgress // by log
+	sentBy   []int32 // the index into messages for each step that sends
 }
 
 // ReplayLogs confirms ordered lag: everyone who polls an offset gets the same message, and a client had begun to send
 // it before the poll ended.
 func ReplayLogs(h *histories.History) (*Logs, error) {
-	l := &Logs{h: h, numbers: map[messageID]int32{}}
-	for range h.Data.StepKeys() {
-		l.progress = append(l.progress, logProgress{offset: histories.UnknownVersion, firstSent: none})
-	}
+	l := newLogs(h)
 	for send := range messageSteps(h, histories.StepSend) {
-		if _, isKnown := l.numbers[send.messageID]; !isKnown {
-			l.numbers[send.messageID] = int32(len(l.messages))
+		numbers := l.logs[send.log].numbers
+		number, isKnown := numbers[send.value]
+		if !isKnown {
+			number = int32(len(l.messages))
+			numbers[send.value] = number
 			l.messages = append(l.messages, loggedMessage{firstSent: send.op.Invoked})
 		}
+		l.sentBy[send.step] = number
 	}
-	l.polledAt = make(map[logOffset]histories.Datum, len(l.messages))
 	for poll := range messageSteps(h, histories.StepPoll) {
 		if err := l.addPoll(poll); err != nil {
 			return nil, refuseAt(poll.op, err)
@@ -79,26 +77,45 @@ func ReplayLogs(h *histories.History) (*Logs, error) {
 	return l, nil
 }
 
+// newLogs returns empty logs that have room for the messages of a history.
+func newLogs(h *histories.History) *Logs {
+	sends := make([]int, len(h.Data.StepKeys()))
+	total := 0
+	for send := range messageSteps(h, histories.StepSend) {
+		sends[send.log]++
+		total++
+	}
+	l := &Logs{h: h, messages: make([]loggedMessage, 0, total), sentBy: make([]int32, h.Data.StepCount())}
+	for _, count := range sends {
+		l.logs = append(l.logs, replayedLog{
+			numbers: make(map[histories.Datum]int32, count), polledAt: make(map[int64]histories.Datum, count),
+			lastOffset: histories.UnknownVersion, lastSent: none,
+		})
+	}
+	return l
+}
+
 func (l *Logs) addPoll(poll messageStep) error {
 	if !poll.hasOffset {
 		return ErrMessageWithoutOffset
 	}
-	number, isSent := l.numbers[poll.messageID]
+	log := &l.logs[poll.log]
+	number, isSent := log.numbers[poll.value]
 	if !isSent || l.messages[number].firstSent > poll.op.Completed {
 		return ErrMessageUnsent
 	}
-	if other, isTaken := l.polledAt[poll.place()]; !isTaken {
-		l.polledAt[poll.place()] = poll.value
+	if other, isTaken := log.polledAt[poll.offset]; !isTaken {
+		log.polledAt[poll.offset] = poll.value
 	} else if other != poll.value {
 		return ErrOffsetHasTwoMessages
 	}
 	message := &l.messages[number]
 	message.isPolled = true
+	message.polledAt = poll.offset
 	if poll.op.Outcome == histories.Happened {
 		message.isDelivered = true
-		progress := &l.progress[poll.key]
-		progress.offset = max(progress.offset, poll.offset)
-		progress.firstSent = max(progress.firstSent, message.firstSent)
+		log.lastOffset = max(log.lastOffset, poll.offset)
+		log.lastSent = max(log.lastSent, message.firstSent)
 	}
 	return nil
 }
@@ -108,15 +125,16 @@ func (l *Logs) addPoll(poll messageStep) error {
 func (l *Logs) NoneLost() error {
 	unpolledAt := map[logOffset]histories.Datum{}
 	for send := range l.acknowledgedSends {
-		progress := l.progress[send.key]
-		isReadPast := send.op.Completed < progress.firstSent || (send.hasOffset && send.offset < progress.offset)
-		if isReadPast && !l.messages[l.numbers[send.messageID]].isPolled {
+		log, message := &l.logs[send.log], &l.messages[l.sentBy[send.step]]
+		isReadPast := send.op.Completed < log.lastSent || (send.hasOffset && send.offset < log.lastOffset)
+		if isReadPast && !message.isPolled {
 			return refuseAt(send.op, ErrMessageLost)
 		}
-		if !send.hasOffset {
+		isPolledThere := message.isPolled && message.polledAt == send.offset
+		if !send.hasOffset || isPolledThere {
 			continue
 		}
-		other, isTaken := l.polledAt[send.place()]
+		other, isTaken := log.polledAt[send.offset]
 		if !isTaken {
 			other, isTaken = unpolledAt[send.place()]
 			unpolledAt[send.place()] = send.value
@@ -131,7 +149,7 @@ func (l *Logs) NoneLost() error {
 // AllDelivered confirms that an operation that succeeded has polled each acknowledged message.
 func (l *Logs) AllDelivered() error {
 	for send := range l.acknowledgedSends {
-		if !l.messages[l.numbers[send.messageID]].isDelivered {
+		if !l.messages[l.sentBy[send.step]].isDelivered {
 			return refuseAt(send.op, ErrMessageUndelivered)
 		}
 	}
@@ -152,13 +170,15 @@ func (l *Logs) acknowledgedSends(yield func(messageStep) bool) {
 
 // messageStep is the send or the poll of one message.
 type messageStep struct {
-	messageID
+	step      uint32
+	log       int32
+	value     histories.Datum
 	op        *histories.Operation
 	offset    int64
 	hasOffset bool
 }
 
-func (s messageStep) place() logOffset { return logOffset{s.key, s.offset} }
+func (s messageStep) place() logOffset { return logOffset{s.log, s.offset} }
 
 // messageSteps yields the steps of one kind in order of invocation, whatever became of their operations.
 func messageSteps(h *histories.History, kind histories.StepKind) iter.Seq[messageStep] {
@@ -171,8 +191,11 @@ func messageSteps(h *histories.History, kind histories.StepKind) iter.Seq[messag
 			}
 			for n := from; n < to; n++ {
 				step := h.Data.Step(n)
+				if step.Kind != kind {
+					continue
+				}
 				offset, hasOffset := h.Data.StepVersion(n).Get()
-				if step.Kind == kind && !yield(messageStep{messageID{step.Key, step.Value}, op, offset, hasOffset}) {
+				if !yield(messageStep{n, step.Key, step.Value, op, offset, hasOffset}) {
 					return
 				}
 			}

@@ -19,59 +19,54 @@ type Taking struct{ Enqueue, Taker int32 }
 
 // subscription is a queue as one consumer group sees it. The group is Nil for the consumers that name none.
 type subscription struct {
-	queue int32
 	group histories.Value
+	// takerOf has the operation that took each of the queue's enqueues, or none.
+	takerOf []int32
+	// foundEmpty has the operations that left the queue empty, in order of invocation, and without those that ended after
+	// a later one.
+	foundEmpty []*histories.Operation
 }
 
-// queueDelivery is a value that an operation returned.
-type queueDelivery struct {
-	taker int32
+// drainedValue is a value that a drain returned.
+type drainedValue struct {
+	drain int32
 	value histories.Datum
 }
 
-// enqueueForGroup is a message that one consumer group is to get.
-type enqueueForGroup struct {
-	enqueue int32
-	group   histories.Value
+// unusedDeliveries has the deliveries that no taking has used yet.
+type unusedDeliveries struct {
+	dequeues []bool // by operation
+	drained  map[drainedValue]int
 }
 
 // Queues is a history of message queues that has ordered lag.
 type Queues struct {
-	h       *histories.History
-	groups  [][]histories.Value // by queue
-	takerOf map[enqueueForGroup]*histories.Operation
-	// foundEmpty has the operations that left a queue empty, in order of invocation, and without those that ended after a
-	// later one.
-	foundEmpty map[subscription][]*histories.Operation
+	h             *histories.History
+	subscriptions [][]subscription // by queue
+	// enqueueCounts is by queue. numberOf says for each enqueue how many came before it in its queue.
+	enqueueCounts, numberOf []int32
 }
 
 // ReplayQueues confirms ordered lag: a client had begun to enqueue each message before its delivery ended. It also
 // confirms the takings, in which each delivery, and each dequeue of unknown outcome, may stand for one message.
 func ReplayQueues(h *histories.History, takings []Taking) (*Queues, error) {
 	q := &Queues{
-		h: h, groups: make([][]histories.Value, len(h.Keys)),
-		takerOf: make(map[enqueueForGroup]*histories.Operation, len(takings)), foundEmpty: map[subscription][]*histories.Operation{},
+		h: h, subscriptions: make([][]subscription, len(h.Keys)),
+		enqueueCounts: make([]int32, len(h.Keys)), numberOf: make([]int32, len(h.Operations)),
 	}
-	firstSent := map[messageID]int32{}
 	for i := range h.Operations {
-		op := &h.Operations[i]
-		if _, isKnown := firstSent[messageID{op.Key, op.Argument}]; op.F == histories.Enqueue && !isKnown {
-			firstSent[messageID{op.Key, op.Argument}] = op.Invoked
+		if op := &h.Operations[i]; op.F == histories.Enqueue {
+			q.numberOf[i] = q.enqueueCounts[op.Key]
+			q.enqueueCounts[op.Key]++
 		}
 	}
-	unused := make(map[queueDelivery]int, len(takings))
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if !q.takes(op) || op.Outcome != histories.Happened {
-			continue
-		}
-		q.addConsumer(op)
-		for _, value := range q.returnedBy(op) {
-			message, isKnown := h.Data.Find(value)
-			if sent, isSent := firstSent[messageID{op.Key, message}]; !isKnown || !isSent || sent > op.Completed {
-				return nil, refuseAt(op, ErrMessageUnsent)
-			}
-			unused[queueDelivery{int32(i), message}]++
+	unused, err := q.replayDeliveries()
+	if err != nil {
+		return nil, err
+	}
+	for queue := range q.subscriptions {
+		if q.subscriptions[queue] == nil {
+			q.subscribe(int32(queue), histories.Nil)
 		}
 	}
 	for _, taking := range takings {
@@ -82,38 +77,90 @@ func ReplayQueues(h *histories.History, takings []Taking) (*Queues, error) {
 	return q, nil
 }
 
+// firstEnqueues returns, by queue and value, the position at which a client first began to enqueue the value.
+func (q *Queues) firstEnqueues() []map[histories.Datum]int32 {
+	firstSent := make([]map[histories.Datum]int32, len(q.enqueueCounts))
+	for queue, count := range q.enqueueCounts {
+		firstSent[queue] = make(map[histories.Datum]int32, count)
+	}
+	for i := len(q.h.Operations) - 1; i >= 0; i-- {
+		if op := &q.h.Operations[i]; op.F == histories.Enqueue {
+			firstSent[op.Key][op.Argument] = op.Invoked
+		}
+	}
+	return firstSent
+}
+
+// replayDeliveries notes the consumers, confirms that all that they got had been sent, and returns the deliveries.
+func (q *Queues) replayDeliveries() (unusedDeliveries, error) {
+	h := q.h
+	firstSent := q.firstEnqueues()
+	wasSent := func(message histories.Datum, taker *histories.Operation) bool {
+		sent, isSent := firstSent[taker.Key][message]
+		return isSent && sent <= taker.Completed
+	}
+	unused := unusedDeliveries{dequeues: make([]bool, len(h.Operations)), drained: map[drainedValue]int{}}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		switch {
+		case !q.takes(op) || op.Outcome == histories.Failed:
+		case op.Outcome == histories.Unknown:
+			unused.dequeues[i] = true
+		case q.isDrain(op):
+			q.subscribe(op.Key, h.ConsumerGroupOf(op)).addFoundEmpty(op)
+			values, _ := h.Data.Unpack(op.Result).Elements()
+			for _, value := range values {
+				message, isKnown := h.Data.Find(value)
+				if !isKnown || !wasSent(message, op) {
+					return unused, refuseAt(op, ErrMessageUnsent)
+				}
+				unused.drained[drainedValue{int32(i), message}]++
+			}
+		case h.Data.Unpack(op.Result).IsNil():
+			q.subscribe(op.Key, h.ConsumerGroupOf(op)).addFoundEmpty(op)
+		case !wasSent(op.Result, op):
+			return unused, refuseAt(op, ErrMessageUnsent)
+		default:
+			q.subscribe(op.Key, h.ConsumerGroupOf(op))
+			unused.dequeues[i] = true
+		}
+	}
+	return unused, nil
+}
+
 func (q *Queues) isDrain(op *histories.Operation) bool { return q.h.Functions[op.F] == "drain" }
 
 func (q *Queues) takes(op *histories.Operation) bool {
 	return op.F == histories.Dequeue || q.isDrain(op)
 }
 
-func (q *Queues) returnedBy(taker *histories.Operation) (values []histories.Value) {
-	switch result := q.h.Data.Unpack(taker.Result); {
-	case q.isDrain(taker):
-		values, _ = result.Elements()
-	case !result.IsNil():
-		values = []histories.Value{result}
+// subscriptionOf returns the subscription of a group to a queue, or nil if it has none.
+func (q *Queues) subscriptionOf(queue int32, group histories.Value) *subscription {
+	all := q.subscriptions[queue]
+	for n := range all {
+		if all[n].group == group {
+			return &all[n]
+		}
 	}
-	return values
+	return nil
 }
 
-// addConsumer notes the group of a dequeue or drain that succeeded, and whether it left the queue empty.
-func (q *Queues) addConsumer(op *histories.Operation) {
-	s := subscription{op.Key, q.h.ConsumerGroupOf(op)}
-	if !slices.Contains(q.groups[op.Key], s.group) {
-		q.groups[op.Key] = append(q.groups[op.Key], s.group)
+// subscribe returns the subscription of a group to a queue, which it adds if there is none.
+func (q *Queues) subscribe(queue int32, group histories.Value) *subscription {
+	if q.subscriptionOf(queue, group) == nil {
+		noTakers := slices.Repeat([]int32{none}, int(q.enqueueCounts[queue]))
+		q.subscriptions[queue] = append(q.subscriptions[queue], subscription{group: group, takerOf: noTakers})
 	}
-	if q.isDrain(op) || q.h.Data.Unpack(op.Result).IsNil() {
-		earlier := q.foundEmpty[s]
-		endedBefore := sort.Search(len(earlier), func(n int) bool { return earlier[n].Completed > op.Completed })
-		q.foundEmpty[s] = append(earlier[:endedBefore], op)
-	}
+	return q.subscriptionOf(queue, group)
 }
 
-// addTaking reports whether a taking is possible. unused counts how often each operation has returned each value,
-// less the takings so far.
-func (q *Queues) addTaking(t Taking, unused map[queueDelivery]int) bool {
+func (s *subscription) addFoundEmpty(op *histories.Operation) {
+	endedBefore := sort.Search(len(s.foundEmpty), func(n int) bool { return s.foundEmpty[n].Completed > op.Completed })
+	s.foundEmpty = append(s.foundEmpty[:endedBefore], op)
+}
+
+// addTaking reports whether a taking is possible, and uses up its delivery.
+func (q *Queues) addTaking(t Taking, unused unusedDeliveries) bool {
 	if min(t.Enqueue, t.Taker) < 0 || int(max(t.Enqueue, t.Taker)) >= len(q.h.Operations) {
 		return false
 	}
@@ -123,26 +170,29 @@ func (q *Queues) addTaking(t Taking, unused map[queueDelivery]int) bool {
 	if !isPair || taker.Precedes(enqueue) {
 		return false
 	}
-	q.takerOf[enqueueForGroup{t.Enqueue, q.h.ConsumerGroupOf(taker)}] = taker
-	if taker.Outcome == histories.Unknown {
-		unused[queueDelivery{taker: t.Taker}]--
-		return q.isDrain(taker) || unused[queueDelivery{taker: t.Taker}] == -1
+	if s := q.subscriptionOf(taker.Key, q.h.ConsumerGroupOf(taker)); s != nil {
+		s.takerOf[q.numberOf[t.Enqueue]] = t.Taker
 	}
-	unused[queueDelivery{t.Taker, enqueue.Argument}]--
-	return unused[queueDelivery{t.Taker, enqueue.Argument}] >= 0
+	isUnknown := taker.Outcome == histories.Unknown
+	if q.isDrain(taker) {
+		drained := drainedValue{t.Taker, enqueue.Argument}
+		unused.drained[drained]--
+		return isUnknown || unused.drained[drained] >= 0
+	}
+	wasUnused := unused.dequeues[t.Taker]
+	unused.dequeues[t.Taker] = false
+	return wasUnused && (isUnknown || taker.Result == enqueue.Argument)
 }
 
 // NoneLost confirms that each acknowledged message was delivered, or may still be in its queue, or may have gone to an
 // operation of unknown outcome before the queue was found empty.
 func (q *Queues) NoneLost() error {
 	for message := range q.acknowledgedEnqueues {
-		enqueue := &q.h.Operations[message.enqueue]
-		empty := q.foundEmpty[subscription{enqueue.Key, message.group}]
+		enqueue, taker, empty := message.enqueue, message.taker, message.foundEmpty
 		next := sort.Search(len(empty), func(n int) bool { return enqueue.Precedes(empty[n]) })
 		if next == len(empty) {
 			continue
 		}
-		taker := q.takerOf[message]
 		if taker == nil || (taker.Outcome == histories.Unknown && empty[next].Precedes(taker)) {
 			return refuseAt(enqueue, ErrMessageLost)
 		}
@@ -153,26 +203,31 @@ func (q *Queues) NoneLost() error {
 // AllDelivered confirms that an operation that succeeded has taken each acknowledged message.
 func (q *Queues) AllDelivered() error {
 	for message := range q.acknowledgedEnqueues {
-		if taker := q.takerOf[message]; taker == nil || taker.Outcome != histories.Happened {
-			return refuseAt(&q.h.Operations[message.enqueue], ErrMessageUndelivered)
+		if message.taker == nil || message.taker.Outcome != histories.Happened {
+			return refuseAt(message.enqueue, ErrMessageUndelivered)
 		}
 	}
 	return nil
 }
 
+// enqueueForGroup is a message that one consumer group is to get. taker is nil if nobody in the group took it.
+type enqueueForGroup struct {
+	enqueue, taker *histories.Operation
+	foundEmpty     []*histories.Operation // as in the group's subscription
+}
+
 func (q *Queues) acknowledgedEnqueues(yield func(enqueueForGroup) bool) {
-	noGroups := []histories.Value{histories.Nil}
 	for i := range q.h.Operations {
 		op := &q.h.Operations[i]
 		if op.F != histories.Enqueue || op.Outcome != histories.Happened {
 			continue
 		}
-		groups := q.groups[op.Key]
-		if groups == nil {
-			groups = noGroups
-		}
-		for _, group := range groups {
-			if !yield(enqueueForGroup{int32(i), group}) {
+		for _, s := range q.subscriptions[op.Key] {
+			message := enqueueForGroup{enqueue: op, foundEmpty: s.foundEmpty}
+			if taker := s.takerOf[q.numberOf[i]]; taker != none {
+				message.taker = &q.h.Operations[taker]
+			}
+			if !yield(message) {
 				return
 			}
 		}
