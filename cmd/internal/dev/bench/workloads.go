@@ -99,17 +99,18 @@ func modelWorkloads() (all []workload) {
 	for _, model := range []checker.Model{
 		checker.Register, checker.CASRegister, checker.VersionedRegister, checker.Leadership, checker.Mutex, checker.Counter,
 		checker.Set, checker.Queue, checker.UnorderedQueue, checker.PriorityQueue, checker.Stack, checker.KeyValue,
-		checker.Registers, checker.FencedLock, checker.AckQueue, checker.Bank, checker.RWRegister, checker.MessageQueue,
-		checker.UniqueIDs,
+		checker.Registers, checker.FencedLock, checker.AckQueue, checker.RWRegister, checker.MessageQueue, checker.UniqueIDs,
 	} {
 		all = append(all, store{model: model, clients: 10}.workload("", commonInterfaces...))
 	}
 	// Without these flags, an output that is an object is taken apart into fields.
 	wholeOutput := []string{"--field", "input=input,output=output"}
+	withObjects := []userInterface{ours, script.withFlags(wholeOutput...), merged.withFlags(wholeOutput...), folder, goAPI}
 	// A script's log with offsets has another form, which is the workload "messages".
 	mergedEvents := userInterface{name: merged.name, save: ourJSONL.saveByClient, flags: merged.flags}
 	return append(all,
-		store{model: checker.Coordination, clients: 10}.workload("", ours, script.withFlags(wholeOutput...), merged.withFlags(wholeOutput...), folder, goAPI),
+		store{model: checker.Coordination, clients: 10}.workload("", withObjects...),
+		store{model: checker.Bank, clients: 10}.workload("", withObjects...),
 		workload{name: "list-append", write: txnStore{}.write, model: checker.ListAppend, via: commonInterfaces},
 		workload{name: "log", write: writeLogHistory, model: checker.Log, via: []userInterface{ours, mergedEvents, folder, goAPI}},
 		store{model: checker.Register, clients: 5, keys: 10}.workload(", 10 keys", ownModel),
