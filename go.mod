@@ -3,6 +3,7 @@ module github.com/stalemate-io/stalemate
 go 1.26.0
 
 require (
+	github.com/KimMachineGun/automemlimit v1.0.2 // finds the memory of the machine and of its cgroup
 	github.com/anishathalye/porcupine v1.3.1 // the reference checker, which confirms our engine's violations
 	github.com/chromedp/cdproto v0.162.7 // tests: goes with chromedp
 	github.com/chromedp/chromedp v0.25.0 // tests: opens reports in a real browser
@@ -65,6 +66,7 @@ require (
 	github.com/nats-io/nuid v1.0.1 // indirect
 	github.com/opencontainers/go-digest v1.0.0 // indirect
 	github.com/opencontainers/image-spec v1.1.1 // indirect
+	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // indirect
 	github.com/pierrec/lz4/v4 v4.1.34 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/vishvananda/netns v0.0.5 // indirect

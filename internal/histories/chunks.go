@@ -2,27 +2,24 @@ package histories
 
 import "github.com/stalemate-io/stalemate/internal/machine/hugepages"
 
-// chunks is a list of operations that grows without moving them.
+// chunks is a list of operations that grows without moving them, once it is long.
 type chunks struct {
 	full [][]Operation
 	last []Operation
 	n    int
 }
 
-const chunkSize = 1 << 15
+const (
+	chunkSize       = 1 << 15
+	maxGrowingChunk = 1 << 12
+)
 
 func (c *chunks) add(o Operation) {
-	if len(c.last) == cap(c.last) {
-		if c.last != nil {
-			c.full = append(c.full, c.last)
-		}
-		// The first chunk may have any size; the others have one fixed size, so that
-		// at can compute positions.
-		size := chunkSize
-		if c.n == 0 {
-			size = 16
-		}
-		c.last = make([]Operation, 0, size)
+	// The first chunk may have any size, and grows like a slice while it is small. The others
+	// have one fixed size, so that at can compute positions.
+	if len(c.last) == cap(c.last) && c.n >= maxGrowingChunk {
+		c.full = append(c.full, c.last)
+		c.last = make([]Operation, 0, chunkSize)
 	}
 	c.last = append(c.last, o)
 	c.n++

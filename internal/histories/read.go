@@ -207,7 +207,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 // decode runs the decoder of a format and passes the events to take in order.
 func decode(src *Plaintext, format Format, where goroutine, take func(*decoded) error) (ending, error) {
 	if format == JSONL {
-		return decodeJSONL(src, batchBytes, where, take)
+		return decodeJSONL(src, src.bufferSize(), where, take)
 	}
 	return decodeStream(newWindow(src), format, take)
 }

@@ -244,12 +244,7 @@ func (b *batch) decodeLine(p *jsonParser, c byte, line int, drafts bool) error {
 	if c != '{' {
 		return p.fail("expected an event, an object such as {\"process\":0,\"type\":\"invoke\",…}, found %s", p.found())
 	}
-	if len(b.events) < cap(b.events) {
-		b.events = b.events[:len(b.events)+1]
-	} else {
-		b.events = append(b.events, decoded{})
-	}
-	e := &b.events[len(b.events)-1]
+	e := b.nextEvent()
 	e.line, e.draft.text = line, nil
 	var d *draft
 	if drafts && p.pos == 0 { // columns are counted from the start of a draft

@@ -90,6 +90,15 @@ func (p *Plaintext) Head() []byte {
 	return head
 }
 
+// bufferSize returns how much of the unread text a parser should hold at once. A folder may have
+// thousands of short files, and clearing a full buffer for each would take longer than parsing it.
+func (p *Plaintext) bufferSize() int {
+	if length := len(p.Head()); length < headBytes {
+		return length + 1 // so that one read finds the end
+	}
+	return batchBytes
+}
+
 // Read reads the text. A compressed file that is cut off ends where it was cut;
 // see Cut.
 func (p *Plaintext) Read(b []byte) (int, error) { return p.buffered.Read(b) }

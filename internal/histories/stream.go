@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 )
 
 // decoded is an event as it comes from a decoder.
@@ -70,7 +71,7 @@ type stream struct {
 
 // slot returns the place for the next event.
 func (s *stream) slot(line int) (*Event, error) {
-	if s.now != nil && len(s.now.events) == cap(s.now.events) {
+	if s.now != nil && len(s.now.events) == batchEvents {
 		if err := s.flush(); err != nil {
 			return nil, err
 		}
@@ -78,11 +79,19 @@ func (s *stream) slot(line int) (*Event, error) {
 	if s.now == nil {
 		s.now = newBatch(s.free)
 	}
-	b := s.now
-	b.events = b.events[:len(b.events)+1]
-	e := &b.events[len(b.events)-1]
+	e := s.now.nextEvent()
 	e.line = line
 	return &e.Event, nil
+}
+
+// nextEvent adds an event to a batch. It may still have the content of an earlier one.
+func (b *batch) nextEvent() *decoded {
+	if len(b.events) == cap(b.events) {
+		const minRoom = 64
+		b.events = slices.Grow(b.events, max(minRoom, 3*len(b.events)))
+	}
+	b.events = b.events[:len(b.events)+1]
+	return &b.events[len(b.events)-1]
 }
 
 // drop removes the last slot.
@@ -109,7 +118,7 @@ func newBatch(free <-chan *batch) *batch {
 		b.events, b.err, b.closing = b.events[:0], nil, -1
 		return b
 	default:
-		return &batch{events: make([]decoded, 0, batchEvents), closing: -1}
+		return &batch{closing: -1}
 	}
 }
 
@@ -150,8 +159,8 @@ type window struct {
 	raw  bool // see fields
 }
 
-func newWindow(r io.Reader) *window {
-	return &window{r: r, line: 1, buf: make([]byte, 0, batchBytes)}
+func newWindow(src *Plaintext) *window {
+	return &window{r: src, line: 1, buf: make([]byte, 0, src.bufferSize())}
 }
 
 // more reads until the buffer is full. It first discards what was already parsed, and

@@ -107,7 +107,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.Var((*cli.LimitValue)(&f.maxOutage), cli.MaxOutageFlag, cli.MaxOutageUsage)
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history or logs (default: 5m for the check of a history, else none)")
-	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
+	flags.IntVar(&f.memory, "memory", 0, "memory limit for reading and checking, in MB (default: what the machine has, and 2048 for a search)")
 	cli.SetFlagGroup(flags, cli.GroupInput, "model", "initial", "log", "strict-input")
 	cli.SetFlagGroup(flags, cli.GroupCheck, "require", "max-staleness", "max-outage", "engine", "timeout", "memory")
 	cli.ListFirstInGroup(flags, "model", "strict-input", "require", "max-staleness")
@@ -116,7 +116,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 }
 
 func (f *checkFlags) check(c *cobra.Command, args []string) error {
-	in := newInputs(c, f.timeout)
+	in := newInputs(c, f.timeout, f.memory)
 	defer in.Close()
 	if err := f.searchFolders(in, args); err != nil {
 		return err
@@ -146,19 +146,14 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	style := cli.RunStyle(c)
 	code := cli.ExitHolds
 	all := make([]*cli.Reported, 0, len(sources))
-	together := &fileGroups{flags: f, c: c, sources: sources, options: o, read: read}
+	results := &sourceResults{flags: f, in: in, sources: sources, options: o, read: read}
+	together := &fileGroups{sourceResults: results}
 	for i, s := range sources {
-		if err := c.Context().Err(); err != nil {
+		if !results.isJudged(i) && in.commandCtx.Err() != nil {
 			return cli.ExitWith(cli.WorseExitCode(code, cli.ExitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name))
 		}
-		if i > 0 {
-			in.RestartTimer()
-		}
-		r := f.judgeSource(in, s, o, read)
-		r.Result = together.adjustResult(i, r.Result)
-		if several {
-			r.Release() // a report of several does not need the histories
-		} else {
+		r := together.adjustedResult(i)
+		if !several {
 			r.Again = f.again(args...) // a folder may have doubts that its one history lacks
 		}
 		code = cli.WorseExitCode(code, r.ExitCode())

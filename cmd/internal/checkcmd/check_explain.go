@@ -30,13 +30,12 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, parse convert.Op
 	}
 	var failed error
 	for i, s := range sources {
+		own := in.forSource(i, s)
 		followsAnother := i > 0
-		if followsAnother {
-			in.RestartTimer() // each history gets its own --timeout
-		}
-		if err := f.explainSource(in, s, parse, followsAnother); err != nil {
+		if err := f.explainSource(own, s, parse, followsAnother); err != nil {
 			failed = errors.Join(failed, errors.New(cli.PrefixWithName(s.Name, err)))
 		}
+		own.Close()
 	}
 	return cli.ExitOnError(cli.ExitUsage, failed)
 }
@@ -57,7 +56,9 @@ func (f *checkFlags) explainSource(in *inputs, s source, parse convert.Options, 
 	defer done()
 	// Explain may return both an explanation and an error. The explanation is then printed anyway,
 	// but the mapping is not saved.
-	explanation, readErr := convert.Explain(s.readOptions(parse), files...)
+	explanation, readErr := cli.UnlessInterrupted(in.Context(), func() (*convert.Explanation, error) {
+		return convert.Explain(s.readOptions(parse), files...)
+	})
 	if explanation == nil {
 		return readErr
 	}

@@ -88,6 +88,10 @@ func unreadFilesIn(found *folders.Found) (files []kafkalogs.Reading) {
 
 // judgeLogs reads and judges the named files. unread is the result of unreadFilesIn. The error has the exit code.
 func judgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensics.Report, error) {
+	return cli.UnlessInterrupted(in.Context(), func() (*forensics.Report, error) { return readAndJudgeLogs(in, names, unread) })
+}
+
+func readAndJudgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensics.Report, error) {
 	var facts []kafkalogs.Fact
 	var files []kafkalogs.Reading
 	for _, name := range names {
@@ -105,12 +109,7 @@ func judgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensi
 		}
 		files = append(files, *r)
 	}
-	var report *forensics.Report
-	var err error
-	judgeAll := func() { report, err = forensics.Judge(facts, append(files, unread...)) }
-	if interrupted := cli.UnlessInterrupted(in.Context(), judgeAll); interrupted != nil {
-		return nil, interrupted
-	}
+	report, err := forensics.Judge(facts, append(files, unread...))
 	if err != nil {
 		return nil, cli.ExitWith(cli.ExitFailed, err)
 	}

@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"sync"
 
-	"github.com/spf13/cobra"
-
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -50,14 +47,10 @@ func mergeSources(all []source) source {
 }
 
 // fileGroups finds out whether files that are checked one by one are really parts of one history.
-// judge.Groups has the rules for that. Finding the groups means reading all files again, so it is
+// judge.Groups has the rules for that. Finding the groups needs the results of all files, so it is
 // put off until a result could change by merging.
 type fileGroups struct {
-	flags   *checkFlags
-	c       *cobra.Command
-	sources []source
-	options judge.Options
-	read    convert.Options
+	*sourceResults
 	// groupsBySource maps an index in sources to the groups that contain that source. It is nil
 	// until findGroups has run.
 	groupsBySource map[int][]*fileGroup
@@ -70,34 +63,43 @@ type fileGroup struct {
 	mergedResult func() judge.Result
 }
 
-// adjustResult corrects r, the result of checking sources[index] alone. For each group that
-// contains the file, it compares r with the result of checking the whole group as one history. The
-// returned result may suggest --merge, and may no longer pass. See judge.Result.AsPartOf.
-func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
-	foundInFolder := g.sources[index].foundInFolder
+// adjustedResult returns the result of sources[index]. For each group that contains the file, it
+// compares the result of the file alone with that of the whole group as one history. The returned
+// result may suggest --merge, and may no longer pass. See judge.Result.AsPartOf.
+func (g *fileGroups) adjustedResult(index int) *cli.Reported {
+	r := g.resultOf(index)
 	// Files are merged by their timestamps, which "--order file" says not to use.
 	userRulesOutMerge := g.flags.unrelated || g.read.Order == mapping.ByFile
-	if len(g.sources) < 2 || userRulesOutMerge || !r.MayBePart(foundInFolder) {
-		return r
+	if !r.mayBePart || userRulesOutMerge {
+		return r.Reported
 	}
 	if g.groupsBySource == nil {
 		g.findGroups()
 	}
+	s := g.sources[index]
 	for _, group := range g.groupsBySource[index] {
 		if r.Err == nil && r.Verdict.Warns(verdicts.CodeTryMerge) {
 			break // an earlier group has already suggested --merge
 		}
 		mergedResult := group.mergedResult()
-		in := newInputs(g.c, g.flags.timeout) // reads nothing, but applies --timeout
-		r = r.AsPartOf(in.Context(), mergedResult, group.Group, foundInFolder)
+		in := g.in.forNextHistory()
+		// Only a policy that checks the history again needs it.
+		r.Subject.Reread = func() (*histories.History, error) {
+			read, err := in.readHistory(s.Files, s.readOptions(g.read))
+			return read.History, err
+		}
+		r.Result = r.AsPartOf(in.Context(), mergedResult, group.Group, s.foundInFolder)
 		in.Close()
 	}
-	return r
+	return r.Reported
 }
 
 // findGroups fills groupsBySource. Groups of a single file are left out.
 func (g *fileGroups) findGroups() {
-	files := xslices.ConvertAll(g.sources, g.partOf)
+	files := make([]judge.Part, len(g.sources))
+	for i := range files {
+		files[i] = g.partOf(i)
+	}
 	g.groupsBySource = map[int][]*fileGroup{}
 	for _, group := range judge.Groups(files) {
 		if len(group.Files) < 2 {
@@ -111,38 +113,33 @@ func (g *fileGroups) findGroups() {
 	}
 }
 
-// partOf reads a source again, and returns what judge.Groups needs to know about it. It returns the
-// zero Part, which joins no group, if the source cannot be merged:
+// partOf returns what judge.Groups needs to know about a source. It returns the zero Part, which
+// joins no group, if the source cannot be merged:
 //
 //   - It is not a regular file, or cannot be read.
 //   - It is the whole history of a Jepsen or Maelstrom test, which says what to check.
-//   - It has no timestamps to merge by.
-func (g *fileGroups) partOf(s source) judge.Part {
+func (g *fileGroups) partOf(index int) judge.Part {
+	s := g.sources[index]
 	info, err := os.Stat(s.Name)
 	canReadAgain := err == nil && info.Mode().IsRegular() // unlike a pipe
 	isWholeTest := s.Test.Promises()
 	if !canReadAgain || isWholeTest {
 		return judge.Part{}
 	}
-	in := newInputs(g.c, g.flags.timeout)
-	defer in.Close()
-	parsed, err := in.readHistory(s.Files, g.read)
-	if errors.Is(err, judge.ErrInterrupted) { // the file was not read in time, so it may belong to any group
-		return judge.Part{Clients: judge.Clients{s.Name: true}}
+	unread := judge.Part{Clients: judge.Clients{s.Name: true}} // it may belong to any group
+	if !g.isJudged(index) && g.in.commandCtx.Err() != nil {
+		return unread
 	}
-	if err != nil || !hasTimes(parsed.History) {
-		return judge.Part{}
+	r := g.resultOf(index)
+	if errors.Is(r.Err, judge.ErrInterrupted) && r.part.Clients == nil {
+		return unread
 	}
-	return judge.PartOf(s.Name, parsed)
-}
-
-func hasTimes(h *histories.History) bool {
-	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Call != histories.UnknownTime })
+	return r.part
 }
 
 // judgeMerged checks the sources as one history, as --merge would.
 func (g *fileGroups) judgeMerged(parts []source) judge.Result {
-	in := newInputs(g.c, g.flags.timeout)
+	in := g.in.forNextHistory()
 	defer in.Close()
 	byTime := g.read
 	byTime.Order = mapping.ByTime

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file reads one source (a history in files, or the folder of a run) and passes it to package
@@ -20,17 +21,48 @@ import (
 // extra details that reports need.
 
 // judgeSource reads and checks one history or run. Errors are returned in the result's Err, so that
-// the caller can go on with other sources.
-func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse convert.Options) *cli.Reported {
+// the caller can go on with other sources. It returns soon after the context of in is done, whatever
+// the reader or the check is doing. The caller must then only close in.
+func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse convert.Options) judgedSource {
+	judged, err := cli.UnlessInterrupted(in.Context(), func() (judgedSource, error) { return f.readAndJudge(in, s, o, parse), nil })
+	// A search that is stopped says only that it was cancelled.
+	if err == nil && cli.IsOutOfMemory(in.Context()) && judged.Answer() == verdicts.Undecided {
+		err = cli.InterruptionError(in.Context())
+	}
+	if err != nil {
+		return failedSource(s.displayName(), err)
+	}
+	return judged
+}
+
+// A judgedSource is the result for a source, and what shows whether its file is part of a larger history.
+type judgedSource struct {
+	*cli.Reported
+	part judge.Part
+}
+
+func failedSource(name string, err error) judgedSource {
+	return judgedSource{Reported: &cli.Reported{Result: judge.Failed(name, err)}}
+}
+
+// displayName returns what messages call a source.
+func (s *source) displayName() string {
+	if s.Name == "-" {
+		return reports.StandardInput
+	}
+	return s.Name
+}
+
+func (f *checkFlags) readAndJudge(in *inputs, s source, o judge.Options, parse convert.Options) judgedSource {
 	if s.err != nil {
-		return &cli.Reported{Result: judge.Failed(s.Name, s.err)}
+		return failedSource(s.Name, s.err)
 	}
 	if parse.Strict && s.unexplainedFiles != "" {
-		return &cli.Reported{Result: judge.Failed(s.Name, errors.New(s.unexplainedFiles))}
+		return failedSource(s.Name, errors.New(s.unexplainedFiles))
 	}
-	var r *cli.Reported
+	var r judgedSource
 	if len(s.Files) == 0 {
-		r = f.judgeRun(in, s, o, parse)
+		r.Reported = f.judgeRun(in, s, o, parse)
 	} else {
 		r = f.judgeHistory(in, s, o, parse)
 	}
@@ -41,14 +73,12 @@ func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse co
 }
 
 // judgeHistory checks a history that is given as files, not as a run.
-func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse convert.Options) *cli.Reported {
+func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse convert.Options) judgedSource {
 	subject := s.subject()
-	if s.Name == "-" {
-		subject.Name = reports.StandardInput
-	}
-	failed := func(name string, err error) *cli.Reported {
+	subject.Name = s.displayName()
+	failed := func(name string, err error) judgedSource {
 		const direct = false // no history was read, so there are no line numbers
-		return f.reportedFiles(judge.Failed(name, err), s, direct)
+		return judgedSource{Reported: f.reportedFiles(judge.Failed(name, err), s, direct)}
 	}
 	if err := judge.ErrIfNothingToCheck(subject, o); err != nil {
 		return failed(subject.Name, err)
@@ -59,9 +89,20 @@ func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse c
 			return failed(f.log, err)
 		}
 	}
-	result, direct := judgeFiles(in, subject, s.Files, o, s.readOptions(parse))
+	read, err := in.readHistory(s.Files, s.readOptions(parse))
+	if err != nil {
+		return failed(subject.Name, err)
+	}
+	if !in.isOneOfBatch {
+		if !read.Direct {
+			cli.CollectIfLarge(read.History)
+		}
+		defer cli.LimitMemory(o.Check)()
+		defer cli.UseDefaultGCUnlessLarge(read.History)()
+	}
+	result := judge.Files(in.Context(), subject, read, o)
 	s.suggestFolder(&result)
-	return f.reportedFiles(result, s, direct)
+	return judgedSource{f.reportedFiles(result, s, read.Direct), judge.PartOf(s.Name, read)}
 }
 
 // readOptions returns parse, adjusted by what Jepsen or Maelstrom recorded about the test that
@@ -73,21 +114,6 @@ func (s *source) readOptions(parse convert.Options) convert.Options {
 	// The recorded level may be one that depends on which client made each operation.
 	parse.BySession = parse.BySession || s.Test.Level != ""
 	return parse
-}
-
-// judgeFiles reads a history from files and checks it. direct is set if the history has exactly the
-// events of the file, in the file's order, so that reports can refer to line numbers.
-func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, parse convert.Options) (_ judge.Result, direct bool) {
-	got, err := in.readHistory(files, parse)
-	if err != nil {
-		return judge.Failed(s.Name, err), false
-	}
-	if !got.Direct {
-		cli.CollectIfLarge(got.History)
-	}
-	defer cli.LimitMemory(o.Check)()
-	defer cli.UseDefaultGCUnlessLarge(got.History)()
-	return judge.Files(in.Context(), s, got, o), got.Direct
 }
 
 // readWriteLog reads the file of --log, in which the tested system recorded the order of its

@@ -28,7 +28,7 @@ func LoadVerdict(c *cobra.Command, name string) (*verdicts.Verdict, error) {
 		r, err := cli.StoredRun(c, judge.Subject{Name: name}, judge.Options{})
 		return r.Verdict, err
 	}
-	in := newInputs(c, 0) // without a timeout
+	in := newInputs(c, 0, 0) // without the limits of --timeout and --memory
 	defer in.Close()
 	file, err := in.look(name) // opens the file, and keeps it in in.seen
 	if err != nil {

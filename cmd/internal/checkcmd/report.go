@@ -113,7 +113,7 @@ func checkUsualPlaces(c *cobra.Command, r *cli.Reported, formats []string) error
 // reportedArgument returns the one run or history that an argument stands for, with its verdict.
 // It calls checkPlaces as soon as it is known where the reports go, which for a run depends on the result.
 func (f *checkFlags) reportedArgument(c *cobra.Command, name string, checkPlaces func(*cli.Reported) error) (*cli.Reported, error) {
-	in := newInputs(c, f.timeout)
+	in := newInputs(c, f.timeout, f.memory)
 	defer in.Close()
 	if err := f.searchFolders(in, []string{name}); err != nil {
 		return nil, err
@@ -177,5 +177,5 @@ func (f *checkFlags) reportedHistory(in *inputs, s source) (*cli.Reported, error
 	if r.Err != nil {
 		return nil, cli.ExitWith(r.ExitCode(), errors.New(cli.PrefixWithName(r.Subject.Name, r.Err)))
 	}
-	return r, nil
+	return r.Reported, nil
 }

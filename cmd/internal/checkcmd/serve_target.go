@@ -64,7 +64,7 @@ func reportPage(c *cobra.Command, name string) ([]byte, error) {
 	case cli.FormatOfFile(name) == "html":
 		return os.ReadFile(name)
 	}
-	in := newInputs(c, 0) // without a timeout
+	in := newInputs(c, 0, 0) // without the limits of --timeout and --memory
 	defer in.Close()
 	if _, err := in.look(name); err != nil {
 		return nil, err

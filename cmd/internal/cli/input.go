@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -23,21 +24,29 @@ type Input struct {
 	Name   string
 	Files  []io.Closer
 	IsFile bool // it is a regular file, which can be opened again by its name
+	ctx    atomic.Pointer[context.Context]
 }
+
+// SetContext replaces the context that interrupts reading. An input may be opened to detect its format long before its
+// turn comes, and gets its own --timeout only then.
+func (in *Input) SetContext(ctx context.Context) { in.ctx.Store(&ctx) }
+
+func (in *Input) currentContext() context.Context { return *in.ctx.Load() }
 
 // OpenInput opens the file that an argument names, or the standard input for "-".
 func OpenInput(c *cobra.Command, name string) (*Input, error) {
-	return OpenInputWithin(c, name, c.Context)
+	return OpenInputWithin(c.Context(), c, name)
 }
 
-// OpenInputWithin is like open. Reading is interrupted while the context that current returns is done.
-func OpenInputWithin(c *cobra.Command, name string, current func() context.Context) (*Input, error) {
+// OpenInputWithin is like OpenInput. Reading is interrupted once ctx is done.
+func OpenInputWithin(ctx context.Context, c *cobra.Command, name string) (*Input, error) {
 	in := &Input{Name: name}
+	in.SetContext(ctx)
 	r := c.InOrStdin()
 	if name == "-" {
 		in.Name = reports.StandardInput
 	} else {
-		file, err := openFile(current(), name)
+		file, err := openFile(ctx, name)
 		if err != nil {
 			return nil, err
 		}
@@ -51,10 +60,10 @@ func OpenInputWithin(c *cobra.Command, name string, current func() context.Conte
 		case info.IsDir():
 			return nil, errors.Join(fmt.Errorf("%s: expected a file, found a folder", name), in.Close())
 		case !info.Mode().IsRegular():
-			pipe := newInterruptiblePipe(file, current)
+			pipe := newInterruptiblePipe(file, in.currentContext)
 			r, in.Files = pipe, append(in.Files, pipe)
 		default:
-			r = &interruptibleFile{File: file, current: current}
+			r = &interruptibleFile{File: file, current: in.currentContext}
 			// On some systems, opening /dev/stdin again continues where the last reader stopped.
 			in.IsFile = name != "-" && !strings.HasPrefix(name, "/dev/")
 		}

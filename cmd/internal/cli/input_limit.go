@@ -7,61 +7,31 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 )
 
-// This file makes the reading of input stop on a signal, or when --timeout expires. Regular files
-// and pipes need different treatment, because a read from a pipe can block forever. OpenInputWithin in
+// This file makes the reading of input stop on a signal, or at the limits of --timeout and --memory.
+// Regular files and pipes need different treatment, because a read from a pipe can block forever. OpenInputWithin in
 // input.go chooses the wrapper.
 
-// errInterrupted reports that a signal arrived before the input was read completely.
-var errInterrupted = ExitWith(ExitUndecided, judge.ErrInterrupted)
+// errInterrupted reports that a signal arrived before there was a result.
+var errInterrupted = ExitWith(ExitUndecided, fmt.Errorf("%w before there was a result", judge.ErrInterrupted))
 
-// errTimeLimit reports that --timeout expired before the input was read completely.
-var errTimeLimit = ExitWith(ExitUndecided, fmt.Errorf("%w, because the time of --timeout was over; nothing was checked", judge.ErrInterrupted))
+// errTimeLimit reports that --timeout expired before there was a result.
+var errTimeLimit = ExitWith(ExitUndecided, fmt.Errorf("%w before there was a result, because the time of --timeout was over", judge.ErrInterrupted))
 
-// InterruptionError returns errTimeLimit or errInterrupted, depending on why ctx is done.
+// InterruptionError returns the error that says why ctx is done.
 func InterruptionError(ctx context.Context) error {
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	switch {
+	case IsOutOfMemory(ctx):
+		return context.Cause(ctx)
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return errTimeLimit
 	}
 	return errInterrupted
 }
-
-// InputTimer gives each history its own --timeout. All inputs may be opened at the start, to detect
-// their formats, long before their turn comes. So a reader cannot keep one context, and instead
-// gets the current one from the timer on every read.
-type InputTimer struct {
-	parent  context.Context
-	limit   time.Duration
-	current atomic.Pointer[context.Context]
-	cancel  context.CancelFunc
-}
-
-// StartInputTimer starts the timeout for the first history. A limit of 0 means no timeout.
-func StartInputTimer(parent context.Context, limit time.Duration) *InputTimer {
-	c := &InputTimer{parent: parent, limit: limit, cancel: func() {}}
-	c.RestartTimer()
-	return c
-}
-
-// RestartTimer starts the timeout for the next history.
-func (c *InputTimer) RestartTimer() {
-	c.cancel()
-	ctx := c.parent
-	if c.limit > 0 {
-		ctx, c.cancel = context.WithTimeout(ctx, c.limit)
-	}
-	c.current.Store(&ctx)
-}
-
-// Context returns the context for the current history.
-func (c *InputTimer) Context() context.Context { return *c.current.Load() }
-
-func (c *InputTimer) Close() { c.cancel() }
 
 // openFile opens a file for reading. Opening a named pipe blocks until another program opens it for
 // writing, so openFile gives up when ctx is done.
@@ -69,27 +39,36 @@ func openFile(ctx context.Context, name string) (*os.File, error) {
 	if info, err := os.Stat(name); err != nil || info.Mode().IsRegular() {
 		return os.Open(name)
 	}
-	var file *os.File
-	var err error
-	if interrupted := UnlessInterrupted(ctx, func() { file, err = os.Open(name) }); interrupted != nil {
-		return nil, fmt.Errorf("%s: %w", name, interrupted)
-	}
-	return file, err
+	return UnlessInterrupted(ctx, func() (*os.File, error) { return os.Open(name) })
 }
 
-// UnlessInterrupted calls work, which cannot be cancelled. If ctx is done first, it returns InterruptionError, and
-// work goes on until the program ends.
-func UnlessInterrupted(ctx context.Context, work func()) error {
+// gracePeriod is how long work may go on once its context is done, so that it can return what it has found by then.
+const gracePeriod = 500 * time.Millisecond
+
+// UnlessInterrupted returns the result of work, which may be slow to notice that ctx is done, or may never do so. Soon
+// after ctx is done, it gives up and returns InterruptionError. work then goes on until it ends or the program does, so it
+// must change nothing that the caller still uses.
+func UnlessInterrupted[T any](ctx context.Context, work func() (T, error)) (T, error) {
+	var result, none T
+	var err error
 	done := make(chan struct{})
 	go func() {
-		work()
+		result, err = work()
 		close(done)
 	}()
 	select {
 	case <-done:
-		return nil
+		return result, err
 	case <-ctx.Done():
-		return InterruptionError(ctx)
+	}
+	if IsOutOfMemory(ctx) { // it could take much more meanwhile
+		return none, InterruptionError(ctx)
+	}
+	select {
+	case <-done:
+		return result, err
+	case <-time.After(gracePeriod):
+		return none, InterruptionError(ctx)
 	}
 }
 

@@ -2,12 +2,17 @@ package cli
 
 import (
 	"cmp"
+	"context"
+	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"runtime/debug"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/machine/memory"
 )
 
 // This file tunes Go's garbage collector for the duration of a check. Each function returns a
@@ -15,21 +20,42 @@ import (
 
 // LimitMemory sets Go's soft memory limit, so that the process grows by no more than --memory
 // during a check. The checker's searches count only their live data against that budget, and
-// uncollected garbage would come on top. An existing lower limit, such as GOMEMLIMIT, is kept.
+// uncollected garbage would come on top.
 func LimitMemory(o checker.Options) (restore func()) {
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	// A negative argument only reads the limit.
-	old := debug.SetMemoryLimit(-1)
-	const bytesPerMB = 1 << 20
-	usedBytes := int64(m.Sys - m.HeapReleased) // what the runtime counts against the limit
-	budgetMB := int64(cmp.Or(o.MemoryMB, defaultMemoryMB))
-	// Compare in megabytes, because a huge budget would overflow in bytes.
-	if roomMB := (old - usedBytes) / bytesPerMB; budgetMB < roomMB {
-		// The runtime may overshoot a soft limit, so aim at 15/16 of the budget.
-		debug.SetMemoryLimit(usedBytes + budgetMB*bytesPerMB/16*15)
+	return memory.SetSoftLimit(bytesIn(cmp.Or(o.MemoryMB, defaultMemoryMB)))
+}
+
+// bytesIn converts megabytes. It caps a number that would overflow.
+func bytesIn(megabytes int) int64 { return min(int64(megabytes), 1<<40) << 20 }
+
+// WithMemoryLimit returns a context that is done once the process needs more memory than --memory allows, or than the
+// machine has. limitMB is 0 if the flag is not given. InterruptionError then says which limit was reached.
+func WithMemoryLimit(parent context.Context, limitMB int) (_ context.Context, stop func()) {
+	limit := memory.Available()
+	advice := "which is about all that this machine allows; check a shorter history, or use a machine with more memory"
+	if limitMB > 0 && bytesIn(limitMB) < limit {
+		limit = bytesIn(limitMB)
+		advice = "which is the limit of --memory; raise it"
 	}
-	return func() { debug.SetMemoryLimit(old) }
+	cause := &memoryError{fmt.Sprintf("stopped without a result, because the check needs more than %d MB of memory, %s", limit>>20, advice)}
+	ctx, cancel := context.WithCancelCause(parent)
+	stopWatching := memory.Watch(limit, func() { cancel(ExitWith(ExitUndecided, cause)) })
+	return ctx, func() {
+		stopWatching()
+		cancel(nil)
+	}
+}
+
+// A memoryError is the cause with which WithMemoryLimit ends its context.
+type memoryError struct{ text string }
+
+func (e *memoryError) Error() string { return e.text }
+func (*memoryError) Unwrap() error   { return judge.ErrInterrupted }
+
+// IsOutOfMemory reports whether WithMemoryLimit has ended a context.
+func IsOutOfMemory(ctx context.Context) bool {
+	_, is := errors.AsType[*memoryError](context.Cause(ctx))
+	return is
 }
 
 // defaultMemoryMB is the checker's memory budget if checker.Options.MemoryMB is zero.

@@ -37,8 +37,12 @@ type Part struct {
 	firstTime, lastTime int64
 }
 
-// PartOf returns the Part for a file that has been read.
+// PartOf returns the Part for a file that has been read. A file without times cannot be merged, so
+// it gets the zero Part, which joins no group.
 func PartOf(file string, read formats.Result) Part {
+	if !slices.ContainsFunc(read.History.Operations, func(op histories.Operation) bool { return op.Call != histories.UnknownTime }) {
+		return Part{}
+	}
 	p := Part{Clients: clientsOf(file, read)}
 	if first, last, ok := read.UnixTimes(); ok {
 		p.firstTime = first
@@ -121,8 +125,12 @@ func Groups(parts []Part) (groups []Group) {
 			withClients = append(withClients, i)
 		}
 	}
+	byFirstFile := map[int][]int{}
+	for _, g := range groups {
+		byFirstFile[g.Files[0]] = g.Files
+	}
 	for _, g := range groupsByClients(parts, withClients) {
-		if !slices.ContainsFunc(groups, func(other Group) bool { return slices.Equal(other.Files, g.Files) }) {
+		if !slices.Equal(byFirstFile[g.Files[0]], g.Files) {
 			groups = append(groups, g)
 		}
 	}
@@ -166,11 +174,20 @@ func groupsByClients(parts []Part, members []int) (groups []Group) {
 	if len(members) > 0 && !slices.ContainsFunc(members, differs) {
 		return []Group{{Files: members}}
 	}
-	var groupClients []Clients // the clients of each group so far
+	var groupClients []Clients       // the clients of each group so far
+	firstWithout := map[string]int{} // the first group that lacks each client
 	for _, i := range members {
-		group := slices.IndexFunc(groupClients, func(c Clients) bool { return !c.overlaps(parts[i].Clients) })
-		if group < 0 {
-			group = len(groups)
+		group := 0
+		for client := range parts[i].Clients {
+			for firstWithout[client] < len(groups) && groupClients[firstWithout[client]][client] {
+				firstWithout[client]++
+			}
+			group = max(group, firstWithout[client])
+		}
+		for group < len(groups) && groupClients[group].overlaps(parts[i].Clients) {
+			group++
+		}
+		if group == len(groups) {
 			groups = append(groups, Group{Distinct: true})
 			groupClients = append(groupClients, Clients{})
 		}
@@ -181,7 +198,7 @@ func groupsByClients(parts []Part, members []int) (groups []Group) {
 }
 
 // MayBePart reports whether merging the file with others might change the result, so that it is
-// worth reading them again. foundInFolder is set if the user named a folder, and not this file.
+// worth looking for its groups. foundInFolder is set if the user named a folder, and not this file.
 func (r *Result) MayBePart(foundInFolder bool) bool {
 	switch {
 	case errors.Is(r.Err, checker.ErrNothingChecked): // for example, the file of a client that only writes

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,9 +17,18 @@ import (
 // the end of each operation. Each way to interpret the file is called a reading, and gives another
 // history. This file judges all plausible readings, so that no answer rests on a guess.
 
-const readingsUncheckedText = "there are several ways to interpret the file, and not all were checked in time; raise --timeout, or choose one with the flags that --explain-input shows"
+// describeUncheckedReadings says that ctx was done before all readings were checked.
+func describeUncheckedReadings(ctx context.Context) string {
+	advice := "choose one with the flags that --explain-input shows"
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		advice = "raise --timeout, or " + advice
+	}
+	return "there are several ways to interpret the file, and not all were checked in time; " + advice
+}
 
-var errReadingsUnchecked = fmt.Errorf("%w: %s", ErrInterrupted, readingsUncheckedText)
+func errReadingsUnchecked(ctx context.Context) error {
+	return fmt.Errorf("%w: %s", ErrInterrupted, describeUncheckedReadings(ctx))
+}
 
 // Files is like Judge for a subject that was read from files. read has the first reading, and can
 // produce the others. If the plausible readings give different final answers, the result is an
@@ -53,9 +63,9 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	case ctx.Err() == nil:
 		return Failed(s.Name, err)
 	case r.Answer() != verdicts.Undecided:
-		return Failed(s.Name, errReadingsUnchecked)
+		return Failed(s.Name, errReadingsUnchecked(ctx))
 	default: // the verdict already says that it is undecided, and why
-		r.Remark(readingsUncheckedText)
+		r.Remark(describeUncheckedReadings(ctx))
 	}
 	if r.Err != nil && read.FunctionAdvice != "" && o.Check.Model == (checker.Model{}) {
 		return Failed(s.Name, fmt.Errorf("%w; %s", r.Err, read.FunctionAdvice))
@@ -69,7 +79,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r = judgeReading(d.Lagging)
 		divergent := judgeReading(d.Divergent)
 		if r.Err != nil || divergent.Err != nil || ctx.Err() != nil { // both were checked before, so time has run out
-			return Failed(s.Name, errReadingsUnchecked)
+			return Failed(s.Name, errReadingsUnchecked(ctx))
 		}
 		r.Verdict.Unclassify(&divergent.Verdict.HistoryResult, d.Text)
 		r.applyRequirements(ctx)

@@ -35,7 +35,7 @@ func TestTimeRunsOutBetweenTwoReadings(t *testing.T) {
 		cancel()
 		return convert.Result{}, ctx.Err()
 	}
-	if r := Files(ctx, subject, read, Options{}); !errors.Is(r.Err, errReadingsUnchecked) {
+	if r := Files(ctx, subject, read, Options{}); !errors.Is(r.Err, ErrInterrupted) || strings.Contains(r.Err.Error(), "--timeout") {
 		t.Errorf("got %q and %v", r.Answer(), r.Err)
 	}
 }

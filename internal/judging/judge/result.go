@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// ErrInterrupted is wrapped by the error for a history that was not read to its end, because of a
-// signal or a time limit. Such a history has neither passed nor failed.
-var ErrInterrupted = errors.New("interrupted while reading")
+// ErrInterrupted is wrapped by the error for a history that was not read and checked to its end, because of
+// a signal or a limit on time or memory. Such a history has neither passed nor failed.
+var ErrInterrupted = errors.New("interrupted")
 
 // Result is the outcome of judging a subject, which is a history or a stored run. Either Err is
 // set, or Verdict and Ruling are.

@@ -22,6 +22,8 @@ type Subject struct {
 	Name string
 	// History is the history as it was read. For a run it may be nil, and is then read when needed.
 	History *histories.History
+	// Reread returns the history of files once more, after Result.Release has dropped it. It may be nil.
+	Reread func() (*histories.History, error)
 	// Log is the system's own record of what it committed, or nil. A run's log is read when needed.
 	Log *histories.Log
 	// Run is the run to which the history belongs, or nil.
@@ -67,6 +69,8 @@ func (s *Subject) ReadHistory() (*histories.History, error) {
 		return s.History, nil
 	case s.Run != nil:
 		return s.Run.History()
+	case s.Reread != nil:
+		return s.Reread()
 	}
 	return histories.FromEvents(nil)
 }

@@ -138,8 +138,8 @@ func DescribeValue(field string, v histories.Value) string {
 // IsFaultProcess reports whether a process is the nemesis or the cluster, which record faults and
 // leaders.
 func IsFaultProcess(process histories.Value) bool {
-	name, _ := process.Name()
-	return vocab.Fold(name) == histories.Nemesis.Name || vocab.Fold(name) == histories.Cluster.Name
+	name, isName := process.Name()
+	return isName && slices.Contains([]string{histories.Nemesis.Name, histories.Cluster.Name}, vocab.Fold(name))
 }
 
 // WithoutReadResults returns the steps of a transaction without what they read; Nil for other values.

@@ -19,3 +19,9 @@ func (m *Memo[K, V]) Get(k K, compute func(K) V) V {
 	m.n++
 	return m.values[i]
 }
+
+// Memoized returns a function that is like compute, but has a Memo.
+func Memoized[K comparable, V any](compute func(K) V) func(K) V {
+	var m Memo[K, V]
+	return func(k K) V { return m.Get(k, compute) }
+}

@@ -20,6 +20,9 @@ var (
 // StateOfWord returns what a word such as "primary" or Raft's "StateLeader" means.
 func StateOfWord(v histories.Value) histories.Role {
 	name, _ := v.Name()
+	if name == "" || vocab.IsDigits(name[len(name)-1:]) { // as most values and times are
+		return histories.UnknownRole
+	}
 	switch folded := strings.TrimPrefix(vocab.Fold(name), "state"); {
 	case slices.Contains(leaderWords, folded):
 		return histories.LeaderRole

@@ -43,7 +43,8 @@ type file struct {
 	remarks      layout.Remarks
 	jmeter       jmeterSamples // nil unless JMeter wrote the file
 	// samples is set if records are only collected in raw. It chooses them.
-	samples func(split.Record) bool
+	samples     func(split.Record) bool
+	showsEnough func(*file, split.Record) bool // see probeHead
 
 	layout *layout.Layout
 	cols   *layout.Columns
@@ -131,6 +132,9 @@ var errEnough = errors.New("enough records")
 func (f *file) addRecord(rec split.Record) error {
 	if f.samples != nil && !f.samples(rec) {
 		return nil
+	}
+	if f.showsEnough != nil && len(f.raw) == 0 && f.showsEnough(f, rec) {
+		return errEnough
 	}
 	if f.layout != nil && f.input.records != WholeFiles && f.converted >= f.input.records {
 		return errEnough

@@ -7,10 +7,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // input is the files of one history, and what earlier readings have learned about them.
@@ -22,8 +24,9 @@ type input struct {
 	survey *survey.Survey
 	// late has the records of each source that brought a new field after the sample.
 	late [][]split.Record
-	// samples has the first records of each source, if there are several.
-	samples [][]split.Record
+	// merged has what the first records of all sources show together. It is nil if there is only one.
+	merged   *layout.MergedSample
+	calendar *logprefix.Calendar
 	// signals has the signals of all sources together. One client's file may lack a flag that is
 	// omitted if false.
 	signals []roleOfField
@@ -45,14 +48,9 @@ func newInput(o Options, sources []split.Source) (*input, error) {
 		return nil, err
 	}
 	in := &input{sources: slices.Clone(sources), late: make([][]split.Record, len(sources)), cutLines: map[string]int{}}
-	split.ShareCalendar(in.sources)
+	in.calendar = split.ShareCalendar(in.sources)
 	if len(sources) == 1 && o.allowsDirect() {
-		head := sources[0].Text.Head()
-		n := split.LeadingCommentsLength(head)
-		in.head, _ = probeHead(o, append(split.EmptyLines(head[:n]), head[n:]...))
-		if !in.head.hasRecords() && split.EndsInLongObject(head) { // so its fields are not known yet
-			in.head = nil
-		}
+		in.head = probeOwnFormat(o, sources[0].Text.Head())
 	}
 	return in, nil
 }
@@ -172,7 +170,6 @@ func (in *input) findCutLine(r *reading, err error) bool {
 		return false
 	}
 	in.cutLines[bad.File] = bad.Line
-	in.samples = nil
 	return true
 }
 
@@ -181,11 +178,13 @@ const maxPasses = 5
 
 // untilSettled makes passes over the files until one has relied on nothing that all records contradict.
 func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading, err error) {
-	in.sampleSources(o)
+	in.merged = in.newMergedSample(o)
 	for range maxPasses {
 		r = in.newReading(o)
+		hadLeapDay := in.calendar.HasLeapDay()
 		err = pass(r)
-		if in.findCutLine(r, err) {
+		// The days of March that were read before a February 29 have got the wrong date.
+		if in.findCutLine(r, err) || in.calendar.HasLeapDay() != hadLeapDay {
 			return in.untilSettled(o, pass)
 		}
 		if !r.sawAll {

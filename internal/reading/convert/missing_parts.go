@@ -38,7 +38,7 @@ func (p missingParts) areOnlyNested() bool {
 
 // findMissingParts examines the first records of a file. It returns nothing for files with events or nested requests.
 func (f *file) findMissingParts() (missing missingParts) {
-	operations := slices.DeleteFunc(slices.Clone(f.raw), split.IsOwnEvent)
+	operations := split.WithoutOwnEvents(f.raw)
 	if f.isTranslated || len(operations) == 0 || layout.HasCallsOrRequests(f.Mapping, operations) {
 		return missing
 	}

@@ -61,17 +61,21 @@ func Events(o Options, s split.Source, confirm confirmer, take func(*histories.E
 	return append(r.notes, agreement...), histories.Texts(r.warnings), err
 }
 
-// probeHead reads the beginning of a text. Errors are left for the real reading.
-func probeHead(o Options, head []byte) (r *reading, events int) {
+// probeHead reads the beginning of a text. Errors are left for the real reading. It ends early at a record that
+// showsEnough accepts. That function may be nil.
+func probeHead(o Options, head []byte, showsEnough func(*file, split.Record) bool) (r *reading, events int) {
 	r = (&input{late: make([][]split.Record, 1)}).newReading(o)
 	r.take = func(*timeline.Item) error { return nil }
 	plain, err := histories.Decompress(bytes.NewReader(head))
 	if err != nil {
 		return r, 0
 	}
-	f := &file{reading: r}
+	f := &file{reading: r, showsEnough: showsEnough}
 	r.lastFile = f
 	r.unread = f.readSource(split.Text{Plaintext: plain, IsCut: plain.Cut})
+	if errors.Is(r.unread, errEnough) {
+		return r, 0
+	}
 	if f.layout == nil {
 		_ = f.startConverting(false)
 	}
@@ -81,9 +85,24 @@ func probeHead(o Options, head []byte) (r *reading, events int) {
 	return r, f.understood
 }
 
+// probeOwnFormat returns the reading of the beginning of a text, or nil if package histories certainly cannot read it.
+func probeOwnFormat(o Options, head []byte) *reading {
+	hasOwnNames := bytes.Contains(head, []byte("process")) || bytes.Contains(head, []byte("type"))
+	isForeign := func(f *file, rec split.Record) bool {
+		return f.changed || (!hasOwnNames && rec.Get("process").IsNil()) // Jepsen's text has that field without its name
+	}
+	comments := split.LeadingCommentsLength(head)
+	r, _ := probeHead(o, append(split.EmptyLines(head[:comments]), head[comments:]...), isForeign)
+	areFieldsUnknown := !r.hasRecords() && split.EndsInLongObject(head)
+	if areFieldsUnknown || errors.Is(r.unread, errEnough) {
+		return nil
+	}
+	return r
+}
+
 // BeginsLikeHistory reports whether some options make the beginning of a text a history.
 func BeginsLikeHistory(o Options, head []byte) bool {
-	_, events := probeHead(o, head[split.LeadingCommentsLength(head):])
+	_, events := probeHead(o, head[split.LeadingCommentsLength(head):], nil)
 	return events > 0
 }
 

@@ -102,7 +102,7 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 			other.Keyed = cmp.Or(choices.ChosenKeyed, o.Keyed)
 			other.Order = cmp.Or(choices.ChosenOrder, o.Order)
 			other.ClockError = cmp.Or(choices.ChosenClockError, o.ClockError)
-			again := &input{sources: in.sources, survey: in.survey, late: in.late, samples: in.samples, cutLines: maps.Clone(in.cutLines), constantLabel: in.constantLabel, records: records}
+			again := &input{sources: in.sources, survey: in.survey, late: in.late, calendar: in.calendar, cutLines: maps.Clone(in.cutLines), constantLabel: in.constantLabel, records: records}
 			if records == WholeFiles {
 				again.head = in.head
 			}

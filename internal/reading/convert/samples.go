@@ -13,15 +13,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
-// sampleSources reads the first records of each of several sources. A file with only writes cannot show which of its
-// fields the reads of another file return.
-func (in *input) sampleSources(o Options) {
-	if len(in.sources) < 2 || in.samples != nil {
-		return
+// newMergedSample returns nil unless there are several sources. Their first records are read only if they are needed.
+func (in *input) newMergedSample(o Options) *layout.MergedSample {
+	if len(in.sources) < 2 {
+		return nil
 	}
-	for i := range in.sources {
-		in.samples = append(in.samples, in.sampleSource(o, i, func(split.Record) bool { return true }))
-	}
+	return layout.NewMergedSample(func() (samples [][]split.Record) {
+		for i := range in.sources {
+			samples = append(samples, in.sampleSource(o, i, func(split.Record) bool { return true }))
+		}
+		return samples
+	})
 }
 
 // sampleSource returns the first records of a source that isWanted accepts.
@@ -36,12 +38,8 @@ func (f *file) inferWords() {
 	if f.isTranslated || f.KeepsFunctions {
 		return
 	}
-	others := slices.Clone(f.input.samples)
-	if others != nil {
-		others[f.number] = nil
-	}
 	var notes []string
-	f.inferred, notes = layout.InferRegisterWords(f.Mapping, f.raw, others, func(isRead func(split.Record) bool) []split.Record {
+	f.inferred, notes = layout.InferRegisterWords(f.Mapping, f.raw, f.input.merged, func(isRead func(split.Record) bool) []split.Record {
 		if len(f.raw) < SampleSize || !f.canBeSampled() {
 			return nil
 		}
@@ -56,13 +54,14 @@ func (f *file) inferWords() {
 // mayLackKindsOfLines reports whether the first records do not show what a file is. They may be a backlog of jobs that
 // no worker has taken yet, or the messages of a program that is starting.
 func (f *file) mayLackKindsOfLines() bool {
-	if f.isTranslated || !f.canBeSampled() || flatlog.Recognize(f.flatOptions(), f.raw, f.merging) != flatlog.NotFlat {
-		return false
-	}
 	isRequest := func(field histories.Field) bool {
 		return cell.IsMap(field.Value) || functions.Named(f.ModelFunction(field.Value)).Reads() || f.RegisterFunctionOf(field.Value) != ""
 	}
-	return !slices.ContainsFunc(f.raw, func(rec split.Record) bool { return slices.ContainsFunc(rec.Fields, isRequest) })
+	hasRequest := func(rec split.Record) bool { return slices.ContainsFunc(rec.Fields, isRequest) }
+	if f.isTranslated || !f.canBeSampled() || slices.ContainsFunc(f.raw, hasRequest) {
+		return false
+	}
+	return flatlog.Recognize(f.flatOptions(), f.raw, f.merging) == flatlog.NotFlat
 }
 
 // sampleKindsOfLines returns some records of each kind in the whole file. Records are of one kind if they have the same

@@ -101,11 +101,17 @@ func isReport(path string, head []byte) bool {
 	return slices.Contains(compressedToo(resultsFile), filepath.Base(path)) || report.Match(head)
 }
 
-// invokes matches the beginning of records that have an invoke, even if they are damaged.
-var invokes = regexp.MustCompile(`(?s)^\s*[\[{(].*(:type :invoke|"type": ?"invoke")`)
+// hasInvokes reports whether a text begins with records that have an invoke, even if they are damaged.
+func hasInvokes(head []byte) bool {
+	head = bytes.TrimSpace(head)
+	isRecord := len(head) > 0 && bytes.ContainsAny(head[:1], "[{(")
+	return isRecord && slices.ContainsFunc([]string{`:type :invoke`, `"type":"invoke"`, `"type": "invoke"`}, func(invoke string) bool {
+		return bytes.Contains(head, []byte(invoke))
+	})
+}
 
 func (s *search) isHistory(path string, head []byte) bool {
-	return head != nil && !isReport(path, head) && (convert.BeginsLikeHistory(s.Read, head) || invokes.Match(head))
+	return head != nil && !isReport(path, head) && (hasInvokes(head) || convert.BeginsLikeHistory(s.Read, head))
 }
 
 // visitFile takes a file, skips it, or keeps it for a second look.
@@ -113,6 +119,8 @@ func (s *search) visitFile(path string) {
 	switch head, why := readHead(path); {
 	case why != "":
 		s.skipPath(path, why)
+	case s.resemblesHistory(path, head): // which is far quicker to tell than the next two
+		s.addHistory(path, Test{})
 	case kafkalogs.Detect(head) && !s.isHistory(path, head[:min(len(head), headBytes/16)]): // there may be thousands
 		s.Logs = append(s.Logs, path)
 	case s.isHistory(path, head):
@@ -123,6 +131,34 @@ func (s *search) visitFile(path string) {
 }
 
 var word = regexp.MustCompile(`[A-Za-z_]{2,}`)
+
+// firstWords returns at most count words from the beginning of a text.
+func firstWords(head []byte, count int) []string {
+	const maxBytesPerWord = 100
+	return word.FindAllString(string(head[:min(len(head), count*maxBytesPerWord)]), count)
+}
+
+// resemblesHistory reports whether a text begins with most of the first words of a history that was already found.
+func (s *search) resemblesHistory(path string, head []byte) bool {
+	const maxVocabularies, wordsOfVocabulary, minSharedWords = 20, 12, 4
+	for _, h := range s.Histories[len(s.vocabularies):min(maxVocabularies, len(s.Histories))] {
+		var words []string
+		if len(h.Files) == 1 && !isLog(h.Name) {
+			head, _ := readHead(h.Files[0])
+			words = firstWords(head, wordsOfVocabulary)
+			slices.Sort(words)
+		}
+		s.vocabularies = append(s.vocabularies, slices.Compact(words))
+	}
+	if len(s.vocabularies) == 0 || s.PreferLogs || isReport(path, head) {
+		return false
+	}
+	own := firstWords(head, 3*wordsOfVocabulary)
+	return slices.ContainsFunc(s.vocabularies, func(words []string) bool {
+		shared := xslices.Count(words, func(w string) bool { return slices.Contains(own, w) })
+		return shared >= minSharedWords && 3*shared >= 2*len(words)
+	})
+}
 
 var (
 	fieldName = regexp.MustCompile(`"(\w+)"\s*:|:([\w-]+) `)
@@ -147,26 +183,9 @@ var header = regexp.MustCompile(`^("?[A-Za-z][\w ]*"?[,;|\t] ?){3,}"?[A-Za-z][\w
 // adoptTexts takes the texts that begin with the fields of operations, or with most of the first words
 // of a history. They are probably damaged or need a flag, and their reader will say which.
 func (s *search) adoptTexts() {
-	const samples, firstWords, minSharedWords = 20, 12, 4
-	var vocabularies [][]string
-	for _, h := range s.Histories[:min(samples, len(s.Histories))] {
-		if len(h.Files) == 1 && !isLog(h.Name) {
-			head, _ := readHead(h.Files[0])
-			words := word.FindAllString(string(head), firstWords)
-			slices.Sort(words)
-			vocabularies = append(vocabularies, slices.Compact(words))
-		}
-	}
 	for _, path := range s.texts {
 		head, _ := readHead(path)
-		if isReport(path, head) {
-			continue
-		}
-		own := word.FindAllString(string(head), 3*firstWords)
-		if namesOperations(head) || slices.ContainsFunc(vocabularies, func(words []string) bool {
-			shared := xslices.Count(words, func(w string) bool { return slices.Contains(own, w) })
-			return shared >= minSharedWords && 3*shared >= 2*len(words)
-		}) {
+		if (namesOperations(head) && !isReport(path, head)) || s.resemblesHistory(path, head) {
 			s.addHistory(path, Test{})
 		}
 	}

@@ -61,6 +61,8 @@ type search struct {
 	settled map[string]bool // paths that were taken or left before their turn
 	entries int
 	texts   []string // files that begin like nothing known
+	// vocabularies has the first words of each of the first histories.
+	vocabularies [][]string
 }
 
 // Search searches a folder and its subfolders, and follows links. Of a store, it takes the latest

@@ -83,7 +83,7 @@ func TestWhatIsTaken(t *testing.T) {
 		{"a renamed history", tree{"mine.edn": edn, logFile: txt}, "mine.edn", sameHistory, false},
 		{"Maelstrom's polls", tree{"history.edn": edn, "history.txt": txt, logFile: command("-w kafka --bin x")}, "history.txt", lacksPolls, false},
 		{"unrelated histories", tree{"history.edn": edn, "x/y": calls, "config.json": `{"nodes": 3}`, "core": binary}, "history.edn x/y", unknown, false},
-		{"damaged histories", tree{"a": calls, "b": "{" + calls, "c": "{:x}\n" + edn}, "a c b", "", false},
+		{"damaged histories", tree{"a": calls, "b": "{" + calls, "c": "{:x}\n" + edn}, "a b c", "", false},
 		{"histories that need a flag", tree{"a": `[{"ClientId": 1, "Input": {"Q": []}, "T": [1, 2]}]`, "b": "thread;op;t0;t1\n", "c": `{"clients": 3, "op": "mixed"}`}, "a b", unknown, false},
 		{"logs beside a history", tree{"h": edn, "n1/server.log": leader}, "h", besideHistory, false},
 		{"etcd", tree{"client-1/operations.json": calls, "client-2/operations.json": calls, "client-3/operations.json": "", "client-3/watch.json": "{}"},

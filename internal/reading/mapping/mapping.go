@@ -164,7 +164,9 @@ func (m Mapping) CompilePatterns() (all []*regexp.Regexp, err error) {
 }
 
 // AllRoles lists the roles that a mapping can give to fields.
-func AllRoles() []string { return slices.Sorted(maps.Keys(vocab.Roles)) }
+func AllRoles() []string { return slices.Clone(allRoles) }
+
+var allRoles = slices.Sorted(maps.Keys(vocab.Roles))
 
 // Validate returns an error about the first bad pattern, or the first unknown role, meaning or unit.
 func (m Mapping) Validate() error {

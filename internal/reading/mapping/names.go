@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -23,23 +22,34 @@ func (m Mapping) FindAll(role string, names []string) (all []string) {
 		}
 		return all
 	}
-	timed := role == "time" || role == "call" || role == "return" || role == "duration"
-	folded := xslices.ConvertAll(names, func(name string) string { return vocab.Fold(vocab.LastPart(name)) })
-	for _, usual := range vocab.Roles[role] {
-		var found []string
-		for i, name := range names {
-			rest, ok := strings.CutPrefix(folded[i], usual)
-			fits := ok && (rest == "" || (timed && lexicon.Units[rest] != 0))
-			if fits && !m.AssignsRoleTo(name) && !HasRelation(m.Ignore, name, Same|Within) {
-				found = append(found, name)
-			}
+	var ranks []int
+	for _, name := range names {
+		rank := rankAsUsualName(role, name)
+		if rank < 0 || m.AssignsRoleTo(name) || HasRelation(m.Ignore, name, Same|Within) {
+			continue
 		}
-		if i := slices.Index(found, role); i > 0 {
-			found[0], found[i] = found[i], found[0]
+		at, _ := slices.BinarySearch(ranks, rank+1)
+		if name == role { // it comes before its other spellings
+			at, _ = slices.BinarySearch(ranks, rank)
 		}
-		all = append(all, found...)
+		ranks = slices.Insert(ranks, at, rank)
+		all = slices.Insert(all, at, name)
 	}
 	return all
+}
+
+// rankAsUsualName returns the index of a name among the usual ones for a role, or -1. The name of a time may end in its unit.
+func rankAsUsualName(role, name string) int {
+	var buffer [32]byte
+	folded := lexicon.AppendFolded(buffer[:0], vocab.LastPart(name))
+	isTime := role == "time" || role == "call" || role == "return" || role == "duration"
+	return slices.IndexFunc(vocab.Roles[role], func(usual string) bool {
+		if len(folded) < len(usual) || string(folded[:len(usual)]) != usual {
+			return false
+		}
+		unit := folded[len(usual):]
+		return len(unit) == 0 || (isTime && lexicon.Units[string(unit)] != 0)
+	})
 }
 
 // PatternsForRole returns the fields that the mapping gives a role.

@@ -26,6 +26,9 @@ const (
 	maxRowBytes   = 1 << 20
 )
 
+// minCSVBufferBytes is the size below which package csv would put a buffer of its own around ours.
+const minCSVBufferBytes = 4096
+
 // table says where the header of a CSV file is.
 type table struct {
 	comma        rune
@@ -223,11 +226,12 @@ func (r *rowReader) next() (row []string, line int, err error) {
 // splitRows reads the rows below the header, except empty ones and repeated headers.
 func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summary) error {
 	s.Begin(Syntax{Comma: t.comma, IsForeign: true, Note: fmt.Sprintf("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)})
+	bufferSize := max(len(source.Head()), minCSVBufferBytes)
 	if _, err := io.CopyN(io.Discard, text, int64(t.offset)); err != nil {
 		return err
 	}
 	in := &rowReader{table: t, limited: io.LimitedReader{R: text}}
-	in.buffered = bufio.NewReaderSize(&in.limited, 1<<16)
+	in.buffered = bufio.NewReaderSize(&in.limited, bufferSize)
 	in.quoted = t.newCSVReader(in.buffered)
 	var header, names []string
 	var rec Record

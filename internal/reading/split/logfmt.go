@@ -48,6 +48,9 @@ const (
 
 // styleOfLogfmt looks at the beginning of a text. An event in Jepsen's log rules logfmt out.
 func styleOfLogfmt(head []byte) logfmtStyle {
+	if !bytes.ContainsRune(head, '=') {
+		return notLogfmt
+	}
 	const maxLines = 100
 	var lines, withPairs, messages, messagesWithPair int
 	for line := range bytes.Lines(head) {

@@ -70,6 +70,11 @@ func startOfRow(line string, prefix logprefix.Prefix) int {
 	return prefix.End
 }
 
+// mayHavePrefix is false for a line that is one word, as the rows of most tables are, unless a colon glues a prefix to it.
+func mayHavePrefix(line string) bool {
+	return strings.ContainsAny(strings.TrimSpace(line), " \t[{") || (strings.Contains(line, ":") && logprefix.Cut(line, false).End > 0)
+}
+
 // findPrefixedSyntax returns the syntax of the records behind prefixes, or plainLine if a text needs no filter.
 // Compose mixes the lines of all containers, so those that name a request decide.
 func findPrefixedSyntax(lines []string, prefixes prefixReader) lineSyntax {
@@ -179,8 +184,12 @@ func (s Splitter) splitPrefixed(t Text) (summary Summary, err error) {
 	if bytes.HasPrefix(t.Head(), []byte("{")) {
 		return s.splitByFormat(t)
 	}
+	lines := headLines(t.Head())
+	if !slices.ContainsFunc(lines, mayHavePrefix) {
+		return s.splitByFormat(t)
+	}
 	prefixes := s.newPrefixReader(t)
-	syntax := findPrefixedSyntax(headLines(t.Head()), prefixes)
+	syntax := findPrefixedSyntax(lines, prefixes)
 	if syntax == plainLine {
 		return s.splitByFormat(t)
 	}

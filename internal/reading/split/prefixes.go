@@ -22,15 +22,8 @@ type prefixReader struct {
 
 // newPrefixReader takes the first time in each line for a collector's if the mapping or the lines say so.
 func (s Splitter) newPrefixReader(t Text) prefixReader {
-	lines := headLines(t.Head())
 	isNamed := s.Mapping.AssignsRoleTo(vocab.CollectorTime) || slices.Contains(s.Mapping.Ignore, vocab.CollectorTime)
-	isStamped := isNamed || isStampedOnArrival(lines)
-	r := prefixReader{isStamped: isStamped, clock: t.calendar.NewClock()}
-	for _, line := range lines { // so that the calendar knows of a leap day before it places a line of March
-		r.appendParts(nil, r.cut(line).Parts)
-	}
-	r.clock = t.calendar.NewClock()
-	return r
+	return prefixReader{isStamped: isNamed || isStampedOnArrival(headLines(t.Head())), clock: t.calendar.NewClock()}
 }
 
 // headLines returns the first lines of a text, without colours.

@@ -1,6 +1,7 @@
 package split
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,8 +17,8 @@ type Record struct {
 
 // Get returns a field, or Nil.
 func (rec Record) Get(name string) histories.Value {
-	for _, f := range rec.Fields {
-		if f.Name == name && name != "" {
+	for i := range rec.Fields {
+		if f := &rec.Fields[i]; f.Name == name && name != "" {
 			return f.Value
 		}
 	}
@@ -65,28 +66,52 @@ const maxNamedElements = 16
 // FieldNames lists the names in the records, in order of appearance.
 func FieldNames(records []Record) (names []string) {
 	seen := map[string]bool{"": true}
+	var previous []histories.Field // most records have its names, and comparing is far quicker than hashing
 	for _, rec := range records {
-		for _, f := range rec.Fields {
-			if !seen[f.Name] {
-				seen[f.Name] = true
-				names = append(names, f.Name)
+		for i := range rec.Fields {
+			name := rec.Fields[i].Name
+			if isRepeated := i < len(previous) && previous[i].Name == name; !isRepeated && !seen[name] {
+				seen[name] = true
+				names = append(names, name)
 			}
 		}
+		previous = rec.Fields
 	}
 	return names
 }
 
 // ValuesIn returns what some records have in a field, without nil.
 func ValuesIn(records []Record, name string) (values []histories.Value) {
-	for _, rec := range records {
-		if v := rec.Get(name); !v.IsNil() {
-			values = append(values, v)
+	for i, rec := range records {
+		v := rec.Get(name)
+		if v.IsNil() {
+			continue
 		}
+		if values == nil {
+			values = make([]histories.Value, 0, len(records)-i)
+		}
+		values = append(values, v)
 	}
 	return values
+}
+
+// HasValue reports whether some record has a value other than nil in a field, which satisfies a predicate.
+func HasValue(records []Record, name string, such func(histories.Value) bool) bool {
+	return slices.ContainsFunc(records, func(rec Record) bool {
+		v := rec.Get(name)
+		return !v.IsNil() && such(v)
+	})
 }
 
 // IsOwnEvent reports whether a record is an event about a fault or a leader, as stalemate writes them.
 func IsOwnEvent(rec Record) bool {
 	return cell.IsFaultProcess(rec.Get("process")) && !rec.Get("type").IsNil() && !rec.Get("f").IsNil()
+}
+
+// WithoutOwnEvents returns the records that IsOwnEvent refuses. The result may share its memory with the argument.
+func WithoutOwnEvents(records []Record) []Record {
+	if !slices.ContainsFunc(records, IsOwnEvent) {
+		return slices.Clip(records)
+	}
+	return slices.DeleteFunc(slices.Clone(records), IsOwnEvent)
 }

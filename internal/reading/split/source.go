@@ -26,11 +26,12 @@ type Source struct {
 }
 
 // ShareCalendar makes the times without a year or a date comparable between some sources.
-func ShareCalendar(sources []Source) {
+func ShareCalendar(sources []Source) *logprefix.Calendar {
 	shared := new(logprefix.Calendar)
 	for i := range sources {
 		sources[i].calendar = shared
 	}
+	return shared
 }
 
 // MakeRereadable prepares a source for being read more than once.

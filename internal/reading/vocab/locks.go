@@ -42,14 +42,13 @@ var LockEvents = indexByWord(map[LockEvent]string{
 // FoldLockWord is like Fold, but shortens a text such as "successfully acquired the lease" or "no quorum, stepping down"
 // to its word in LockEvents.
 func FoldLockWord(text string) string {
-	fillers := strings.Fields("lock lease mutex leadership election successfully the a was is has been of as for now")
 	folded := Fold(text)
 	if LockEvents[folded] != 0 {
 		return folded
 	}
 	var found []string
 	for clause := range strings.SplitSeq(text, ", ") {
-		short := strings.Join(slices.DeleteFunc(lexicon.Words(clause), func(word string) bool { return slices.Contains(fillers, word) }), "")
+		short := strings.Join(slices.DeleteFunc(lexicon.Words(clause), func(word string) bool { return slices.Contains(lockFillers, word) }), "")
 		// "election stopped" and "election leader" are about no instance.
 		if event := LockEvents[short]; (event == TakesLead && short != "leader") || event == GivesUpLead || (clause == text && (short == "lost" || short == "expired")) {
 			found = append(found, short)
@@ -112,3 +111,6 @@ func NamesLease(name string) bool {
 
 // NamesEnd reports whether the name of a lease's field says that it has a time, and not a length.
 func NamesEnd(name string) bool { return HasAnyWord(name, []string{"at", "until", "end"}) }
+
+// lockFillers are the words that FoldLockWord leaves out.
+var lockFillers = strings.Fields("lock lease mutex leadership election successfully the a was is has been of as for now")

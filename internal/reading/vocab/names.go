@@ -105,12 +105,19 @@ func LastPart(name string) string { return name[strings.LastIndexByte(name, '.')
 
 // IsCalled reports whether a field has one of some folded names.
 func IsCalled(name string, usual ...string) bool {
-	return slices.Contains(usual, Fold(LastPart(name)))
+	var buffer [32]byte
+	folded := lexicon.AppendFolded(buffer[:0], LastPart(name))
+	return slices.ContainsFunc(usual, func(other string) bool { return other == string(folded) })
 }
 
 // FilterNames returns a new list with the names that keep accepts.
-func FilterNames(names []string, keep func(string) bool) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
+func FilterNames(names []string, keep func(string) bool) (kept []string) {
+	for _, name := range names {
+		if keep(name) {
+			kept = append(kept, name)
+		}
+	}
+	return kept
 }
 
 // ListFirstNames joins names for a message, and cuts the list off after 300 characters.

@@ -6,21 +6,39 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Fold keeps only the letters and digits of a name, in lower case.
 func Fold(name string) string {
-	return strings.Map(func(c rune) rune {
-		if unicode.IsLetter(c) || unicode.IsDigit(c) {
-			return unicode.ToLower(c)
+	var buffer [32]byte
+	if folded := AppendFolded(buffer[:0], name); string(folded) != name {
+		return string(folded)
+	}
+	return name
+}
+
+// AppendFolded is like Fold for a caller that only compares the result, and so need not allocate it.
+func AppendFolded(text []byte, name string) []byte {
+	for _, c := range name {
+		switch {
+		case 'a' <= c && c <= 'z', '0' <= c && c <= '9':
+			text = append(text, byte(c))
+		case unicode.IsLetter(c) || unicode.IsDigit(c):
+			text = utf8.AppendRune(text, unicode.ToLower(c))
 		}
-		return -1
-	}, name)
+	}
+	return text
 }
 
 // Words splits a name into its words, in lower case. For example, both ErrNoKey and "err: no key"
 // give err, no and key, and HTTPStatus gives http and status.
-func Words(name string) (words []string) {
+func Words(name string) []string {
+	const usualWords = 4 // since this function is inlined, most callers keep them on their stack
+	return appendWords(make([]string, 0, usualWords), name)
+}
+
+func appendWords(words []string, name string) []string {
 	for part := range strings.FieldsFuncSeq(name, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }) {
 		from := 0
 		for i := 1; i < len(part); i++ {

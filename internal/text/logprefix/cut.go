@@ -89,9 +89,7 @@ const maxPlainWords = 2
 // Cut returns the prefix of a line without colours. One line cannot always show whether its first time is a
 // collector's, so isStamped says that.
 func Cut(line string, isStamped bool) Prefix {
-	const usualParts = 3
 	c := cutter{line: line, isStamped: isStamped}
-	c.Parts = make([]Part, 0, usualParts)
 	for c.skipSpaces() && len(c.plainWords) <= maxPlainWords && c.takeWord() {
 	}
 	return c.Prefix
@@ -116,6 +114,10 @@ func (c *cutter) skipSpaces() (hasMore bool) {
 
 // accept makes the plain words, some parts, and the next length bytes a part of the prefix.
 func (c *cutter) accept(length int, parts ...Part) {
+	const usualParts = 2
+	if c.Parts == nil {
+		c.Parts = make([]Part, 0, usualParts)
+	}
 	c.Parts = append(c.Parts, c.plainWords...)
 	c.plainWords = c.plainWords[:0]
 	for _, part := range parts {

@@ -58,7 +58,9 @@ func cutTime(text string) (t Time, length int) {
 		return t, length
 	}
 	beginsWithName := len(text) > len("Jan") && isUpper(text[0]) && (text[3] == ' ' || text[3] == ',')
-	if !isDigit(text[0]) && !beginsWithName {
+	afterDigits := strings.TrimLeft(text, "0123456789")
+	isCellOfRow := strings.HasPrefix(afterDigits, ",") || strings.HasPrefix(afterDigits, ";") // which saves trying all forms
+	if (!isDigit(text[0]) && !beginsWithName) || isCellOfRow {
 		return t, 0
 	}
 	for _, form := range timeForms() {
@@ -153,6 +155,9 @@ type Calendar struct {
 	firstWithDay, firstWithoutDay time.Time
 	hasLeapDay                    bool
 }
+
+// HasLeapDay reports whether some time without a year was on February 29. A nil calendar has none.
+func (c *Calendar) HasLeapDay() bool { return c != nil && c.hasLeapDay }
 
 // A Clock completes the times of one file. Each gets the year or the date that is nearest to the previous one, so a
 // log may cross New Year or midnight, and its lines need not be in order.

@@ -87,13 +87,13 @@ type edge struct {
 	id   edgeID
 }
 
-const spansPerChunk = 1 << 12
+const spansPerChunk = 1 << 7
 
 func (t *Timeline) span(i int32) *span { return &t.chunks[i/spansPerChunk][i%spansPerChunk] }
 
 // addChunk makes room for more spans. A long timeline allocates many chunks at once, so that they can get huge pages.
 func (t *Timeline) addChunk() {
-	const maxChunksAtOnce = 32
+	const maxChunksAtOnce = 1024
 	if len(t.spare) == 0 {
 		t.spare = make([]span, spansPerChunk*min(1+len(t.chunks), maxChunksAtOnce))
 		hugepages.Prefer(t.spare)

@@ -78,9 +78,9 @@ func (l *Layout) findAccounts(s *Sample, free []string) {
 // InferBankWords returns the field with the function of a log that has transfers, and its words for reading the balances.
 func InferBankWords(m mapping.Mapping, records []split.Record) mapping.Mapping {
 	names := split.FieldNames(records)
-	isTransfer := func(v histories.Value) bool { return m.ModelFunction(v) == "transfer" }
+	isTransfer := cell.Memoized(func(v histories.Value) bool { return m.ModelFunction(v) == "transfer" })
 	candidates := slices.Concat(m.FindAll("f", names), vocab.FilterNames(names, func(name string) bool { return vocab.IsCalled(name, vocab.OtherFunctionNames...) }))
-	field := cmp.Or(vocab.FilterNames(candidates, func(name string) bool { return slices.ContainsFunc(split.ValuesIn(records, name), isTransfer) })...)
+	field := cmp.Or(vocab.FilterNames(candidates, func(name string) bool { return split.HasValue(records, name, isTransfer) })...)
 	inferred := mapping.Mapping{Fields: map[string]string{}, Functions: map[string]string{}}
 	if field != "" && m.BestNameForRole("f", names) == "" {
 		inferred.Fields["f"] = field

@@ -53,11 +53,12 @@ type Sample struct {
 	Raw, Records []split.Record
 	first        int // how many of them are the beginning of the file; the others came later
 	Names        []string
-	values       map[string][]histories.Value // see ValuesOf
+	values       map[string]*sampledField // see ValuesOf
 }
 
 // flattenSample brings a sample up to date with the fields that the layout opens.
 func (l *Layout) flattenSample(s *Sample) {
+	before := countFields(s.Records)
 	s.Records = slices.Clone(s.Raw)
 	opens := map[string]bool{}
 	for i := range s.Records {
@@ -76,26 +77,58 @@ func (l *Layout) flattenSample(s *Sample) {
 		}
 		s.Records[i].Fields = fields
 	}
-	s.Names = split.FieldNames(s.Records)
-	s.values = nil
+	if countFields(s.Records) != before { // a layout only ever opens further fields
+		s.Names = split.FieldNames(s.Records)
+		s.values = nil
+	}
+}
+
+func countFields(records []split.Record) (count int) {
+	for _, rec := range records {
+		count += len(rec.Fields)
+	}
+	return count
 }
 
 // ValuesOf returns what the records have in a field, without nil and immediate repetitions. All fields are
 // collected at once, since a search for each takes quadratic time in a wide table.
 func (s *Sample) ValuesOf(name string) []histories.Value {
-	if s.values != nil {
-		return s.values[name]
+	if s.values == nil {
+		s.values = collectValues(s.Records)
 	}
-	s.values = map[string][]histories.Value{}
-	for _, rec := range s.Records {
-		for _, f := range rec.Fields {
-			known := s.values[f.Name]
-			if !f.Value.IsNil() && (len(known) == 0 || known[len(known)-1] != f.Value) {
-				s.values[f.Name] = append(known, f.Value)
+	if column := s.values[name]; column != nil {
+		return column.values
+	}
+	return nil
+}
+
+type sampledField struct {
+	name   string
+	values []histories.Value
+}
+
+func collectValues(records []split.Record) map[string]*sampledField {
+	byName := map[string]*sampledField{}
+	var byPosition []*sampledField // most records have the fields of the previous one
+	for _, rec := range records {
+		for i := range rec.Fields {
+			f := &rec.Fields[i]
+			if i == len(byPosition) {
+				byPosition = append(byPosition, nil)
+			}
+			if byPosition[i] == nil || byPosition[i].name != f.Name {
+				if byName[f.Name] == nil {
+					byName[f.Name] = &sampledField{name: f.Name}
+				}
+				byPosition[i] = byName[f.Name]
+			}
+			known := &byPosition[i].values
+			if !f.Value.IsNil() && (len(*known) == 0 || (*known)[len(*known)-1] != f.Value) {
+				*known = append(*known, f.Value)
 			}
 		}
 	}
-	return s.values[name]
+	return byName
 }
 
 // anyValue reports whether, in some record, a field has a value that satisfies a predicate.
@@ -111,9 +144,10 @@ func (s *Sample) allValues(name string, such func(histories.Value) bool) bool {
 // forEachRecord calls visit with every record in the columns of a layout.
 func (s *Sample) forEachRecord(l *Layout, visit func(c *Columns, f string)) {
 	c := CompileColumns(l, s.Names)
+	functionOf := cell.Memoized(l.ModelFunction)
 	for _, rec := range s.Raw {
 		if c.LoadRecord(rec) == nil {
-			visit(c, l.ModelFunction(c.Get(FRole)))
+			visit(c, functionOf(c.Get(FRole)))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -25,11 +26,31 @@ type registerSample struct {
 	reads, writes []split.Record
 }
 
+// registerFields is what a registerSample shows. Each name may be "".
+type registerFields struct {
+	written, returned, key string
+	// isValueNamed and isKeyNamed are set if a field has that role by its name.
+	isValueNamed, isKeyNamed bool
+	knowsVerbs               bool
+}
+
+// A MergedSample is the first records of all files of one history. A file with only writes cannot show which of its
+// fields the reads of another file return. Files with the same function field share one inference.
+type MergedSample struct {
+	files func() [][]split.Record
+	found map[string]registerFields // by the field with the function, and the methods in it
+}
+
+// NewMergedSample calls read at most once, and only if a file cannot be understood by itself.
+func NewMergedSample(read func() [][]split.Record) *MergedSample {
+	return &MergedSample{files: sync.OnceValue(read), found: map[string]registerFields{}}
+}
+
 // InferRegisterWords returns what the values show about a file with one record per operation, and notes for the user.
-// others has the first records of the files that it is merged with. laterReads is called if the first records are
-// only writes, and returns the first reads of the file.
-func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.Record, laterReads func(isRead func(split.Record) bool) []split.Record) (inferred mapping.Mapping, notes []string) {
-	operations := slices.DeleteFunc(slices.Clone(raw), split.IsOwnEvent)
+// merged is nil unless the file is merged with others. laterReads is called if the first records are only writes, and
+// returns the first reads of the file.
+func InferRegisterWords(m mapping.Mapping, raw []split.Record, merged *MergedSample, laterReads func(isRead func(split.Record) bool) []split.Record) (inferred mapping.Mapping, notes []string) {
+	operations := split.WithoutOwnEvents(raw)
 	if len(operations) == 0 || HasCallsOrRequests(m, operations) {
 		return inferred, nil
 	}
@@ -46,36 +67,65 @@ func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.
 	}
 	s := registerSample{Mapping: m}
 	s.addOperations(operations, function)
-	for _, other := range others {
-		s.addOperations(other, findFunctionField(m, other))
-	}
 	mayHaveOtherKey := m.BestNameForRole("key", names) == "" && slices.ContainsFunc(names, func(name string) bool { return vocab.IsCalled(name, vocab.OtherKeyNames...) })
-	if len(s.reads) == 0 && (mayHaveOtherKey || m.BestNameForRole("value", names) == "") {
-		s.reads = laterReads(func(rec split.Record) bool { return m.RegisterFunctionOf(rec.Get(function)) == "read" })
+	lacksNames := mayHaveOtherKey || m.BestNameForRole("value", names) == ""
+	findFields := func(s registerSample) registerFields {
+		if len(s.reads) == 0 && lacksNames {
+			s.reads = laterReads(func(rec split.Record) bool { return m.RegisterFunctionOf(rec.Get(function)) == "read" })
+		}
+		return s.findFields(function)
 	}
-	s.names = split.FieldNames(slices.Concat(s.writes, s.reads))
-	inferred = mapping.Mapping{Fields: map[string]string{}, Functions: methods}
+	var found registerFields
+	if isOneSided := len(s.reads) == 0 || len(s.writes) == 0; merged != nil && (lacksNames || isOneSided) {
+		found = merged.findOnce(m, fmt.Sprint(function, methods), findFields)
+	} else {
+		found = findFields(s)
+	}
+
+	inferred = mapping.Mapping{Fields: map[string]string{}, Functions: methods, KnowsVerbs: found.knowsVerbs}
 	if m.BestNameForRole("f", names) == "" {
 		inferred.Fields["f"] = function
 	}
-	key := s.BestNameForRole("key", s.names)
-	written, returned := s.findValueFields(key)
-	if written != "" && s.BestNameForRole("value", s.names) == "" {
-		inferred.Fields["value"] = written
-		if returned != written || vocab.IsCalled(returned, vocab.Roles["output"]...) {
-			inferred.Fields["output"] = returned
+	if found.written != "" && !found.isValueNamed {
+		inferred.Fields["value"] = found.written
+		if found.returned != found.written || vocab.IsCalled(found.returned, vocab.Roles["output"]...) {
+			inferred.Fields["output"] = found.returned
 		}
-		notes = append(notes, fmt.Sprintf("the values are in %s, since reads return there what was written; if not, set --field value=NAME", strings.Join(slices.Compact([]string{written, returned}), " and ")))
+		notes = append(notes, fmt.Sprintf("the values are in %s, since reads return there what was written; if not, set --field value=NAME", strings.Join(slices.Compact([]string{found.written, found.returned}), " and ")))
 	}
-	if key == "" && !m.IsRoleGiven("key") {
-		key = s.findKeyField(written, returned)
-		if slices.Contains(names, key) {
-			inferred.Fields["key"] = key
-			notes = append(notes, fmt.Sprintf("%s is the key, since reads return only values that were written under their own; if not, set --field key=NAME or key=none", key))
-		}
+	if !found.isKeyNamed && slices.Contains(names, found.key) {
+		inferred.Fields["key"] = found.key
+		notes = append(notes, fmt.Sprintf("%s is the key, since reads return only values that were written under their own; if not, set --field key=NAME or key=none", found.key))
 	}
-	inferred.KnowsVerbs = len(s.writes) > 0 && s.fitsRegisters(written, returned) && (key != "" || !hasSeveralStatements(s.reads, function))
 	return inferred, notes
+}
+
+// findOnce calls find with the operations of all files, unless it has done that for the same id.
+func (all *MergedSample) findOnce(m mapping.Mapping, id string, find func(registerSample) registerFields) registerFields {
+	if _, isKnown := all.found[id]; !isKnown {
+		s := registerSample{Mapping: m}
+		for _, records := range all.files() {
+			operations := split.WithoutOwnEvents(records)
+			s.addOperations(operations, findFunctionField(m, operations))
+		}
+		all.found[id] = find(s)
+	}
+	return all.found[id]
+}
+
+// findFields finds the fields of the value and the key. function is the field with the function.
+func (s *registerSample) findFields(function string) (found registerFields) {
+	s.names = split.FieldNames(slices.Concat(s.writes, s.reads))
+	found.key = s.BestNameForRole("key", s.names)
+	found.isKeyNamed = found.key != "" || s.IsRoleGiven("key")
+	found.isValueNamed = s.BestNameForRole("value", s.names) != ""
+	found.written, found.returned = s.findValueFields(found.key)
+	if !found.isKeyNamed {
+		found.key = s.findKeyField(found.written, found.returned)
+	}
+	mayHaveKeyInFunction := found.key == "" && hasSeveralStatements(s.reads, function)
+	found.knowsVerbs = len(s.writes) > 0 && s.fitsRegisters(found.written, found.returned) && !mayHaveKeyInFunction
+	return found
 }
 
 // findMethods returns the functions of names such as kv.Get and kv.Put. It returns nil if they belong to several
@@ -111,7 +161,7 @@ func findFunctionField(m mapping.Mapping, operations []split.Record) string {
 	}
 	fitting := vocab.FilterNames(candidates, func(name string) bool {
 		values := split.ValuesIn(operations, name)
-		others := slices.DeleteFunc(values, func(v histories.Value) bool { return m.RegisterFunctionOf(v) == "" })
+		others := slices.DeleteFunc(values, cell.Memoized(func(v histories.Value) bool { return m.RegisterFunctionOf(v) == "" }))
 		return 2*len(others) > len(operations) || (len(others) > 0 && vocab.IsCalled(name, slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames)...))
 	})
 	if len(fitting) > 1 {
@@ -123,8 +173,9 @@ func findFunctionField(m mapping.Mapping, operations []split.Record) string {
 }
 
 func (s *registerSample) addOperations(records []split.Record, function string) {
+	functionOf := cell.Memoized(s.RegisterFunctionOf)
 	for _, rec := range records {
-		switch s.RegisterFunctionOf(rec.Get(function)) {
+		switch functionOf(rec.Get(function)) {
 		case "read":
 			s.reads = append(s.reads, rec)
 		case "write":
@@ -249,39 +300,43 @@ func (s *registerSample) keepsValuesApart(key, written, returned string) bool {
 
 // HasCallsOrRequests reports whether some records are events with invokes, or keep their requests in objects.
 func HasCallsOrRequests(m mapping.Mapping, records []split.Record) bool {
-	names := split.FieldNames(records)
 	for _, name := range FieldsWithCalls(m, records) {
 		// In the log of a lock or a queue, "start" may be a line about the process or a job, and "request" one about waiting.
 		isOfLockOrQueue := func(v histories.Value) bool {
 			return vocab.LockEvents[vocab.FoldLockWord(cell.Word(v))] == vocab.TakesLead || (m.MeaningOf(v) == 0 && vocab.StageOf(cell.Word(v)) == vocab.Sent)
 		}
-		if !slices.ContainsFunc(split.ValuesIn(records, name), isOfLockOrQueue) {
+		if !split.HasValue(records, name, cell.Memoized(isOfLockOrQueue)) {
 			return true
 		}
 	}
+	names := split.FieldNames(records)
 	requests := slices.Concat(m.FindAll("input", names), m.FindAll("f", names))
-	return slices.ContainsFunc(requests, func(name string) bool { return slices.ContainsFunc(split.ValuesIn(records, name), cell.IsMap) })
+	return slices.ContainsFunc(requests, func(name string) bool { return split.HasValue(records, name, cell.IsMap) })
 }
 
 // FieldsWithCalls returns the fields in which some records have a word for a call, the best first. A field without a usual
 // name counts if about half of the records do.
 func FieldsWithCalls(m mapping.Mapping, records []split.Record) []string {
-	names := split.FieldNames(records)
-	usual := m.FindAll("type", names)
-	candidates := usual
-	if !m.IsRoleGiven("type") {
-		candidates = slices.Concat(usual, vocab.FilterNames(names, func(name string) bool { return !m.AssignsRoleTo(name) }))
-	}
 	calls := map[string]int{}
 	var meanings cell.Memo[histories.Value, vocab.Meaning]
 	for _, rec := range records {
-		for _, f := range rec.Fields {
+		for i := range rec.Fields {
+			f := &rec.Fields[i]
 			text, _ := f.Value.Name()
 			mayBeWord := (text != "" && !vocab.IsPlainValue(text)) || len(m.Words) > 0
 			if mayBeWord && meanings.Get(f.Value, m.MeaningOf) == vocab.Called {
 				calls[f.Name]++
 			}
 		}
+	}
+	if len(calls) == 0 {
+		return nil
+	}
+	names := split.FieldNames(records)
+	usual := m.FindAll("type", names)
+	candidates := usual
+	if !m.IsRoleGiven("type") {
+		candidates = slices.Concat(usual, vocab.FilterNames(names, func(name string) bool { return !m.AssignsRoleTo(name) }))
 	}
 	return vocab.FilterNames(candidates, func(name string) bool {
 		areHalf := 4*calls[name] > len(records) && 4*calls[name] < 3*len(records)

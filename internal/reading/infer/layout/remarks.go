@@ -47,17 +47,14 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	}
 	r.clientFields = m.FindAll("process", names)
 	r.typeFields = FieldsWithCalls(m, records)
-	requests := slices.DeleteFunc(slices.Clone(records), split.IsOwnEvent)
+	requests := split.WithoutOwnEvents(records)
 	if 3*len(split.ValuesIn(requests, r.functionField)) <= len(requests) {
 		return r
 	}
 	r.isOfRequests = map[string]bool{}
-	for _, rec := range records {
-		if hasAny(rec, r.clientFields...) || hasAny(rec, r.functionField) {
-			for _, f := range rec.Fields {
-				r.isOfRequests[f.Name] = true
-			}
-		}
+	namesRequest := func(rec split.Record) bool { return hasAny(rec, r.clientFields...) || hasAny(rec, r.functionField) }
+	for _, name := range split.FieldNames(xslices.Filter(records, namesRequest)) {
+		r.isOfRequests[name] = true
 	}
 	return r
 }
