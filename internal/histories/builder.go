@@ -106,6 +106,9 @@ func mayBeTxn(f string) bool { return f == knownFunctions[Read] || f == knownFun
 // together at the end. A wrong guess only costs memory.
 func (b *Builder) Expect(operations int) { b.operations.reserve(operations) }
 
+// ExpectFaults is like Builder.Expect for the events that are no operations.
+func ExpectFaults(b *Builder, count int) { b.faults = withCapacity(b.faults, count) }
+
 // reserve allocates space for a multiple of what was added so far. Growing the tables step
 // by step would take a sixth of the time that reading needs.
 func (b *Builder) reserve(scale float64) {

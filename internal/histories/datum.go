@@ -107,14 +107,21 @@ func (d *Data) Find(v Value) (x Datum, ok bool) {
 // wrong value.
 func (d *Data) Unpack(x Datum) Value {
 	switch {
-	case x&1 == 1:
-		return Int(int64(x) >> 1)
 	case x&3 == 2:
 		if i := uint64(x >> 2); i < uint64(len(d.values)) {
 			return d.values[i]
 		}
 	case isTransaction(x):
 		return Value{kind: ListKind, text: string(d.txns.appendText(d, nil, x))}
+	}
+	return unpackInPlace(x)
+}
+
+// unpackInPlace is the inverse of inPlace. It returns Nil for other data.
+func unpackInPlace(x Datum) Value {
+	switch {
+	case x&1 == 1:
+		return Int(int64(x) >> 1)
 	case x == trueDatum:
 		return Bool(true)
 	case x == falseDatum:

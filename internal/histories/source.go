@@ -94,7 +94,7 @@ func (p *Plaintext) Head() []byte {
 // thousands of short files, and clearing a full buffer for each would take longer than parsing it.
 func (p *Plaintext) bufferSize() int {
 	if length := len(p.Head()); length < headBytes {
-		return length + 1 // so that one read finds the end
+		return length + draftSlack // which also lets one read find the end
 	}
 	return batchBytes
 }

@@ -113,7 +113,8 @@ func char(r rune) Value { return Value{kind: CharKind, text: ednChar(r)} }
 
 // List returns a list. EDN's vectors and lists are the same value, as in Clojure.
 func List(elements ...Value) Value {
-	b := []byte{'['}
+	var buffer [128]byte
+	b := append(buffer[:0], '[')
 	for i, e := range elements {
 		if i > 0 {
 			b = append(b, ' ')

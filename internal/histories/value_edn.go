@@ -16,7 +16,8 @@ func (v Value) EDN() string {
 	case NumberKind, SymbolKind, CharKind, ListKind, SetKind, MapKind, TaggedKind:
 		return v.text
 	}
-	return string(v.appendEDN(nil))
+	var buffer [64]byte
+	return string(v.appendEDN(buffer[:0]))
 }
 
 // appendEDN appends the result of EDN.

@@ -25,13 +25,13 @@ func (p tenurePair) reversed() tenurePair { return tenurePair{p.next, p.old} }
 
 // oldWorkBesideNext returns the work that the old leader may have done during the tenure of the next
 // leader.
-func (p tenurePair) oldWorkBesideNext() []instanceEvent {
+func (p tenurePair) oldWorkBesideNext() []*instanceEvent {
 	return p.old.workDuring(span{p.next.began.Earliest, p.next.idleFrom()})
 }
 
 // isSurelyBesideNext reports whether a piece of the old leader's work surely came during the next
 // leader's tenure.
-func (p tenurePair) isSurelyBesideNext(work instanceEvent) bool {
+func (p tenurePair) isSurelyBesideNext(work *instanceEvent) bool {
 	return p.old.awakePartOf(work.window()).from > p.next.began.Latest && work.at.Latest < p.next.lastedUntil()
 }
 

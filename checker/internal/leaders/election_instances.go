@@ -16,7 +16,7 @@ import (
 // instance is a node of an election, with all that the history says about it.
 type instance struct {
 	name   string
-	events []instanceEvent
+	events []*instanceEvent
 	// faults are the faults that hit the instance, in the order in which they began.
 	faults     []*recorded.Fault
 	faultIndex faultIndex
@@ -70,25 +70,25 @@ type instanceEvent struct {
 }
 
 // isGrant reports whether the event says that its instance has got the role, or still has it.
-func (s instanceEvent) isGrant() bool { return s.kind == electionEvent || s.kind == claimEvent }
+func (s *instanceEvent) isGrant() bool { return s.kind == electionEvent || s.kind == claimEvent }
 
 // window returns the span in which the event really happened.
-func (s instanceEvent) window() span { return span{s.at.Earliest, s.at.Latest} }
+func (s *instanceEvent) window() span { return span{s.at.Earliest, s.at.Latest} }
 
 // collectInstances returns the instances that have any event, by name. The events "found-down" are left out unless
 // trustsDown is set.
-func collectInstances(events []instanceEvent, faults faultList, clockError int64, trustsDown bool) map[string]*instance {
+func collectInstances(events []*instanceEvent, faults faultList, clockError int64, trustsDown bool) map[string]*instance {
 	all := map[string]*instance{}
 	counts := map[string]int{}
 	for i := range events {
-		e := &events[i]
+		e := events[i]
 		counts[e.node]++
 		if all[e.node] == nil && e.kind != downEvent {
 			all[e.node] = &instance{name: e.node}
 		}
 	}
 	for name, in := range all {
-		in.events = make([]instanceEvent, 0, counts[name])
+		in.events = make([]*instanceEvent, 0, counts[name])
 	}
 	for _, e := range events {
 		if in := all[e.node]; in != nil && (trustsDown || e.kind != downEvent) {
@@ -150,7 +150,7 @@ func (in *instance) findDeathsAndPauses(clockError int64) {
 // signOfLifeIn returns the first event that shows an instance running during a recorded pause. That
 // can happen if the end of the pause was not recorded, or if the pause missed a process. inForce is
 // the time by which the pause had taken effect.
-func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instanceEvent, found bool) {
+func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ *instanceEvent, found bool) {
 	first := sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce })
 	for _, event := range in.events[first:] {
 		// A pause may take effect a little late and end a little early, so events within
@@ -166,7 +166,7 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instan
 			return event, true
 		}
 	}
-	return instanceEvent{}, false
+	return nil, false
 }
 
 // firstStopIn returns when the first kill or pause of the instance during a span began, or

@@ -14,7 +14,7 @@ import (
 // A contest is the events about one lock or one lead, in the order of time.
 type contest struct {
 	key    string
-	events []instanceEvent
+	events []*instanceEvent
 }
 
 var eventKinds = map[histories.RoleReportKind]instanceEventKind{
@@ -31,20 +31,21 @@ func collectContests(h *histories.History, reports []histories.RoleReport, hasRe
 		counts[h.Faults[i].Key]++
 	}
 	work := h.Work()
+	all := make([]instanceEvent, len(h.Faults))
 	byKey := map[histories.Value]*contest{}
 	for i := range h.Faults {
 		source := &h.Faults[i]
 		position := int32(source.Index)
-		var e instanceEvent
+		e := &all[i]
 		switch {
 		case len(reports) > 0 && reports[0].At.Position == position:
-			e = eventOfReport(&reports[0], histories.GrantOf(source), hasResignations)
+			*e = eventOfReport(&reports[0], histories.GrantOf(source), hasResignations)
 			reports = reports[1:]
 		case len(work) > 0 && work[0].At.Position == position:
-			e = instanceEvent{node: work[0].Node, kind: workEvent, at: work[0].At, token: work[0].Token}
+			*e = instanceEvent{node: work[0].Node, kind: workEvent, at: work[0].At, token: work[0].Token}
 			work = work[1:]
 		case source.F == lexicon.FoundDown:
-			e = instanceEvent{node: source.Node, kind: downEvent, at: histories.Moment{Earliest: source.Time, Latest: source.Time, Position: position}}
+			*e = instanceEvent{node: source.Node, kind: downEvent, at: histories.Moment{Earliest: source.Time, Latest: source.Time, Position: position}}
 		default:
 			continue
 		}
@@ -54,7 +55,7 @@ func collectContests(h *histories.History, reports []histories.RoleReport, hasRe
 		e.at.Latest += int64(h.ClockError)
 		c := byKey[source.Key]
 		if c == nil {
-			c = &contest{key: keyName(source.Key), events: make([]instanceEvent, 0, counts[source.Key])}
+			c = &contest{key: keyName(source.Key), events: make([]*instanceEvent, 0, counts[source.Key])}
 			byKey[source.Key] = c
 			contests = append(contests, c)
 		}
@@ -77,8 +78,8 @@ func eventOfReport(r *histories.RoleReport, grant histories.Grant, hasResignatio
 }
 
 // sortEvents orders events by their timestamps in the history, and not by the bounds in at.
-func sortEvents(events []instanceEvent) {
-	recordedFirst := func(a, b instanceEvent) int {
+func sortEvents(events []*instanceEvent) {
+	recordedFirst := func(a, b *instanceEvent) int {
 		return cmp.Or(cmp.Compare(a.recordedAt, b.recordedAt), cmp.Compare(a.at.Position, b.at.Position))
 	}
 	if !slices.IsSortedFunc(events, recordedFirst) {

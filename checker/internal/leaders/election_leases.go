@@ -31,7 +31,7 @@ const (
 // A holding is a time in which an instance has a lock, or the lead.
 type holding struct {
 	// last is its latest event, and grant the latest one that began or renewed it.
-	last, grant instanceEvent
+	last, grant *instanceEvent
 	// The lease surely lasts until validUntil, and ends at expiresAt at the latest. Without a lease, both are never.
 	validUntil, expiresAt int64
 	// length is that of the lease, or 0.
@@ -40,7 +40,7 @@ type holding struct {
 
 // leaseResult is the events of one lock after leases were applied to them.
 type leaseResult struct {
-	events []instanceEvent
+	events []*instanceEvent
 	// lateReleases counts the releases that came after another instance had got the lock, because the lease had run out.
 	lateReleases int
 	// tooClose has each grant that seems to be early by no more than the clock can tell.
@@ -48,7 +48,7 @@ type leaseResult struct {
 }
 
 // A succession is a grant to an instance, and the latest event of another instance that had not released the lock.
-type succession struct{ old, next instanceEvent }
+type succession struct{ old, next *instanceEvent }
 
 type leaseTracker struct {
 	leaseResult
@@ -72,15 +72,15 @@ type electionClock struct {
 
 // applyLeases goes through the events of one lock, in order. If dropsHarmlessWork is set, it leaves out the work of an
 // instance that does not have the lock while no other one has it either.
-func applyLeases(events []instanceEvent, clock electionClock, dropsHarmlessWork bool) leaseResult {
+func applyLeases(events []*instanceEvent, clock electionClock, dropsHarmlessWork bool) leaseResult {
 	t := leaseTracker{clock: clock, holders: map[string]*holding{}, expired: map[string]*holding{}}
-	t.events = make([]instanceEvent, 0, len(events))
+	t.events = make([]*instanceEvent, 0, len(events))
 	for _, e := range events {
 		t.expireBefore(e)
 		own := t.holders[e.node]
 		switch {
 		case e.isGrant():
-			e = t.grant(e)
+			t.grant(e)
 		case e.kind == workEvent && own != nil:
 			own.last = e
 		case e.kind == workEvent:
@@ -107,7 +107,7 @@ func applyLeases(events []instanceEvent, clock electionClock, dropsHarmlessWork 
 
 // expireBefore ends the holdings whose lease may have run out before an event. A holder whose renewal succeeds has not
 // lost the lock, unless an earlier event has shown that.
-func (t *leaseTracker) expireBefore(e instanceEvent) {
+func (t *leaseTracker) expireBefore(e *instanceEvent) {
 	for _, h := range slices.Backward(t.leased) {
 		isRenewal := e.isGrant() && e.node == h.grant.node
 		isRivalGrant := e.isGrant() && !isRenewal
@@ -128,7 +128,7 @@ func (t *leaseTracker) expireBefore(e instanceEvent) {
 func (t *leaseTracker) expire(h *holding, at int64) {
 	at = max(at, h.last.recordedAt)
 	moment := histories.Moment{Earliest: at, Latest: at + t.clock.maxError, Position: h.last.at.Position}
-	t.events = append(t.events, instanceEvent{node: h.grant.node, kind: resignationEvent, at: moment, noticed: at, recordedAt: at, isDated: true, isExpiry: true})
+	t.events = append(t.events, &instanceEvent{node: h.grant.node, kind: resignationEvent, at: moment, noticed: at, recordedAt: at, isDated: true, isExpiry: true})
 	t.expired[h.grant.node] = h
 	t.remove(h)
 }
@@ -140,8 +140,8 @@ func (t *leaseTracker) remove(h *holding) {
 	}
 }
 
-// grant begins or renews a holding, and returns the event with what it has learned.
-func (t *leaseTracker) grant(e instanceEvent) instanceEvent {
+// grant begins or renews a holding, and adds what it has learned to the event.
+func (t *leaseTracker) grant(e *instanceEvent) {
 	grant := histories.GrantOf(e.source)
 	h := t.holders[e.node]
 	isRenewal := h != nil
@@ -163,7 +163,7 @@ func (t *leaseTracker) grant(e instanceEvent) instanceEvent {
 		h.length = grant.Lease
 	}
 	if h.length == 0 {
-		return e
+		return
 	}
 	if h.expiresAt == never {
 		t.leased = append(t.leased, h)
@@ -174,12 +174,11 @@ func (t *leaseTracker) grant(e instanceEvent) instanceEvent {
 	}
 	h.expiresAt = e.recordedAt + h.length
 	h.validUntil = from + h.length - min(maxLoggingDelay, h.length/leasesPerLoggingDelay)
-	return e
 }
 
 // earliestGrant returns when the service may have granted a request. A request that waits for the lock is granted only
 // after the previous holding. The exception is an answer that took so long that its whole lease fits before that holding.
-func (t *leaseTracker) earliestGrant(e instanceEvent, grant histories.Grant) int64 {
+func (t *leaseTracker) earliestGrant(e *instanceEvent, grant histories.Grant) int64 {
 	previous := t.latest
 	if previous == nil || previous.validUntil > e.recordedAt {
 		return e.earliestGrant

@@ -24,13 +24,13 @@ func (pair *leaderPair) addLockFacts(t *verdicts.Takeover) {
 
 // workWithoutLock returns the first work that one of the two did while only the other had the lock. worker is nil if
 // there is none, or if their holdings overlap anyway.
-func (pair *leaderPair) workWithoutLock() (worker *instanceTenure, work instanceEvent) {
+func (pair *leaderPair) workWithoutLock() (worker *instanceTenure, work *instanceEvent) {
 	old, next := pair.old, pair.next
 	if !old.isUnelected && !next.isUnelected && old.endedBy > next.began.Latest {
 		return nil, work
 	}
 	for _, p := range []tenurePair{pair.tenurePair, pair.reversed()} {
-		isStray := func(w instanceEvent) bool {
+		isStray := func(w *instanceEvent) bool {
 			lacksLock := p.old.isUnelected || w.recordedAt >= p.old.endedBy
 			return lacksLock && w.recordedAt >= p.next.noticedAt && w.recordedAt <= p.next.endedBy
 		}
@@ -59,7 +59,7 @@ func (pair *leaderPair) describeLockOverlap(o *Overlap) []words.Step {
 	return slices.Concat(steps, pair.old.endSteps(), pair.next.endSteps())
 }
 
-func (s instanceEvent) grantClause(lock string) string {
+func (s *instanceEvent) grantClause(lock string) string {
 	clause := "got " + lock
 	if s.kind == claimEvent {
 		clause = "said that it had " + lock
@@ -85,12 +85,12 @@ func (t *instanceTenure) endSteps() []words.Step {
 }
 
 // step returns the step in which the instance of an event does something, with the event's place in the log.
-func (s instanceEvent) step(rank words.Rank, predicate string) words.Step {
+func (s *instanceEvent) step(rank words.Rank, predicate string) words.Step {
 	return words.NewStep(rank, words.Instant{Time: s.recordedAt, Position: s.at.Position}, words.Node(s.node), predicate+s.inPlace())
 }
 
 // inPlace returns a text such as " (line 4)", or "".
-func (s instanceEvent) inPlace() string {
+func (s *instanceEvent) inPlace() string {
 	if s.source == nil {
 		return ""
 	}

@@ -180,7 +180,7 @@ func (m *MeasuredElection) sortFindings() {
 }
 
 // findInstanceTenures returns the tenures of all instances, in the order in which they were seen to begin.
-func findInstanceTenures(events []instanceEvent, x electionContext, trustsDown bool) (all []*instanceTenure) {
+func findInstanceTenures(events []*instanceEvent, x electionContext, trustsDown bool) (all []*instanceTenure) {
 	instances := collectInstances(events, x.allFaults, x.clock.maxError, trustsDown)
 	// An election within the first second (LongestElection) counts as the start of the history.
 	isLedFromStart := hasElectionBy(instances, x.historySpan.from+verdicts.LongestElection)
@@ -218,7 +218,7 @@ func contradictsDownIsStopped(tenures []*instanceTenure) bool {
 // hasElectionBy reports whether some instance was seen to lead by a time.
 func hasElectionBy(instances map[string]*instance, at int64) bool {
 	for _, in := range instances {
-		if slices.ContainsFunc(in.events, func(s instanceEvent) bool { return s.kind == electionEvent && s.noticed <= at }) {
+		if slices.ContainsFunc(in.events, func(s *instanceEvent) bool { return s.kind == electionEvent && s.noticed <= at }) {
 			return true
 		}
 	}
@@ -308,7 +308,8 @@ func (m *MeasuredElection) addVacancies(tenures []*instanceTenure, faults electi
 	if len(tenures) == 0 {
 		return
 	}
-	var surely, maybe []span
+	surely := make([]span, 0, len(tenures))
+	maybe := make([]span, 0, len(tenures))
 	for _, t := range tenures {
 		surely = append(surely, t.surelyLed()...)
 		maybe = append(maybe, t.mayHaveLed()...)
@@ -317,6 +318,7 @@ func (m *MeasuredElection) addVacancies(tenures []*instanceTenure, faults electi
 	vacant := whole.without(union(maybe))
 	m.LongestVacancy = vacant.longest()
 	m.LongestPossibleVacancy = whole.without(union(surely)).longest()
+	m.Vacancies = slices.Grow(m.Vacancies, len(vacant))
 	for _, s := range vacant {
 		m.Vacancies = append(m.Vacancies, Vacancy{From: s.from, To: s.to, Faults: faults.all.inForceDuring(s)})
 	}

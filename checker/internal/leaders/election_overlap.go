@@ -2,7 +2,6 @@ package leaders
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -46,12 +45,14 @@ type leaderPair struct {
 // twice: over the times in which instances surely acted as leader, and over the times in which they
 // may have. end is when the history ends.
 func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
-	all := map[tenurePair]*leaderPair{}
+	all := make([]*leaderPair, 0, len(tenures))
+	overlapping := map[tenurePair]*leaderPair{}
 	ensurePair := func(p tenurePair) *leaderPair {
-		if all[p] == nil {
-			all[p] = &leaderPair{tenurePair: p}
+		if overlapping[p] == nil {
+			overlapping[p] = &leaderPair{tenurePair: p}
+			all = append(all, overlapping[p])
 		}
-		return all[p]
+		return overlapping[p]
 	}
 	surelyActive := newActivityIndex(tenures, (*instanceTenure).surelyActed)
 	loneActs := newActivityIndex(tenures, (*instanceTenure).loneActs)
@@ -82,12 +83,17 @@ func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
 		if t.isUnelected {
 			continue
 		}
-		if previous != nil && previous.instance != t.instance {
-			ensurePair(tenurePair{previous, t}).isChange = true
+		switch p := (tenurePair{previous, t}); {
+		case previous == nil || previous.instance == t.instance:
+		case overlapping[p] != nil:
+			overlapping[p].isChange = true
+		default:
+			all = append(all, &leaderPair{tenurePair: p, isChange: true})
 		}
 		previous = t
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b *leaderPair) int { return cmp.Or(a.next.rank-b.next.rank, a.old.rank-b.old.rank) })
+	slices.SortFunc(all, func(a, b *leaderPair) int { return cmp.Or(a.next.rank-b.next.rank, a.old.rank-b.old.rank) })
+	return all
 }
 
 // appendOnce appends a period, unless it is already the last of the list.

@@ -30,11 +30,11 @@ func (g numberedGrant) forVerdict() verdicts.NumberedGrant {
 
 // findNumberedGrants returns the grants of one lock that have a token, or else a term, without those that only repeat
 // the number of their holding.
-func findNumberedGrants(events []instanceEvent, ofTerm bool) (grants []numberedGrant) {
+func findNumberedGrants(events []*instanceEvent, ofTerm bool) (grants []numberedGrant) {
 	held := map[string]histories.Version{}
 	beforeExpiry := map[string]histories.Version{}
 	for i := range events {
-		e := &events[i]
+		e := events[i]
 		if e.kind == resignationEvent {
 			beforeExpiry[e.node] = held[e.node]
 			delete(held, e.node)
@@ -86,10 +86,10 @@ func findSetbacks(grants []numberedGrant, key string, ofTerm bool) (setbacks []v
 }
 
 // copyTokensOfWork gives each grant without a token the token of the first work in its holding.
-func copyTokensOfWork(events []instanceEvent) {
+func copyTokensOfWork(events []*instanceEvent) {
 	next := map[string]histories.Version{}
 	for i := range slices.Backward(events) {
-		e := &events[i]
+		e := events[i]
 		switch {
 		case e.kind == workEvent:
 			next[e.node] = cmp.Or(e.token, next[e.node])
@@ -102,7 +102,7 @@ func copyTokensOfWork(events []instanceEvent) {
 }
 
 // addSetbacks compares the tokens and the terms of one lock.
-func (m *MeasuredElection) addSetbacks(events []instanceEvent, key string) {
+func (m *MeasuredElection) addSetbacks(events []*instanceEvent, key string) {
 	tokens := findNumberedGrants(events, false /* ofTerm */)
 	terms := findNumberedGrants(events, true /* ofTerm */)
 	for _, g := range tokens {

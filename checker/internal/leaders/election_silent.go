@@ -15,8 +15,8 @@ import (
 
 // findSilentHolders returns the grants at which the previous holder may have been dead, in order. An instance that a fault
 // has killed is left to the rules for faults.
-func findSilentHolders(events []instanceEvent, faults faultList) (silent []succession) {
-	current := map[string]instanceEvent{} // the latest event of each holder that has acted since the last takeover
+func findSilentHolders(events []*instanceEvent, faults faultList) (silent []succession) {
+	current := map[string]*instanceEvent{} // the latest event of each holder that has acted since the last takeover
 	overtaken := map[string]succession{}
 	for _, e := range events {
 		s, wasOvertaken := overtaken[e.node]
@@ -60,8 +60,8 @@ func wasKilledDuring(s succession, faults faultList) bool {
 }
 
 // resignation returns an event that ends the old holding just as the next one begins, so that no overlap is claimed.
-func (s succession) resignation() instanceEvent {
+func (s succession) resignation() *instanceEvent {
 	at := s.next.recordedAt
 	moment := histories.Moment{Earliest: at, Latest: at, Position: s.old.at.Position}
-	return instanceEvent{node: s.old.node, kind: resignationEvent, at: moment, noticed: at, recordedAt: at, isDated: true}
+	return &instanceEvent{node: s.old.node, kind: resignationEvent, at: moment, noticed: at, recordedAt: at, isDated: true}
 }

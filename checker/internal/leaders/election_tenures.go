@@ -50,8 +50,8 @@ type instanceTenure struct {
 	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy, which
 	// is histories.OpenTime if nothing ends the role.
 	heldUntil, endedBy int64
-	// first is the event that began the tenure, and end the resignation that ended it, if any.
-	first, end instanceEvent
+	// first is the event that began the tenure, and end the resignation that ended it, or noEvent.
+	first, end *instanceEvent
 	// An act is an event that shows the instance acting as leader. acts has, for each act, the span
 	// of time in which it happened.
 	acts []span
@@ -77,6 +77,8 @@ type instanceTenure struct {
 	// assumes has the assumptions that the bounds rest on.
 	assumes verdicts.Assumptions
 }
+
+var noEvent = new(instanceEvent)
 
 // isOngoing reports whether nothing has ended the role. It is false if t is nil.
 func (t *instanceTenure) isOngoing() bool { return t != nil && t.endedBy == histories.OpenTime }
@@ -127,7 +129,7 @@ func (f *instanceTenureFinder) findAll() []*instanceTenure {
 		f.hasShownRole = f.hasShownRole || event.kind != workEvent
 	}
 	// An imaginary event at the end of time handles the kills after the last real event.
-	f.endProcessesBefore(instanceEvent{at: histories.Moment{Earliest: histories.OpenTime}})
+	f.endProcessesBefore(&instanceEvent{at: histories.Moment{Earliest: histories.OpenTime}})
 	if f.current != nil {
 		f.current.isLast = true
 		f.endWithoutResignation(span{f.historySpan.to, histories.OpenTime})
@@ -137,7 +139,7 @@ func (f *instanceTenureFinder) findAll() []*instanceTenure {
 
 // announcement is the event by which an instance says that it leads, with the token of its next work.
 type announcement struct {
-	instanceEvent
+	*instanceEvent
 	nextToken histories.Version
 }
 
@@ -151,21 +153,21 @@ type announcement struct {
 //
 // The result has an entry for each event. For such work, the entry is the election or claim that
 // followed within verdicts.Reaction (100 ms). All other entries are nil.
-func findAnnouncements(events []instanceEvent) []*announcement {
+func findAnnouncements(events []*instanceEvent) []*announcement {
 	all := make([]*announcement, len(events))
-	var next *announcement
+	var next announcement
 	var nextToken histories.Version
 	for i, event := range slices.Backward(events) {
 		switch event.kind {
 		case resignationEvent, downEvent:
-			next = nil
+			next = announcement{}
 			nextToken = histories.Version{}
 		case electionEvent, claimEvent:
-			next = &announcement{event, nextToken}
+			next = announcement{event, nextToken}
 		case workEvent:
 			nextToken = cmp.Or(event.token, nextToken)
-			if next != nil && next.at.Earliest <= event.noticed+verdicts.Reaction {
-				all[i] = next
+			if next.instanceEvent != nil && next.at.Earliest <= event.noticed+verdicts.Reaction {
+				all[i] = new(next)
 			}
 		}
 	}
@@ -178,7 +180,7 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 //	work with token 7; resigns; work with token 7; leads; work with token 8
 //
 // The second piece of work still has the token of the previous tenure, while the new tenure uses 8.
-func (a *announcement) excludesWork(work instanceEvent, previous *instanceTenure) bool {
+func (a *announcement) excludesWork(work *instanceEvent, previous *instanceTenure) bool {
 	if previous == nil || len(previous.work) == 0 {
 		return false
 	}
@@ -194,7 +196,7 @@ func (a *announcement) excludesWork(work instanceEvent, previous *instanceTenure
 // process. The exception is an election at 6 s of an instance that already leads. That election is
 // taken to come from the next process, since Kubernetes may start one before the kill is known to
 // be complete.
-func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
+func (f *instanceTenureFinder) endProcessesBefore(s *instanceEvent) {
 	for ; f.endedProcesses < len(f.deaths); f.endedProcesses++ {
 		death := f.deaths[f.endedProcesses]
 		t := f.current
@@ -237,8 +239,8 @@ func (f *instanceTenureFinder) endWithoutResignation(at span) {
 }
 
 // beginTenure adds a tenure that begins at the event s, and makes it the current one.
-func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
-	f.current = &instanceTenure{instance: f.instance, first: s, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
+func (f *instanceTenureFinder) beginTenure(s *instanceEvent) *instanceTenure {
+	f.current = &instanceTenure{instance: f.instance, first: s, end: noEvent, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
 	if len(f.all) > 0 {
 		f.current.earlier = f.all[len(f.all)-1]
 	}
@@ -247,7 +249,7 @@ func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
 }
 
 // handleRole handles an election or a claim. Either shows that the instance has the role.
-func (f *instanceTenureFinder) handleRole(s instanceEvent) {
+func (f *instanceTenureFinder) handleRole(s *instanceEvent) {
 	// A new election ends the current tenure, unless that tenure began with work ahead of this very event.
 	if s.isNewTerm && !f.isAnnouncing {
 		f.endWithoutResignation(s.window())
@@ -271,7 +273,7 @@ func (f *instanceTenureFinder) handleRole(s instanceEvent) {
 //   - The process has never had a tenure. The work begins an unelected one.
 //   - The process has given up the role. The work is added to its last tenure, as work without the
 //     role.
-func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announcement) {
+func (f *instanceTenureFinder) handleWork(s *instanceEvent, announced *announcement) {
 	t := f.current
 	switch {
 	case t.isOngoing():
@@ -295,7 +297,7 @@ func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announceme
 
 // handleResignation ends the current tenure. The resignation normally counts as an act too, since
 // the instance had the role until then.
-func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
+func (f *instanceTenureFinder) handleResignation(s *instanceEvent) {
 	t := f.current
 	if !t.isOngoing() {
 		f.handleResignationWithoutRole(s)
@@ -344,7 +346,7 @@ func (in *instance) pauseJustBefore(at int64) (pause span, found bool) {
 // The second row exists because many applications print the same line when they resign, begin to
 // wait, or are shut down. The first two explanations assume that no election of n1 went unrecorded
 // (all-takeovers).
-func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
+func (f *instanceTenureFinder) handleResignationWithoutRole(s *instanceEvent) {
 	t := f.current
 	if f.hasShownRole || f.endedProcesses > 0 {
 		// The first row: the instance has reported its role or been killed before, so this
@@ -369,7 +371,7 @@ func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 }
 
 // addAct notes an event that shows the instance acting as leader.
-func (t *instanceTenure) addAct(s instanceEvent) {
+func (t *instanceTenure) addAct(s *instanceEvent) {
 	act := t.awakePartOf(s.window())
 	t.acts = append(t.acts, act)
 	t.lastPosition = s.at.Position

@@ -71,7 +71,7 @@ func setLowestLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
 	return lowest != nil
 }
 
-func lacksToken(s instanceEvent) bool { return s.token == histories.Version{} }
+func lacksToken(s *instanceEvent) bool { return s.token == histories.Version{} }
 
 // compareTokens sets the fields OldToken, NewToken and Fencing of a takeover. The old leader is fenced
 // if its highest token (OldToken) is below the new leader's lowest token (NewToken).
@@ -91,7 +91,7 @@ func (p tenurePair) compareTokens(t *verdicts.Takeover) {
 	t.NewToken = next.tokens.lowest
 	// lastedUntil returns a time at which the tenure surely still lasted.
 	sureOldToken := old.tokens.highestOfFirst(old.countNoticedBefore(max(next.began.Earliest, next.lastedUntil())))
-	isSurelyWithoutToken := func(work instanceEvent) bool { return lacksToken(work) && p.isSurelyBesideNext(work) }
+	isSurelyWithoutToken := func(work *instanceEvent) bool { return lacksToken(work) && p.isSurelyBesideNext(work) }
 	switch {
 	case p.hasLowerSuccessor():
 		// The tokens suggest that the two were elected in the opposite order.

@@ -29,7 +29,7 @@ import (
 // tenureWork is the work of a tenure.
 type tenureWork struct {
 	// work is in order. The pieces from firstStray on are stray.
-	work       []instanceEvent
+	work       []*instanceEvent
 	firstStray int
 	// surelyDisturbed and mayHaveDisturbed are a lower and an upper bound on when a stray piece last
 	// disturbed another instance. Each is 0 if no piece surely did, or may have done so.
@@ -40,7 +40,7 @@ type tenureWork struct {
 	tokens    tenureTokens
 }
 
-func (w *tenureWork) addWork(s instanceEvent, hasRole bool) {
+func (w *tenureWork) addWork(s *instanceEvent, hasRole bool) {
 	w.work = append(w.work, s)
 	w.tokens.add(s.token)
 	if hasRole {
@@ -48,7 +48,7 @@ func (w *tenureWork) addWork(s instanceEvent, hasRole bool) {
 	}
 }
 
-func (w *tenureWork) strayWork() []instanceEvent { return w.work[w.firstStray:] }
+func (w *tenureWork) strayWork() []*instanceEvent { return w.work[w.firstStray:] }
 
 // countNoticedBefore returns the number of pieces that were surely done before a time.
 func (w *tenureWork) countNoticedBefore(at int64) int {
@@ -56,7 +56,7 @@ func (w *tenureWork) countNoticedBefore(at int64) int {
 }
 
 // workDuring returns the pieces of work that may have been done during a span.
-func (w *tenureWork) workDuring(s span) []instanceEvent {
+func (w *tenureWork) workDuring(s span) []*instanceEvent {
 	work := w.work[w.countNoticedBefore(s.from):]
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
 }
@@ -78,7 +78,7 @@ func findDisturbances(tenures []*instanceTenure) {
 	surelyLed := newActivityIndex(tenures, (*instanceTenure).surelyLed)
 	mayHaveLed := newActivityIndex(tenures, (*instanceTenure).mayHaveLed)
 	strayed := newActivityIndex(tenures, func(t *instanceTenure) spans {
-		return xslices.ConvertAll(t.strayWork(), instanceEvent.window)
+		return xslices.ConvertAll(t.strayWork(), (*instanceEvent).window)
 	})
 	for _, t := range tenures {
 		for i, s := range t.strayWork() {

@@ -13,8 +13,9 @@ type span struct{ from, to int64 }
 // spans is a set of moments. Its spans are in order, none is empty, and no two touch each other.
 type spans []span
 
-// union returns the moments that any span of a list covers. It sorts the list.
-func union(list []span) (all spans) {
+// union returns the moments that any span of a list covers. It overwrites the list.
+func union(list []span) spans {
+	all := spans(list[:0])
 	slices.SortFunc(list, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	for _, s := range list {
 		switch last := len(all) - 1; {
@@ -30,7 +31,12 @@ func union(list []span) (all spans) {
 
 // between returns the moments from one time to another. The result is empty unless the second time is
 // later.
-func between(from, to int64) spans { return union([]span{{from, to}}) }
+func between(from, to int64) spans {
+	if from >= to {
+		return nil
+	}
+	return spans{{from, to}}
+}
 
 // endingAfter returns the spans that end after a moment.
 func (all spans) endingAfter(at int64) spans {
@@ -39,6 +45,9 @@ func (all spans) endingAfter(at int64) spans {
 
 // without returns the moments that are not in any of the holes.
 func (all spans) without(holes spans) (rest spans) {
+	if len(holes) == 0 {
+		return slices.Clip(all)
+	}
 	for _, s := range all {
 		for _, hole := range holes.endingAfter(s.from) {
 			if hole.from >= s.to {

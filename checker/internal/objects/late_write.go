@@ -32,6 +32,12 @@ func (j *judgement) lateWrite() string {
 	}
 	type pair struct{ write, read int32 }
 	var late []pair
+	acknowledged := map[int32][]int32{} // the writes of each key
+	for i, op := range j.view.Operations {
+		if op.Outcome == histories.Happened && order.Writes(op) {
+			acknowledged[op.Key] = append(acknowledged[op.Key], i)
+		}
+	}
 	again := make(map[int32]bool) // writes whose value another one wrote too
 	for i, op := range j.view.Operations {
 		value := order.WroteOrSaw(op)
@@ -43,7 +49,7 @@ func (j *judgement) lateWrite() string {
 		case !ok:
 		case order.Writes(op):
 			again[w] = again[w] || w != i
-		case op.Outcome == histories.Happened && j.overtaken(w, op.Invoked):
+		case op.Outcome == histories.Happened && j.overtaken(w, op.Invoked, acknowledged[op.Key]):
 			late = append(late, pair{w, i})
 		}
 	}
@@ -72,18 +78,16 @@ func (f *filter) has(d histories.Datum) bool {
 const lateAfter = 3
 
 // overtaken reports whether lateAfter writes to the same key began after a write and were
-// acknowledged, one after another, before a position.
-func (j *judgement) overtaken(write, position int32) bool {
-	list := j.view.Keys[j.History.Operations[write].Key]
-	at, _ := slices.BinarySearch(list, write)
+// acknowledged, one after another, before a position. acknowledged has that key's acknowledged writes.
+func (j *judgement) overtaken(write, position int32, acknowledged []int32) bool {
+	at, _ := slices.BinarySearch(acknowledged, write)
 	count, since := 0, int32(-1)
-	for _, i := range list[at+1:] {
+	for _, i := range acknowledged[at:] {
 		op := &j.History.Operations[i]
 		if op.Invoked > position || count == lateAfter {
 			break
 		}
-		isAcknowledgedWrite := order.Writes(op) && op.Outcome == histories.Happened && op.Completed < position
-		if isAcknowledgedWrite && op.Invoked > since {
+		if op.Completed < position && op.Invoked > since {
 			count, since = count+1, op.Completed
 		}
 	}

@@ -3,6 +3,7 @@ package cell
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -83,6 +84,9 @@ func IsNumber(v histories.Value) bool { return v.Kind() == histories.IntKind }
 func Word(v histories.Value) string {
 	if name, ok := v.Name(); ok || v.IsNil() {
 		return strings.TrimPrefix(name, ":")
+	}
+	if n, ok := v.AsInt(); ok {
+		return strconv.FormatInt(n, 10) // which allocates nothing for a small number
 	}
 	return v.EDN()
 }

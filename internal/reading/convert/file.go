@@ -36,10 +36,10 @@ type file struct {
 	found          mapping.Mapping // what their values showed, beyond their names
 	// inferred is what their values showed before the layout was detected; see InferRegisterWords.
 	inferred mapping.Mapping
-	// logKind is set while raw collects all lines of a flat log, and isTranslated once their translation is converted.
+	// logKind is set while flatLines collects all lines of a flat log, and isTranslated once their translation is converted.
 	logKind      flatlog.Kind
 	isTranslated bool
-	wordOfLine   map[int]string // of a flat log
+	flatLines    *flatlog.File
 	remarks      layout.Remarks
 	jmeter       jmeterSamples // nil unless JMeter wrote the file
 	// samples is set if records are only collected in raw. It chooses them.
@@ -67,6 +67,7 @@ type file struct {
 	meanings, kinds           cell.Memo[histories.Value, vocab.Meaning]
 
 	// The present record: its function and type, and its events.
+	word   string // see split.Record
 	called *namedFunction
 	kind   vocab.Meaning
 	now    [2]timeline.Item
@@ -168,8 +169,13 @@ func (f *file) addRecord(rec split.Record) error {
 	if f.layout != nil {
 		return f.convertOrDeferError(rec)
 	}
-	f.raw = append(f.raw, split.Record{Line: rec.Line, Fields: slices.Clone(rec.Fields)})
-	if len(f.raw) < SampleSize || f.logKind != flatlog.NotFlat {
+	if f.flatLines != nil {
+		f.flatLines.Add(rec)
+		return nil
+	}
+	rec.Fields = slices.Clone(rec.Fields)
+	f.raw = append(f.raw, rec)
+	if len(f.raw) < SampleSize {
 		return nil
 	}
 	if f.samples != nil {
@@ -250,6 +256,10 @@ func (f *file) startConverting(all bool) error {
 	if f.logKind != flatlog.NotFlat {
 		f.changed = true
 		f.understood = len(f.raw)
+		f.flatLines = flatlog.NewFile(f.Mapping, f.name, sample)
+		for _, rec := range f.raw {
+			f.flatLines.Add(rec)
+		}
 		return nil
 	}
 	f.findRecipe(f.raw[0])
@@ -378,6 +388,7 @@ func (f *file) convertRecord(rec split.Record) error {
 	it := &f.now[0]
 	it.File = f.name
 	it.Line = rec.Line
+	f.word = rec.Word
 	f.converted++
 	err := f.cols.LoadRecord(rec)
 	if err == nil && f.cols.IsNovel(f.classifyRecord()) && f.converted > SampleSize {

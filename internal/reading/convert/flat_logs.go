@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -18,12 +17,13 @@ import (
 
 // convertFlatLogs translates the lines of some files, and converts the resulting records.
 func (r *reading) convertFlatLogs(files []*file) error {
-	var lines []flatlog.Line
+	var lines []*flatlog.File
 	for _, f := range files {
 		if f.logKind != files[0].logKind {
 			return f.newItemAt(f.raw[0]).Errorf("expected the same kind of log as in %s; check the files one by one", files[0].name)
 		}
-		lines = append(lines, flatlog.LinesOf(r.Mapping, f.name, f.raw)...)
+		lines = append(lines, f.flatLines)
+		f.flatLines = nil
 	}
 	r.flatKind = files[0].logKind
 	o := r.flatOptions()
@@ -33,7 +33,7 @@ func (r *reading) convertFlatLogs(files []*file) error {
 	if err != nil {
 		return err
 	}
-	r.adoptTranslation(t, lines)
+	r.adoptTranslation(t)
 	for _, f := range files {
 		if err := f.convertTranslated(t); err != nil {
 			return err
@@ -46,7 +46,7 @@ func (r *reading) flatOptions() flatlog.Options {
 	return flatlog.Options{Mapping: r.Mapping, KeepsFunctions: r.KeepsFunctions, MaxStaleness: r.MaxStaleness}
 }
 
-func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line) {
+func (r *reading) adoptTranslation(t *flatlog.Translation) {
 	r.translation = t
 	for _, text := range t.Description {
 		r.addRoutineNote("%s", text)
@@ -81,14 +81,7 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 	for _, name := range t.Unused {
 		r.IdleField(name).HasWords = false // words for some of its values leave the others unexplained
 	}
-	for name, role := range t.Roles {
-		if role != "f" {
-			continue
-		}
-		for _, line := range lines {
-			r.usedFunctions[cell.Word(line.Get(name))] = true
-		}
-	}
+	maps.Copy(r.usedFunctions, t.UsedWords)
 }
 
 // convertTranslated converts the translated records that come from this file.
@@ -98,15 +91,8 @@ func (f *file) convertTranslated(t *flatlog.Translation) error {
 	f.remarks = layout.Remarks{}
 	f.isTranslated = true
 	f.inferred = t.RecordMapping
-	f.wordOfLine = map[int]string{}
-	for _, line := range t.Records {
-		if line.File != f.name {
-			continue
-		}
-		if f.flatKind != flatlog.LeaderPolls { // there one line gives a read and a write
-			f.wordOfLine[line.Line] = line.Word
-		}
-		if err := f.addRecord(line.Record); err != nil {
+	for rec := range t.TakeRecords(f.name) {
+		if err := f.addRecord(rec); err != nil {
 			return err
 		}
 	}

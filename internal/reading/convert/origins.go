@@ -56,7 +56,7 @@ func (f *file) ownWord(call *timeline.Item) string {
 	case call.F != f.called.name:
 		return ""
 	case f.isTranslated:
-		return wordForProofs(f.wordOfLine[call.Line], call.F)
+		return wordForProofs(f.word, call.F)
 	}
 	return f.called.word
 }

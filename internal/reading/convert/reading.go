@@ -226,6 +226,7 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	r.take = func(it *timeline.Item) error {
 		if position == 0 && r.timeline != nil {
 			b.Expect(r.timeline.N)
+			histories.ExpectFaults(&b, r.timeline.Faults())
 			origins.operations = make([]origin, 0, r.timeline.N)
 			callers = make([]int32, 0, r.timeline.N)
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -21,11 +20,11 @@ func (g *flatLog) dropSendsBeforeReset(messages []message) []message {
 	if g.OffsetReset != mapping.ResetToLatest {
 		return messages
 	}
-	isSkipped := map[[2]histories.Value]bool{}
+	isSkipped := map[position]bool{}
 	for _, m := range findSendsBeforeFirstPoll(messages) {
-		isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] = true
+		isSkipped[m.position()] = true
 	}
-	return g.leaveOut(messages, "messages that were produced before the consumers began", func(m message) bool { return isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] })
+	return g.leaveOut(messages, "messages that were produced before the consumers began", func(m message) bool { return isSkipped[m.position()] })
 }
 
 // A subscription is one consumer group's reading of one log.
@@ -39,7 +38,7 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 	first := map[subscription]int64{}
 	firstPoll := map[string]int{} // by group
 	for i, m := range slices.Backward(messages) {
-		offset, ok := m.offset.AsInt()
+		offset, ok := m.offset.Get()
 		if !ok || m.isSend {
 			continue
 		}
@@ -56,7 +55,7 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 	withGaps := map[subscription]int64{}
 	beginsLate := false
 	for i, m := range messages {
-		offset, ok := m.offset.AsInt()
+		offset, ok := m.offset.Get()
 		gotIt := func(group string) bool { return received[subscription{group, m.log}][offset] }
 		if !ok || !m.isSend || !slices.ContainsFunc(groupsOf[m.topic], gotIt) {
 			continue
@@ -84,6 +83,9 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 // separateGroupsWithGaps gives each group with a gap its own copy of the log. The model would otherwise
 // take it as enough that anybody got the message.
 func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []message) {
+	if g.fieldOf("group") == "" {
+		return messages
+	}
 	withGaps := g.findGroupsWithGaps(messages)
 	if len(withGaps) == 0 {
 		return messages
@@ -93,12 +95,12 @@ func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []messag
 		if _, hasGap := withGaps[subscription{m.group, m.log}]; m.isSend || !hasGap {
 			separated = append(separated, m)
 		}
-		offset, hasOffset := m.offset.AsInt()
+		offset, hasOffset := m.offset.Get()
 		for _, s := range subscriptions {
 			isForGroup := (m.isSend && (!hasOffset || offset >= withGaps[s])) || (!m.isSend && m.group == s.group)
 			if s.log == m.log && isForGroup {
 				own := m
-				own.log = fmt.Sprintf("%s for group %s", m.log, s.group)
+				own.route = g.withLog(m.route, fmt.Sprintf("%s for group %s", m.log, s.group))
 				separated = append(separated, own)
 			}
 		}
@@ -107,7 +109,7 @@ func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []messag
 }
 
 // nameConsumersAfterFiles gives consumers without a name that of their file, if there are several such files.
-func nameConsumersAfterFiles(messages []message) {
+func (g *flatLog) nameConsumersAfterFiles(messages []message) {
 	files := map[string]bool{}
 	for _, m := range messages {
 		if !m.isSend && m.client == "" {
@@ -116,20 +118,20 @@ func nameConsumersAfterFiles(messages []message) {
 	}
 	for i, m := range messages {
 		if !m.isSend && m.client == "" && len(files) > 1 {
-			messages[i].client = m.File
+			messages[i].route = g.withClient(m.route, m.File)
 		}
 	}
 }
 
 // noteSharedMessages says if several consumers that name no group got a message, which the model allows.
 func (g *flatLog) noteSharedMessages(messages []message) {
-	readers := map[messageID]string{} // by log and offset
+	readers := make(map[position]string, len(g.values))
 	repeated := 0
 	for _, m := range messages {
-		if m.isSend || m.offset.IsNil() || m.group != "" {
+		if m.isSend || !m.hasOffset() || m.group != "" {
 			continue
 		}
-		place := messageID{m.log, m.offset}
+		place := m.position()
 		if reader, seen := readers[place]; seen && reader != m.client {
 			repeated++
 		}
@@ -147,48 +149,69 @@ func (g *flatLog) noteSharedMessages(messages []message) {
 //
 // Such a consumer continues as a new client. A message that nobody consumed is still found as lost.
 func (g *flatLog) assignSessions(messages []message) {
-	type position struct{ reader, log string }
-	offsets := map[position]int64{}
-	files := map[position]string{}
-	lastReader := map[position]string{} // by group and log
+	type cursor struct {
+		isKnown bool
+		offset  int64
+		file    string
+	}
+	cursors := map[view]*cursor{} // by client and log
+	lastReader := map[subscription]string{}
 	generations := map[string]int{}
 	rebalances := 0
+	type side struct {
+		*route
+		isSend bool
+	}
+	names := map[side]string{}
 	for i := range messages {
 		m := &messages[i]
 		isUnnamed := m.client == ""
-		name := "consumer " + strings.Trim(m.group+"/"+m.client, "/")
-		if m.isSend {
-			name = "producer " + m.client
+		name := names[side{m.route, m.isSend}]
+		if name == "" {
+			name = m.describeClient()
+			names[side{m.route, m.isSend}] = name
 		}
-		offset, hasOffset := m.offset.AsInt()
-		previous, hasPrevious := offsets[position{name, m.log}]
+		previous := cursors[view{name, m.log}]
+		if previous == nil {
+			previous = new(cursor)
+			cursors[view{name, m.log}] = previous
+		}
+		offset, hasOffset := m.offset.Get()
 		switch {
-		case !hasOffset || !hasPrevious:
-		case m.isSend && isUnnamed && offset <= previous: // there may be several producers
+		case !hasOffset || !previous.isKnown:
+		case m.isSend && isUnnamed && offset <= previous.offset: // there may be several producers
 			generations[name]++
 		case m.isSend:
-		case offset <= previous && files[position{name, m.log}] != m.File && g.given.Fields["process"] != "" && len(g.Inconclusive) == 0:
+		case offset <= previous.offset && previous.file != m.File && g.given.Fields["process"] != "" && len(g.Inconclusive) == 0:
 			g.addDoubt("%s goes back in line %d of %s, but a client is followed only within one file; join its files into one", name, m.Line.Line, m.File)
-		case offset > previous+1 && lastReader[position{m.group, m.log}] != name:
+		case offset > previous.offset+1 && lastReader[subscription{m.group, m.log}] != name:
 			generations[name]++
 			rebalances++
 		}
-		if hasOffset {
-			offsets[position{name, m.log}] = offset
-			files[position{name, m.log}] = m.File
-		}
-		if !m.isSend {
-			lastReader[position{m.group, m.log}] = name
-		}
-		if isUnnamed && !m.isSend && !hasPrevious && len(generations) == 0 {
+		if isUnnamed && !m.isSend && !previous.isKnown && len(generations) == 0 {
 			g.describe("consumers have no names, so they count as one; if there are several, set --field process=NAME")
 		}
-		m.client = strings.TrimSpace(name)
-		if generations[name] > 0 {
-			m.client += fmt.Sprintf(" (%d)", generations[name]+1)
+		if hasOffset {
+			*previous = cursor{isKnown: true, offset: offset, file: m.File}
 		}
+		if !m.isSend {
+			lastReader[subscription{m.group, m.log}] = name
+		}
+		client := strings.TrimSpace(name)
+		if generations[name] > 0 {
+			client += fmt.Sprintf(" (%d)", generations[name]+1)
+		}
+		m.route = g.withClient(m.route, client)
 	}
 	if rebalances > 0 {
 		g.addNote("%s in which a consumer went on after another one had read its partition; these count as rebalances, not as skips", english.Count(rebalances, "case"))
 	}
+}
+
+// describeClient returns a name such as "consumer billing/c1".
+func (m message) describeClient() string {
+	if m.isSend {
+		return "producer " + m.client
+	}
+	return "consumer " + strings.Trim(m.group+"/"+m.client, "/")
 }

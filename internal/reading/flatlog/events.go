@@ -86,34 +86,44 @@ func (f *eventFields) haveLooseDeliveries(records []split.Record) bool {
 	return hasSends && hasDeliveries
 }
 
-// join returns a record for each operation, which has the fields of both its events. The type of the completion
-// becomes its outcome. An operation that never completed has an unknown one.
-func (f *eventFields) join(records []split.Record) (joined []split.Record) {
-	open := map[[2]histories.Value]int{} // the index of each client's invoke in joined
-	for _, rec := range records {
-		meaning := f.EventMeaning(rec.Get(f.kind))
-		fields := f.withTimes(rec, meaning)
-		if meaning == 0 || split.IsOwnEvent(rec) {
-			joined = append(joined, split.Record{Line: rec.Line, Fields: fields})
-			continue
-		}
-		fields = slices.DeleteFunc(fields, func(field histories.Field) bool { return field.Name == f.kind || field.Value.IsNil() })
-		outcome := map[histories.Type]string{histories.OK: "ok", histories.Fail: "fail"}[vocab.EventTypes[meaning]]
-		fields = append(fields, textField("outcome", cmp.Or(outcome, "unknown")))
-		caller := [2]histories.Value{rec.Get(f.process), rec.Get(f.id)}
-		at, isOpen := open[caller]
-		switch {
-		case meaning == vocab.Called:
-			open[caller] = len(joined)
-		case isOpen && cmp.Or(rec.Get(f.function), joined[at].Get(f.function)) == joined[at].Get(f.function):
-			isRepeated := func(field histories.Field) bool { return !split.Record{Fields: fields}.Get(field.Name).IsNil() }
-			fields = append(fields, slices.DeleteFunc(joined[at].Fields, isRepeated)...)
-			joined[at].Fields = nil
-			delete(open, caller)
-		}
-		joined = append(joined, split.Record{Line: rec.Line, Fields: fields})
+// An eventJoiner joins the events of one file.
+type eventJoiner struct {
+	eventFields
+	open map[[2]histories.Value]openCall // by client and id
+}
+
+type openCall struct {
+	split.Record
+	index int // among the lines
+}
+
+// join returns the record for the line with some index. For a completion, that has the fields of its invoke too, and
+// invoke is the index of the line that it replaces. Otherwise invoke is -1. The type of the completion becomes the outcome.
+// An operation that never completes keeps an unknown one.
+func (f *eventJoiner) join(rec split.Record, index int) (joined split.Record, invoke int) {
+	meaning := f.EventMeaning(rec.Get(f.kind))
+	joined = split.Record{Line: rec.Line, Fields: f.withTimes(rec, meaning)}
+	if meaning == 0 || split.IsOwnEvent(rec) {
+		return joined, -1
 	}
-	return slices.DeleteFunc(joined, func(rec split.Record) bool { return rec.Fields == nil })
+	joined.Fields = slices.DeleteFunc(joined.Fields, func(field histories.Field) bool { return field.Name == f.kind || field.Value.IsNil() })
+	outcome := "unknown"
+	if t := vocab.EventTypes[meaning]; t == histories.OK || t == histories.Fail {
+		outcome = t.String()
+	}
+	joined.Fields = append(joined.Fields, textField("outcome", outcome))
+	caller := [2]histories.Value{rec.Get(f.process), rec.Get(f.id)}
+	call, isOpen := f.open[caller]
+	switch {
+	case meaning == vocab.Called:
+		f.open[caller] = openCall{joined, index}
+	case isOpen && cmp.Or(rec.Get(f.function), call.Get(f.function)) == call.Get(f.function):
+		isRepeated := func(field histories.Field) bool { return !joined.Get(field.Name).IsNil() }
+		joined.Fields = append(joined.Fields, slices.DeleteFunc(call.Fields, isRepeated)...)
+		delete(f.open, caller)
+		return joined, call.index
+	}
+	return joined, -1
 }
 
 // withTimes returns the fields of an event, with those that place it in its joined line. A request for a lock keeps
@@ -137,7 +147,7 @@ func (g *flatLog) askAboutOrder() {
 		return
 	}
 	for _, name := range vocab.FilterNames(g.names, g.isFree) {
-		values := xslices.ConvertAll(g.lines, func(line Line) histories.Value { return line.Get(name) })
+		values := xslices.ConvertAll(g.lines, func(line *Line) histories.Value { return line.Get(name) })
 		if gaps.Order.Fits(values) && len(slices.Compact(values)) > 1 {
 			g.askAboutColumn(column{name: name}, g.lines[0], []mapping.Choice{gaps.Order.Choice(name)})
 		}

@@ -56,11 +56,10 @@ func (g *flatLog) findFieldOfWords(isKnown func(word string) bool) (best string)
 	}
 	bestCount := 0
 	for _, name := range candidates {
-		var known cell.Memo[histories.Value, bool]
 		count := 0
-		for _, line := range g.lines {
-			if known.Get(line.Get(name), func(v histories.Value) bool { return isKnown(g.renamedWord(v)) }) {
-				count++
+		for v, lines := range g.countValues(name) {
+			if isKnown(g.renamedWord(v)) {
+				count += lines
 			}
 		}
 		if count > bestCount {
@@ -69,6 +68,24 @@ func (g *flatLog) findFieldOfWords(isKnown func(word string) bool) (best string)
 		}
 	}
 	return best
+}
+
+// countValues returns how many lines have each value in a field. Inference tries many lists of words on the same fields.
+func (g *flatLog) countValues(name string) map[histories.Value]int {
+	if g.valueCounts[name] == nil {
+		counts := map[histories.Value]int{}
+		for _, line := range g.lines {
+			counts[line.Get(name)]++
+		}
+		g.valueCounts[name] = counts
+	}
+	return g.valueCounts[name]
+}
+
+// setLines replaces the lines.
+func (g *flatLog) setLines(lines []*Line) {
+	g.lines = lines
+	g.valueCounts = map[string]map[histories.Value]int{}
 }
 
 // infer adds to the mapping.
@@ -121,12 +138,12 @@ type column struct {
 }
 
 // freeColumns returns the free fields that could be a part of a name: nearly all lines have them, and they vary.
-func (g *flatLog) freeColumns(lines []Line) (columns []column) {
+func (g *flatLog) freeColumns(lines []*Line) (columns []column) {
 	for _, name := range g.names {
 		if !g.isFree(name) || vocab.IsMeasurement(name) || name == vocab.CollectorTime {
 			continue
 		}
-		c := column{name: name, counts: map[string]int{}}
+		c := column{name: name, values: make([]string, 0, len(lines)), counts: map[string]int{}}
 		filled := 0
 		for _, line := range lines {
 			value := cell.Word(line.Get(name))
@@ -230,7 +247,7 @@ func (g *flatLog) asKey(c column, text string) mapping.Choice {
 }
 
 // askAboutColumn asks whether a column matters, unless there is no choice in which it does.
-func (g *flatLog) askAboutColumn(c column, example Line, choices []mapping.Choice) {
+func (g *flatLog) askAboutColumn(c column, example *Line, choices []mapping.Choice) {
 	if len(choices) == 0 {
 		return
 	}
@@ -243,9 +260,9 @@ func (g *flatLog) askAboutColumn(c column, example Line, choices []mapping.Choic
 
 // askAboutWords leaves out the lines with some words, and asks about each word for which possible returns choices.
 // Words such as "starting" are plainly no requests, so only the other words count as guesses.
-func (g *flatLog) askAboutWords(unknown []Line, possible func(word string) []mapping.Choice) {
+func (g *flatLog) askAboutWords(unknown []*Line, possible func(word string) []mapping.Choice) {
 	field := g.fieldOf("f")
-	first := map[string]Line{}
+	first := map[string]*Line{}
 	for _, line := range slices.Backward(unknown) {
 		first[line.Word] = line
 	}
@@ -291,7 +308,7 @@ func withFunction(text, word, function string) mapping.Choice {
 }
 
 // inferFailures gives the meaning fail to each value in some lines that reports a failure, such as ok=false.
-func (g *flatLog) inferFailures(lines []Line) {
+func (g *flatLog) inferFailures(lines []*Line) {
 	for _, name := range g.names {
 		isGiven := slices.ContainsFunc([]string{"outcome", "failed", "error"}, func(role string) bool { return slices.Contains(g.fieldsOf(role), name) })
 		if !g.isFree(name) && !isGiven {
@@ -352,9 +369,9 @@ func (g *flatLog) saysFailure(name string, v histories.Value) bool {
 }
 
 // failureTest returns a function that reports whether the mapping says that the request of a line failed.
-func (g *flatLog) failureTest() func(Line) bool {
+func (g *flatLog) failureTest() func(*Line) bool {
 	fields := vocab.FilterNames(g.names, g.HasWordsFor)
-	return func(line Line) bool {
+	return func(line *Line) bool {
 		return slices.ContainsFunc(fields, func(name string) bool {
 			v := line.Get(name)
 			return !v.IsNil() && g.ScopedMeaning("", name, v) >= vocab.Refused

@@ -49,7 +49,7 @@ func parseLease(v histories.Value) cell.Stamp {
 }
 
 // lengthIn returns for how long the lease in a line lasts from that line on. ok is false if the line has none.
-func (f leaseField) lengthIn(line Line) (length int64, ok bool) {
+func (f leaseField) lengthIn(line *Line) (length int64, ok bool) {
 	s := f.parsed.Get(line.Get(f.name), parseLease)
 	length = nanoseconds(s, f.unit)
 	if f.isEnd {
@@ -67,7 +67,7 @@ func (g *flatLog) timeUnit() (unit time.Duration, isKnown bool) {
 		unixUnit = 0
 	}
 	unit = cmp.Or(lexicon.Units[g.TimeUnit], vocab.UnitOfField(g.times[0], vocab.Roles["time"]), time.Duration(first.Unit), unixUnit)
-	if unit == 0 && (first.Part != 0 || slices.ContainsFunc(g.lines, func(line Line) bool { return line.at.Part != 0 })) {
+	if unit == 0 && (first.Part != 0 || slices.ContainsFunc(g.lines, func(line *Line) bool { return line.at.Part != 0 })) {
 		unit = time.Second
 	}
 	return cmp.Or(unit, time.Nanosecond), unit != 0
@@ -77,7 +77,7 @@ func (g *flatLog) timeUnit() (unit time.Duration, isKnown bool) {
 // field has no lengths or times.
 func (g *flatLog) readAsLease(name string, changes []lockChange) (f leaseField, lengths []int64) {
 	const maxSample = 200
-	var grants []Line
+	var grants []*Line
 	for i := 0; i < len(changes) && len(grants) < maxSample; i++ {
 		if c := changes[i]; c.event == vocab.TakesLead && parseLease(c.Get(name)).Known {
 			grants = append(grants, c.Line)
@@ -108,7 +108,7 @@ func (g *flatLog) readAsLease(name string, changes []lockChange) (f leaseField, 
 }
 
 // followsClock reports whether the values stay a little ahead of the times of their lines.
-func (f leaseField) followsClock(grants []Line) bool {
+func (f leaseField) followsClock(grants []*Line) bool {
 	first, _ := f.lengthIn(grants[0])
 	last, _ := f.lengthIn(grants[len(grants)-1])
 	start := nanoseconds(grants[0].at, f.timeUnit)
@@ -184,8 +184,8 @@ func (g *flatLog) findUsualLease() string {
 		if !g.isFree(name) || !vocab.NamesLease(name) {
 			return false
 		}
-		first := slices.IndexFunc(g.lines, func(line Line) bool { return cell.IsFilled(line.Get(name)) })
-		isID := func(line Line) bool {
+		first := slices.IndexFunc(g.lines, func(line *Line) bool { return cell.IsFilled(line.Get(name)) })
+		isID := func(line *Line) bool {
 			const maxNumber = 1e8
 			v := line.Get(name)
 			s := parseLease(v)

@@ -71,21 +71,21 @@ var infoType = textField("type", "info")
 
 // addMembers puts the list of instances before the markers, and makes events of both.
 func (g *flatLog) addMembers(trace lockTrace) {
-	markers := g.Records
-	g.Records = make([]Line, 0, 1+len(markers)+len(trace.changes))
+	markers := g.translated
+	g.translated = make([]*Line, 0, 1+len(markers)+len(trace.changes))
 	members := histories.List(xslices.ConvertAll(trace.instances, histories.String)...)
 	g.addRecord(g.lines[0], append(eventRecord(histories.Cluster, vocab.MembersEvent, members), textField("role", histories.InstanceRole),
 		histories.Field{Name: histories.FieldLocks, Value: histories.Bool(trace.isOfLocks())},
 		histories.Field{Name: histories.FieldMayDie, Value: histories.Bool(true)})...)
-	g.Records = append(g.Records, markers...)
-	for i := range g.Records {
-		g.Records[i].Fields = append(g.Records[i].Fields, infoType)
+	g.translated = append(g.translated, markers...)
+	for i, record := range g.translated {
+		g.translated[i] = record.withFields(g.translatedTable, append(record.appendFields(nil), infoType))
 	}
 }
 
 func (g *flatLog) addElectionEvents(trace lockTrace) {
 	hasNames := slices.ContainsFunc(trace.changes, func(c lockChange) bool { return c.lock != "" })
-	isMerged := slices.ContainsFunc(g.lines, func(line Line) bool { return line.File != g.lines[0].File })
+	isMerged := slices.ContainsFunc(g.lines, func(line *Line) bool { return line.File != g.lines[0].File })
 	appendTerms := g.grantTerms(trace)
 	lastClaim := map[holder]histories.Value{}
 	previous := map[holder]histories.Value{} // the time of its previous line

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
@@ -42,8 +41,7 @@ func (g *flatLog) findLockField() string {
 }
 
 func (g *flatLog) holdsRoles(field string) bool {
-	var isRoleWord cell.Memo[histories.Value, bool]
-	if !slices.ContainsFunc(g.lines, func(line Line) bool { return isRoleWord.Get(g.wordIn(line, field), cell.IsRoleWord) }) {
+	if !slices.ContainsFunc(g.lines, func(line *Line) bool { return cell.IsRoleWord(g.wordIn(line, field)) }) {
 		return false
 	}
 	var values []histories.Value
@@ -65,7 +63,7 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 	}
 	for _, line := range g.lines {
 		function := g.foldedFunction(g.wordIn(line, word))
-		if split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word) {
+		if line.isOwnEvent && line.Get("f") == line.Get(word) {
 			return false
 		}
 		event := lockEventOf(function, hasRoles)
@@ -105,7 +103,7 @@ func (g *flatLog) inferLocks() error {
 	g.assign("lease", g.findUsualLease())
 	g.assign("scope")
 	g.assign("key", g.findFields(lockNames...)...)
-	if flag := g.findField("value", vocab.Roles["value"]...); slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(flag) == cell.No }) {
+	if flag := g.findField("value", vocab.Roles["value"]...); slices.ContainsFunc(g.lines, func(line *Line) bool { return line.Get(flag) == cell.No }) {
 		g.assign("value", flag) // as in event=is_leader value=false
 	}
 	g.takeStandardField(gaps.Token.Role, vocab.Roles[gaps.Token.Role]...) // inferUsualNumber looks at its values
@@ -114,8 +112,8 @@ func (g *flatLog) inferLocks() error {
 	return nil
 }
 
-func (g *flatLog) linesWithLockWords(hasRoles bool) []Line {
-	return slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool {
+func (g *flatLog) linesWithLockWords(hasRoles bool) []*Line {
+	return slices.DeleteFunc(slices.Clone(g.lines), func(line *Line) bool {
 		return lockEventOf(line.function, hasRoles) == 0 && !vocab.IsRenewal(line.function)
 	})
 }
@@ -138,7 +136,7 @@ func (g *flatLog) askAboutLocks(trace lockTrace) error {
 func (g *flatLog) findInstanceField() string {
 	// A field that only other lines have, such as the candidate of a vote, is not the instance.
 	candidates := vocab.FilterNames(g.findFields(instanceNames...), func(name string) bool {
-		return slices.ContainsFunc(g.lines, func(line Line) bool { return lockEventOf(line.function, true) != 0 && !line.Get(name).IsNil() })
+		return slices.ContainsFunc(g.lines, func(line *Line) bool { return lockEventOf(line.function, true) != 0 && !line.Get(name).IsNil() })
 	})
 	// In a table of polled roles, a thread or a client is the poller.
 	isPolled := func(name string) bool { return !vocab.IsCalled(name, "thread", "threadid", "client", "clientid") }
@@ -146,9 +144,9 @@ func (g *flatLog) findInstanceField() string {
 		candidates = polled
 	}
 	addresses := g.findFields("addr", "address", "endpoint", "url", "port")
-	isOneFile := !slices.ContainsFunc(g.lines, func(line Line) bool { return line.File != g.lines[0].File })
+	isOneFile := !slices.ContainsFunc(g.lines, func(line *Line) bool { return line.File != g.lines[0].File })
 	varying := vocab.FilterNames(slices.Concat(candidates, addresses), func(name string) bool {
-		return slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(name) != g.lines[0].Get(name) })
+		return slices.ContainsFunc(g.lines, func(line *Line) bool { return line.Get(name) != g.lines[0].Get(name) })
 	})
 	if len(varying) > 0 && isOneFile && varying[0] != cmp.Or(candidates...) {
 		g.Guessed = g.Guessed.With(withFields("node", varying[0]))
@@ -205,7 +203,7 @@ func (g *flatLog) askAboutLockWords(trace lockTrace) {
 		}
 		if leaseMatters && use.byHolders > 0 && !vocab.SaysNotHolding(word) {
 			renews := withFunction("it renews the lease", word, "renewed")
-			hasLease := func(line Line) bool { return line.Word == word && cell.IsFilled(line.Get(lease)) }
+			hasLease := func(line *Line) bool { return line.Word == word && cell.IsFilled(line.Get(lease)) }
 			if !vocab.MayBeHeartbeat(word) && !slices.ContainsFunc(trace.unknownLines, hasLease) {
 				renews.Support = mapping.Unsupported
 			}
@@ -261,13 +259,13 @@ func (g *flatLog) askAboutLockFields(changes []lockChange) {
 
 // askAboutLockOutcomes tries each value of a field with few values as the opposite of what it was taken for. For
 // example, result=held may say that an attempt was turned down.
-func (g *flatLog) askAboutLockOutcomes(lines []Line, trace lockTrace) {
+func (g *flatLog) askAboutLockOutcomes(lines []*Line, trace lockTrace) {
 	const maxOutcomes = 8
 	for _, name := range g.names {
 		if trace.hasRoles || (!g.isFree(name) && g.Roles[name] != "outcome") {
 			continue
 		}
-		first := map[histories.Value]Line{}
+		first := map[histories.Value]*Line{}
 		var values []histories.Value
 		for _, line := range lines {
 			v := line.Get(name)
@@ -292,7 +290,7 @@ func (g *flatLog) askAboutLockOutcomes(lines []Line, trace lockTrace) {
 
 // askAboutLockOutcome asks about the value that a field has in a line. isOutcome is set if the name of the field, or
 // another of its values, shows that it has outcomes.
-func (g *flatLog) askAboutLockOutcome(name string, line Line, isOutcome bool, trace lockTrace) {
+func (g *flatLog) askAboutLockOutcome(name string, line *Line, isOutcome bool, trace lockTrace) {
 	v := line.Get(name)
 	word := name + ":" + cell.Word(v)
 	means := func(m vocab.Meaning) mapping.Choice {
@@ -320,13 +318,13 @@ func (g *flatLog) askAboutLockOutcome(name string, line Line, isOutcome bool, tr
 }
 
 // askAboutLockColumns tries each free column as a part of the lock's name, and as a part of the instance's name.
-func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
+func (g *flatLog) askAboutLockColumns(lines []*Line, trace lockTrace) {
 	instance := g.fieldsOf(g.instanceRole())
 	columns := g.freeColumns(lines)
 	if len(columns) == 0 {
 		return
 	}
-	instances := xslices.ConvertAll(lines, func(line Line) string { return cmp.Or(joinKey(line, instance), line.File) })
+	instances := xslices.ConvertAll(lines, func(line *Line) string { return cmp.Or(joinKey(line, instance), line.File) })
 	for _, c := range columns {
 		isShared, splitsInstance := c.relateTo(instances)
 		var choices []mapping.Choice
@@ -362,7 +360,7 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 
 // beginsWithLeaderInEach reports whether each value of the column has a leader before any of its instances follows
 // for the second time. In a cluster that spans two zones, one zone has none until the cluster splits.
-func (g *flatLog) beginsWithLeaderInEach(c column, lines []Line, instances []string, hasRoles bool) bool {
+func (g *flatLog) beginsWithLeaderInEach(c column, lines []*Line, instances []string, hasRoles bool) bool {
 	hasLeader := map[[2]string]bool{}
 	hasFollowed := map[[3]string]bool{}
 	locks := g.keyFields()

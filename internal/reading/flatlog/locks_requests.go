@@ -17,12 +17,11 @@ import (
 
 // hasLockRequests reports whether the lines are requests for locks, with a field that may have a token or a lease.
 func (g *flatLog) hasLockRequests(word string) bool {
-	isOther := func(line Line) bool {
+	isOther := func(line *Line) bool {
 		function := g.foldedFunction(line.Get(word))
 		marker, _ := vocab.MarkerOf(function)
 		return function != "" && marker == "" && vocab.LockEvents[function] == 0 && !vocab.IsRenewal(g.renamedWord(line.Get(word)))
 	}
-	g.lines = slices.Clone(g.lines)
 	if g.KeepsFunctions || slices.ContainsFunc(g.lines, isOther) || g.inferLocks() != nil {
 		return false
 	}
@@ -47,7 +46,7 @@ func (g *flatLog) hasRoleInOperations(name string) bool {
 // and the start of all others. The field for the end then has the start. A request without an end gave its client nothing.
 func (g *flatLog) useMomentsOfRequests() {
 	start, end := g.times[0], g.times[1]
-	var kept []Line
+	var kept []*Line
 	for _, line := range g.lines {
 		word := line.Get(g.fieldOf("f"))
 		if vocab.LockEvents[g.foldedFunction(word)] == vocab.TakesLead || vocab.IsRenewal(g.renamedWord(word)) {
@@ -55,11 +54,11 @@ func (g *flatLog) useMomentsOfRequests() {
 				g.LeftOut["requests without an end"]++
 				continue
 			}
-			line.Fields = slices.Concat([]histories.Field{{Name: start, Value: line.Get(end)}, {Name: end, Value: line.Get(start)}}, line.Fields)
+			line = line.withFirstFields(histories.Field{Name: start, Value: line.Get(end)}, histories.Field{Name: end, Value: line.Get(start)})
 		}
 		kept = append(kept, line)
 	}
-	g.lines = kept
+	g.setLines(kept)
 	g.Roles[end] = "return"
 }
 
@@ -71,7 +70,7 @@ func (g *flatLog) hasReturnTime() bool {
 // hasTimedRequests reports whether the lines have a time and a duration, and ask for locks. Such a request may begin while
 // another client still holds the lock.
 func (g *flatLog) hasTimedRequests(word string) bool {
-	isRequest := func(line Line) bool { return slices.Contains(requestWords, g.foldedFunction(line.Get(word))) }
+	isRequest := func(line *Line) bool { return slices.Contains(requestWords, g.foldedFunction(line.Get(word))) }
 	return len(g.times) > 1 && !g.hasReturnTime() && slices.ContainsFunc(g.lines, isRequest)
 }
 
@@ -90,7 +89,7 @@ func (g *flatLog) replaceDurations() error {
 	dateOf := func(at int64) histories.Value {
 		return histories.String(time.Unix(0, at).UTC().Format(time.RFC3339Nano))
 	}
-	for i, line := range g.lines {
+	for _, line := range g.lines {
 		at, _ := cell.ParseStamp(line.Get(stamp), 0)
 		took, err := cell.ParseDuration(line.Get(duration))
 		lacksUnit := !hasTimeUnit || (took.Known && took.Unit == 0 && durationUnit == 0)
@@ -106,7 +105,7 @@ func (g *flatLog) replaceDurations() error {
 		if took.Known {
 			end = dateOf(start + length)
 		}
-		g.lines[i].Fields = slices.Concat([]histories.Field{{Name: stamp, Value: dateOf(start)}, {Name: duration, Value: end}}, line.Fields)
+		*line = *line.withFirstFields(histories.Field{Name: stamp, Value: dateOf(start)}, histories.Field{Name: duration, Value: end})
 	}
 	return nil
 }

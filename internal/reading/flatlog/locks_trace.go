@@ -43,7 +43,7 @@ type holder struct{ instance, lock string }
 
 // A lockChange is a line that says who has a lock.
 type lockChange struct {
-	Line
+	*Line
 	holder
 	event     vocab.LockEvent
 	wasHolder bool
@@ -72,7 +72,7 @@ type lockTrace struct {
 	failedReleases int
 	// misfits counts the takes and releases that lack their partner. Polled roles have none.
 	misfits      int
-	unknownLines []Line
+	unknownLines []*Line
 	unknownWords map[string]*wordUse
 }
 
@@ -125,7 +125,7 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 			t.skipped++
 			continue
 		}
-		if hasRoles && line.Word == "" && slices.ContainsFunc(line.Fields, saysDown) { // as in role="" state=unreachable
+		if hasRoles && line.Word == "" && line.hasField(saysDown) { // as in role="" state=unreachable
 			c.event = vocab.IsDown
 		}
 		c.instance = cmp.Or(joinKey(line, instance), line.File)

@@ -3,12 +3,12 @@ package flatlog
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/gaps"
@@ -30,44 +30,9 @@ const (
 	Locks
 )
 
-// A Line is a record and the file that it is from.
-type Line struct {
-	split.Record
-	File string
-	// Word is the log's own word for what happened, such as "acquired". It may be empty.
-	Word string
-
-	function string // the folded word, after the user's mapping has renamed it
-	at       cell.Stamp
-}
-
-func (line Line) errorf(format string, a ...any) error {
-	return &histories.InputError{File: line.File, Line: line.Line, Message: fmt.Sprintf(format, a...)}
-}
-
-// A place identifies a line.
-type place struct {
-	file string
-	line int
-}
-
-func (line Line) place() place { return place{line.File, line.Line} }
-
-// example returns the line as its file has it. The translation may have added fields, or put some before their namesakes.
-func (line Line) example() mapping.Example {
-	var fields []histories.Field
-	for i, f := range line.Fields {
-		isReplacement := slices.ContainsFunc(line.Fields[i+1:], func(later histories.Field) bool { return later.Name == f.Name })
-		if !isReplacement && f.Name != LineField && f.Name != completionField {
-			fields = append(fields, f)
-		}
-	}
-	return mapping.Example{File: line.File, Line: line.Line, Fields: fields}
-}
-
 // A Translation is a flat log as ordinary records.
 type Translation struct {
-	Records []Line
+	records map[string][]*Line // by file
 	// RecordMapping says how to read the records.
 	RecordMapping mapping.Mapping
 	// AreEvents is set if the records are events, which need to be ordered by time. Otherwise they are operations.
@@ -78,6 +43,8 @@ type Translation struct {
 	// Names lists all fields of the log, and Roles has the role of each field that was used.
 	Names []string
 	Roles map[string]string
+	// UsedWords has all that the lines have in the fields with the function.
+	UsedWords map[string]bool
 	// Unused lists the fields of the translated lines that have no role.
 	Unused []string
 
@@ -90,6 +57,22 @@ type Translation struct {
 	Questions   mapping.QuestionList
 	// Inconclusive has reasons why the log cannot show that all was well.
 	Inconclusive []string
+}
+
+// TakeRecords returns the records that come from one file. Each is valid until the next. The translation then forgets
+// them, so that their memory can be freed.
+func (t *Translation) TakeRecords(file string) iter.Seq[split.Record] {
+	return func(yield func(split.Record) bool) {
+		lines := t.records[file]
+		delete(t.records, file)
+		var fields []histories.Field
+		for _, line := range lines {
+			fields = line.appendFields(fields[:0])
+			if !yield(split.Record{Line: line.Line, Fields: fields, Word: line.Word}) {
+				return
+			}
+		}
+	}
 }
 
 // Options say what the caller knows beyond the lines.
@@ -108,14 +91,26 @@ type flatLog struct {
 	given  mapping.Mapping
 	folded cell.Memo[histories.Value, string]
 	stages cell.Memo[string, vocab.Stage]
-	lines  []Line
+	lines  []*Line
 	names  []string
+	// valueCounts has the results of countValues for the present lines.
+	valueCounts map[string]map[histories.Value]int
 	// times has the fields that say when a line happened. The first one orders the lines.
 	times []string
+	// messages has the lines with a message once the mapping is complete. They share their routes and values.
+	messages []message
+	routes   map[route]*route
+	values   map[histories.Value]*histories.Value
+
+	// translated has the records so far. They have their own table, so that the lines can be freed before them.
+	translated      []*Line
+	translatedTable *table
+	buffer          []histories.Field
 }
 
-// Translate infers the mapping of some lines, and converts them with it.
-func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
+// Translate infers the mapping of the lines of some files, and converts them with it.
+func Translate(kind Kind, o Options, files []*File) (*Translation, error) {
+	lines := linesOf(files...)
 	g := newFlatLog(o, lines)
 	g.Names = g.names
 	g.normalizeNumbers()
@@ -141,18 +136,34 @@ func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
 		g.Roles[name] = "time"
 	}
 	g.Unused = vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "" && name != LineField })
+	g.UsedWords = wordsIn(lines, vocab.FilterNames(slices.Collect(maps.Keys(g.Roles)), func(name string) bool { return g.Roles[name] == "f" }))
+	g.records = map[string][]*Line{}
+	for _, line := range g.translated {
+		g.records[line.File] = append(g.records[line.File], line)
+	}
 	return g.Translation, nil
 }
 
-func newFlatLog(o Options, lines []Line) *flatLog {
-	g := &flatLog{Options: o, Translation: &Translation{Roles: map[string]string{}, LeftOut: map[string]int{}}, given: o.Mapping, lines: lines, names: namesOf(lines)}
+func wordsIn(lines []*Line, fields []string) map[string]bool {
+	words := map[string]bool{}
+	for _, name := range fields {
+		for _, line := range lines {
+			words[cell.Word(line.Get(name))] = true
+		}
+	}
+	return words
+}
+
+func newFlatLog(o Options, lines []*Line) *flatLog {
+	g := &flatLog{Options: o, Translation: &Translation{Roles: map[string]string{}, LeftOut: map[string]int{}}, given: o.Mapping, names: namesOf(lines), translatedTable: new(table)}
+	g.setLines(lines)
 	call := o.BestNameForRole("call", g.names)
 	end := o.BestNameForRole("return", g.names)
 	duration := o.BestNameForRole("duration", g.names)
 	times := slices.Concat(o.FindAll("time", g.names), g.findFields(vocab.OtherTimeNames...))
 	unusual := vocab.FilterNames(g.names, endsLikeTime)
 	if len(unusual)+len(times) == 0 && call == "" {
-		unusual = gaps.FindClocks(recordsOf(lines))
+		unusual = gaps.FindClocks(firstRecordsOf(lines))
 	}
 	if len(unusual) == 1 { // two may be a call and a return
 		times = append(times, unusual...)
@@ -176,19 +187,15 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 func (g *flatLog) normalizeNumbers() {
 	const maxExact = 1 << 53
 	for _, line := range g.lines {
-		for i, f := range line.Fields {
-			if x, isFloat := f.Value.AsFloat(); isFloat && x == math.Trunc(x) && math.Abs(x) < maxExact && !slices.Contains(g.times, f.Name) {
-				line.Fields[i].Value = histories.Int(int64(x))
+		values := line.values()
+		for i, value := range values {
+			x, isFloat := line.table.arena.Load(value).AsFloat()
+			isWhole := isFloat && x == math.Trunc(x) && math.Abs(x) < maxExact
+			if isWhole && !slices.Contains(g.times, line.names[i]) {
+				values[i] = line.table.arena.Store(histories.Int(int64(x)))
 			}
 		}
 	}
-}
-
-func namesOf(lines []Line) []string { return split.FieldNames(recordsOf(lines)) }
-
-// recordsOf returns the records of some lines, except stalemate's own events.
-func recordsOf(lines []Line) []split.Record {
-	return slices.DeleteFunc(xslices.ConvertAll(lines, func(line Line) split.Record { return line.Record }), split.IsOwnEvent)
 }
 
 // useOneTime makes each operation begin and end at the time in one field. An empty name changes nothing.
@@ -207,7 +214,11 @@ func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
 			return NotFlat
 		}
 	}
-	g := newFlatLog(o, LinesOf(o.Mapping, "", records))
+	sample := NewFile(o.Mapping, "", records)
+	for _, rec := range records {
+		sample.Add(rec)
+	}
+	g := newFlatLog(o, linesOf(sample))
 	switch {
 	case len(g.times) == 0:
 		return NotFlat
@@ -223,18 +234,6 @@ func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
 	return NotFlat
 }
 
-// LinesOf returns the records of a file as lines, in which the entries of objects are fields too.
-func LinesOf(m mapping.Mapping, file string, records []split.Record) []Line {
-	if events, ok := findEventsToJoin(m, records); ok {
-		records = events.join(records)
-	}
-	lines := make([]Line, len(records))
-	for i, rec := range records {
-		lines[i] = Line{Record: split.Flatten(rec), File: file}
-	}
-	return lines
-}
-
 // fieldsOf returns the fields to which the mapping gives a role.
 func (g *flatLog) fieldsOf(role string) []string {
 	if !g.IsRoleGiven(role) {
@@ -247,20 +246,6 @@ func (g *flatLog) fieldOf(role string) string { return cmp.Or(g.fieldsOf(role)..
 
 // keyFields returns the fields that together name a partition or a lock.
 func (g *flatLog) keyFields() []string { return slices.Concat(g.fieldsOf("scope"), g.fieldsOf("key")) }
-
-// joinKey returns a name such as orders-0 for the values of some fields.
-func joinKey(line Line, fields []string) string {
-	if len(fields) == 1 {
-		return cell.Word(line.Get(fields[0]))
-	}
-	var parts []string
-	for _, name := range fields {
-		if part := cell.Word(line.Get(name)); part != "" {
-			parts = append(parts, part)
-		}
-	}
-	return strings.Join(parts, "-")
-}
 
 // parseCount returns an offset or an epoch. ok is false for Kafka's -1, and for anything but a whole number.
 func parseCount(v histories.Value) (n int64, ok bool) {
@@ -279,41 +264,62 @@ func (g *flatLog) sortLines() error {
 	g.fillInFromNamesakes("f", wordField, func(name string) bool {
 		return vocab.IsCalled(name, slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames)...)
 	})
-	kept := make([]Line, 0, len(g.lines))
+	kept := make([]*Line, 0, len(g.lines))
+	meanings := map[histories.Value]*wordMeaning{}
+	var dates cell.DateCache
 	for i, line := range g.lines {
-		word := g.wordIn(line, wordField)
-		if split.IsOwnEvent(line.Record) {
-			word = line.Get("f")
+		v := g.wordIn(line, wordField)
+		if line.isOwnEvent {
+			v = line.Get("f")
 		}
-		line.Word = cell.Word(word)
-		line.function = g.foldedFunction(word)
-		marker, process := vocab.MarkerOf(cmp.Or(g.Functions[line.Word], line.Word))
-		if marker == vocab.FinalReads && line.Get(g.times[0]).IsNil() && i+1 < len(g.lines) {
-			line.Fields = slices.Concat(g.timesOf(g.lines[i+1]), line.Fields)
+		meaning := meanings[v]
+		if meaning == nil {
+			meaning = g.meaningOfWord(v)
+			meanings[v] = meaning
 		}
-		at, err := cell.ParseStamp(line.Get(g.times[0]), 0)
+		line.word = &meaning.word
+		if meaning.marker == vocab.FinalReads && line.Get(g.times[0]).IsNil() && i+1 < len(g.lines) {
+			line = line.withFirstFields(g.appendTimes(nil, g.lines[i+1])...)
+		}
+		at, err := dates.Parse(line.Get(g.times[0]), 0)
 		if err != nil {
 			return line.errorf("%v", err)
 		}
 		line.at = at
-		isLeftOut := g.Functions[line.Word] == vocab.None
 		switch {
-		case !at.Known && (isLeftOut || (line.Word == "" && wordField != "") || layout.SaysLifecycle(line.Record)):
+		case !at.Known && (meaning.isLeftOut || (line.Word == "" && wordField != "") || layout.SaysLifecycle(line.record())):
 			g.LeftOut["lines without a time"]++
 		case !at.Known:
 			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])
-		case !isLeftOut && (split.IsOwnEvent(line.Record) || process == histories.Nemesis):
-			g.addMarker(line, cmp.Or(marker, line.Word), cmp.Or(process, histories.Nemesis))
+		case !meaning.isLeftOut && (line.isOwnEvent || meaning.markerProcess == histories.Nemesis):
+			g.addMarker(line, cmp.Or(meaning.marker, line.Word), cmp.Or(meaning.markerProcess, histories.Nemesis))
 		default:
 			kept = append(kept, line)
 		}
 	}
-	slices.SortStableFunc(kept, compareTimes)
+	if !slices.IsSortedFunc(kept, compareTimes) {
+		slices.SortStableFunc(kept, compareTimes)
+	}
 	if len(kept) == 0 {
 		return g.lines[0].errorf("expected a history, found no event")
 	}
-	g.lines = kept
+	g.setLines(kept)
 	return nil
+}
+
+// A wordMeaning is what sortLines needs to know about a word.
+type wordMeaning struct {
+	word
+	isLeftOut     bool
+	marker        string // see vocab.MarkerOf
+	markerProcess histories.Process
+}
+
+func (g *flatLog) meaningOfWord(v histories.Value) *wordMeaning {
+	m := &wordMeaning{word: word{Word: cell.Word(v), function: g.foldedFunction(v)}}
+	m.isLeftOut = g.Functions[m.Word] == vocab.None
+	m.marker, m.markerProcess = vocab.MarkerOf(cmp.Or(g.Functions[m.Word], m.Word))
+	return m
 }
 
 func endsLikeTime(name string) bool {
@@ -323,29 +329,44 @@ func endsLikeTime(name string) bool {
 // fillInFromNamesakes gives a field to the lines of each file that lacks it, since another program may have written
 // that file. Its value is that of the line's first field with a similar name.
 func (g *flatLog) fillInFromNamesakes(role, name string, isSimilar func(string) bool) {
-	hasField := map[string]bool{} // by file
-	for _, line := range g.lines {
-		if !hasField[line.File] && !line.Get(name).IsNil() {
-			hasField[line.File] = true
-		}
+	if name == "" {
+		return
 	}
-	for i, line := range g.lines {
-		if hasField[line.File] || name == "" {
+	for lines := range byFile(g.lines) {
+		if slices.ContainsFunc(lines, func(line *Line) bool { return !line.Get(name).IsNil() }) {
 			continue
 		}
-		if at := slices.IndexFunc(line.Fields, func(f histories.Field) bool { return isSimilar(f.Name) }); at >= 0 {
-			g.Roles[line.Fields[at].Name] = role
-			g.lines[i].Fields = append([]histories.Field{{Name: name, Value: line.Fields[at].Value}}, line.Fields...)
+		for _, line := range lines {
+			if at := slices.IndexFunc(line.names, isSimilar); at >= 0 {
+				g.Roles[line.names[at]] = role
+				*line = *line.withFirstFields(histories.Field{Name: name, Value: line.Get(line.names[at])})
+			}
 		}
 	}
 }
 
-func compareTimes(a, b Line) int {
+// byFile splits lines that are still in the order of their files.
+func byFile(lines []*Line) iter.Seq[[]*Line] {
+	return func(yield func([]*Line) bool) {
+		for len(lines) > 0 {
+			count := 1
+			for count < len(lines) && lines[count].table == lines[0].table {
+				count++
+			}
+			if !yield(lines[:count]) {
+				return
+			}
+			lines = lines[count:]
+		}
+	}
+}
+
+func compareTimes(a, b *Line) int {
 	return cmp.Or(cmp.Compare(a.at.Whole, b.at.Whole), cmp.Compare(a.at.Part, b.at.Part))
 }
 
 // wordIn returns the value of a field in a line. For a flag such as is_leader, it returns the word for the role.
-func (g *flatLog) wordIn(line Line, field string) histories.Value {
+func (g *flatLog) wordIn(line *Line, field string) histories.Value {
 	v := line.Get(field)
 	if len(g.times) > 1 || !cell.IsFlag(v) {
 		return v
@@ -373,7 +394,7 @@ func (g *flatLog) foldedFunction(v histories.Value) string {
 }
 
 // addMarker adds an event about a fault or the final reads.
-func (g *flatLog) addMarker(line Line, function string, process histories.Process) {
+func (g *flatLog) addMarker(line *Line, function string, process histories.Process) {
 	node := cmp.Or(g.fieldOf("node"), g.findField("", slices.Concat(instanceNames, vocab.Roles["node"])...))
 	g.addRecord(line, append(eventRecord(process, function, line.Get("value")), histories.Field{Name: "node", Value: line.Get(node)})...)
 }
@@ -388,12 +409,14 @@ func textField(name, text string) histories.Field {
 }
 
 // addRecord adds a translated record, which has the place and the times of a line.
-func (g *flatLog) addRecord(line Line, fields ...histories.Field) {
-	line.Fields = slices.Concat(g.timesOf(line), fields)
-	g.Records = append(g.Records, line)
+func (g *flatLog) addRecord(line *Line, fields ...histories.Field) *Line {
+	g.buffer = append(g.appendTimes(g.buffer[:0], line), fields...)
+	record := line.withFields(g.translatedTable, g.buffer)
+	g.translated = append(g.translated, record)
+	return record
 }
 
-func (g *flatLog) timesOf(line Line) (fields []histories.Field) {
+func (g *flatLog) appendTimes(fields []histories.Field, line *Line) []histories.Field {
 	for _, name := range g.times {
 		fields = append(fields, histories.Field{Name: name, Value: line.Get(name)})
 	}
@@ -408,13 +431,15 @@ func (g *flatLog) describe(format string, a ...any) {
 	g.Description = append(g.Description, fmt.Sprintf(format, a...))
 }
 
-// addExample says what a line means, for the first two calls.
-func (g *flatLog) addExample(line Line, format string, a ...any) {
-	if len(g.Examples) == 2 {
+const maxExamples = 2
+
+// addExample says what a line means, unless there are enough examples.
+func (g *flatLog) addExample(line *Line, format string, a ...any) {
+	if len(g.Examples) == maxExamples {
 		return
 	}
 	where := fmt.Sprint("line ", line.Line)
-	if slices.ContainsFunc(g.lines, func(other Line) bool { return other.File != line.File }) {
+	if slices.ContainsFunc(g.lines, func(other *Line) bool { return other.File != line.File }) {
 		where += " of " + line.File
 	}
 	g.Examples = append(g.Examples, fmt.Sprintf("in %s, %.200s", where, fmt.Sprintf(format, a...)))

@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -17,25 +16,63 @@ import (
 
 // A message is one line of such a log.
 type message struct {
-	Line
+	*Line
+	*route
+	// value is the same pointer for equal values, so it is quick to compare and to hash.
+	value  *histories.Value
+	offset histories.Version
 	isSend bool
 	// isAcknowledged is set for a send whose offset or word shows that it succeeded.
 	isAcknowledged bool
 	// lacksPartition is set if the line names only a part of its log.
-	lacksPartition            bool
-	client, group, topic, log string
-	offset, value             histories.Value // offset is Nil if it is not known
+	lacksPartition bool
 }
+
+// A route says who sent or got a message, and where. Many messages share one, so it is never changed.
+type route struct{ client, group, topic, log string }
 
 // A messageID is a value within a log or a topic.
 type messageID struct {
 	log   string
-	value histories.Value
+	value *histories.Value
 }
 
-func (m message) id() messageID { return messageID{m.log, m.value} }
+// A position is an offset within a log.
+type position struct {
+	log    string
+	offset histories.Version
+}
 
-func (m message) producer() string { return m.File + " " + m.client }
+func (m message) id() messageID      { return messageID{m.log, m.value} }
+func (m message) position() position { return position{m.log, m.offset} }
+
+func (m message) hasOffset() bool {
+	_, isKnown := m.offset.Get()
+	return isKnown
+}
+
+// shared returns one pointer for all equal values. known has the pointers so far.
+func shared[T comparable](known map[T]*T, value T) *T {
+	pointer := known[value]
+	if pointer == nil {
+		pointer = new(value)
+		known[value] = pointer
+	}
+	return pointer
+}
+
+// withLog returns a message's route with another log, and withClient with another client.
+func (g *flatLog) withLog(r *route, log string) *route {
+	return shared(g.routes, route{r.client, r.group, r.topic, log})
+}
+
+func (g *flatLog) withClient(r *route, client string) *route {
+	return shared(g.routes, route{client, r.group, r.topic, r.log})
+}
+
+type producer struct{ file, client string }
+
+func (m message) producer() producer { return producer{m.File, m.client} }
 
 // leaveOut removes some messages, and counts their lines.
 func (g *flatLog) leaveOut(messages []message, reason string, isLeftOut func(message) bool) []message {
@@ -46,12 +83,9 @@ func (g *flatLog) leaveOut(messages []message, reason string, isLeftOut func(mes
 }
 
 func (g *flatLog) translateMessages() error {
-	messages, err := g.parseMessages()
-	if err != nil {
-		return err
-	}
+	messages := g.messages
 	id := g.fieldOf("value")
-	g.Records = slices.Grow(g.Records, len(messages))
+	g.translated = slices.Grow(g.translated, len(messages))
 	for _, line := range g.lines {
 		if isMessageWord(line.function) && line.Get(id).IsNil() {
 			g.LeftOut["lines without a message"]++
@@ -92,7 +126,7 @@ func (g *flatLog) translateMessages() error {
 		}
 	}
 	messages = g.separateGroupsWithGaps(g.dropSendsBeforeReset(messages))
-	nameConsumersAfterFiles(messages)
+	g.nameConsumersAfterFiles(messages)
 	g.noteSharedMessages(messages)
 	g.assignSessions(messages)
 	unacknowledged := g.chooseWordForUnacknowledged(messages, outcomes)
@@ -119,27 +153,32 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 	}
 	messages = make([]message, 0, len(g.lines))
 	for _, line := range g.lines {
-		m := message{
-			Line: line, isSend: slices.Contains(sendWords, line.function), client: joinKey(line, clients), group: cell.Word(line.Get(group)),
-			log: cmp.Or(joinKey(line, logs), unnamed), topic: joinKey(line, topics), value: line.Get(value),
+		if !isMessageWord(line.function) {
+			continue
 		}
+		m := message{Line: line, isSend: slices.Contains(sendWords, line.function)}
 		if n, ok := parseCount(line.Get(offset)); ok {
-			m.offset = histories.Int(n)
+			m.offset = histories.At(n)
 		}
-		if text, isText := m.value.AsString(); isText && text != "" && offset == "" { // one side may log an id as a number
-			m.value = cell.Parse(text)
+		id := line.Get(value)
+		if text, isText := id.AsString(); isText && text != "" && offset == "" { // one side may log an id as a number
+			id = cell.Parse(text)
 		}
-		m.lacksPartition = slices.ContainsFunc(logs, func(name string) bool { return cell.Word(line.Get(name)) == "" })
-		m.isAcknowledged = m.isSend && (!m.offset.IsNil() || line.function == "ack" || line.function == "acked")
 		switch {
-		case !isMessageWord(line.function):
-		case !m.isSend && m.offset.IsNil() && cell.Word(m.value) == "": // an empty or failed poll
-		case m.value.IsNil() && (value == offset || (offset == "" && lexicon.MayBeFailure(line.Word))): // a send that got no id
-		case m.value.IsNil():
+		case !m.isSend && !m.hasOffset() && cell.Word(id) == "": // an empty or failed poll
+			continue
+		case id.IsNil() && (value == offset || (offset == "" && lexicon.MayBeFailure(line.Word))): // a send that got no id
+			continue
+		case id.IsNil():
 			return nil, line.errorf("expected a message in the field %s, found none; if another field identifies it, set --field value=NAME", value)
-		default:
-			messages = append(messages, m)
 		}
+		m.value = shared(g.values, id)
+		m.route = shared(g.routes, route{
+			client: joinKey(line, clients), group: cell.Word(line.Get(group)), log: cmp.Or(joinKey(line, logs), unnamed), topic: joinKey(line, topics),
+		})
+		m.lacksPartition = slices.ContainsFunc(logs, func(name string) bool { return cell.Word(line.Get(name)) == "" })
+		m.isAcknowledged = m.isSend && (m.hasOffset() || line.function == "ack" || line.function == "acked")
+		messages = append(messages, m)
 	}
 	return messages, nil
 }
@@ -148,14 +187,14 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 // model allows only one. If both attempts took effect, the polls still show the message twice. A send may also
 // lack its partition. It then gets one in which its message turned up, preferably one to which no other send has brought it.
 func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
-	if !slices.ContainsFunc(messages, func(m message) bool { return m.isSend && (m.offset.IsNil() || m.lacksPartition) }) {
+	if !slices.ContainsFunc(messages, func(m message) bool { return m.isSend && (!m.hasOffset() || m.lacksPartition) }) {
 		return messages
 	}
 	placed := map[messageID]bool{}
 	isSent := map[messageID]bool{}
-	logsOf := map[histories.Value][]string{}
+	logsOf := map[*histories.Value][]string{}
 	for _, m := range messages {
-		if !m.offset.IsNil() && !(m.isSend && m.lacksPartition) {
+		if m.hasOffset() && !(m.isSend && m.lacksPartition) {
 			placed[m.id()] = true
 			isSent[m.id()] = isSent[m.id()] || m.isSend
 			logsOf[m.value] = append(logsOf[m.value], m.log)
@@ -164,19 +203,19 @@ func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
 	lastSend := map[messageID]int{}
 	for i := range messages {
 		m := &messages[i]
-		if m.isSend && (m.offset.IsNil() || m.lacksPartition) && !placed[m.id()] {
+		if m.isSend && (!m.hasOffset() || m.lacksPartition) && !placed[m.id()] {
 			topic := strings.TrimSuffix(m.log, "--1") + "-"
 			partitions := vocab.FilterNames(logsOf[m.value], func(log string) bool { return strings.HasPrefix(log, topic) })
 			unexplained := vocab.FilterNames(partitions, func(log string) bool { return !isSent[messageID{log, m.value}] })
-			m.log = cmp.Or(cmp.Or(unexplained...), cmp.Or(partitions...), m.log)
+			m.route = g.withLog(m.route, cmp.Or(cmp.Or(unexplained...), cmp.Or(partitions...), m.log))
 			isSent[m.id()] = true
 		}
-		if earlier, ok := lastSend[m.id()]; m.isSend && (!ok || messages[earlier].offset.IsNil()) {
+		if earlier, ok := lastSend[m.id()]; m.isSend && (!ok || !messages[earlier].hasOffset()) {
 			lastSend[m.id()] = i
 		}
 	}
 	for i, m := range messages {
-		if !m.isSend || !m.offset.IsNil() || lastSend[m.id()] == i {
+		if !m.isSend || m.hasOffset() || lastSend[m.id()] == i {
 			kept = append(kept, m)
 		}
 	}
@@ -187,15 +226,14 @@ func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
 // backdateSends is for lines with one time. A producer logs a message when it is acknowledged, and a consumer may
 // have it sooner. The send then gets the time of that poll.
 func (g *flatLog) backdateSends(messages []message) {
-	polled := map[messageID]split.Record{}
+	polled := make(map[messageID]*Line, len(g.values))
 	for i, m := range messages {
-		poll, wasPolled := polled[m.id()]
+		poll := polled[m.id()]
 		switch {
-		case m.isSend && wasPolled:
-			// record.get finds the first field with a name.
-			messages[i].Fields = slices.Concat(g.timesOf(Line{Record: poll}), m.Fields)
-		case !m.isSend && !wasPolled:
-			polled[m.id()] = m.Record
+		case m.isSend && poll != nil:
+			messages[i].Line = m.withFirstFields(g.appendTimes(nil, poll)...)
+		case !m.isSend && poll == nil:
+			polled[m.id()] = m.Line
 		}
 	}
 }
@@ -203,18 +241,10 @@ func (g *flatLog) backdateSends(messages []message) {
 // addMessageOperation adds the send or the poll of a message. unacknowledged is the outcome of a send
 // about which its line says nothing, or "" to leave that to the fields in outcomes.
 func (g *flatLog) addMessageOperation(m message, outcomes []string, unacknowledged string) {
-	function := "poll"
-	request := histories.List(histories.String(function))
-	response := histories.List(histories.String(function), histories.Map(histories.Pair{Key: histories.String(m.log), Value: histories.List(histories.List(m.offset, m.value))}))
-	if m.isSend {
-		function = "send"
-		request = histories.List(histories.String(function), histories.String(m.log), m.value)
-		response = histories.List(histories.String(function), histories.String(m.log), histories.List(m.offset, m.value))
-	}
-	fields := []histories.Field{
-		textField("process", m.client), textField("f", function),
-		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
-	}
+	function, request, response := m.steps()
+	var buffer [8]histories.Field
+	fields := append(buffer[:0], textField("process", m.client), textField("f", function),
+		histories.Field{Name: "value", Value: histories.List(request)}, histories.Field{Name: "output", Value: histories.List(response)})
 	if !m.isSend && m.group != "" {
 		fields = append(fields, textField(vocab.GroupField, m.group))
 	}
@@ -238,6 +268,23 @@ func (g *flatLog) addMessageOperation(m message, outcomes []string, unacknowledg
 		fields = append(fields, outcome)
 	}
 	g.addRecord(m.Line, fields...)
+}
+
+var pollStep = histories.List(histories.String("poll"))
+
+// steps returns the function of a message's operation, and its one step as it was requested and as it ended.
+func (m message) steps() (function string, request, response histories.Value) {
+	log := histories.String(m.log)
+	offset := histories.Nil
+	if n, isKnown := m.offset.Get(); isKnown {
+		offset = histories.Int(n)
+	}
+	placed := histories.List(offset, *m.value)
+	if m.isSend {
+		send := histories.String("send")
+		return "send", histories.List(send, log, *m.value), histories.List(send, log, placed)
+	}
+	return "poll", pollStep, histories.List(histories.String("poll"), histories.Map(histories.Pair{Key: log, Value: histories.List(placed)}))
 }
 
 // chooseWordForUnacknowledged returns the outcome of sends that have no offset, and no result in another field. If

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -44,7 +46,7 @@ func (g *flatLog) isMessageLog(mayLackOffsets bool) bool {
 	hasWordsOfMessages := g.findWordField(func(w string) bool {
 		return isMessageWord(w) && !slices.Contains([]string{"read", "write", "append", "fetch", "ack"}, w)
 	}) != ""
-	hasSteps := slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get("value").Kind() == histories.ListKind })
+	hasSteps := slices.ContainsFunc(g.lines, func(line *Line) bool { return line.Get("value").Kind() == histories.ListKind })
 	switch {
 	case g.findMessageWordField() == "" || hasSteps:
 		return false
@@ -77,7 +79,8 @@ func (g *flatLog) inferMessages() error {
 		g.assign("value", g.findIDField())
 		g.inferStages()
 	}
-	var known, unknown []Line
+	known := make([]*Line, 0, len(g.lines))
+	var unknown []*Line
 	for _, line := range g.lines {
 		switch {
 		case isMessageWord(line.function):
@@ -110,7 +113,7 @@ func (g *flatLog) inferMessages() error {
 	g.assign("scope")
 	if isQueue { // a message is identified across partitions
 		g.assign("key", vocab.FilterNames(g.findFields("queue", "queuename", "topic", "topicname", "stream", "channel"), func(name string) bool {
-			return !slices.ContainsFunc(known, func(line Line) bool { return line.Get(name).IsNil() && !line.Get(g.fieldOf("value")).IsNil() })
+			return !slices.ContainsFunc(known, func(line *Line) bool { return line.Get(name).IsNil() && !line.Get(g.fieldOf("value")).IsNil() })
 		})...)
 	} else {
 		g.assign("key", g.findFields(logNames...)...)
@@ -124,13 +127,19 @@ func (g *flatLog) inferMessages() error {
 	}
 	g.askAboutMessageWords(known, unknown)
 
-	messages, err := g.parseMessages()
-	if err != nil {
+	g.routes = map[route]*route{}
+	g.values = make(map[histories.Value]*histories.Value, len(known)/2)
+	var err error
+	if g.messages, err = g.parseMessages(); err != nil {
 		return err
 	}
-	g.askAboutMessageColumns(messages)
-	g.askAboutOffsetReset(messages)
-	return nil
+	hadGroup := g.IsRoleGiven("group")
+	g.askAboutMessageColumns(g.messages)
+	g.askAboutOffsetReset(g.messages)
+	if g.IsRoleGiven("group") != hadGroup {
+		g.messages, err = g.parseMessages()
+	}
+	return err
 }
 
 // findGroupField returns the field with the consumer group, or "".
@@ -158,7 +167,7 @@ func (g *flatLog) errWithoutID() error {
 }
 
 // errIfOnlyProgressIsLogged refuses the output of a verifiable consumer that has only counted its messages.
-func (g *flatLog) errIfOnlyProgressIsLogged(known []Line) error {
+func (g *flatLog) errIfOnlyProgressIsLogged(known []*Line) error {
 	hasMessages := map[string]bool{}
 	for _, line := range known {
 		hasMessages[line.File] = hasMessages[line.File] || slices.Contains(receiveWords, line.function)
@@ -173,13 +182,13 @@ func (g *flatLog) errIfOnlyProgressIsLogged(known []Line) error {
 
 // takeOutcomeFields finds the fields that may say how a request ended. They stay in the translated records, where the
 // rules for all operations interpret them.
-func (g *flatLog) takeOutcomeFields(lines []Line) {
+func (g *flatLog) takeOutcomeFields(lines []*Line) {
 	for _, name := range g.names {
 		if g.Roles[name] != "" || slices.Contains(g.times, name) {
 			continue
 		}
 		hint := lexicon.HintOf(name)
-		hasOutcomes := slices.ContainsFunc(lines, func(line Line) bool { return !cell.IsNumber(line.Get(name)) && cell.LooksLikeOutcome(line.Get(name)) })
+		hasOutcomes := slices.ContainsFunc(lines, func(line *Line) bool { return !cell.IsNumber(line.Get(name)) && cell.LooksLikeOutcome(line.Get(name)) })
 		isNamed := hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code || g.AssignsRoleTo(name) || g.HasWordsFor(name)
 		if isNamed || (hasOutcomes && !vocab.IsCalled(name, vocab.Roles["key"]...)) {
 			g.Roles[name] = "outcome"
@@ -190,9 +199,12 @@ func (g *flatLog) takeOutcomeFields(lines []Line) {
 	}
 }
 
-func (g *flatLog) askAboutMessageWords(known, unknown []Line) {
+func (g *flatLog) askAboutMessageWords(known, unknown []*Line) {
+	if len(unknown) == 0 {
+		return
+	}
 	value := g.fieldOf("value")
-	firstLine := map[histories.Value]Line{} // of each message
+	firstLine := map[histories.Value]*Line{} // of each message
 	for _, line := range slices.Backward(known) {
 		firstLine[line.Get(value)] = line
 	}
@@ -212,18 +224,19 @@ func (g *flatLog) askAboutMessageWords(known, unknown []Line) {
 
 // askAboutMessageColumns tries each free column as a part of the log's name, as a part of the client's, and as the message.
 func (g *flatLog) askAboutMessageColumns(messages []message) {
-	var lines, consumed []Line
+	lines := make([]*Line, 0, len(messages))
+	var consumed []*Line
 	for _, m := range messages {
 		lines = append(lines, m.Line)
 		if !m.isSend {
 			consumed = append(consumed, m.Line)
 		}
 	}
-	misfits := countMessageMisfits(messages)
+	misfits := sync.OnceValue(func() int { return countMessageMisfits(messages) })
 	misfitsWith := func(m mapping.Mapping) int {
 		other, err := g.withChoice(m).parseMessages()
 		if err != nil {
-			return len(messages) + misfits
+			return len(messages) + misfits()
 		}
 		return countMessageMisfits(other)
 	}
@@ -251,12 +264,12 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 			choices = append(choices, choice)
 		}
 		repeats := len(c.counts) < len(c.values)
-		mayExplain := repeats && misfits > 0
-		if asLog := g.asKey(c, "each of its values has its own logs"); isOnAllLines && mayExplain && misfitsWith(asLog.Mapping) < misfits {
+		mayExplain := repeats && misfits() > 0
+		if asLog := g.asKey(c, "each of its values has its own logs"); isOnAllLines && mayExplain && misfitsWith(asLog.Mapping) < misfits() {
 			offer(asLog, !c.namesCircumstance())
 		}
 		asClient := mapping.Choice{Text: "it is a part of the client's name", Mapping: withFields("process", append(g.fieldsOf("process"), c.name)...)}
-		if mayExplain && misfitsWith(asClient.Mapping) < misfits {
+		if mayExplain && misfitsWith(asClient.Mapping) < misfits() {
 			offer(asClient, vocab.IsCalled(c.name, slices.Concat(instanceNames, []string{"subscriber", "subscription", "reader"})...) && !vocab.IsCalled(c.name, "pid", "id", "server", "node"))
 		}
 		if asGroup := withFields("group", c.name); g.fieldOf("group") == "" && repeats && g.withChoice(asGroup).isEachMessageForEachGroup() {
@@ -265,7 +278,7 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 		// If most messages arrive with the payload that was sent, the others were damaged.
 		if !g.given.IsRoleGiven("value") && isOnAllLines && vocab.IsCalled(c.name, payloadNames...) {
 			asValue := mapping.Choice{Text: "it is the message", Mapping: withFields("value", c.name), MayNotFit: true}
-			if other := misfitsWith(asValue.Mapping); other > misfits && 2*other <= len(consumed) {
+			if other := misfitsWith(asValue.Mapping); other > misfits() && 2*other <= len(consumed) {
 				offer(asValue, true)
 			}
 		}
@@ -276,20 +289,30 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 // isEachMessageForEachGroup reports whether each consumer stays in one group, and most consumed messages went to all groups.
 func (g *flatLog) isEachMessageForEachGroup() bool {
 	messages, _ := g.parseMessages()
+	messages = slices.DeleteFunc(messages, func(m message) bool { return m.isSend })
 	groupOf := map[string]string{}
-	receivers := map[[2]histories.Value]map[string]bool{}
 	groups := map[string]bool{}
-	for _, m := range slices.DeleteFunc(messages, func(m message) bool { return m.isSend }) {
+	for _, m := range messages {
 		groupOf[m.client] = cmp.Or(groupOf[m.client], m.group)
 		if m.client != "" && groupOf[m.client] != m.group {
 			return false
 		}
-		at := [2]histories.Value{histories.String(m.log), cmp.Or(m.offset, m.value)}
-		if receivers[at] == nil {
-			receivers[at] = map[string]bool{}
-		}
-		receivers[at][m.group] = true
 		groups[m.group] = true
+	}
+	if len(groups) < 2 {
+		return false
+	}
+	type identity struct {
+		position
+		value *histories.Value // if the offset is not known
+	}
+	receivers := map[identity][]string{}
+	for _, m := range messages {
+		id := identity{position: m.position()}
+		if !m.hasOffset() {
+			id.value = m.value
+		}
+		receivers[id] = xslices.AppendNew(receivers[id], m.group)
 	}
 	forAll := 0
 	for _, own := range receivers {
@@ -297,22 +320,22 @@ func (g *flatLog) isEachMessageForEachGroup() bool {
 			forAll++
 		}
 	}
-	return len(groups) > 1 && 2*forAll > len(receivers)
+	return 2*forAll > len(receivers)
 }
 
 // countMessageMisfits counts the messages that are sent twice, that share their offset with another one, that nobody
 // sent, or that their consumer already had.
 func countMessageMisfits(messages []message) (misfits int) {
-	isSent := map[histories.Value]bool{}
+	isSent := map[*histories.Value]bool{}
 	for _, m := range messages {
 		isSent[m.value] = isSent[m.value] || m.isSend
 	}
-	hasOffsets := slices.ContainsFunc(messages, func(m message) bool { return !m.offset.IsNil() })
-	valueAt := map[messageID]histories.Value{}
+	hasOffsets := slices.ContainsFunc(messages, func(m message) bool { return m.hasOffset() })
+	valueAt := map[position]*histories.Value{}
 	isPlaced := map[messageID]bool{}
-	received := map[view]int64{}
+	received := map[route]int64{}
 	for _, m := range messages {
-		offset, hasOffset := m.offset.AsInt()
+		offset, hasOffset := m.offset.Get()
 		if !hasOffset {
 			if m.isSend && !hasOffsets && isPlaced[m.id()] {
 				misfits++
@@ -320,9 +343,9 @@ func countMessageMisfits(messages []message) (misfits int) {
 			isPlaced[m.id()] = isPlaced[m.id()] || (m.isSend && !hasOffsets)
 			continue
 		}
-		at := messageID{m.log, m.offset}
+		at := m.position()
 		valueAt[at] = cmp.Or(valueAt[at], m.value)
-		reader := view{m.group + " " + m.client, m.log}
+		reader := route{client: m.client, group: m.group, log: m.log}
 		next := received[reader]
 		if valueAt[at] != m.value || !isSent[m.value] || (m.isSend && isPlaced[m.id()]) || (!m.isSend && offset < next) {
 			misfits++
@@ -357,7 +380,7 @@ func (g *flatLog) askAboutOffsetReset(messages []message) {
 func findSendsBeforeFirstPoll(messages []message) (skipped []message) {
 	firstConsumed := map[string]int64{}
 	for _, m := range messages {
-		offset, ok := m.offset.AsInt()
+		offset, ok := m.offset.Get()
 		if first, seen := firstConsumed[m.log]; ok && !m.isSend && (!seen || offset < first) {
 			firstConsumed[m.log] = offset
 		}
@@ -366,7 +389,7 @@ func findSendsBeforeFirstPoll(messages []message) (skipped []message) {
 		if !m.isSend {
 			break
 		}
-		if offset, ok := m.offset.AsInt(); ok && offset < firstConsumed[m.log] {
+		if offset, ok := m.offset.Get(); ok && offset < firstConsumed[m.log] {
 			skipped = append(skipped, m)
 		}
 	}

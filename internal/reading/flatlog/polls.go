@@ -10,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -34,7 +33,7 @@ const noEpoch = -1
 
 // A poll is a question to one node, with its answer.
 type poll struct {
-	Line
+	*Line
 	view
 	leader string // "" if the node named none
 	epoch  int64  // or noEpoch
@@ -59,19 +58,20 @@ func (g *flatLog) parsePolls() (polls []poll) {
 	epoch := g.fieldOf("epoch")
 	reportsFailure := g.failureTest()
 	// Raft libraries such as etcd's report the leader 0 while there is none. In Kafka, 0 is a broker like any other.
-	isZeroNobody := slices.Contains(lexicon.Words(epoch), "term") && !slices.ContainsFunc(g.lines, func(line Line) bool { return joinKey(line, nodes) == "0" })
+	isZeroNobody := slices.Contains(lexicon.Words(epoch), "term") && !slices.ContainsFunc(g.lines, func(line *Line) bool { return joinKey(line, nodes) == "0" })
 	areBrokers := len(nodes) == 1 && strings.Contains(vocab.Fold(nodes[0]), "broker")
 	polls = make([]poll, 0, len(g.lines))
+	nameOf := cell.Memoized(func(name string) string { return nodeName(name, areBrokers) })
 	for _, line := range g.lines {
-		p := poll{Line: line, leader: nodeName(cell.Word(line.Get(leader)), areBrokers), epoch: noEpoch}
-		p.view = view{nodeName(joinKey(line, nodes), areBrokers), cmp.Or(joinKey(line, keys), "leader")}
+		p := poll{Line: line, leader: nameOf(cell.Word(line.Get(leader))), epoch: noEpoch}
+		p.view = view{nameOf(joinKey(line, nodes)), cmp.Or(joinKey(line, keys), "leader")}
 		if number, ok := parseCount(line.Get(epoch)); ok {
 			p.epoch = number
 		}
 		if p.leader == "0" && isZeroNobody {
 			p.leader = ""
 		}
-		isEmpty := cell.Word(line.Get(leader)) == "" && cell.Word(line.Get(epoch)) == ""
+		isEmpty := p.epoch == noEpoch && cell.Word(line.Get(leader)) == "" && cell.Word(line.Get(epoch)) == ""
 		// A failed poll may be logged with zeros. Any other epoch is an answer, whatever else its line reports.
 		p.isAnswered = !isEmpty && (p.epoch > 0 || !reportsFailure(line) || saysNoLeader(line))
 		wasAsked := slices.Contains(pollWords, line.function) && (p.node != "" || reportsFailure(line))
@@ -83,9 +83,9 @@ func (g *flatLog) parsePolls() (polls []poll) {
 }
 
 // saysNoLeader reports whether the error of a line is a broker's answer that it knows no leader.
-func saysNoLeader(line Line) bool {
+func saysNoLeader(line *Line) bool {
 	const leaderNotAvailable = 5 // Kafka's code
-	return slices.ContainsFunc(line.Fields, func(f histories.Field) bool {
+	return line.hasField(func(f histories.Field) bool {
 		isAboutLeader := slices.Contains(lexicon.Words(cell.Word(f.Value)), "leader") || (f.Value == histories.Int(leaderNotAvailable) && lexicon.SubjectOf(f.Name) == "code")
 		return namesOutcome(f.Name) && isAboutLeader
 	})
@@ -120,41 +120,63 @@ func (g *flatLog) translatePolls() error {
 	// A poller may ask for the keys one after another, and log them with one time. So the order across keys is not checked.
 	g.addRecord(g.lines[0], eventRecord(histories.Cluster, "ordered-per-key", histories.List(histories.String("")))...)
 	markStepsBack(polls, g.fieldOf("epoch"))
-	states := newElectedStates(polls)
-	isWritten := map[[2]string]bool{}
-	var reads []Line
-	failed := 0
-	for _, p := range polls {
-		leader, epoch, isEvidence := states.stateShownBy(p)
-		read := []histories.Field{textField("process", "the poller of "+p.node), textField("f", "read"), textField("node", p.node)}
-		if !isEvidence {
-			p.Fields = slices.Concat(g.timesOf(p.Line), read, []histories.Field{textField("key", p.key), textField("outcome", "fail")})
-			reads = append(reads, p.Line)
-			failed++
-			continue
-		}
-		if p.node == "" {
-			return p.errorf("expected the node that answered in the field %s, found none", g.fieldOf("node"))
-		}
-		g.addExample(p.Line, "%s names %s as the leader%s in epoch %d", p.node, cmp.Or(leader, "nobody"), strings.TrimSuffix(" of "+p.key, " of leader"), epoch)
-		value := fmt.Sprintf("%s/%d", cmp.Or(leader, vocab.None), epoch)
-		answer := []histories.Field{textField("key", p.key), textField("value", value), {Name: "version", Value: histories.Int(epoch)}}
-		if !isWritten[[2]string{p.key, value}] {
-			isWritten[[2]string{p.key, value}] = true
-			election := Line{Record: split.Record{Line: p.Line.Line, Fields: g.lines[0].Fields}, File: p.File}
-			g.addRecord(election, append(answer, textField("process", fmt.Sprintf("election %d", len(isWritten))), textField("f", "write"), textField("outcome", "unknown"))...)
-		}
-		said := []histories.Field{textField("outcome", "ok"), textField("leader", p.leader), {Name: "epoch", Value: histories.Int(epoch)}}
-		p.Fields = slices.Concat(g.timesOf(p.Line), answer, read, said)
-		reads = append(reads, p.Line)
+	failed, err := g.addPollOperations(polls)
+	if err != nil {
+		return err
 	}
-	g.Records = append(g.Records, reads...)
 	if g.MaxStaleness == 0 {
 		g.addNote("a node fails once it has been behind for 45 s; for another limit, add a flag such as --max-staleness 10s")
 	}
 	g.LeftOut["polls that failed or show neither a leader nor a lag, which count only for outages"] += failed
 	g.LeftOut["lines that are no polls"] += len(g.lines) - len(polls)
 	return nil
+}
+
+// addPollOperations adds a write for each elected state, and then a read for each poll. It counts the reads that failed.
+func (g *flatLog) addPollOperations(polls []poll) (failed int, err error) {
+	states := newElectedStates(polls)
+	values := map[electedState]string{}
+	pollerOf := cell.Memoized(func(node string) string { return "the poller of " + node })
+	earlier := g.translated
+	var writes []*Line
+	g.translated = make([]*Line, 0, len(polls))
+	for _, p := range polls {
+		leader, epoch, isEvidence := states.stateShownBy(p)
+		process, node, key := textField("process", pollerOf(p.node)), textField("node", p.node), textField("key", p.key)
+		if !isEvidence {
+			g.addRecord(p.Line, process, textField("f", "read"), node, key, textField("outcome", "fail"))
+			failed++
+			continue
+		}
+		if p.node == "" {
+			return 0, p.errorf("expected the node that answered in the field %s, found none", g.fieldOf("node"))
+		}
+		if len(g.Examples) < maxExamples {
+			g.addExample(p.Line, "%s names %s as the leader%s in epoch %d", p.node, cmp.Or(leader, "nobody"), strings.TrimSuffix(" of "+p.key, " of leader"), epoch)
+		}
+		state := electedState{keyEpoch{p.key, epoch}, cmp.Or(leader, vocab.None)}
+		value, isWritten := values[state]
+		if !isWritten {
+			value = fmt.Sprintf("%s/%d", state.leader, epoch)
+			values[state] = value
+			fields := append(g.appendTimes(nil, g.lines[0]), key, textField("value", value), intField("version", epoch),
+				textField("process", fmt.Sprintf("election %d", len(values))), textField("f", "write"), textField("outcome", "unknown"))
+			writes = append(writes, p.withFields(g.translatedTable, fields))
+		}
+		g.addRecord(p.Line, key, textField("value", value), intField("version", epoch), process, textField("f", "read"), node,
+			textField("outcome", "ok"), textField("leader", p.leader), intField("epoch", epoch))
+	}
+	g.translated = slices.Concat(earlier, writes, g.translated)
+	for _, record := range g.translated {
+		record.word = noWord // one line gives a read and a write, so its word fits neither
+	}
+	return failed, nil
+}
+
+// An electedState is a leader with its epoch.
+type electedState struct {
+	keyEpoch
+	leader string
 }
 
 // markStepsBack finds the answers between which a node's epoch went back, whether or not they name a leader. A node
@@ -259,7 +281,7 @@ func (g *flatLog) doubtLeaderlessNodes(polls []poll) {
 
 // timeBetween returns the time from one line to another. Numbers without any sign of their unit count as seconds, so
 // that a long time is not overlooked.
-func (g *flatLog) timeBetween(from, to Line) time.Duration {
+func (g *flatLog) timeBetween(from, to *Line) time.Duration {
 	unit, isKnown := g.timeUnit()
 	if !isKnown {
 		unit = time.Second

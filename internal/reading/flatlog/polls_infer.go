@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -30,12 +29,12 @@ func (g *flatLog) isLeaderPolls() bool {
 	if leader == "" || g.findField("node", askedNodeNames...) == "" || g.findField("value", vocab.Roles["value"]...) != "" {
 		return false
 	}
-	isAnswer := func(line Line) bool { return !line.Get(leader).IsNil() && !line.Get(g.times[0]).IsNil() }
+	isAnswer := func(line *Line) bool { return !line.Get(leader).IsNil() && !line.Get(g.times[0]).IsNil() }
 	function := g.findPollWordField()
-	isOther := func(line Line) bool {
+	isOther := func(line *Line) bool {
 		word := line.Get(function)
 		marker, _ := vocab.MarkerOf(cell.Word(word))
-		if marker != "" || split.IsOwnEvent(line.Record) || (line.Get(leader).IsNil() && vocab.IsAboutLifecycle(cell.Word(word))) {
+		if marker != "" || line.isOwnEvent || (line.Get(leader).IsNil() && vocab.IsAboutLifecycle(cell.Word(word))) {
 			return false
 		}
 		isFlagOfLeader := cell.IsFlag(line.Get(leader)) && !cell.IsNumber(line.Get(leader))
@@ -60,8 +59,10 @@ func (g *flatLog) inferPolls() error {
 			"record the epoch or term of each answer in a field such as leader_epoch, or name its field with --field epoch=NAME", g.fieldOf("node"))
 	}
 	g.inferFailures(g.lines)
-	polls := g.answeredPolls()
-	if len(polls) > 0 {
+	if !slices.ContainsFunc(g.names, g.isFree) {
+		return nil
+	}
+	if polls := g.answeredPolls(); len(polls) > 0 {
 		g.askAboutPollColumns(polls)
 	}
 	return nil
@@ -69,7 +70,7 @@ func (g *flatLog) inferPolls() error {
 
 // askAboutPollColumns tries each free column as a part of the key, as a part of the node's name, and as the epoch.
 func (g *flatLog) askAboutPollColumns(polls []poll) {
-	lines := xslices.ConvertAll(polls, func(p poll) Line { return p.Line })
+	lines := xslices.ConvertAll(polls, func(p poll) *Line { return p.Line })
 	nodes := xslices.ConvertAll(polls, func(p poll) string { return p.node })
 	misfits := countPollMisfits(polls)
 	for _, c := range g.freeColumns(lines) {

@@ -28,33 +28,35 @@ func (m message) isVerifiable() bool {
 // that this run sent may instead be the first copy of a send that was retried.
 func (g *flatLog) dropOlderMessages(messages []message) []message {
 	firstOffset := map[string]int64{}
-	wasSent := map[histories.Value]bool{}
+	wasSent := make(map[*histories.Value]bool, len(g.values))
 	producers := map[string]bool{} // their files
 	isVerifiable := false
 	hasOwnIDs := g.fieldOf("value") != g.fieldOf("version") // an offset identifies a message only in its log
 	for _, m := range messages {
-		offset, hasOffset := m.offset.AsInt()
+		offset, hasOffset := m.offset.Get()
 		if first, isKnown := firstOffset[m.log]; m.isSend && hasOffset && (!isKnown || offset < first) {
 			firstOffset[m.log] = offset
 		}
-		wasSent[m.value] = wasSent[m.value] || (m.isSend && hasOwnIDs)
-		producers[m.File] = producers[m.File] || m.isSend
+		if m.isSend {
+			wasSent[m.value] = hasOwnIDs
+			producers[m.File] = true
+		}
 		isVerifiable = isVerifiable || m.isVerifiable()
 	}
-	start := g.lines[slices.IndexFunc(g.lines, func(line Line) bool { return producers[line.File] })]
+	start := g.lines[slices.IndexFunc(g.lines, func(line *Line) bool { return producers[line.File] })]
 	precedesSends := func(m message) bool {
-		offset, hasOffset := m.offset.AsInt()
+		offset, hasOffset := m.offset.Get()
 		return hasOffset && offset < firstOffset[m.log]
 	}
 	olderUpTo := map[string]int64{} // by log: the offset after the last message that is certainly from an earlier run
 	for _, m := range messages {
 		wasConsumedBefore := start.function == "startupcomplete" && compareTimes(m.Line, start) < 0
-		if offset, hasOffset := m.offset.AsInt(); isVerifiable && hasOffset && (wasConsumedBefore || (precedesSends(m) && !wasSent[m.value])) {
+		if offset, hasOffset := m.offset.Get(); isVerifiable && hasOffset && (wasConsumedBefore || (precedesSends(m) && !wasSent[m.value])) {
 			olderUpTo[m.log] = max(olderUpTo[m.log], offset+1)
 		}
 	}
 	return g.leaveOut(messages, "messages that precede the first produced offset", func(m message) bool {
-		offset, hasOffset := m.offset.AsInt()
+		offset, hasOffset := m.offset.Get()
 		_, hasSends := firstOffset[m.log]
 		switch {
 		case hasOffset && offset < olderUpTo[m.log] && (precedesSends(m) || !hasSends):
@@ -74,10 +76,10 @@ func (g *flatLog) dropOlderMessages(messages []message) []message {
 // numberRuns returns the number of each send's run, among the runs that count from the same value. It is 0 for the first.
 func (g *flatLog) numberRuns(messages []message) []int {
 	type run struct {
-		producer string
+		producer producer
 		starts   int
 	}
-	startups := map[string][]Line{} // by file
+	startups := map[string][]*Line{} // by file
 	for _, line := range g.lines {
 		if line.function == "startupcomplete" {
 			startups[line.File] = append(startups[line.File], line)
@@ -90,10 +92,10 @@ func (g *flatLog) numberRuns(messages []message) []int {
 		if !m.isSend {
 			continue
 		}
-		starts, _ := slices.BinarySearchFunc(startups[m.File], m.Line.Line, func(line Line, number int) int { return cmp.Compare(line.Line, number) })
+		starts, _ := slices.BinarySearchFunc(startups[m.File], m.Line.Line, func(line *Line, number int) int { return cmp.Compare(line.Line, number) })
 		r := run{m.producer(), starts}
 		if _, isKnown := numberOf[r]; !isKnown {
-			from := [2]string{m.topic, cell.Word(m.value)}
+			from := [2]string{m.topic, cell.Word(*m.value)}
 			if m.isVerifiable() { // its first acknowledgement may be that of any message
 				from[1] = ""
 			}
@@ -117,22 +119,22 @@ func (g *flatLog) tellRunsApart(messages []message) {
 		if m := &messages[i]; m.isSend {
 			id := messageID{m.topic, m.value}
 			if runs[i] > 0 && len(sendsOf[id]) > 0 {
-				m.value = histories.String(fmt.Sprintf("%s (run %d)", cell.Word(m.value), runs[i]+1))
+				m.value = shared(g.values, histories.String(fmt.Sprintf("%s (run %d)", cell.Word(*m.value), runs[i]+1)))
 			}
 			sendsOf[id] = append(sendsOf[id], m)
 		}
 	}
-	placeOf := map[*message]messageID{} // where a send without an offset has turned up
+	placeOf := map[*message]position{} // where a send without an offset has turned up
 	for i, m := range messages {
 		sends := sendsOf[messageID{m.topic, m.value}]
 		if m.isSend || len(sends) < 2 {
 			continue
 		}
-		place := messageID{m.log, m.offset}
-		offset, _ := m.offset.AsInt()
+		place := m.position()
+		offset, _ := m.offset.Get()
 		distance := func(send *message) int64 {
 			const far = 1 << 62
-			sentAt, hasOffset := send.offset.AsInt()
+			sentAt, hasOffset := send.offset.Get()
 			switch {
 			case !hasOffset && cmp.Or(placeOf[send], place) == place:
 				return 1
@@ -149,9 +151,9 @@ func (g *flatLog) tellRunsApart(messages []message) {
 
 // errIfSentTwice refuses two acknowledged sends of one value to one log, since the model could not tell them apart.
 func (g *flatLog) errIfSentTwice(messages []message) error {
-	first := map[messageID]Line{}
+	first := make(map[messageID]*Line, len(g.values))
 	for _, m := range messages {
-		if !m.isSend || m.offset.IsNil() {
+		if !m.isSend || !m.hasOffset() {
 			continue
 		}
 		if earlier, isKnown := first[m.id()]; isKnown && !g.failureTest()(earlier) {
@@ -166,14 +168,14 @@ func (g *flatLog) errIfSentTwice(messages []message) error {
 // declareTopics tells the model which logs are the partitions of one topic, if a value was delivered in two of them.
 // Values identify messages across partitions, unless two partitions begin with the same one.
 func (g *flatLog) declareTopics(messages []message) {
-	firstSent := map[string]histories.Value{} // by log
-	logsOf := map[string]map[string]bool{}    // by topic
-	deliveredIn := map[messageID]string{}
+	firstSent := map[string]*histories.Value{} // by log
+	logsOf := map[string]map[string]bool{}     // by topic
+	deliveredIn := make(map[messageID]string, len(g.values))
 	countsInEach := map[string]bool{}
 	beginsWith := map[messageID]bool{}
 	for _, m := range messages {
 		id := messageID{m.topic, m.value}
-		if _, isKnown := firstSent[m.log]; m.isSend && !m.offset.IsNil() && !isKnown {
+		if _, isKnown := firstSent[m.log]; m.isSend && m.hasOffset() && !isKnown {
 			firstSent[m.log] = m.value
 			countsInEach[m.topic] = countsInEach[m.topic] || beginsWith[id]
 			beginsWith[id] = true
@@ -181,8 +183,9 @@ func (g *flatLog) declareTopics(messages []message) {
 		if m.isSend {
 			continue
 		}
-		deliveredIn[id] = cmp.Or(deliveredIn[id], m.log)
-		if deliveredIn[id] != m.log {
+		if first, isKnown := deliveredIn[id]; !isKnown {
+			deliveredIn[id] = m.log
+		} else if first != m.log {
 			if logsOf[m.topic] == nil {
 				logsOf[m.topic] = map[string]bool{}
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -36,21 +37,29 @@ func (g *flatLog) translateQueue(messages []message) {
 	g.backdateSends(messages)
 
 	groupsOf := map[string][]string{} // by queue
-	isDelivered := map[[3]string]bool{}
+	type delivery struct {
+		subscription
+		value *histories.Value
+	}
+	isDelivered := make(map[delivery]bool, len(g.values))
 	for _, m := range messages {
-		if !m.isSend && !slices.Contains(groupsOf[m.log], m.group) {
-			groupsOf[m.log] = append(groupsOf[m.log], m.group)
+		if !m.isSend {
+			groupsOf[m.log] = xslices.AppendNew(groupsOf[m.log], m.group)
+			isDelivered[delivery{subscription{m.group, m.log}, m.value}] = true
 		}
-		isDelivered[[3]string{m.log, m.group, cell.Word(m.value)}] = isDelivered[[3]string{m.log, m.group, cell.Word(m.value)}] || !m.isSend
 	}
 	queues := map[string]string{} // the log of each queue of the model
-	add := func(m message, client, function, group, outcome string) {
-		queue := m.log
-		if len(groupsOf[m.log]) > 1 { // each group gets every message
-			queue = fmt.Sprintf("%s for group %s", m.log, group)
+	queueOf := cell.Memoized(func(s subscription) string {
+		queue := s.log
+		if len(groupsOf[s.log]) > 1 { // each group gets every message
+			queue = fmt.Sprintf("%s for group %s", s.log, s.group)
 		}
-		queues[queue] = m.log
-		g.addRecord(m.Line, textField("process", client), textField("f", function), textField("key", queue), histories.Field{Name: "value", Value: m.value}, textField("outcome", outcome))
+		queues[queue] = s.log
+		return queue
+	})
+	add := func(m message, client, function, group, outcome string) {
+		g.addRecord(m.Line, textField("process", client), textField("f", function), textField("key", queueOf(subscription{group, m.log})),
+			histories.Field{Name: "value", Value: *m.value}, textField("outcome", outcome))
 	}
 	var undelivered *Line // the last one
 	for _, m := range messages {
@@ -62,10 +71,14 @@ func (g *flatLog) translateQueue(messages []message) {
 		if groups == nil {
 			groups = []string{""}
 		}
+		outcome := "unknown"
+		if m.isAcknowledged {
+			outcome = "ok"
+		}
 		for _, group := range groups {
-			add(m, strings.TrimSpace("producer "+m.client), "enqueue", group, map[bool]string{true: "ok", false: "unknown"}[m.isAcknowledged])
-			if m.isAcknowledged && !isDelivered[[3]string{m.log, group, cell.Word(m.value)}] {
-				undelivered = &m.Line
+			add(m, strings.TrimSpace("producer "+m.client), "enqueue", group, outcome)
+			if m.isAcknowledged && !isDelivered[delivery{subscription{group, m.log}, m.value}] {
+				undelivered = m.Line
 			}
 		}
 	}
@@ -75,20 +88,20 @@ func (g *flatLog) translateQueue(messages []message) {
 // addDrains adds an operation for each line that says that a queue was empty, and one for the end of the log. That
 // last one fails unless the user says otherwise. It is needed even then, since the model is detected by it.
 func (g *flatLog) addDrains(queues map[string]string, undelivered *Line) {
-	emptyLines := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return line.function != "drain" })
+	emptyLines := xslices.Filter(g.lines, func(line *Line) bool { return line.function == "drain" })
 	nothing := histories.Field{Name: "value", Value: histories.List()}
 	atEnd := "fail"
 	resultAtEnd := histories.Field{Name: "value"}
 	if g.MeaningOf(histories.String(undeliveredWord)) == vocab.Refused {
 		atEnd = "ok"
 		resultAtEnd = nothing
-	} else if undelivered != nil && (len(emptyLines) == 0 || compareTimes(emptyLines[len(emptyLines)-1], *undelivered) <= 0) {
+	} else if undelivered != nil && (len(emptyLines) == 0 || compareTimes(emptyLines[len(emptyLines)-1], undelivered) <= 0) {
 		g.addNote("a message that was never delivered may still be queued; if the queue was empty at the end, it is lost, so set %s",
 			mapping.Mapping{Words: map[string]string{undeliveredWord: "fail"}}.FormatFlags())
 	}
-	end := g.lines[len(g.lines)-1]
-	end.Word = ""
-	end.Fields = []histories.Field{{Name: g.times[0], Value: timeAfter(end.at)}}
+	last := g.lines[len(g.lines)-1]
+	end := last.withFields(last.table, []histories.Field{{Name: g.times[0], Value: timeAfter(last.at)}})
+	end.word = noWord
 	for _, queue := range slices.Sorted(maps.Keys(queues)) {
 		for _, line := range emptyLines {
 			if cmp.Or(joinKey(line, g.keyFields()), queues[queue]) == queues[queue] {
@@ -103,7 +116,7 @@ func (g *flatLog) addDrains(queues map[string]string, undelivered *Line) {
 // again. The consumer has then asked for that. A message that was handled twice still shows in its later stage.
 func (g *flatLog) dropRetriedAttempts(messages []message) []message {
 	id := g.fieldOf("value")
-	failures := map[histories.Value][]Line{}
+	failures := map[histories.Value][]*Line{}
 	hasLaterStage := false
 	var endsAttempt cell.Memo[string, bool]
 	for _, line := range g.lines {
@@ -113,17 +126,22 @@ func (g *flatLog) dropRetriedAttempts(messages []message) []message {
 		}
 		hasLaterStage = hasLaterStage || (line.function == vocab.None && (stage == vocab.Handled || stage == vocab.Acknowledged))
 	}
-	next := map[messageID]Line{} // the next delivery
+	if !hasLaterStage || len(failures) == 0 {
+		return messages
+	}
+	next := map[messageID]*Line{} // the next delivery
 	isRetried := map[place]bool{}
 	for _, m := range slices.Backward(messages) {
 		if m.isSend {
 			continue
 		}
 		again, isRepeated := next[m.id()]
-		isBetween := func(failure Line) bool {
+		isBetween := func(failure *Line) bool {
 			return compareTimes(m.Line, failure) <= 0 && compareTimes(failure, again) <= 0
 		}
-		isRetried[m.place()] = hasLaterStage && isRepeated && slices.ContainsFunc(failures[m.value], isBetween)
+		if isRepeated && slices.ContainsFunc(failures[*m.value], isBetween) {
+			isRetried[m.place()] = true
+		}
 		next[m.id()] = m.Line
 	}
 	return g.leaveOut(messages, "attempts that failed and were retried", func(m message) bool { return isRetried[m.place()] })
@@ -153,25 +171,31 @@ func timeAfter(at cell.Stamp) histories.Value {
 // joinRepeatedSends keeps one send of each message: the first that was acknowledged, or else the first. If different
 // messages seem to share their ids, it keeps their sends and doubts the log.
 func (g *flatLog) joinRepeatedSends(messages []message) []message {
-	kept := map[messageID]message{}
+	kept := make(map[messageID]*message, len(g.values))
 	var repeated []message
+	sends := 0
 	for _, m := range messages {
+		if !m.isSend {
+			continue
+		}
+		sends++
 		switch first, isKnown := kept[m.id()]; {
-		case !m.isSend:
 		case !isKnown || (m.isAcknowledged && !first.isAcknowledged):
-			kept[m.id()] = m
+			kept[m.id()] = new(m)
 		case m.isAcknowledged:
 			repeated = append(repeated, m)
 		}
+	}
+	if sends == len(kept) {
+		return messages
 	}
 	isFromOther := func(m message) bool { return m.producer() != kept[m.id()].producer() }
 	areIDsShared := 2*len(repeated) > len(kept) || slices.ContainsFunc(repeated, isFromOther)
 	if areIDsShared {
 		g.addDoubt("lines %d and %d both send %s, so a duplicate could hide a loss; give each message its own id, or name a further part of it with --field scope=NAME",
-			kept[repeated[0].id()].Line.Line, repeated[0].Line.Line, cell.Word(repeated[0].value))
+			kept[repeated[0].id()].Line.Line, repeated[0].Line.Line, cell.Word(*repeated[0].value))
 	}
 	return g.leaveOut(messages, "further lines about the send of a message", func(m message) bool {
-		first := kept[m.id()]
-		return m.isSend && m.place() != first.place() && !(areIDsShared && m.isAcknowledged)
+		return m.isSend && m.place() != kept[m.id()].place() && !(areIDsShared && m.isAcknowledged)
 	})
 }

@@ -29,7 +29,7 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 	hasOwnNames := slices.Contains(g.names, "process") && slices.Contains(g.names, "type")
 	hasOffsets := g.findField("version", "offset") != ""
 	ids := g.findIDFields()
-	hasID := func(line Line) bool {
+	hasID := func(line *Line) bool {
 		return slices.ContainsFunc(ids, func(name string) bool { return name != field && !line.Get(name).IsNil() })
 	}
 	var sends, receives, others int
@@ -130,7 +130,7 @@ func (g *flatLog) findIDField() (best string) {
 
 // A stageWord is a word in the lines that have a message.
 type stageWord struct {
-	Line  // the first one
+	*Line // the first one
 	stage vocab.Stage
 	// lines counts them, and afterReceive counts those whose message some other word had already received.
 	lines, afterReceive int
@@ -183,8 +183,8 @@ func (g *flatLog) inferStages() {
 		g.askAboutStage(w, deliveries)
 	}
 	g.infer(mapping.Mapping{Functions: meant})
-	for i, line := range g.lines {
-		g.lines[i].function = cmp.Or(meant[line.Word], line.function)
+	for _, line := range g.lines {
+		line.function = cmp.Or(meant[line.Word], line.function)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 )
@@ -13,6 +14,8 @@ import (
 type Record struct {
 	Line   int
 	Fields []histories.Field
+	// Word is set only if the record is the translation of a line. It is that line's word for what happened.
+	Word string
 }
 
 // Get returns a field, or Nil.
@@ -114,4 +117,9 @@ func WithoutOwnEvents(records []Record) []Record {
 		return slices.Clip(records)
 	}
 	return slices.DeleteFunc(slices.Clone(records), IsOwnEvent)
+}
+
+// NamesIn returns the name of each field of a record.
+func NamesIn(rec Record) []string {
+	return xslices.ConvertAll(rec.Fields, func(f histories.Field) string { return f.Name })
 }

@@ -16,16 +16,17 @@ import (
 // Timeline holds operations until all are known, and their events can be ordered by time. An
 // operation takes 72 bytes and has no pointers.
 type Timeline struct {
-	chunks   [][]span
-	spare    []span  // for further chunks
-	versions []int64 // of each span, plus one; it ends at the last span that has one
-	N        int
-	faults   []Item
-	clients  []*client
-	extras   map[edgeID][]histories.Field
-	data     histories.Data
-	labels   []label
-	labelOf  map[label]int32
+	chunks      [][]span
+	spare       []span  // for further chunks
+	versions    []int64 // of each span, plus one; it ends at the last span that has one
+	N           int
+	faults      []*fault
+	faultLabels map[faultLabel]*faultLabel
+	clients     []*client
+	extras      map[edgeID][]histories.Field
+	data        histories.Data
+	labels      []label
+	labelOf     map[label]int32
 
 	HasUnknownStarts bool // see UnknownStart
 
@@ -111,6 +112,7 @@ func (t *Timeline) BeginFile(file string, stamped StampedSide) {
 	if t.taken == nil {
 		t.taken = map[int]bool{cell.Nobody.Client: true}
 		t.labelOf = map[label]int32{}
+		t.faultLabels = map[faultLabel]*faultLabel{}
 		t.extras = map[edgeID][]histories.Field{}
 	}
 }
@@ -154,10 +156,7 @@ func (t *Timeline) internLabel(it *Item) int32 {
 // AddEvent adds the next event of the file, with its additional fields if these are needed.
 func (t *Timeline) AddEvent(it *Item, extras bool) error {
 	if !it.Process.IsClient() {
-		if len(t.faults) == cap(t.faults) { // a log of locks has only such events, and append grows long lists slowly
-			t.faults = slices.Grow(t.faults, len(t.faults))
-		}
-		t.faults = append(t.faults, *it)
+		t.addFault(it)
 		return nil
 	}
 	n := it.Process.Client
@@ -298,7 +297,7 @@ func (t *Timeline) sortedEdges(clockError time.Duration) []edge {
 	all := make([]edge, 0, 2*t.N+len(t.faults))
 	hugepages.Prefer(all)
 	for i := range t.faults {
-		all = append(all, edge{time: t.faults[i].Time, id: edgeID(-1 - i)})
+		all = append(all, edge{time: t.faults[i].time, id: edgeID(-1 - i)})
 	}
 	for i := range int32(t.N) {
 		s := t.span(i)
@@ -391,7 +390,7 @@ func (t *Timeline) InOrder(o Ordering, take func(*Item) error) (found Findings, 
 	it := new(Item)
 	for _, e := range edges {
 		if e.id < 0 {
-			*it = t.faults[-1-e.id]
+			t.takeFault(it, int(-1-e.id))
 		} else {
 			if t.assignClientNumber(e) {
 				found.Split++
