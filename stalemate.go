@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"time"
 
@@ -41,6 +42,9 @@ type Options struct {
 	ByWork bool
 	// Timeout limits the check. The default is five minutes.
 	Timeout time.Duration
+	// ExplainSteps has no flag. It limits each search that only explains the failure of a model of your own, such as
+	// for a shorter proof. Zero means 10,000, and math.MaxInt as many as built-in models get. It changes no answer.
+	ExplainSteps int
 	// Policy is a file with requirements, or "none". The default is stalemate.yaml in the working
 	// directory, if that exists.
 	Policy string
@@ -54,7 +58,7 @@ type Options struct {
 type Level = checker.Level
 
 func (o Options) forJudging() (judge.Options, error) {
-	check := checker.Options{Model: o.Model, Default: o.Initial, MaxStaleness: o.MaxStaleness, Timeout: o.Timeout}
+	check := checker.Options{Model: o.Model, Default: o.Initial, MaxStaleness: o.MaxStaleness, Timeout: o.Timeout, ExplainSteps: o.ExplainSteps}
 	if min(o.MaxStaleness, o.MaxOutage, o.MaxOverlap, o.Timeout) < 0 {
 		return judge.Options{}, errors.New("MaxStaleness, MaxOutage, MaxOverlap and Timeout must not be negative")
 	}
@@ -78,6 +82,10 @@ func (o Options) forJudging() (judge.Options, error) {
 		if required.Allow, err = judge.AddAllowances(nil, o.Allow); err != nil {
 			return required, fmt.Errorf("the option Allow: %w", err)
 		}
+	}
+	// These requirements are decided from what would otherwise only explain a failure, such as the kind of an anomaly.
+	if required.Policy != nil || o.FailOn != "" || o.Allow != "" {
+		check.ExplainSteps = math.MaxInt
 	}
 	required.Check = check
 	required.MaxOutage = o.MaxOutage

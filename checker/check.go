@@ -91,7 +91,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	finder := loss.NewFinder(h, d, &o, state)
 	orders, replay, refusal := checked.replayKeys(h, finder)
 	orderFacts := v.orderFacts(h.Paths)
-	facts := analyze(h, d, finder.Find(ctx, orderFacts, loss.Checked{Orders: orders, Stale: checked.stale}, log))
+	facts := analyze(h, d, finder.Find(ctx, orderFacts, loss.Checked{Orders: orders, Stale: checked.stale, IsKeyLinearizable: checked.isKeyLinearizable}, log))
 	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
 		rest.Faults = asRecorded.Faults
 		return checkInSteps(ctx, rest, log, o) // which may prove further losses

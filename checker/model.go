@@ -92,7 +92,7 @@ func ParseModel(name string) (Model, error) {
 }
 
 // Definition defines an object by what its operations do when they come one at a time. S is its state, and two states are
-// the same if they are ==. A definition needs these fields:
+// the same if they are ==, unless the field Equal is set. A definition needs these fields:
 //
 //	Name            the name of the model in verdicts
 //	Reads, Updates  the functions that change nothing, and all others
@@ -109,5 +109,5 @@ type Op = model.Op
 
 // NewModel returns a model with the given definition.
 func NewModel[S comparable](d Definition[S]) Model {
-	return catalog.UserDefined(&model.Model{Name: d.Name, Own: &d, HiddenReads: true}).AsModel()
+	return catalog.UserDefined(&model.Model{Name: d.Name, Own: &d, HiddenReads: true, IsUserDefined: true}).AsModel()
 }

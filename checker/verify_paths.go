@@ -20,6 +20,8 @@ import (
 // checkedReads is what the checks of the levels pass on to the later steps.
 type checkedReads struct {
 	stale []loss.StaleReads
+	// isKeyLinearizable is as in findings.Path.
+	isKeyLinearizable []bool
 	pathCertificate
 }
 
@@ -42,7 +44,7 @@ type claim struct {
 
 // verifyPath has the claims of one check verified, and takes back those that are not confirmed.
 func verifyPath(c *prepare.Input, path int16, found *findings.Path) checkedReads {
-	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}}
+	checked := checkedReads{stale: []loss.StaleReads{{History: c.History, Reads: found.Stale}}, isKeyLinearizable: found.IsKeyLinearizable}
 	switch c.Model.Subject {
 	case verdicts.OfObjects:
 		checked.pathCertificate = verifyObjects(c, path, found)

@@ -1,9 +1,8 @@
 package fromporcupine
 
 import (
-	"context"
+	"cmp"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -16,52 +15,45 @@ import (
 
 // This file lets reports show operations in the words of the user's model.
 
-func (a *adapter) label(op porcupine.Operation) string {
-	if a.model.DescribeOperation != nil {
-		return a.model.DescribeOperation(op.Input, op.Output)
+func labelOf(m *porcupine.Model, op operation) string {
+	if m.DescribeOperation != nil {
+		return m.DescribeOperation(op.input, op.output)
 	}
-	return fmt.Sprintf("%v -> %v", op.Input, op.Output)
+	return fmt.Sprintf("%v -> %v", op.input, op.output)
 }
 
-// labels has the label of each operation by the position of its invocation.
-type labels map[int32]string
-
-func (l labels) Of(invoked int32) histories.Origin { return histories.Origin{Label: l[invoked]} }
-
-func (a *adapter) labelsOf(h *histories.History) labels {
-	all := labels{}
-	for _, op := range h.Operations {
-		all[op.Invoked] = a.label(a.operations[h.Data.Unpack(op.Argument)])
-	}
-	return all
+// labels describes an operation only when a report asks for it, since that takes longer than checking it.
+type labels struct {
+	model      *porcupine.Model
+	operations []operation
+	history    *histories.History
 }
 
-// variant is an operation with another output than it had. Both parts are descriptions.
+func (l labels) Of(invoked int32) histories.Origin {
+	all := l.history.Operations
+	i, exists := slices.BinarySearchFunc(all, invoked, func(op histories.Operation, invoked int32) int { return cmp.Compare(op.Invoked, invoked) })
+	if !exists {
+		return histories.Origin{}
+	}
+	return histories.Origin{Label: labelOf(l.model, l.operations[numberOf(l.history.Data.Unpack(all[i].Argument))])}
+}
+
+// variant is an operation with another output than it had. Its result in the history is then its label.
 type variant struct{ operation, result histories.Value }
-
-// operationOf returns the operation that the checker means, which may be a variant.
-func (a *adapter) operationOf(op checker.Op) porcupine.Operation {
-	found := a.operations[op.Input]
-	if output, isVariant := a.otherOutputs[variant{op.Input, op.Output}]; isVariant {
-		found.Output = output
-	}
-	return found
-}
 
 // otherResults describes the variants of an operation that fit a state. A porcupine model cannot compute an output, so
 // this tries the outputs of all other operations, and the state itself.
-func (a *adapter) otherResults(ctx context.Context, s *state, operation histories.Value) []histories.Value {
-	own := a.operations[operation]
-	outputs := []any{s.value}
-	for _, other := range slices.SortedFunc(maps.Keys(a.operations), func(x, y histories.Value) int { return strings.Compare(x.String(), y.String()) }) {
-		outputs = append(outputs, a.operations[other].Output)
+func (a *adapter) otherResults(s state, op checker.Op) []histories.Value {
+	own := a.operations[numberOf(op.Input)]
+	outputs := []any{s.unboxed()}
+	for _, other := range a.operations {
+		outputs = append(outputs, other.output)
 	}
 	results := []histories.Value{}
 	for _, output := range outputs {
-		changed := own
-		changed.Output = output
-		if label := a.labelIfFits(ctx, s, own, changed); label != "" {
-			a.otherOutputs[variant{operation, histories.String(label)}] = output
+		if label := a.labelIfFits(s, own, operation{input: own.input, output: output}); label != "" {
+			label = strings.ToValidUTF8(label, "?") // so that its value is a string
+			a.otherOutputs[variant{op.Input, histories.String(label)}] = output
 			results = append(results, histories.String(label))
 		}
 	}
@@ -69,13 +61,16 @@ func (a *adapter) otherResults(ctx context.Context, s *state, operation historie
 }
 
 // labelIfFits returns the label of a changed operation if that fits a state, and can be told from the original.
-func (a *adapter) labelIfFits(ctx context.Context, s *state, original, changed porcupine.Operation) (label string) {
-	if reflect.TypeOf(changed.Output) != reflect.TypeOf(original.Output) {
+func (a *adapter) labelIfFits(s state, original, changed operation) string {
+	if reflect.TypeOf(changed.output) != reflect.TypeOf(original.output) {
 		return ""
 	}
 	defer func() { _ = recover() }() // the model may not expect this output for this input
-	if _, fits := a.step(ctx, s, changed); !fits || a.label(changed) == a.label(original) {
+	if _, fits := a.callModel(s, changed.input, changed.output); !fits {
 		return ""
 	}
-	return a.label(changed)
+	if label := labelOf(a.model, changed); label != labelOf(a.model, original) {
+		return label
+	}
+	return ""
 }

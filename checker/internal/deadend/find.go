@@ -49,6 +49,8 @@ type Finder struct {
 	history       *histories.History
 	spec          model.Spec
 	isUserDefined bool
+	// steps is the limit of each search.
+	steps int
 }
 
 // NewFinder returns nil if a history is too large, or if its model has no single state, as with logs of messages.
@@ -62,10 +64,10 @@ func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options) 
 		return nil
 	}
 	h = h.Fork()
-	f := &Finder{isUserDefined: d.IsUserDefined}
+	f := &Finder{isUserDefined: d.IsUserDefined, steps: min(maxSteps, prepare.StepsToExplain(o))}
 	switch d.Subject {
 	case verdicts.OfObjects:
-		f.spec = prepare.SpecOf(h, d.Object, o)
+		f.spec = prepare.SpecOf(h, d.Object.ForInspection(), o)
 		h, _ = prepare.WithDeletesAsWrites(h, &f.spec)
 		if recorded.HasVersions(h) {
 			f.spec.Model = cmp.Or(f.spec.Model.WithVersions, f.spec.Model)
@@ -87,7 +89,7 @@ func (f *Finder) Find(ctx context.Context, proof []int32) *DeadEnd {
 	if len(ops) == 0 {
 		return nil
 	}
-	o := &object{done: ctx.Done(), history: f.history, spec: &f.spec, key: ops[0].Key, stepsLeft: maxSteps}
+	o := &object{done: ctx.Done(), history: f.history, spec: &f.spec, key: ops[0].Key, stepsLeft: f.steps}
 	first, err := model.NewInspected(o.history, o.spec, o.key)
 	if err != nil || slices.ContainsFunc(ops, func(op histories.Operation) bool { return first.ChoosesForUnknown(&op) }) {
 		return nil
@@ -166,7 +168,7 @@ func (f *Finder) describe(s *search, skipped []int32) *DeadEnd {
 			d.Unplaced = append(d.Unplaced, op.Invoked)
 		}
 	}
-	s.stepsLeft = maxSteps
+	s.stepsLeft = f.steps
 	d.Possible = f.possibleResults(s)
 	return d
 }

@@ -86,6 +86,9 @@ func outcomeName(o histories.Outcome) string {
 
 // value returns what an operation wrote or returned, in the form of verdict.json.
 func (x *Explainer) value(op *histories.Operation) histories.Value {
+	if label := x.History.OriginOf(op).Label; label != "" {
+		return histories.String(label)
+	}
 	v := x.History.Data.Unpack
 	switch op.F {
 	case histories.CAS:

@@ -30,6 +30,8 @@ type Path struct {
 	// objects whose Order is nil, or cannot be improved without a search. FindOrdersWithinLimit searches for an order of
 	// each key that keeps MaxStaleness. Both return nil if they find none.
 	FindFreshOrders, FindOrdersWithinLimit func() [][]int32
+	// IsKeyLinearizable says for each key whether it is known to be linearizable with the reads of all paths. It may be nil.
+	IsKeyLinearizable []bool
 	// Takings is the certificate for message queues, and HiddenSteps that for coordination.
 	Takings     []verify.Taking
 	HiddenSteps []verify.HiddenStep

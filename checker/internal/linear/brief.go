@@ -56,7 +56,7 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 		return
 	}
 	if p, err := model.Compile(h, ops, spec, f.Key); err == nil && !f.Versions && ctx.Err() == nil {
-		b := &searchBudget{memory: o.withDefaults().Memory, steps: witnessSteps}
+		b := &searchBudget{memory: o.withDefaults().Memory, steps: o.proofSteps(1)}
 		if f.Brief = lastWindow(ctx, h, spec.Model, &p, b); f.Brief != nil {
 			return
 		}

@@ -14,6 +14,7 @@
 //     It follows a few of the possible states at a time (beam.go). If all of them fail, it goes
 //     back and follows more, unless refute.go proves that none can succeed. open_calls.go
 //     handles unknown outcomes, and trail.go turns the way that it found into an order.
+//   - user_model.go decides a user's model, by a depth-first search and the windowed one in turns.
 //   - porcupine.go is the reference.
 //
 // A violation is reduced to a minimal witness (witness.go), which porcupine must confirm. brief.go

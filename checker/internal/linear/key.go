@@ -27,6 +27,13 @@ type keyCheck struct {
 	// skipsProofs is set if earlier keys have given enoughProofs.
 	skipsProofs bool
 	keepsOrder  bool // see Options.KeepsOrders
+	// proofSteps limits the reduction of a witness, and separately its confirmation.
+	proofSteps int64
+	// suspended is the search of a user's model that an earlier round has left, or nil. If maySuspend is set, there is
+	// enough memory to keep it for the next round.
+	suspended  model.Search
+	maySuspend bool
+	patience   int64 // see Options.Patience
 	// original, if not nil, is the key from which this one was rewritten, and source holds the
 	// index that each operation has there.
 	original *keyCheck
@@ -44,6 +51,9 @@ func (k *keyCheck) newBudget(steps int64) *searchBudget {
 func (k *keyCheck) decideKey() keyOutcome {
 	if k.ctx.Err() != nil {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: whyContextEnded(k.ctx.Err())}}
+	}
+	if k.engine == verdicts.EngineAuto && k.spec.Model.IsUserDefined {
+		return k.decideUserModel()
 	}
 	if mayUseRules := k.engine == verdicts.EngineAuto || k.engine == verdicts.EngineFast; mayUseRules && k.spec.Model.Narrow != nil {
 		if k.ops = k.spec.Model.Narrow(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
@@ -68,16 +78,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 	var out keyOutcome
 	usePorcupine := k.engine == verdicts.EnginePorcupine
 	if !usePorcupine {
-		b := k.newBudget(windowedSteps / k.share)
-		b.steps += windowedCallSteps * int64(len(p.Calls))
-		search := newWindow(&p, b, allReductions, beamWidth)
-		out.keyResult = search.walkHistory(k.ctx)
-		out.engine, out.starved = verdicts.EngineWindowed, b.wasExceeded()
-		if out.answer == Holds {
-			if err := k.confirmOrder(&out, search.finalOrder()); err != nil {
-				return k.uncheckedOutcome(err)
-			}
-		}
+		out = k.searchWindowed(&p, windowedSteps/k.share+windowedCallSteps*int64(len(p.Calls)))
 		usePorcupine = k.engine == verdicts.EngineAuto && out.hasTooManyPending
 	}
 	if usePorcupine {
@@ -105,6 +106,20 @@ func (k *keyCheck) decideKey() keyOutcome {
 	out.kind = k.spec.Model.Violation
 	out.fails = p.Calls
 	k.buildProof(&out, &p)
+	return out
+}
+
+// searchWindowed runs the windowed search, and confirms the order that it finds.
+func (k *keyCheck) searchWindowed(p *model.Program, steps int64) (out keyOutcome) {
+	b := k.newBudget(steps)
+	search := newWindow(p, b, allReductions, beamWidth)
+	out.keyResult = search.walkHistory(k.ctx)
+	out.engine, out.starved = verdicts.EngineWindowed, b.wasExceeded()
+	if out.answer == Holds {
+		if err := k.confirmOrder(&out, search.finalOrder()); err != nil {
+			return k.uncheckedOutcome(err)
+		}
+	}
 	return out
 }
 
@@ -160,7 +175,7 @@ func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 // still are a violation. Treating a compare-and-set as a write allows more orders, which
 // can be too many; then it is kept as it is.
 func (k *keyCheck) reducedZoneViolation(v *model.ZoneViolation, p *model.Program) []model.Call {
-	m := proofMinimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps)}
+	m := proofMinimizer{ctx: k.ctx, p: p, budget: k.newBudget(k.proofSteps)}
 	for {
 		calls := k.zones.Calls(v)
 		if len(v.AsWrite) == 0 || m.fitsNoOrder(calls) {

@@ -35,6 +35,10 @@ type Options struct {
 	Workers int
 	// KeepsOrders makes Result.Orders available.
 	KeepsOrders bool
+	// ExplainSteps, if positive, lowers the limit on the steps for the proofs of a user's model. All keys share them.
+	ExplainSteps int64
+	// Patience, if positive, is for how many steps CheckKey may get no further with a user's model.
+	Patience int64
 }
 
 const (
@@ -142,13 +146,13 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 	// All keys first get a small share of the steps and of the memory. Keys that need more get a larger
 	// share, with fewer keys checked at a time, unless a violation was found: then there is nothing to
 	// gain. The shares are the same on every machine, so that the verdict is too.
+	template := keyCheck{ctx: ctx, h: h, spec: &spec, engine: o.Engine, memory: o.Memory, keepsOrder: o.KeepsOrders, proofSteps: witnessSteps}
 	for share := firstShare; share >= 1 && len(keys) > 0; share /= 4 {
+		template.share = int64(share)
+		template.maySuspend = len(keys) <= share/2
 		violations := 0
 		for batch := range slices.Chunk(keys, keysPerBatch) {
-			template := keyCheck{
-				ctx: ctx, h: h, spec: &spec, engine: o.Engine, memory: o.Memory, share: int64(share),
-				skipsProofs: violations >= enoughProofs, keepsOrder: o.KeepsOrders,
-			}
+			template.skipsProofs = violations >= enoughProofs
 			template.decideKeys(batch, byKey, min(o.Workers, share), outcomes)
 			violations += xslices.Count(batch, isViolated)
 		}
@@ -157,6 +161,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 		}
 		keys = slices.DeleteFunc(keys, func(key int) bool { return !outcomes[key].starved })
 	}
+	template.proveAllAwaited(byKey, outcomes, o)
 	return Summarize(outcomes)
 }
 
@@ -184,6 +189,8 @@ func (k keyCheck) decideKeys(keys []int, byKey [][]int32, maxWorkers int, outcom
 				own.key = int32(key)
 				own.ops = byKey[key]
 				own.zones = &zones
+				own.suspended = outcomes[key].suspended
+				outcomes[key].suspended = nil
 				outcomes[key] = own.decideKey()
 			}
 		})
@@ -196,8 +203,15 @@ func CheckKey(ctx context.Context, h *histories.History, key int32, ops []int32,
 	o = o.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	k := keyCheck{ctx: ctx, h: h, ops: ops, spec: &spec, key: key, engine: o.Engine, memory: o.Memory, share: 1, zones: new(model.Zones)}
-	return Summarize([]keyOutcome{k.decideKey()})
+	k := keyCheck{
+		ctx: ctx, h: h, ops: ops, spec: &spec, key: key, engine: o.Engine, memory: o.Memory, share: 1, zones: new(model.Zones),
+		proofSteps: o.proofSteps(1), patience: o.Patience,
+	}
+	out := k.decideKey()
+	if out.awaitsProof {
+		k.proveAwaited(&out)
+	}
+	return Summarize([]keyOutcome{out})
 }
 
 func (o Options) withDefaults() Options {
@@ -214,9 +228,17 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
+// proofSteps returns the limit on each search for the proof of one of some violated keys.
+func (o Options) proofSteps(keys int) int64 {
+	if o.ExplainSteps <= 0 {
+		return witnessSteps
+	}
+	return min(witnessSteps, 1+o.ExplainSteps/int64(max(keys, 1)))
+}
+
 // Exceeded returns the reason why a check that uses this many bytes has to stop, or "".
 func (o Options) Exceeded(ctx context.Context, held int64) string {
-	b := searchBudget{memory: o.withDefaults().Memory}
+	b := searchBudget{memory: cmp.Or(max(o.Memory, 0), DefaultMemory)}
 	return b.reasonToStop(ctx, held)
 }
 
@@ -239,6 +261,10 @@ type keyOutcome struct {
 	// order is the linearization if hasOrder is set. See Options.KeepsOrders.
 	order    []int32
 	hasOrder bool
+	// awaitsProof is set if the key is violated, and failure is still empty. See proveAllAwaited.
+	awaitsProof bool
+	// suspended is the search that the next round continues, or nil.
+	suspended model.Search
 }
 
 // Answer returns whether the key is linearizable.

@@ -32,7 +32,7 @@ import (
 // Witness returns a confirmed witness that a program is not linearizable, or nil if a short search
 // finds none.
 func Witness(ctx context.Context, h *histories.History, p *model.Program) []int32 {
-	k := keyCheck{ctx: ctx, h: h, memory: DefaultMemory, share: firstShare}
+	k := keyCheck{ctx: ctx, h: h, memory: DefaultMemory, share: firstShare, proofSteps: witnessSteps}
 	out := keyOutcome{keyResult: windowedKey(ctx, p, k.newBudget(witnessSteps))}
 	if out.answer != Violated {
 		return nil
@@ -48,7 +48,7 @@ func Witness(ctx context.Context, h *histories.History, p *model.Program) []int3
 // buildConfirmedWitness builds the witness of a violation and has porcupine confirm it.
 func (k *keyCheck) buildConfirmedWitness(out *keyOutcome, p *model.Program) {
 	// The verdict is already certain. If time runs out, the witness stays as long as it is by then.
-	m := proofMinimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps), anchor: noAnchor}
+	m := proofMinimizer{ctx: k.ctx, p: p, budget: k.newBudget(k.proofSteps), anchor: noAnchor}
 	calls := m.cutAfterFailure(out.fails, out.failedAt)
 	out.failure.Anchor = noAnchor
 	if open := p.FromAnywhere(); len(calls) > unanchored || (open != nil && len(calls) > model.MaxLoose) {
@@ -97,7 +97,7 @@ func (k *keyCheck) setWitness(out *keyOutcome, p *model.Program, calls []model.C
 	if p.Machine == nil || (k.ctx.Err() != nil && len(calls) > model.MaxProofOpsShown) {
 		return
 	}
-	switch porcupineKey(k.ctx, p, k.newBudget(witnessSteps)).answer {
+	switch porcupineKey(k.ctx, p, k.newBudget(k.proofSteps)).answer {
 	case Violated:
 		out.confirmed = true
 	case Undecided: // the violation stands, unconfirmed

@@ -29,6 +29,8 @@ type Finder struct {
 	state prepare.State
 	// maxLag is for how long a node may have been behind when the history ends.
 	maxLag time.Duration
+	// maxSteps limits the searches if they only explain a failure of a user's model.
+	maxSteps int
 	// Find sets these.
 	terms  []histories.Term
 	record record
@@ -37,7 +39,8 @@ type Finder struct {
 
 func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State) Finder {
 	given := &prepare.Options{Model: d.AsModel(), Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
-	return Finder{h: h, model: d, given: given, state: state, maxLag: max(defaultMaxLag, o.MaxStaleness)}
+	given.ExplainSteps = prepare.UnlimitedSteps
+	return Finder{h: h, model: d, given: given, state: state, maxLag: max(defaultMaxLag, o.MaxStaleness), maxSteps: prepare.StepsBeyondLinearizability(o)}
 }
 
 func (s Finder) index() *written.Index { return s.state.IndexOf(s.h, s.model, s.given) }
@@ -88,6 +91,8 @@ type Checked struct {
 	// Orders is as in missed.Input.
 	Orders [][]int32
 	Stale  []StaleReads
+	// IsKeyLinearizable has an element for each key, or is nil.
+	IsKeyLinearizable []bool
 }
 
 // StaleReads has reads that are stale in every order, sorted by invocation. History may lack the reads of some paths.
@@ -111,7 +116,7 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	s.stale = newFoundStale(s.h, checked.Stale)
 	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
 	if (order.Linearizable != verdicts.Holds || checked.Orders != nil) && s.model.Subject != verdicts.OfMessages {
-		found.Misses = s.accountForMisses(ctx, checked.Orders, order.IsPathLinearizable)
+		found.Misses = s.accountForMisses(ctx, checked, order.IsPathLinearizable)
 	}
 	found.Proven = s.proveLosses(order, found.Misses)
 	if found.Proven.unproven != nil && found.Proven.Count == nil { // the final reads came from caches, and prove nothing
@@ -129,17 +134,18 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	return found
 }
 
-func (s Finder) accountForMisses(ctx context.Context, orders [][]int32, isPathLinearizable []bool) *missed.Account {
+func (s Finder) accountForMisses(ctx context.Context, checked Checked, isPathLinearizable []bool) *missed.Account {
 	search := s.newStaleSearch()
 	in := missed.Input{
 		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.timeline(),
 		Kind: s.model.ValueKind(), HasLists: s.hasLists(), HasAppends: s.model.Object == model.KeyValue,
-		Orders: orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
+		Orders: checked.Orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
 	}
 	if s.model.Subject != verdicts.OfCoordination {
 		in.MayBeStale = func(read, first *histories.Operation, changes []written.Entry) bool {
-			return search.mayBeStale(ctx, read, first, changes)
+			isFresh := checked.IsKeyLinearizable != nil && checked.IsKeyLinearizable[read.Key]
+			return !isFresh && search.mayBeStale(ctx, read, first, changes)
 		}
 	}
 	return missed.NewAccount(in)
@@ -178,7 +184,8 @@ func (f *foundStale) missedBy(key written.Key, read *histories.Operation) (first
 type staleSearch struct {
 	*prepare.Input
 	// work counts the changes that were searched so far.
-	work int
+	work     int
+	maxSteps int // as in Finder
 }
 
 // The searches are limited by work and by bytes of memory, so that their results do not depend on the machine's speed.
@@ -186,6 +193,8 @@ const (
 	maxStaleSearchWork     = 1 << 22
 	minStaleSearchMemory   = 8 << 20
 	staleSearchMemoryPerOp = 1 << 10
+	// explainStepsPerChange is added to a user's ExplainSteps, so that a long key can be searched a few times.
+	explainStepsPerChange = 12
 )
 
 func (s Finder) newStaleSearch() *staleSearch {
@@ -193,13 +202,14 @@ func (s Finder) newStaleSearch() *staleSearch {
 	if s.model.Object != nil {
 		c.Spec = prepare.SpecOf(c.History, s.model.Object, s.given)
 	}
-	return &staleSearch{Input: c}
+	return &staleSearch{Input: c, maxSteps: s.maxSteps}
 }
 
 // mayBeStale reports whether a read is not shown to be linearizable together with the changes of its key.
 // The other reads are left out, since they may be stale too.
 func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Operation, changes []written.Entry) bool {
-	if s.work > maxStaleSearchWork {
+	steps := s.maxSteps + explainStepsPerChange*len(changes)
+	if s.work > min(maxStaleSearchWork, steps) {
 		return true
 	}
 	s.work += len(changes)
@@ -215,6 +225,10 @@ func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Ope
 	slices.Sort(ops)
 	limits := s.SearchOptions()
 	limits.Memory = min(cmp.Or(limits.Memory, linear.DefaultMemory), int64(minStaleSearchMemory+staleSearchMemoryPerOp*len(ops)))
+	if s.maxSteps < prepare.UnlimitedSteps {
+		limits.Patience = int64(s.maxSteps)
+		limits.ExplainSteps = 1 // no report shows the witness
+	}
 	found := linear.CheckKey(ctx, s.History, read.Key, slices.Compact(ops), s.SearchedSpec(), limits)
 	if found.Answer == linear.Undecided { // the other reads would be as costly
 		s.work += maxStaleSearchWork

@@ -36,6 +36,16 @@ type suggester interface {
 // Inspected is an object that executes operations one at a time, and can tell its state.
 type Inspected struct{ object inspectable }
 
+// ForInspection returns a model whose objects have == states whenever they hold the same. Only one goroutine may use it.
+func (m *Model) ForInspection() *Model {
+	if !m.IsUserDefined {
+		return m
+	}
+	inspected := *m
+	inspected.Own = m.Own.forInspection()
+	return &inspected
+}
+
 // NewInspected returns the object of a key before its first operation.
 func NewInspected(h *histories.History, s *Spec, key int32) (Inspected, error) {
 	create := s.Model.object

@@ -28,6 +28,8 @@ type Model struct {
 	CountsVersions bool
 	// HiddenReads is set if functions that are listed as updates may only read, and so may be old.
 	HiddenReads bool
+	// IsUserDefined is set for a model from checker.NewModel, which [NewSearch] decides.
+	IsUserDefined bool
 	// Erases is the function that leaves nil behind, if there is one.
 	Erases string
 	// Ignored returns operations that succeeded and changed nothing. It may be nil. A history holds if

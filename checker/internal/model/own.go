@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"hash/maphash"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/verify"
@@ -10,13 +11,14 @@ import (
 
 // A model can be written as a Definition: a plain function from a state and an operation to the next state. Users write
 // their own models that way, which is what "own" means in the names here. Some built-in models are Definitions too. A
-// Definition is run in two ways:
+// Definition is run in three ways:
 //
-//   - ownMachine, in own_machine.go, numbers its states for the searches.
+//   - ownSearch, in own_search.go, decides a user's model.
+//   - ownMachine, in own_machine.go, numbers its states for all other searches.
 //   - ownObject replays the order that a search has found, to confirm it.
 
 // Definition defines an object: what its operations do when they come one at a time. S is
-// its state; two states are the same if they are ==.
+// its state; two states are the same if they are ==, unless Equal is set.
 type Definition[S comparable] struct {
 	// Name is the name of the model in verdicts.
 	Name string
@@ -37,7 +39,77 @@ type Definition[S comparable] struct {
 	// the suggestions with which it would have been valid. If Results is nil, reports try what the same function returned
 	// elsewhere in the history.
 	Results func(state S, op Op) []histories.Value
+	// Equal reports whether two states are the same, for states that point to slices or maps. Step must not change
+	// what they point to. If Equal is nil, states are compared with ==.
+	Equal func(a, b S) bool
+	// Hash returns the same number for states that are Equal. It may be nil, and only saves time.
+	Hash func(state S) uint64
 }
+
+func (d *Definition[S]) isSameState(a, b S) bool { return a == b || (d.Equal != nil && d.Equal(a, b)) }
+
+// withComparableStates returns a definition whose states are the same if they are ==, because it returns the first of
+// all states that are Equal. It is not safe for concurrent use. Without a Hash, states that are Equal but print
+// differently stay apart, which costs only time.
+func (d *Definition[S]) withComparableStates() *Definition[S] {
+	if d.Equal == nil {
+		return d
+	}
+	hash := d.Hash
+	if hash == nil {
+		seed := maphash.MakeSeed()
+		hash = func(state S) uint64 { return maphash.String(seed, fmt.Sprint(state)) }
+	}
+	byHash := map[uint64][]S{}
+	firstEqual := func(state S) S {
+		h := hash(state)
+		for _, other := range byHash[h] {
+			if d.isSameState(other, state) {
+				return other
+			}
+		}
+		byHash[h] = append(byHash[h], state)
+		return state
+	}
+	interned := *d
+	interned.Equal = nil
+	if d.Start != nil {
+		interned.Start = func(initial histories.Value) (S, error) {
+			first, err := d.Start(initial)
+			if err != nil {
+				return first, err
+			}
+			return firstEqual(first), nil
+		}
+	} else {
+		var zero S
+		firstEqual(zero)
+	}
+	interned.Step = func(state S, op Op) (S, bool) {
+		next, fits := d.Step(state, op)
+		if !fits || next == state {
+			return state, fits
+		}
+		return firstEqual(next), true
+	}
+	return &interned
+}
+
+// StepCost returns for how many steps one step of a user's model counts in a search that numbers its states.
+func (m *Model) StepCost() int { return m.Own.stepCost() }
+
+func (d *Definition[S]) stepCost() int {
+	const hashingCost, printingCost = 2, 3
+	switch {
+	case d.Equal == nil:
+		return 1
+	case d.Hash != nil:
+		return hashingCost
+	}
+	return printingCost
+}
+
+func (d *Definition[S]) forInspection() Own { return d.withComparableStates() }
 
 // completeDefinition returns a copy of m that has the name and the behaviour of d.
 func completeDefinition[S comparable](d *Definition[S], m Model) *Model {
@@ -60,6 +132,9 @@ type Op struct {
 type Own interface {
 	newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error)
 	newObject(h *histories.History, initial histories.Datum) (object, error)
+	newSearch(h *histories.History, initial histories.Datum, calls []Call) (Search, error)
+	forInspection() Own
+	stepCost() int
 	Actions(h *histories.History) *actionTable
 	// Starts reports whether the definition has a Start, and so uses initial values.
 	Starts() bool
@@ -82,6 +157,7 @@ type plainState[S comparable] struct {
 }
 
 func (d *Definition[S]) plainStart(initial histories.Value) verify.UserState {
+	d = d.withComparableStates()
 	first := plainState[S]{d: d}
 	if d.Start != nil {
 		first.state, _ = d.Start(initial)

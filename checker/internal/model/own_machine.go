@@ -20,10 +20,11 @@ type ownMachine[S comparable] struct {
 	stateBytes int64              // an estimate of the memory that the states take
 }
 
-// ownStep is a key of the cache of steps: the numbers of a state and an operation, and whether the outcome is known.
+// ownStep is a key of the cache of steps. It has no padding, so that a map hashes it as one word.
 type ownStep struct {
-	state, op uint64
-	known     bool
+	state uint32
+	// call is twice the number of the operation, plus one if its outcome is known.
+	call uint32
 }
 
 // refused stands in for the number of a state if the definition does not allow a step.
@@ -32,6 +33,7 @@ const refused = ^uint64(0)
 // newMachine returns the machine for some calls. It modifies the calls: the Arg of each becomes the index of its
 // operation in ownMachine.ops, where equal operations share an entry.
 func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
+	d = d.withComparableStates()
 	first, err := d.initialState(h, initial)
 	if err != nil {
 		return nil, err
@@ -59,10 +61,13 @@ func (m *ownMachine[S]) Bytes() int64 { return m.stateBytes + int64(len(m.steps)
 func (m *ownMachine[S]) Describe(state uint64) string { return fmt.Sprint(m.states[state]) }
 
 func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
-	at := ownStep{state, c.Arg, c.Known}
+	at := ownStep{uint32(state), 2 * uint32(c.Arg)}
+	if c.Known {
+		at.call++
+	}
 	after, ok := m.steps[at]
 	if !ok {
-		after = m.computeStep(at, c.Action)
+		after = m.computeStep(state, c)
 		m.steps[at] = after
 	}
 	if after == refused {
@@ -72,15 +77,18 @@ func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
 }
 
 // computeStep runs the definition, and returns the number of the next state, or refused.
-func (m *ownMachine[S]) computeStep(at ownStep, a Action) uint64 {
-	op := m.ops[at.op]
-	if !at.known {
+func (m *ownMachine[S]) computeStep(from uint64, c *Call) uint64 {
+	op := m.ops[c.Arg]
+	if !c.Known {
 		op.Known = false
 		op.Output = histories.Nil
 	}
-	next, ok := m.d.guardedStep(m.states[at.state], op, a)
+	next, ok := m.d.guardedStep(m.states[from], op, c.Action)
 	if !ok {
 		return refused
+	}
+	if next == m.states[from] {
+		return from
 	}
 	n, ok := m.number[next]
 	if !ok {

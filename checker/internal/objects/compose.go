@@ -59,6 +59,7 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
 	}
 	v.Order = j.findSequence(ctx)
+	v.IsKeyLinearizable = j.linearizableKeys()
 	v.FindFreshOrders = j.finderOfFreshOrders(ctx, promise, v.Order)
 	findings.SetEpisodes(j.Input, v, x)
 	j.warn(v)
@@ -71,6 +72,19 @@ func (j *judgement) findings(ctx context.Context, promise verdicts.Level) *findi
 	v.HitSearchLimit = limited
 	v.HasNoClients = !j.Clients.IsShown
 	return v
+}
+
+// linearizableKeys returns the value of findings.Path.IsKeyLinearizable.
+func (j *judgement) linearizableKeys() []bool {
+	hasAllOperations := j.readPath == order.EveryPath && len(j.Options.Paths)+len(j.Options.Allowed) == 0
+	if !j.Model.IsUserDefined || !hasAllOperations {
+		return nil
+	}
+	isLinearizable := make([]bool, len(j.linear.Outcomes))
+	for key := range isLinearizable {
+		isLinearizable[key] = j.linear.Outcomes[key].Answer() == linear.Holds
+	}
+	return isLinearizable
 }
 
 // staleReads returns those that episodes tell of.

@@ -71,6 +71,7 @@ type judgement struct {
 	certainlyStale []order.StaleRead
 	// commonOrder is the order of the operations on all keys that the last call of lagOfObjects found.
 	commonOrder []int32
+	lagBudget   lagBudget
 
 	// The conclusion.
 	answers map[verdicts.Level]verdicts.Answer
@@ -91,6 +92,7 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 	if err := j.searchLinearization(ctx); err != nil {
 		return nil, err
 	}
+	j.lagBudget = j.newLagBudget()
 	// The search compares only values. The checks below have further evidence, and may correct its answer.
 	j.answers[verdicts.Linearizable] = j.provenLinearizability()
 	if c.Spec.Model.Register {

@@ -34,6 +34,9 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	}
 	if j.linear.Answer == linear.Violated {
 		j.reason = fmt.Sprintf(NoOrderInRealTime+"; whether reads of the %s were only old is not decided", j.Spec.Model)
+		if j.lagBudget.isLimited && j.HasReads() {
+			j.reason += "; a higher ExplainSteps may decide it"
+		}
 		j.judgeOrderedLag(ctx)
 	} else if j.linear.Answer == linear.Holds && !j.isLinearizable() && j.HasReads() {
 		j.judgeOrderedLag(ctx)

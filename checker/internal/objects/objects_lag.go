@@ -46,7 +46,11 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answ
 		return verdicts.Violated
 	}
 	for key := range answers {
-		if answers[key] == "" && len(j.view.Keys[key]) > 0 {
+		switch {
+		case answers[key] != "" || len(j.view.Keys[key]) == 0:
+		case j.needsCommonSearch() && j.linear.Outcomes[key].Answer() == linear.Holds: // it has an order without any lag
+			answers[key] = verdicts.Holds
+		default:
 			answers[key] = j.searchLag(ctx, int32(key), final)
 		}
 		if answers[key] == verdicts.Violated {
@@ -66,7 +70,7 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answ
 func (j *judgement) needsCommonSearch() bool { return j.linear.Keys > 1 || j.lacksClientOrder }
 
 func (j *judgement) findCommonOrder(ctx context.Context, final int32) order.CommonOrder {
-	return order.FindCommonOrder(j.view, &j.Spec, final, j.exceedsLimits(ctx))
+	return order.FindCommonOrderWithin(j.view, &j.Spec, final, j.lagBudget.commonSteps(), j.exceedsLimits(ctx))
 }
 
 // exceedsLimits returns the function that tells a search whether it has run out of time or memory.
@@ -126,7 +130,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) verdicts
 // The anomaly says that no order explains the reads "however old they are". So it is recorded only if
 // every read was allowed to be old, that is, if final is histories.Open.
 func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.Answer {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || j.lagBudget.isUsedUp() {
 		return verdicts.Undecided
 	}
 	// Compile turns the operations into calls, which are the form that a search needs.
@@ -134,9 +138,12 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.An
 	if err != nil {
 		return verdicts.Undecided
 	}
+	machine := j.lagBudget.chargeFor(program.Machine)
+	exceedsLimits := j.exceedsLimits(ctx)
 	newSearch := func(calls []model.Call) *order.Search {
-		s := order.NewSearch(program.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.History, &j.History.Operations[c.Op]) })
-		s.Full = j.exceedsLimits(ctx)
+		j.lagBudget.steps -= len(calls) // for setting it up
+		s := order.NewSearch(machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.History, &j.History.Operations[c.Op]) })
+		s.Full = func(memory int64) bool { return j.lagBudget.isUsedUp() || exceedsLimits(memory) }
 		return s
 	}
 	s := newSearch(program.Calls)
@@ -163,6 +170,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.An
 	}
 	if answer != verdicts.Violated {
 		return answer
+	}
+	if j.lagBudget.isLimited { // the steps may not suffice to drop the reads that began after all orders had failed
+		calls = slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() && c.Invoked > blocker.Completed })
 	}
 	reads := minimizeReads(ctx, calls, newSearch)
 	changes := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() })

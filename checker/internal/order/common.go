@@ -3,6 +3,7 @@ package order
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
@@ -58,10 +59,22 @@ const (
 // FindCommonOrder looks for one order of all keys in which no read after the position final is old. It gives up once isFull
 // returns true for the bytes that it holds.
 func FindCommonOrder(v *View, spec *model.Spec, final int32, isFull func(held int64) bool) CommonOrder {
+	return FindCommonOrderWithin(v, spec, final, math.MaxInt, isFull)
+}
+
+// FindCommonOrderWithin is like FindCommonOrder, but also gives up after a number of steps.
+func FindCommonOrderWithin(v *View, spec *model.Spec, final int32, maxSteps int, isFull func(held int64) bool) CommonOrder {
+	for _, ops := range v.Keys {
+		maxSteps -= setupStepsPerCall * len(ops)
+	}
+	if maxSteps <= 0 {
+		return CommonOrder{Answer: linear.Undecided}
+	}
 	f, err := newCommonFinder(v, spec, isFull)
 	if err != nil {
 		return CommonOrder{Answer: linear.Undecided}
 	}
+	f.steps = min(f.steps, maxSteps)
 	return f.findOrder(final)
 }
 

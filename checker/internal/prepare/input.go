@@ -115,7 +115,8 @@ func (c *Input) SpecWithVersions() model.Spec {
 
 // SearchOptions returns the limits of a search.
 func (c *Input) SearchOptions() linear.Options {
-	return linear.Options{Engine: c.Options.Engine, Timeout: c.Options.Timeout, Memory: int64(c.Options.MemoryMB) << 20}
+	o := c.Options
+	return linear.Options{Engine: o.Engine, Timeout: o.Timeout, Memory: int64(o.MemoryMB) << 20, ExplainSteps: int64(StepsToExplain(o))}
 }
 
 // NewSpec returns the model and the specification that the options request.

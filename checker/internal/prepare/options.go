@@ -1,6 +1,9 @@
 package prepare
 
 import (
+	"cmp"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -51,6 +54,41 @@ type Options struct {
 	// and 2048 MB. A violation that was found before a limit was reached is still reported.
 	Timeout  time.Duration
 	MemoryMB int
+	// ExplainSteps limits each search that only explains a violation of a user-defined model: for a short proof, for the
+	// longest valid order, and for lag and lost writes unless the promise is weaker than linearizability.
+	// A step is about one call of the model's Step.
+	// Zero means 10,000, and math.MaxInt as many as built-in models get. It never changes whether the promise is kept.
+	ExplainSteps int
+}
+
+// defaultExplainSteps take a few milliseconds.
+const defaultExplainSteps = 10_000
+
+// UnlimitedSteps is more than the limit of any search.
+const UnlimitedSteps = math.MaxInt32 / 16
+
+// StepsToExplain returns the limit of ExplainSteps, or UnlimitedSteps if it does not apply. Allowed anomalies must be found
+// to be excused, so the answer then depends on the explanation.
+func StepsToExplain(o *Options) int {
+	d := catalog.DescriptorOf(o.Model)
+	if d == nil || !d.IsUserDefined || len(o.Allowed) > 0 {
+		return UnlimitedSteps
+	}
+	steps := cmp.Or(max(o.ExplainSteps, 0), defaultExplainSteps)
+	if steps >= UnlimitedSteps {
+		return UnlimitedSteps
+	}
+	return max(1, steps/d.Object.StepCost())
+}
+
+// StepsBeyondLinearizability is like StepsToExplain for what is asked of a history that is not linearizable, such as
+// ordered lag and lost writes. That only explains the answer, unless some read path has a weaker promise.
+func StepsBeyondLinearizability(o *Options) int {
+	isWeaker := func(l verdicts.Level) bool { return l != "" && l != verdicts.Linearizable }
+	if isWeaker(o.Promise) || slices.ContainsFunc(slices.Collect(maps.Values(o.Promises)), isWeaker) {
+		return UnlimitedSteps
+	}
+	return StepsToExplain(o)
 }
 
 // Selects reports whether the reads of a path are to be checked.

@@ -1,9 +1,7 @@
 package convert
 
 import (
-	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
@@ -25,28 +23,9 @@ func (r *reading) checkOrder(h *histories.History) error {
 	return nil
 }
 
-// Interval is an operation with the times of its two events.
-type Interval struct{ Call, Return histories.Event }
-
-// FromIntervals returns the history of operations that only their times order, as porcupine does:
-// operations that touch are concurrent, even if they belong to one client.
-func FromIntervals(all []Interval) (*histories.History, error) {
-	r := new(input).newReading(Options{Unit: time.Nanosecond})
-	r.Intervals = true
-	r.touching = true
-	r.timeline = new(timeline.Timeline)
-	r.timeline.BeginFile("", timeline.BothStamped)
-	for _, op := range all {
-		if err := cmp.Or(r.timeline.AddEvent(&timeline.Item{Event: op.Call}, true), r.timeline.AddEvent(&timeline.Item{Event: op.Return}, true)); err != nil {
-			return nil, err
-		}
-	}
-	return r.buildHistory(r.byTime)
-}
-
 // byTime passes the events of the timeline to r.take, in the order of their times.
 func (r *reading) byTime() error {
-	o := timeline.Ordering{ClockError: r.ClockError, Rounding: r.precision.MaxError(), AreRows: r.Intervals, Touching: r.touching}
+	o := timeline.Ordering{ClockError: r.ClockError, Rounding: r.precision.MaxError(), AreRows: r.Intervals}
 	areTimesLineNumbers := r.FieldOfRole["call"] == flatlog.LineField
 	found, err := r.timeline.InOrder(o, func(it *timeline.Item) error {
 		r.normalizeAbsentValue(it)
@@ -71,7 +50,7 @@ func (r *reading) byTime() error {
 	}
 	switch {
 	case found.Split == 0:
-	case r.converts || r.touching:
+	case r.converts:
 		// A converted file cannot say that two client numbers belong together. So a check of the original files may find more.
 		r.addNote("operations that count as concurrent with their client's previous one, and have a new client number: %d", found.Split)
 	default:

@@ -35,7 +35,6 @@ type reading struct {
 	translation *flatlog.Translation // of a flat log
 	changed     bool                 // package histories alone would read something else
 	indexed     bool                 // the file numbers its events
-	touching    bool                 // see FromIntervals
 	unitKnown   bool                 // of the times
 	fractions   bool                 // the times are read as seconds because they have some
 	untimed     bool                 // nothing shows when operations were invoked

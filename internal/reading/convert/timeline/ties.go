@@ -10,8 +10,7 @@ import (
 const noClient = -1
 
 // breakTie orders events of the same time. Calls come before returns, so that the operations of different
-// clients are concurrent. In between there is room for one client that returns and calls again, unless
-// operations that touch are always concurrent.
+// clients are concurrent. In between there is room for one client that returns and calls again.
 //
 // There is no room for two, because the events of a history are in one order:
 //
@@ -20,11 +19,8 @@ const noClient = -1
 //
 // If both kept their own order, one put would also come before the other client's get, which the times do
 // not show. So each of them overlaps itself instead, and Findings.Sessions has its order.
-func (t *Timeline) breakTie(edges []edge, touching bool) {
-	inOrder := int32(noClient)
-	if !touching {
-		inOrder = t.onlyClientThatCallsAgain(edges)
-	}
+func (t *Timeline) breakTie(edges []edge) {
+	inOrder := t.onlyClientThatCallsAgain(edges)
 	rank := func(e edge) int64 {
 		if e.id < 0 {
 			return -2

@@ -3,11 +3,10 @@ package timeline
 import (
 	"cmp"
 	"math"
-	"math/bits"
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/nearlysorted"
+	"github.com/stalemate-io/stalemate/internal/algorithms/radix"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/hugepages"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -306,39 +305,7 @@ func (t *Timeline) sortedEdges(clockError time.Duration) []edge {
 			all = append(all, edge{time: s.events[1].time + int64(clockError), id: edgeID(2*i + 1)})
 		}
 	}
-	if nearlysorted.Sort(all, func(e edge) int64 { return e.time }) {
-		return all
-	}
-	return sortEdges(all)
-}
-
-// sortEdges is a stable radix sort. Sorting by comparisons would take as long as reading the file.
-func sortEdges(from []edge) []edge {
-	if len(from) == 0 {
-		return nil
-	}
-	first, last := from[0].time, from[0].time
-	for _, e := range from {
-		first, last = min(first, e.time), max(last, e.time)
-	}
-	const width = 11
-	to := make([]edge, len(from))
-	for shift := 0; shift < bits.Len64(uint64(last-first)); shift += width {
-		digit := func(e edge) uint64 { return uint64(e.time-first) >> shift % (1 << width) }
-		var next [1<<width + 1]int
-		for _, e := range from {
-			next[digit(e)+1]++
-		}
-		for d := range 1 << width {
-			next[d+1] += next[d]
-		}
-		for _, e := range from {
-			to[next[digit(e)]] = e
-			next[digit(e)]++
-		}
-		from, to = to, from
-	}
-	return from
+	return radix.Sorted(all, func(e edge) int64 { return e.time })
 }
 
 // A Ordering says how the times of a timeline order its events.
@@ -347,8 +314,6 @@ type Ordering struct {
 	ClockError, Rounding time.Duration
 	// AreRows is set if records are whole operations, which need not be in their client's order.
 	AreRows bool
-	// Touching is set if operations that touch are concurrent, even if they belong to one client.
-	Touching bool
 }
 
 // Findings is what ordering the events has shown.
@@ -380,7 +345,7 @@ func (t *Timeline) InOrder(o Ordering, take func(*Item) error) (found Findings, 
 			to++
 		}
 		if to-from > 1 {
-			t.breakTie(edges[from:to], o.Touching)
+			t.breakTie(edges[from:to])
 		}
 	}
 	found.HasCloseOperations = o.Rounding > 0 && t.hasCallSoonAfterReturn(edges, o.Rounding)
