@@ -1,7 +1,6 @@
 package isolation
 
 import (
-	"cmp"
 	"slices"
 )
 
@@ -23,11 +22,11 @@ func (g *graph) lagOrder(sorted []int32) *LagOrder {
 		return nil
 	}
 	g.hold(16 * int64(len(g.Operations)))
-	points := make([]point, 2*len(g.rest))
-	for p := range points {
-		points[p] = point(p)
+	// Without cycles each point is a part of its own, and the parts are numbered from 1 in a possible order.
+	points := slices.Repeat([]point{noPoint}, len(c.Of)+1)
+	for p := range 2 * len(g.rest) {
+		points[c.Of[p]] = point(p)
 	}
-	slices.SortFunc(points, func(a, b point) int { return cmp.Compare(c.Of[a], c.Of[b]) })
 
 	order := &LagOrder{Snapshots: make([]int32, len(g.Operations))}
 	add := func(i int32, side int8) {
@@ -42,7 +41,9 @@ func (g *graph) lagOrder(sorted []int32) *LagOrder {
 		add(i, commit)
 	}
 	for _, p := range points {
-		add(g.rest[p.node()], p.side())
+		if p != noPoint {
+			add(g.rest[p.node()], p.side())
+		}
 	}
 	return order
 }

@@ -56,8 +56,28 @@ func (r *Result) finish(b *bounds) {
 // errUnsorted reports a bug. Only a replayed order proves strict serializability.
 var errUnsorted = errors.New("internal error: found neither an order of the transactions nor a violation; please report this history")
 
+// A question says which answers a judgement has to find. It leaves the others open.
+type question struct {
+	asksLevel func(verdicts.Level) bool
+	asksLag   bool
+	// needsProofs is set if violations have to be shown by anomalies.
+	needsProofs bool
+}
+
+// everything asks for all answers, with proofs.
+var everything = question{asksLevel: func(verdicts.Level) bool { return true }, asksLag: true, needsProofs: true}
+
+// needsGraph reports whether more is asked than a sort of the transactions decides, which is strict serializability.
+func (q question) needsGraph() bool {
+	asksWeakerLevel := func(l verdicts.Level) bool { return l != verdicts.StrictSerializable && q.asksLevel(l) }
+	return q.asksLag || slices.ContainsFunc(verdicts.IsolationLevels(), asksWeakerLevel)
+}
+
 // result answers every level for a history after join.
-func (h *history) result(r *Result) error {
+func (h *history) result(r *Result) error { return h.answer(everything, r) }
+
+// answer answers a question about a history after join.
+func (h *history) answer(q question, r *Result) error {
 	var sorted []int32
 	if len(h.found.some) == 0 && !h.isPartial() {
 		sorted = h.sort()
@@ -70,17 +90,23 @@ func (h *history) result(r *Result) error {
 			return nil
 		}
 	}
-	j := &judgement{Result: r, graph: &graph{history: h}, circles: make(map[verdicts.Level][]Cycle)}
+	if !q.needsGraph() {
+		return nil
+	}
+	j := &judgement{Result: r, question: q, graph: &graph{history: h}, circles: make(map[verdicts.Level][]Cycle)}
 	h.dropAllowed()
 	j.findings()
 	h.within(func() {
 		j.graph = h.connect(sorted)
 		j.cycles = j.components(every(), nil)
-		if !h.isPartial() {
+		if !h.isPartial() && q.asksLag {
 			r.LagOrder = j.lagOrder(sorted)
 		}
 		j.cutAllowed()
 		j.levels()
+		if !q.asksLag {
+			return
+		}
 		// Ordered lag also needs fresh final reads, so it must stay undecided if the check ends before the stale reads are known.
 		if !h.isPartial() {
 			r.Stale, r.Measured = h.stale(), true
@@ -88,12 +114,16 @@ func (h *history) result(r *Result) error {
 			r.WritersForLosses = r.Writers
 		}
 		j.lag()
-		j.moreCircles()
+		if q.needsProofs {
+			j.moreCircles()
+		}
 	})
 	if r.Levels[verdicts.StrictSerializable] == verdicts.Holds && len(h.leave.Allowed) == 0 {
 		return errUnsorted
 	}
-	j.explain()
+	if q.needsProofs {
+		j.explain()
+	}
 	return nil
 }
 
@@ -116,6 +146,7 @@ func (r *Result) record(l verdicts.Level, a verdicts.Answer) {
 // judgement judges the transactions that could not be sorted.
 type judgement struct {
 	*Result
+	question
 	*graph
 	cycles *components // under the strictest rule; every other cycle lies in one of these
 	// circles are short cycles for the levels that cycles were found to break.
@@ -145,14 +176,14 @@ var first = []verdicts.Level{verdicts.StrongSnapshotIsolation, verdicts.Serializ
 
 func (j *judgement) levels() {
 	for _, l := range slices.Concat(first, verdicts.IsolationLevels()) {
-		if r := ruleOf(l); r != nil && j.Levels[l] == "" {
+		if r := ruleOf(l); r != nil && j.Levels[l] == "" && j.asksLevel(l) {
 			j.record(l, j.level(l, r))
 		}
 	}
 	if j.Levels[verdicts.ReadAtomic] == "" && j.isPartial() {
 		j.record(verdicts.ReadAtomic, j.readAtomicWithoutOrder())
 	}
-	if j.Levels[verdicts.ReadAtomic] == "" {
+	if j.Levels[verdicts.ReadAtomic] == "" && j.asksLevel(verdicts.ReadAtomic) {
 		j.Levels[verdicts.ReadAtomic] = j.readAtomic()
 	}
 	// Reads are by key, so these two cannot be distinguished.
@@ -168,7 +199,7 @@ func (j *judgement) readAtomicWithoutOrder() verdicts.Answer {
 		return answer
 	}
 	if c := j.components(&atomic, j.cycles); len(c.Cycles) > 0 {
-		j.circles[verdicts.ReadAtomic] = j.shortest(&atomic, c)
+		j.addCircles(verdicts.ReadAtomic, &atomic, c)
 		return verdicts.Violated
 	}
 	if !j.registers.compared || j.Levels[verdicts.ReadCommitted] == verdicts.Violated {
@@ -193,7 +224,7 @@ func ruleOf(l verdicts.Level) *rule {
 func (j *judgement) level(l verdicts.Level, r *rule) verdicts.Answer {
 	c := j.components(r, j.cycles)
 	if len(c.Cycles) > 0 {
-		j.circles[l] = j.shortest(r, c)
+		j.addCircles(l, r, c)
 		return verdicts.Violated
 	}
 	if j.isPartial() {
@@ -209,14 +240,25 @@ func (j *judgement) level(l verdicts.Level, r *rule) verdicts.Answer {
 	return verdicts.Holds
 }
 
+// addCircles finds the cycles that prove a violation, if proofs are needed.
+func (j *judgement) addCircles(l verdicts.Level, r *rule, c *components) {
+	if j.needsProofs {
+		j.circles[l] = j.shortest(r, c)
+	}
+}
+
 // lag checks whether the history shows nothing worse than lag.
 func (j *judgement) lag() {
 	if j.beyondLag(); j.Lag == verdicts.Violated {
 		return
 	}
+	if j.LagOrder != nil {
+		j.Lag = verdicts.Holds
+		return
+	}
 	switch c := j.components(&lag, j.cycles); {
 	case len(c.Cycles) > 0:
-		j.circles[ofLag] = j.shortest(&lag, c)
+		j.addCircles(ofLag, &lag, c)
 		j.Lag = verdicts.Violated
 	case j.isPartial():
 		j.Lag = verdicts.Undecided

@@ -87,7 +87,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	if first.registers.versioned {
 		return first.result(r)
 	}
-	tried, err := first.tried()
+	tried, err := first.tried(onlyStrict)
 	if err != nil || tried.Levels[verdicts.StrictSerializable] == verdicts.Holds {
 		*r = *tried
 		return err
@@ -102,7 +102,6 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 		return err
 	}
 	r.Reason = "the order in which some keys were written is not known; record the version of each write, or append to lists instead"
-	r.improve(tried)
 	if clean && r.Levels[verdicts.StrictSerializable] == verdicts.Undecided {
 		order, witness := certain.findSerialOrder()
 		if order != nil {
@@ -112,7 +111,13 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 			r.addNoOrder(certain, witness)
 		}
 	}
+	if err := r.try(of, b, [][]int32{nil}); err != nil {
+		return err
+	}
 	r.boundStaleness(certain)
+	if !r.hasOpenAnswers() {
+		return nil
+	}
 	orders := certain.orders()
 	if err := r.try(of, b, orders); err != nil || r.Lag != verdicts.Undecided || b.leave.Final <= 0 {
 		return err
@@ -121,14 +126,30 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	return r.try(of, b, append(orders, nil))
 }
 
-// try adopts the levels that hold with some orders of the transactions.
+// onlyStrict asks whether the transactions can be sorted.
+var onlyStrict = question{asksLevel: func(l verdicts.Level) bool { return l == verdicts.StrictSerializable }}
+
+// openAnswers asks for the answers that r lacks.
+func (r *Result) openAnswers() question {
+	return question{asksLevel: func(l verdicts.Level) bool { return r.Levels[l] == verdicts.Undecided }, asksLag: r.Lag == verdicts.Undecided}
+}
+
+func (r *Result) hasOpenAnswers() bool {
+	open := r.openAnswers()
+	return open.asksLag || slices.ContainsFunc(verdicts.IsolationLevels(), open.asksLevel)
+}
+
+// try adopts the levels that hold with some orders of the transactions. nil is the order in which the writes were first known.
 func (r *Result) try(of *histories.History, b *bounds, orders [][]int32) error {
 	for _, order := range orders {
+		if !r.hasOpenAnswers() {
+			return nil
+		}
 		h, err := joinRegisters(of, b, false, order)
 		if err != nil {
 			return err
 		}
-		tried, err := h.tried()
+		tried, err := h.tried(r.openAnswers())
 		if err != nil {
 			return err
 		}
@@ -147,7 +168,7 @@ func (r *Result) verify(of *histories.History, b *bounds, order []int32) error {
 	if err != nil {
 		return err
 	}
-	tried, err := h.tried()
+	tried, err := h.tried(onlyStrict)
 	if err == nil && b.reason == "" && tried.Levels[verdicts.StrictSerializable] != verdicts.Holds {
 		err = errReplay
 	}
@@ -160,12 +181,15 @@ func (r *Result) verify(of *histories.History, b *bounds, order []int32) error {
 // tried judges a history as if its keys had been written in the order of their states. If
 // a level holds for this order, it holds; if it is violated, it may still hold with
 // another order.
-func (h *history) tried() (*Result, error) {
+func (h *history) tried(q question) (*Result, error) {
 	r := newResult()
 	if h.registers.unfit {
 		return r, nil
 	}
-	err := h.result(r)
+	if len(h.leave.Allowed) > 0 { // even strict serializability may then hold without a sort
+		q = everything
+	}
+	err := h.answer(q, r)
 	if slices.ContainsFunc(r.Stale, func(s Stale) bool { return h.isFinal(s.Op) }) {
 		r.Lag = verdicts.Undecided
 	}
@@ -420,47 +444,75 @@ func (j *registerJoiner) tell(key int32, n int, p place) {
 // keeps the writes of one transaction together and sorts by when each transaction was
 // first known, or by the order that is being tried.
 func (j *registerJoiner) inOrder(known []int32, last int32) []int {
-	order := make([]int, len(j.writes))
-	when := make(map[int32]int32)    // by transaction
-	version := make(map[int32]int64) // by transaction: of its first write that has one
-	var versioned []int32            // the transactions of these
-	complete := true
-	for n, p := range j.writes {
-		order[n] = n
-		if at, ok := when[p.op]; !ok || known[n] < at {
-			when[p.op] = known[n]
+	order := make([]int, 0, len(j.writes))
+	if !slices.ContainsFunc(j.versions, func(v histories.Version) bool { return number(v) < 0 }) {
+		for n := range j.writes {
+			order = append(order, n)
 		}
-		if j.order != nil {
-			when[p.op] = j.order[p.op]
-		}
-		v := number(j.versions[n])
-		if complete = complete && v >= 0; v >= 0 {
-			if _, ok := version[p.op]; !ok {
-				version[p.op] = v
-				versioned = append(versioned, p.op)
-			}
-		}
-	}
-	if complete {
 		slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(number(j.versions[a]), number(j.versions[b])) })
 		return order
 	}
 	j.registers.versioned = false
-	if last != nobody { // a final read returned what it wrote
-		when[last] = histories.Open
-	}
+	writers := j.keyWriters(known, last)
 	// Transactions with versions swap places among themselves.
-	places := xslices.ConvertAll(versioned, func(op int32) int32 { return when[op] })
-	slices.Sort(places)
-	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(version[a], version[b]) })
-	for i, op := range versioned {
-		when[op] = places[i]
+	var versioned []*keyWriter
+	for n := range writers {
+		if writers[n].hasVersion {
+			versioned = append(versioned, &writers[n])
+		}
 	}
-	slices.SortFunc(order, func(a, b int) int {
-		x, y := j.writes[a], j.writes[b]
-		return cmp.Or(cmp.Compare(when[x.op], when[y.op]), cmp.Compare(version[x.op], version[y.op]), cmp.Compare(x.op, y.op), cmp.Compare(x.step, y.step))
+	places := xslices.ConvertAll(versioned, func(w *keyWriter) int32 { return w.when })
+	slices.Sort(places)
+	slices.SortStableFunc(versioned, func(a, b *keyWriter) int { return cmp.Compare(a.version, b.version) })
+	for n, w := range versioned {
+		w.when = places[n]
+	}
+	slices.SortFunc(writers, func(a, b keyWriter) int {
+		if a.when != b.when {
+			return cmp.Compare(a.when, b.when)
+		}
+		return cmp.Or(cmp.Compare(a.version, b.version), cmp.Compare(a.from, b.from))
 	})
+	for _, w := range writers {
+		for n := w.from; n < w.to; n++ {
+			order = append(order, int(n))
+		}
+	}
 	return order
+}
+
+// keyWriter is a transaction that wrote a key.
+type keyWriter struct {
+	from, to int32 // its part of registerJoiner.writes
+	when     int32 // its place in the order that is being tried
+	// version is that of its first write that has one, or 0.
+	hasVersion bool
+	version    int64
+}
+
+// keyWriters returns the transactions that wrote the current key, in order of invocation. last comes after all others,
+// because a final read returned what it wrote. It may be nobody.
+func (j *registerJoiner) keyWriters(known []int32, last int32) []keyWriter {
+	writers := make([]keyWriter, 0, len(j.writes))
+	for n, p := range j.writes {
+		if n == 0 || p.op != j.writes[n-1].op {
+			writers = append(writers, keyWriter{from: int32(n), when: histories.Open})
+		}
+		w := &writers[len(writers)-1]
+		w.to = int32(n) + 1
+		switch {
+		case p.op == last:
+		case j.order != nil:
+			w.when = j.order[p.op]
+		default:
+			w.when = min(w.when, known[n])
+		}
+		if v := number(j.versions[n]); v >= 0 && !w.hasVersion {
+			w.hasVersion = true
+			w.version = v
+		}
+	}
+	return writers
 }
 
 // followVersions records what versions show about the order of writes, and where they
