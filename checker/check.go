@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
@@ -90,6 +91,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	d := modelOf(h, v, o)
 	finder := loss.NewFinder(h, d, &o, state)
 	orders, replay, refusal := checked.replayKeys(h, finder)
+	staleInReplay := sync.OnceValue(func() []bool { return markStaleReads(h, replay) })
 	orderFacts := v.orderFacts(h.Paths)
 	facts := analyze(h, d, finder.Find(ctx, orderFacts, loss.Checked{Orders: orders, Stale: checked.stale, IsKeyLinearizable: checked.isKeyLinearizable}, log))
 	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
@@ -107,7 +109,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		}
 		lost.AtNextLeader = lossesAtNextLeader(facts.Misses)
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
-		stale := leaders.KnownStaleness{IsStaleInOrder: v.confirmedStaleReads(h, replay), OnlyInOrder: checked.staleOnlyInOrder(replay)}
+		stale := leaders.KnownStaleness{IsStaleInOrder: v.confirmedStaleReads(h, staleInReplay), OnlyInOrder: checked.staleOnlyInOrder(replay)}
 		v.describeHistory(ctx, h, d, &o, state, lost, stale)
 	}
 	v.completeFacts()
@@ -130,7 +132,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 		v.addClaimsOfPaths(checked.claims)
 		v.verifyLosses(asRecorded, certificate, &o)
 		v.verifyOutages(asRecorded, d)
-		v.verifyLeaders(asRecorded, h, d, &o, state, replay)
+		v.verifyLeaders(asRecorded, h, d, &o, state, staleInReplay)
 	}
 
 	// 7. Ask whether the history could have failed, and whether all of it was checked.

@@ -41,8 +41,8 @@ func (v *draft) verifyOutages(h *histories.History, d *catalog.Descriptor) {
 }
 
 // verifyLeaders confirms the conditions on leaders that hold, or would hold with some limit. The verifier gets asRecorded,
-// and the checks cite their evidence from h, which has the same operations. replay may be nil.
-func (v *draft) verifyLeaders(asRecorded, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, replay *verify.Replay) {
+// and the checks cite their evidence from h, which has the same operations.
+func (v *draft) verifyLeaders(asRecorded, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, staleInReplay func() []bool) {
 	if !v.NamesLeaders() || v.Facts.HasInternalError {
 		return
 	}
@@ -52,7 +52,7 @@ func (v *draft) verifyLeaders(asRecorded, h *histories.History, d *catalog.Descr
 	if found.Tested().Answer == Holds {
 		v.verifyTested(h, roles, timeline)
 	}
-	reads := verify.Reads{IsStale: v.confirmedStaleReads(h, replay)}
+	reads := verify.Reads{IsStale: v.confirmedStaleReads(h, staleInReplay)}
 	for _, answer := range timeline.Blamer.UpToDateAnswers() {
 		reads.UpToDate = append(reads.UpToDate, verify.UpToDateAnswer{Read: recorded.IndexOf(h, answer.Read), Write: recorded.IndexOf(h, answer.Write)})
 	}
@@ -114,10 +114,16 @@ func (v *draft) verifyTested(h *histories.History, roles *verify.Leaders, timeli
 }
 
 // confirmedStaleReads marks the stale reads. It returns nil if the verifier has confirmed no order of the operations.
-func (v *draft) confirmedStaleReads(h *histories.History, replay *verify.Replay) []bool {
+// staleInReplay returns the result of markStaleReads.
+func (v *draft) confirmedStaleReads(h *histories.History, staleInReplay func() []bool) []bool {
 	if v.Levels[Linearizable] == Holds {
 		return make([]bool, len(h.Operations))
 	}
+	return staleInReplay()
+}
+
+// markStaleReads marks the reads that are stale in the order of a replay. It returns nil if replay is nil.
+func markStaleReads(h *histories.History, replay *verify.Replay) []bool {
 	if replay == nil {
 		return nil
 	}

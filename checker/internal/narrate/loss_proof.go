@@ -30,9 +30,10 @@ type lossProof struct {
 func (s *storyFinder) findLossProof(write *access) *lossProof {
 	reads := s.readsAround(write)
 	p := &lossProof{}
-	for _, read := range slices.Concat(reads, s.reads) { // the last one counts, so the story prefers the node of the witness
+	for _, read := range slices.Backward(slices.Concat(reads, s.reads)) { // so the story prefers the node of the witness
 		if read.key == write.key && s.isOnPath(read) && write.key.returnsWrite(read, write) {
 			p.earlierRead = read
+			break
 		}
 	}
 	if p.replacement = s.findReplacement(write); p.replacement != nil {

@@ -1,10 +1,8 @@
 package verify
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -146,7 +144,7 @@ func (s *splitHistory) interleave(commits, snapshots []int32) ([]int32, error) {
 		}
 	}
 	snapshotOf := func(read int32) int32 { return snapshots[s.transactionOf[read]] }
-	slices.SortFunc(reads, func(a, b int32) int { return cmp.Or(cmp.Compare(snapshotOf(a), snapshotOf(b)), cmp.Compare(a, b)) })
+	reads = sortedByRank(reads, len(commits)+1, snapshotOf)
 
 	order := make([]int32, 0, len(s.plain.Operations))
 	stateOfKey := make([]int32, len(s.plain.Keys))
@@ -177,7 +175,8 @@ func (s *splitHistory) interleave(commits, snapshots []int32) ([]int32, error) {
 }
 
 // reads returns the plain reads in order of invocation.
-func (s *splitHistory) reads() (reads []int32) {
+func (s *splitHistory) reads() []int32 {
+	reads := make([]int32, 0, len(s.plain.Operations))
 	for i := range int32(len(s.plain.Operations)) {
 		if s.plain.Operations[i].F == histories.Read {
 			reads = append(reads, i)
@@ -188,19 +187,46 @@ func (s *splitHistory) reads() (reads []int32) {
 
 // ordersOfKeys returns the plain operations of each key: each write, followed by the reads of the state that it made.
 func (s *splitHistory) ordersOfKeys() [][]int32 {
-	orders := make([][]int32, len(s.plain.Keys))
-	for i := range int32(len(s.plain.Operations)) {
-		key := s.plain.Operations[i].Key
-		orders[key] = append(orders[key], i)
+	// Each state of each key has one rank for its write, and the next for its reads.
+	firstRank := make([]int32, len(s.stateCounts)+1)
+	for key, count := range s.stateCounts {
+		firstRank[key+1] = firstRank[key] + 2*count
 	}
-	rank := func(i int32) int32 {
-		if s.plain.Operations[i].F == histories.Read {
-			return 2*s.stateOf[i] + 1
+	all := make([]int32, len(s.plain.Operations))
+	ranks := make([]int32, len(all))
+	counts := make([]int, len(s.plain.Keys))
+	for i := range s.plain.Operations {
+		op := &s.plain.Operations[i]
+		all[i] = int32(i)
+		ranks[i] = firstRank[op.Key] + 2*s.stateOf[i]
+		if op.F == histories.Read {
+			ranks[i]++
 		}
-		return 2 * s.stateOf[i]
+		counts[op.Key]++
 	}
-	for _, order := range orders {
-		slices.SortFunc(order, func(a, b int32) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b)) })
+	all = sortedByRank(all, int(firstRank[len(s.stateCounts)]), func(i int32) int32 { return ranks[i] })
+	orders := make([][]int32, len(counts))
+	for key, count := range counts {
+		orders[key] = all[:count:count]
+		all = all[count:]
 	}
 	return orders
+}
+
+// sortedByRank is a stable counting sort of operations whose ranks are below a limit.
+func sortedByRank(ops []int32, limit int, rankOf func(int32) int32) []int32 {
+	next := make([]int32, limit+1) // the place for the next operation of each rank
+	for _, i := range ops {
+		next[rankOf(i)+1]++
+	}
+	for rank := range limit {
+		next[rank+1] += next[rank]
+	}
+	sorted := make([]int32, len(ops))
+	for _, i := range ops {
+		place := &next[rankOf(i)]
+		sorted[*place] = i
+		*place++
+	}
+	return sorted
 }

@@ -18,6 +18,8 @@ type splitHistory struct {
 	transactionOf, stateOf []int32
 	// firstOf has the first plain operation of each transaction, followed by the number of plain operations.
 	firstOf []int32
+	// stateCounts has the number of states of each key.
+	stateCounts []int32
 	// missesOwnWrite is a transaction that wrote a key, and then read something else. It may be nil.
 	missesOwnWrite *histories.Operation
 }
@@ -52,6 +54,12 @@ func (t Transactions) split(h *histories.History, writers [][]int32) (*splitHist
 		plain.Keys = append(plain.Keys, h.Data.Unpack(key))
 	}
 	s := splitter{splitHistory: splitHistory{plain: &plain}, states: states, own: make([]ownSteps, len(plain.Keys))}
+	s.firstOf = make([]int32, 0, len(h.Operations)+1)
+	s.transactionOf = make([]int32, 0, h.Data.StepCount())
+	s.stateOf = make([]int32, 0, h.Data.StepCount())
+	for _, ofKey := range states.ofKey {
+		s.stateCounts = append(s.stateCounts, int32(len(ofKey)))
+	}
 	for i := range int32(len(h.Operations)) {
 		s.firstOf = append(s.firstOf, int32(len(plain.Operations)))
 		if !states.isCommitted[i] {
@@ -62,7 +70,8 @@ func (t Transactions) split(h *histories.History, writers [][]int32) (*splitHist
 		}
 	}
 	s.firstOf = append(s.firstOf, int32(len(plain.Operations)))
-	return &s.splitHistory, states.errIfVersionsGoBack()
+	split := s.splitHistory // a copy, which does not keep the states alive
+	return &split, states.errIfVersionsGoBack()
 }
 
 func (s *splitter) addTransaction(h *histories.History, i int32) (err error) {

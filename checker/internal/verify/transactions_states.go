@@ -18,8 +18,8 @@ type keyStates struct {
 	ofKey       [][]keyState
 	// madeBy has the state that each step made, or 0.
 	madeBy []int32
-	// ofValue finds the state of a register by its value.
-	ofValue map[valueOfKey]int32
+	// ofValue finds the state of each register by its value.
+	ofValue []map[histories.Datum]int32
 	// endsOfList caches the results of matchList.
 	endsOfList map[uint32][]uint32
 }
@@ -34,24 +34,27 @@ type keyState struct {
 	step   uint32
 }
 
-type valueOfKey struct {
-	key   int32
-	value histories.Datum
-}
-
 func (t Transactions) newKeyStates(h *histories.History, writers [][]int32) (*keyStates, error) {
 	k := &keyStates{
 		Transactions: t, h: h, isCommitted: make([]bool, len(h.Operations)), ofKey: make([][]keyState, len(h.Data.StepKeys())),
-		madeBy: make([]int32, h.Data.StepCount()), ofValue: map[valueOfKey]int32{}, endsOfList: map[uint32][]uint32{},
+		madeBy: make([]int32, h.Data.StepCount()), endsOfList: map[uint32][]uint32{},
 	}
+	k.ofValue = make([]map[histories.Datum]int32, len(k.ofKey))
 	for _, i := range slices.Concat(writers...) {
 		if err := errIfNotCommitted(h, i); err != nil {
 			return nil, err
 		}
 		k.isCommitted[i] = true
 	}
-	for key := range k.ofKey {
-		k.ofKey[key] = []keyState{{value: t.Initial[int32(key)], version: histories.UnknownVersion, writer: none}}
+	writes := make([]int, len(k.ofKey))
+	for step := range uint32(h.Data.StepCount()) {
+		if key, changes := h.Data.StepKey(step); changes {
+			writes[key]++
+		}
+	}
+	for key, count := range writes {
+		initial := keyState{value: t.Initial[int32(key)], version: histories.UnknownVersion, writer: none}
+		k.ofKey[key] = append(make([]keyState, 0, 1+count), initial)
 	}
 	for i := range int32(len(h.Operations)) {
 		k.isCommitted[i] = k.isCommitted[i] || h.Operations[i].Outcome == histories.Happened
@@ -129,15 +132,21 @@ func (k *keyStates) sortStates(key int32, order, places []int32) error {
 	}
 	written := k.ofKey[key][1:]
 	slices.SortFunc(written, func(a, b keyState) int {
-		return cmp.Or(cmp.Compare(places[a.writer], places[b.writer]), cmp.Compare(a.step, b.step))
+		if a.writer == b.writer {
+			return cmp.Compare(a.step, b.step)
+		}
+		return cmp.Compare(places[a.writer], places[b.writer])
 	})
+	if !k.AreLists {
+		k.ofValue[key] = make(map[histories.Datum]int32, len(written))
+	}
 	for n, state := range written {
 		if places[state.writer] == 0 {
 			return refuseTransaction(&k.h.Operations[state.writer], ErrWriterMisplaced)
 		}
 		k.madeBy[state.step] = int32(n) + 1
 		if !k.AreLists {
-			k.ofValue[valueOfKey{key, state.value}] = int32(n) + 1
+			k.ofValue[key][state.value] = int32(n) + 1
 		}
 	}
 	for _, i := range order {
@@ -152,7 +161,7 @@ func (k *keyStates) readBy(n uint32) (int32, error) {
 	if k.AreLists {
 		return k.stateOfList(step)
 	}
-	state := k.ofValue[valueOfKey{step.Key, step.Value}]
+	state := k.ofValue[step.Key][step.Value]
 	if k.ofKey[step.Key][state].value != step.Value {
 		return none, ErrNoSuchState
 	}
