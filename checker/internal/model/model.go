@@ -22,6 +22,9 @@ type Model struct {
 	// object is for certificates, and shares no code with machine and rule.
 	object func(h *histories.History, initial histories.Datum) (object, error)
 
+	// isWellFormed reports whether Own would accept an operation, if that can be told without unpacking it. It may be nil.
+	isWellFormed func(h *histories.History, op *histories.Operation) bool
+
 	// Register is set if a read returns one written value, so that there is an order of writes.
 	Register bool
 	// CountsVersions is set if each change of such a register raises its version by exactly one.

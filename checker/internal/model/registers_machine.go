@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -29,17 +30,19 @@ type registersMachine struct {
 // cellBytes is the size of a cell, which holds a uint32.
 const cellBytes = 4
 
-// cellStep is a read or a write of a cell. As the key of a map, a read also stands for "this value in this cell".
-type cellStep struct {
-	write bool
-	at    int // the offset of the cell in a state
+// cellValue is a value in a cell.
+type cellValue struct {
+	at    uint32 // the offset of the cell in a state
 	value uint32
 }
 
-func (s cellStep) isWrite() bool { return s.write }
+// cellStep is a read or a write of a cell.
+type cellStep struct {
+	cellValue
+	write bool
+}
 
-// asRead returns the step that reads the same value from the same cell.
-func (s cellStep) asRead() cellStep { return cellStep{at: s.at, value: s.value} }
+func (s cellStep) isWrite() bool { return s.write }
 
 // Two numbers stand for more than one value.
 const (
@@ -68,14 +71,18 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 		return nil, err
 	}
 	m := &registersMachine{keys: valueNumbering[histories.Value]{}, values: valueNumbering[histories.Value]{histories.Nil: 0}}
-	txns := valueNumbering[Op]{}
+	txns := make(valueNumbering[string], len(calls))
+	var steps []txnStep
+	var name []byte
 	for i := range calls {
 		c := &calls[i]
-		op := newOp(h, &h.Operations[c.Op], c.Known)
-		c.Arg = uint64(txns.numberOf(op))
+		steps = knownSteps(h, &h.Operations[c.Op], c.Known, steps)
+		txn := m.numberSteps(steps)
+		name = appendNameOfSteps(name[:0], txn)
+		c.Arg = uint64(txns.numberOf(string(name)))
 		c.Res = 0
 		if isNew := c.Arg == uint64(len(m.txns)); isNew {
-			m.txns = append(m.txns, m.numberSteps(op))
+			m.txns = append(m.txns, txn)
 		}
 		if c.Known && !slices.ContainsFunc(m.txns[c.Arg], cellStep.isWrite) {
 			c.Action = ActRead
@@ -99,32 +106,39 @@ func (m *registersMachine) addFirstState(first histories.Value) {
 	m.numberOfNext()
 }
 
-// numberSteps translates the steps of a transaction into cellSteps, and numbers their keys and values. If the transaction
-// has no result, its reads are left out, since it is unknown what they returned.
-func (m *registersMachine) numberSteps(op Op) (txn []cellStep) {
-	steps, _ := txnSteps(op)
-	for _, s := range steps {
-		if s.write || !op.Output.IsNil() {
-			txn = append(txn, cellStep{write: s.write, at: cellBytes * int(m.keys.numberOf(s.key)), value: m.values.numberOf(s.value)})
+// numberSteps translates the steps of a transaction into cellSteps, and numbers their keys and values.
+func (m *registersMachine) numberSteps(steps []txnStep) []cellStep {
+	return xslices.ConvertAll(steps, func(s txnStep) cellStep {
+		return cellStep{cellValue{cellBytes * m.keys.numberOf(s.key), m.values.numberOf(s.value)}, s.write}
+	})
+}
+
+// appendNameOfSteps appends a text that only equal transactions share.
+func appendNameOfSteps(name []byte, txn []cellStep) []byte {
+	for _, s := range txn {
+		at := uint64(s.at) // a multiple of cellBytes, so its lowest bit is free
+		if s.write {
+			at++
 		}
+		name = binary.AppendUvarint(binary.AppendUvarint(name, at), uint64(s.value))
 	}
-	return txn
+	return name
 }
 
 // mergeUnread gives one number to all written values that nobody reads. States that differ only in such values are
 // then one state, which a search visits once.
 func (m *registersMachine) mergeUnread() {
-	read := map[cellStep]bool{}
+	read := make(map[cellValue]bool, len(m.txns))
 	for _, txn := range m.txns {
 		for _, s := range txn {
 			if !s.write {
-				read[s] = true
+				read[s.cellValue] = true
 			}
 		}
 	}
 	for _, txn := range m.txns {
 		for n, s := range txn {
-			if s.write && !read[s.asRead()] {
+			if s.write && !read[s.cellValue] {
 				txn[n].value = unreadValue
 			}
 		}
@@ -159,7 +173,7 @@ func (m *registersMachine) Describe(state uint64) string {
 	var pairs []histories.Pair
 	for key, cell := range m.keys {
 		for value, n := range m.values {
-			if !value.IsNil() && m.valueAt(state, cellBytes*int(cell)).value == n {
+			if !value.IsNil() && m.valueAt(state, cellBytes*cell).value == n {
 				pairs = append(pairs, histories.Pair{Key: key, Value: value})
 			}
 		}
@@ -167,7 +181,7 @@ func (m *registersMachine) Describe(state uint64) string {
 	return histories.Map(pairs...).String()
 }
 
-// valueAt returns the content of the cell at an offset in a state, in the form of a read of that value from that cell.
-func (m *registersMachine) valueAt(state uint64, at int) cellStep {
-	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+cellBytes]))}
+// valueAt returns the content of the cell at an offset in a state.
+func (m *registersMachine) valueAt(state uint64, at uint32) cellValue {
+	return cellValue{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+cellBytes]))}
 }

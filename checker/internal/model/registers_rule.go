@@ -16,8 +16,8 @@ func ruleRegisters(o *keyHistory) (Ruling, error) {
 	if err != nil {
 		return Ruling{}, err
 	}
-	written := newSources[cellStep](calls, len(m.next)/cellBytes)
-	for at := 0; at < len(m.next); at += cellBytes {
+	written := newSources[cellValue](calls, len(m.next)/cellBytes)
+	for at := uint32(0); int(at) < len(m.next); at += cellBytes {
 		written.last[m.valueAt(0, at)] = noCall
 	}
 	var stale Ruling
@@ -26,17 +26,17 @@ func ruleRegisters(o *keyHistory) (Ruling, error) {
 		for ; int(begun) < len(calls) && calls[begun].Invoked < calls[i].Completed; begun++ {
 			for _, s := range m.txns[calls[begun].Arg] {
 				if s.write {
-					written.noteInvoked(begun, cellStep{at: s.at, value: s.value})
+					written.noteInvoked(begun, s.cellValue)
 				}
 			}
 		}
 		for _, s := range m.txns[calls[i].Arg] {
-			register := s.at / cellBytes
+			register := int(s.at / cellBytes)
 			if s.write {
 				written.noteCompleted(i, register)
 				continue
 			}
-			source, some := written.last[s]
+			source, some := written.last[s.cellValue]
 			if !some {
 				r := o.violationOf(violationUnwritten, o.calls[i])
 				r.Invented = true

@@ -12,16 +12,16 @@ import (
 // seenBy returns a function that reports whether a call writes a value that one of the successful calls read from the
 // same key. A transaction of unknown outcome that writes no such value can be left out (see Program.Observable).
 func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
-	read := map[cellStep]bool{}
+	read := map[cellValue]bool{}
 	for i := range calls {
 		for _, s := range m.txns[calls[i].Arg] {
 			if !s.write && calls[i].Known {
-				read[s] = true
+				read[s.cellValue] = true
 			}
 		}
 	}
 	return func(c *Call) bool {
-		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return s.write && read[s.asRead()] })
+		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return s.write && read[s.cellValue] })
 	}
 }
 
@@ -69,25 +69,25 @@ func (p *Program) OverwrittenReaders() func(state uint64, c *Call, calls []int32
 
 // readersOfUniqueValues returns, for each value that can get into a cell in at most one way, the indexes of the calls
 // that read it there. A transaction that reads its own write does not count, nor does one of unknown outcome.
-func (m *registersMachine) readersOfUniqueValues(calls []Call) map[cellStep][]int32 {
-	readers := map[cellStep][]int32{}
-	sources := map[cellStep]int{} // how many writes can put a value into a cell, where the first state counts as one
-	for at := 0; at < len(m.next); at += cellBytes {
+func (m *registersMachine) readersOfUniqueValues(calls []Call) map[cellValue][]int32 {
+	readers := map[cellValue][]int32{}
+	sources := map[cellValue]int{} // how many writes can put a value into a cell, where the first state counts as one
+	for at := uint32(0); int(at) < len(m.next); at += cellBytes {
 		sources[m.valueAt(0, at)]++
 	}
 	for i, c := range calls {
 		txn := m.txns[c.Arg]
 		for n, s := range txn {
 			if s.write {
-				sources[s.asRead()]++
+				sources[s.cellValue]++
 				continue
 			}
 			readsOwnWrite := slices.ContainsFunc(txn[:n], func(own cellStep) bool { return own.write && own.at == s.at })
 			if c.Known && !readsOwnWrite {
-				readers[s] = append(readers[s], int32(i))
+				readers[s.cellValue] = append(readers[s.cellValue], int32(i))
 			}
 		}
 	}
-	maps.DeleteFunc(readers, func(s cellStep, _ []int32) bool { return sources[s] > 1 })
+	maps.DeleteFunc(readers, func(s cellValue, _ []int32) bool { return sources[s] > 1 })
 	return readers
 }

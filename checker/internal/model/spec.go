@@ -45,6 +45,9 @@ func (s *Spec) Start(key int32) histories.Datum {
 // Refuse returns an error for an operation whose value has the wrong type.
 func (s *Spec) Refuse(h *histories.History, i int32, act Action) error {
 	op := &h.Operations[i]
+	if s.Model.isWellFormed != nil && s.Model.isWellFormed(h, op) {
+		return nil
+	}
 	if s.Model.Own != nil {
 		return s.Model.Own.validateOp(h, op)
 	}
