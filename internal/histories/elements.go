@@ -1,5 +1,7 @@
 package histories
 
+import "strings"
+
 // Elements returns the elements of a list, in order, or of a set, in their canonical
 // order; ok is false for any other kind.
 func (v Value) Elements() (elements []Value, ok bool) {
@@ -47,6 +49,11 @@ func (v Value) EachElement(visit func(Value)) (ok bool) {
 			pos = at + 1
 			continue
 		}
+		if text, isPlain := leadingPlainString(v.text[pos:end]); isPlain {
+			visit(Value{kind: StringKind, text: text})
+			pos += len(text) + len(`"" `)
+			continue
+		}
 		if p == nil {
 			p = &ednParser{buf: []byte(v.text), final: true}
 		}
@@ -59,4 +66,14 @@ func (v Value) EachElement(visit func(Value)) (ok bool) {
 		pos = p.pos + 1
 	}
 	return true
+}
+
+// leadingPlainString returns the content of the string with which some EDN begins, if it has no escapes.
+func leadingPlainString(edn string) (text string, isPlain bool) {
+	rest, isString := strings.CutPrefix(edn, `"`)
+	if !isString {
+		return "", false
+	}
+	text, _, isClosed := strings.Cut(rest, `"`)
+	return text, isClosed && !strings.Contains(text, `\`)
 }

@@ -24,7 +24,7 @@ import (
 // somebody wrote a lookalike. If both 7 and "7" were written, a read of either has an explanation,
 // and the result is "". positions has the invocations of the operations in the proofs.
 func ChangedType(h *histories.History, o *prepare.Options, positions map[int32]bool) string {
-	reads := readsInProofs(h, positions)
+	reads := unwrittenReads(h, operationsInProofs(h, positions))
 	if len(reads) == 0 {
 		return ""
 	}
@@ -46,6 +46,14 @@ type valueUse struct {
 	isElement bool
 }
 
+// valuePlace is where a value was used.
+type valuePlace struct {
+	key, stepKey histories.Value
+	isElement    bool
+}
+
+func (u valueUse) place() valuePlace { return valuePlace{u.key, u.stepKey, u.isElement} }
+
 func (u valueUse) withoutType() valueUse {
 	u.value = words.WithoutType(u.value)
 	return u
@@ -61,25 +69,67 @@ type provingRead struct {
 	lookalikeIsInitial bool
 }
 
-// readsInProofs returns the values that the operations invoked at some positions read. Each value appears once,
-// with the first operation that read it. Reads of nil are left out. Every key is nil before its first
-// write, so such a read is no sign that a written "null" came back as nil.
-func readsInProofs(h *histories.History, positions map[int32]bool) (reads []*provingRead) {
-	seen := map[valueUse]bool{}
+// operationsInProofs returns the operations that were invoked at some positions and happened, in order.
+func operationsInProofs(h *histories.History, positions map[int32]bool) (ops []*histories.Operation) {
 	for _, position := range slices.Sorted(maps.Keys(positions)) {
 		i, found := slices.BinarySearchFunc(h.Operations, position, func(op histories.Operation, at int32) int { return int(op.Invoked - at) })
-		if !found || h.Operations[i].Outcome != histories.Happened {
-			continue
+		if found && h.Operations[i].Outcome == histories.Happened {
+			ops = append(ops, &h.Operations[i])
 		}
-		op := &h.Operations[i]
+	}
+	return ops
+}
+
+// unwrittenReads returns the values that some operations read, and that nobody wrote. Each value appears once,
+// with the first operation that read it. Reads of nil are left out. Every key is nil before its first
+// write, so such a read is no sign that a written "null" came back as nil.
+func unwrittenReads(h *histories.History, ops []*histories.Operation) (reads []*provingRead) {
+	// A read of a large set has many elements, so these are held in their compact form.
+	wasWritten := map[valuePlace]map[histories.Datum]bool{}
+	for _, op := range ops {
 		visitReads(h, op, func(use valueUse) {
-			if !seen[use] && !use.value.IsNil() {
+			values := wasWritten[use.place()]
+			if values == nil {
+				values = map[histories.Datum]bool{}
+				wasWritten[use.place()] = values
+			}
+			if datum, isKnown := h.Data.Find(use.value); isKnown {
+				values[datum] = false
+			}
+		})
+	}
+	visitWritesToKeys(h, ops, func(_ *histories.Operation, use valueUse) {
+		values := wasWritten[use.place()]
+		datum, isKnown := h.Data.Find(use.value)
+		if _, wasRead := values[datum]; isKnown && wasRead {
+			values[datum] = true
+		}
+	})
+	seen := map[valueUse]bool{}
+	for _, op := range ops {
+		visitReads(h, op, func(use valueUse) {
+			datum, isKnown := h.Data.Find(use.value)
+			isExplained := use.value.IsNil() || (isKnown && wasWritten[use.place()][datum])
+			if !isExplained && !seen[use] {
 				seen[use] = true
 				reads = append(reads, &provingRead{valueUse: use, op: op})
 			}
 		})
 	}
 	return reads
+}
+
+// visitWritesToKeys visits every value that was written to the key of one of the operations.
+func visitWritesToKeys(h *histories.History, ops []*histories.Operation, visit func(write *histories.Operation, use valueUse)) {
+	isWanted := make([]bool, len(h.Keys))
+	for _, op := range ops {
+		isWanted[op.Key] = true
+	}
+	for i := range h.Operations {
+		if write := &h.Operations[i]; isWanted[write.Key] {
+			visitWrites(h, write, func(use valueUse) { visit(write, use) })
+		}
+	}
 }
 
 // visitWithElements visits a value as a whole, and each of its elements if it is a list or a set.
@@ -148,32 +198,24 @@ func visitSteps(h *histories.History, op *histories.Operation, visit func(histor
 }
 
 // matchWrites compares each read with all writes to its key and with the initial value. It sets
-// wasWritten if one of them has exactly the value that was read. It sets lookalike if one differs
+// wasWritten if the initial value is what was read. It sets lookalike if one differs
 // only in type, and the read could have returned it: the write did not fail, and began before the
 // read ended.
 func matchWrites(h *histories.History, o *prepare.Options, reads []*provingRead) {
 	byValue := map[valueUse][]*provingRead{}
-	isKeyRead := make([]bool, len(h.Keys))
+	var ops []*histories.Operation
 	for _, read := range reads {
 		untyped := read.withoutType()
 		byValue[untyped] = append(byValue[untyped], read)
-		isKeyRead[read.op.Key] = true
+		ops = append(ops, read.op)
 	}
-	for i := range h.Operations {
-		write := &h.Operations[i]
-		if !isKeyRead[write.Key] {
-			continue
-		}
-		visitWrites(h, write, func(use valueUse) {
-			for _, read := range byValue[use.withoutType()] {
-				if use.value == read.value {
-					read.wasWritten = true
-				} else if write.Outcome != histories.Failed && write.Invoked < read.op.Completed {
-					read.lookalike = new(use.value)
-				}
+	visitWritesToKeys(h, ops, func(write *histories.Operation, use valueUse) {
+		for _, read := range byValue[use.withoutType()] {
+			if write.Outcome != histories.Failed && write.Invoked < read.op.Completed {
+				read.lookalike = new(use.value)
 			}
-		})
-	}
+		}
+	})
 	for _, read := range reads {
 		// Compare the read with the initial value too. An element without a lookalike is skipped:
 		// matchInitialValue finds no lookalikes for elements, so no hint could result.

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -210,31 +211,34 @@ func (c *plainCounter) execute(op *histories.Operation) error {
 // an element that a read lists twice is not counted twice.
 type plainSet struct {
 	data  *histories.Data
-	seen  map[histories.Value]int
+	seen  map[histories.Datum]int
 	reads int
 }
 
 func (s *plainSet) execute(op *histories.Operation) error {
 	if op.F == histories.Add {
-		s.seen[s.data.Unpack(op.Argument)] = s.reads
+		s.seen[op.Argument] = s.reads
 		return nil
 	}
 	value := s.data.Unpack(op.Result)
-	elements, ok := value.Elements()
-	if !ok && !value.IsNil() {
-		return fmt.Errorf("returned %v, which is no list or set of elements", value)
-	}
 	s.reads++
 	different := 0
-	for _, e := range elements {
-		last, ok := s.seen[e]
-		if !ok {
-			return fmt.Errorf("returned %v, which was not in the set", e)
-		}
-		if last != s.reads {
-			s.seen[e] = s.reads
+	var err error
+	isCollection := value.EachElement(func(e histories.Value) {
+		datum, isKnown := s.data.Find(e)
+		last, isThere := s.seen[datum]
+		if !isKnown || !isThere {
+			err = cmp.Or(err, fmt.Errorf("returned %v, which was not in the set", e))
+		} else if last != s.reads {
+			s.seen[datum] = s.reads
 			different++
 		}
+	})
+	if !isCollection && !value.IsNil() {
+		return fmt.Errorf("returned %v, which is no list or set of elements", value)
+	}
+	if err != nil {
+		return err
 	}
 	if different != len(s.seen) {
 		return mismatchError(fmt.Sprint(len(s.seen), " elements"), fmt.Sprint(different, " of them"))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -104,7 +105,7 @@ func (m *plainMutex) inspect() State { return State{Text: Mutex.describe(histori
 func (c *plainCounter) inspect() State { return stateOf(histories.Int(c.sum)) }
 
 func (s *plainSet) inspect() State {
-	return stateOf(histories.Set(slices.Collect(maps.Keys(s.seen))...))
+	return stateOf(histories.Set(xslices.ConvertAll(slices.Collect(maps.Keys(s.seen)), s.data.Unpack)...))
 }
 
 func (q *plainQueue) inspect() State {

@@ -28,9 +28,9 @@ var Set = &Model{
 	},
 	object: func(h *histories.History, initial histories.Datum) (object, error) {
 		first, err := initialElements(h, initial, "set")
-		set := &plainSet{data: &h.Data, seen: map[histories.Value]int{}}
+		set := &plainSet{data: new(h.Data.Fork()), seen: map[histories.Datum]int{}}
 		for _, e := range first {
-			set.seen[e] = 0
+			set.seen[set.data.Pack(e)] = 0
 		}
 		return set, err
 	},

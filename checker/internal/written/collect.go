@@ -22,14 +22,23 @@ const (
 	forWrites = false
 )
 
-// allocateLists returns an empty list for each slot. Its capacity is the number of plain reads of the
-// key if ofReads is set, and otherwise the number of its other plain operations, so that most lists
+// allocateLists returns an empty list for each slot. Its capacity is the number of reads of the
+// key if ofReads is set, and otherwise the number of its other accesses, so that most lists
 // never grow.
 func (x *Index) allocateLists(ofReads bool) [][]Entry {
-	counts := make([]int, len(x.h.Keys))
+	counts := make([]int, x.slotCount())
 	for i := range x.h.Operations {
-		if op := &x.h.Operations[i]; (op.F == histories.Read) == ofReads && !op.F.HasSteps() {
+		op := &x.h.Operations[i]
+		if (op.F == histories.Read) == ofReads && !op.F.HasSteps() {
 			counts[op.Key]++
+		}
+		if op.F != histories.Txn {
+			continue
+		}
+		for step, end := recorded.StepsOf(x.h, op); step < end; step++ {
+			if key, changes := x.h.Data.StepKey(step); changes != ofReads {
+				counts[x.slotOf(keyOfStep(key))]++
+			}
 		}
 	}
 	all := make([][]Entry, x.slotCount())
@@ -134,23 +143,36 @@ func (x *Index) entryOfRead(op *histories.Operation, a Access) (_ Entry, ok bool
 	case a.Length == 0:
 		return Entry{op, model.NilDatum}, true
 	}
-	last, ok := x.lastElements()[a.Prefix]
-	return Entry{op, last}, ok
+	elements := x.listElements()[a.List]
+	n, ok := slices.BinarySearch(elements.lengths, a.Length)
+	if !ok {
+		return Entry{}, false
+	}
+	return Entry{op, elements.values[n]}, true
 }
 
-// collectLastElements returns the last element of each prefix of each list that a transaction read,
-// where that element is known. To save memory, a history stores each read of a list as a Prefix of
-// a longer list that many reads share.
-func (x *Index) collectLastElements() map[histories.Prefix]histories.Datum {
-	last := map[histories.Prefix]histories.Datum{}
+// listElements has the known elements of a stored list, each with the length of the prefix that it ends.
+type listElements struct {
+	values  []histories.Datum
+	lengths []uint32
+}
+
+// collectListElements returns the elements of each list that a transaction read, by the number of the list. To save
+// memory, a history stores each read of a list as a Prefix of a longer list that many reads share.
+func (x *Index) collectListElements() map[uint32]listElements {
+	all := map[uint32]listElements{}
+	var found listElements
 	for key := range x.h.Data.StepKeys() {
 		for _, list := range x.h.Data.StepLists(int32(key)) {
+			found = listElements{found.values[:0], found.lengths[:0]}
 			x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
 				if known {
-					last[histories.Prefix{List: list, Length: length}] = element
+					found.values = append(found.values, element)
+					found.lengths = append(found.lengths, length)
 				}
 			})
+			all[list] = listElements{slices.Clone(found.values), slices.Clone(found.lengths)}
 		}
 	}
-	return last
+	return all
 }

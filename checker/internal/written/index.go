@@ -40,9 +40,9 @@ type Index struct {
 	// These have a list for each key, at the index slotOf(key). earlyReads has only the reads that
 	// returned a value before the first write of that value was acknowledged.
 	writes, reads, earlyReads func() [][]Entry
-	// These two are for transactions that read lists. They give the last element of each list that
+	// These two are for transactions that read lists. They give the elements of each list that
 	// was read, and the appends that each list lacks.
-	lastElements func() map[histories.Prefix]histories.Datum
+	listElements func() map[uint32]listElements
 	listGaps     func() map[uint32]listGaps
 	// objects has the object of each key, at the index slotOf(key).
 	objects func() []lazyObject
@@ -76,7 +76,7 @@ type lazyObject struct {
 func NewIndex(h *histories.History, roles *recorded.Roles, kind Kind, spec model.Spec) *Index {
 	x := &Index{h: h, kind: kind, spec: spec}
 	x.writes = sync.OnceValue(func() [][]Entry { return x.collectWrites(roles) })
-	x.lastElements = sync.OnceValue(x.collectLastElements)
+	x.listElements = sync.OnceValue(x.collectListElements)
 	return x.withReads(func(*histories.Operation) bool { return true })
 }
 

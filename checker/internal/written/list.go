@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -84,16 +85,16 @@ func (r *Register) provenWritesInOrder() (proven []Entry) {
 
 // findGaps returns the listGaps of one stored list. appends is the result of provenWritesInOrder.
 func (x *Index) findGaps(list uint32, appends []Entry) (gaps listGaps) {
-	// lengthWith has the length of the shortest prefix that contains each element, or 0.
-	lengthWith := map[histories.Datum]uint32{}
-	x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
-		if known && lengthWith[element] == 0 {
-			lengthWith[element] = length
-		}
-	})
+	elements := x.listElements()[list]
+	placeOf, _ := model.FirstPlaces(elements.values)
+	gaps = make(listGaps, 0, min(len(appends), len(elements.values)+1))
 	needed := uint32(0)
 	for _, proven := range appends {
-		needed = max(needed, cmp.Or(lengthWith[proven.Datum], notInList))
+		if place := placeOf(proven.Datum); place >= 0 {
+			needed = max(needed, elements.lengths[place])
+		} else {
+			needed = notInList
+		}
 		gaps = append(gaps, appendInList{proven.Operation, needed})
 		if needed == notInList {
 			break

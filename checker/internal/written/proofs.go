@@ -46,7 +46,7 @@ func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 func (x *Index) Sources(key Key, read Entry, limit int) (writes []Entry) {
 	switch object := x.objectOf(key).(type) {
 	case *set:
-		if e := object.elements[x.h.Data.Unpack(read.Datum)]; e != nil {
+		if e := object.elementOf(read.Datum); e != nil {
 			return e.adds[:min(limit, CountInvokedBefore(e.adds, read.Completed))]
 		}
 	case *Register:
@@ -88,7 +88,7 @@ func (x *Index) FirstAttempt(key Key, value histories.Datum) *histories.Operatio
 // nothing showed the element, or if another addition of the same element had begun by then, since
 // either of the two might then have taken effect.
 func (s *set) firstProofOf(add Entry) *histories.Operation {
-	e := s.elements[s.h.Data.Unpack(add.Datum)]
+	e := s.elementOf(add.Datum)
 	if e == nil || e.shownBy == nil {
 		return nil
 	}

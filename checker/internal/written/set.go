@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -15,8 +17,10 @@ import (
 // The type implements the interface object for an Index. An Entry is an operation together with the
 // value (Datum) that it added or read.
 type set struct {
-	h        *histories.History
-	elements map[histories.Value]*element
+	h *histories.History
+	// elements has each element at the place of its first addition, which placeOf finds.
+	elements []element
+	placeOf  func(histories.Datum) int32
 	// shown has the elements in the order in which they were first acknowledged or read.
 	shown []*element
 }
@@ -32,19 +36,23 @@ type element struct {
 }
 
 func newSet(h *histories.History, adds, reads []Entry) *set {
-	s := &set{h: h, elements: map[histories.Value]*element{}}
-	for _, add := range adds {
-		value := h.Data.Unpack(add.Datum)
-		e := cmp.Or(s.elements[value], &element{})
-		e.adds = append(e.adds, add)
+	s := &set{h: h, elements: make([]element, len(adds))}
+	s.placeOf, _ = model.FirstPlaces(xslices.ConvertAll(adds, func(add Entry) histories.Datum { return add.Datum }))
+	for n, add := range adds {
+		e := s.elementOf(add.Datum)
+		if e.adds == nil {
+			e.adds = adds[n : n+1 : n+1]
+		} else {
+			e.adds = append(e.adds, add)
+		}
 		e.shownBy = FirstToComplete(e.shownBy, add.acknowledgement())
-		s.elements[value] = e
 	}
 	for _, read := range reads {
 		s.eachElement(read, func(e *element) { e.shownBy = FirstToComplete(e.shownBy, read.Operation) })
 	}
-	for _, e := range s.elements {
-		if e.shownBy != nil {
+	s.shown = make([]*element, 0, len(adds))
+	for n := range s.elements {
+		if e := &s.elements[n]; e.shownBy != nil {
 			s.shown = append(s.shown, e)
 		}
 	}
@@ -55,10 +63,19 @@ func newSet(h *histories.History, adds, reads []Entry) *set {
 	return s
 }
 
+// elementOf returns the element with a value, or nil if nobody added it.
+func (s *set) elementOf(value histories.Datum) *element {
+	if place := s.placeOf(value); place >= 0 {
+		return &s.elements[place]
+	}
+	return nil
+}
+
 // eachElement visits the elements that a read returned. It skips values that nobody added.
 func (s *set) eachElement(read Entry, visit func(*element)) {
 	s.h.Data.Unpack(read.Datum).EachElement(func(v histories.Value) {
-		if e := s.elements[v]; e != nil {
+		datum, isKnown := s.h.Data.Find(v)
+		if e := s.elementOf(datum); isKnown && e != nil {
 			visit(e)
 		}
 	})

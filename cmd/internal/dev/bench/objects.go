@@ -21,6 +21,8 @@ type store struct {
 	unknown int // percent of the outcomes
 	// returnsSums makes the additions to a counter return its new value.
 	returnsSums bool
+	// hasStrings makes the values strings instead of numbers.
+	hasStrings bool
 	// maxLag sends the reads of a bank or a counter to a replica that is up to this many changes behind.
 	maxLag int
 	// loseEvery makes a broken set lose one in this many additions, instead of giving one wrong result.
@@ -133,7 +135,11 @@ func (p *storeSimulation) nextValue() histories.Value {
 	if p.values > 0 {
 		return intValue(1 + p.r.IntN(p.values))
 	}
-	return intValue(p.written * 0x9e3779b1 & (1<<31 - 1)) // in no order
+	value := intValue(p.written * 0x9e3779b1 & (1<<31 - 1)) // in no order
+	if p.hasStrings {
+		return histories.String("id-" + value.String())
+	}
+	return value
 }
 
 func (p *storeSimulation) randomRequest(c *client) (f string, v histories.Value) {

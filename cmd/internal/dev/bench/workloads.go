@@ -143,6 +143,7 @@ func hardWorkloads() []workload {
 		store{model: checker.Bank, clients: 10, unknown: 2}.workload(", timeouts", ours),
 		store{model: checker.Set, clients: 10, unknown: 2}.workload(", timeouts", ours),
 		store{model: checker.Set, clients: 10, loseEvery: 200}.workload(", lossy", ours),
+		store{model: checker.Set, clients: 10, hasStrings: true}.workload(", strings", ours),
 		store{model: checker.Queue, clients: 10, unknown: 1}.workload(", timeouts", ours),
 		store{model: checker.KeyValue, clients: 10, keys: 100, unknown: 1}.workload(", 100 keys, timeouts", ours),
 		store{model: checker.RWRegister, clients: 2}.workload(", 2 clients", ours),
