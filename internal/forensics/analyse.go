@@ -3,6 +3,7 @@ package forensics
 import (
 	"cmp"
 	"fmt"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 // Judge judges the facts of some files. The facts of one file must be in its order; files
 // may be in any order. If nothing can be judged, the error is ErrNothing.
+// It may overwrite the list of facts, which is too large to copy.
 func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	files, unrecognized := withoutUnrecognized(files)
 	a := newAnalysis(files)
@@ -278,22 +280,33 @@ func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 		node, leader, epoch   int32
 		time, text, partition string
 	}
-	last := map[string][]int{} // line and part of each file
-	had := map[line]bool{}
-	return slices.DeleteFunc(slices.Clone(facts), func(f kafkalogs.Fact) bool {
-		place := []int{f.Line, f.Part}
-		if f.Server != nil || slices.Compare(place, last[f.File]) <= 0 {
-			return true
+	type place struct{ line, part int }
+	last := map[string]place{} // of each file
+	// Earlier facts are found by the hash of their line, since a map of whole lines would be half as large as the facts.
+	earlier := make(map[uint64]int32, len(facts))
+	seed := maphash.MakeSeed()
+	lineOf := func(f *kafkalogs.Fact) line {
+		return line{f.Kind, f.Node, f.State.Leader, f.State.LeaderEpoch, f.Time, f.Text, f.Partition}
+	}
+	kept := facts[:0]
+	for i := range facts {
+		f := &facts[i]
+		before, hasEarlier := last[f.File]
+		isReadAgain := hasEarlier && cmp.Or(f.Line-before.line, f.Part-before.part) <= 0
+		if f.Server != nil || isReadAgain {
+			continue
 		}
-		last[f.File] = place
-		if f.Node == kafkalogs.Unknown || f.Time == "" {
-			return false // other nodes may write the same
+		last[f.File] = place{f.Line, f.Part}
+		if f.Node != kafkalogs.Unknown && f.Time != "" { // otherwise other nodes may write the same
+			hash := maphash.Comparable(seed, lineOf(f))
+			if at, isKnown := earlier[hash]; isKnown && lineOf(&kept[at]) == lineOf(f) {
+				continue
+			}
+			earlier[hash] = int32(len(kept))
 		}
-		l := line{f.Kind, f.Node, f.State.Leader, f.State.LeaderEpoch, f.Time, f.Text, f.Partition}
-		again := had[l]
-		had[l] = true
-		return again
-	})
+		kept = append(kept, *f)
+	}
+	return kept
 }
 
 // inOrder sorts files of one node by their own clock; the facts of one file keep their
@@ -306,17 +319,20 @@ func inOrder(facts []kafkalogs.Fact) []kafkalogs.Fact {
 			first[f.File] = f.Time
 		}
 	}
-	var runs [][]kafkalogs.Fact // of one file each; facts are large, so they are not sorted one by one
+	order := xslices.Indexes(len(facts))
+	var runs [][]int // of one file each
 	for from, to := 0, 0; from < len(facts); from = to {
 		for to < len(facts) && facts[to].File == facts[from].File {
 			to++
 		}
-		runs = append(runs, facts[from:to])
+		runs = append(runs, order[from:to])
 	}
-	slices.SortStableFunc(runs, func(a, b []kafkalogs.Fact) int {
-		return cmp.Or(cmp.Compare(first[a[0].File], first[b[0].File]), cmp.Compare(a[0].File, b[0].File))
+	slices.SortStableFunc(runs, func(a, b []int) int {
+		x, y := facts[a[0]].File, facts[b[0]].File
+		return cmp.Or(cmp.Compare(first[x], first[y]), cmp.Compare(x, y))
 	})
-	return slices.Concat(runs...)
+	xslices.Permute(facts, slices.Concat(runs...))
+	return facts
 }
 
 // recreated records partitions whose epochs started over: dropped by a broker, deleted by

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
@@ -56,7 +57,7 @@ func byClock(facts []kafkalogs.Fact) (sorted []kafkalogs.Fact, moved []string) {
 			nodes[facts[i].Node] = append(nodes[facts[i].Node], sortedFact{i, t})
 		}
 	}
-	sorted = slices.Clone(facts)
+	order := xslices.Indexes(len(facts))
 	for _, lines := range nodes {
 		places := slices.Clone(lines)
 		for from, to := 0, 0; from < len(lines); from = to {
@@ -70,9 +71,14 @@ func byClock(facts []kafkalogs.Fact) (sorted []kafkalogs.Fact, moved []string) {
 		}
 		slices.SortStableFunc(lines, func(a, b sortedFact) int { return a.at.Compare(b.at) })
 		for i, l := range lines {
-			sorted[places[i].fact] = facts[l.fact]
+			order[places[i].fact] = l.fact
 		}
 	}
+	sorted = facts
+	if len(moved) > 0 { // the caller then judges both orders
+		sorted = slices.Clone(facts)
+	}
+	xslices.Permute(sorted, order)
 	slices.Sort(moved)
 	return sorted, slices.Compact(moved)
 }

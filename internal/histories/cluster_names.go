@@ -18,7 +18,7 @@ import (
 // FaultSpans returns the faults of the history, as the function [FaultSpans] does for h.Faults. A
 // target that names only a host is replaced by all nodes on that host.
 func (h *History) FaultSpans() []FaultSpan {
-	spans := h.spans.faultSpans(h.Faults)
+	spans := slices.Clone(h.derived().spans())
 	nodes := newNodeSpellings(h)
 	for i := range spans {
 		spans[i].Targets = nodes.resolveAll(spans[i].Targets)
@@ -46,11 +46,18 @@ func (h *History) Groups() []Group {
 }
 
 // Terms returns the leaders' terms of office, as the function [Terms] does for h.Faults.
-func (h *History) Terms() []Term { return buildTerms(h.RoleReports()) }
+func (h *History) Terms() []Term { return slices.Clone(h.derived().terms()) }
 
 // RoleReports returns every recorded election, claim to leadership and resignation, in order. Each
 // election begins one of the [History.Terms].
-func (h *History) RoleReports() (reports []RoleReport) {
+func (h *History) RoleReports() []RoleReport {
+	if h.faults == nil { // without a cache, nobody else has the list
+		return h.findRoleReports()
+	}
+	return slices.Clone(h.derived().reports())
+}
+
+func (h *History) findRoleReports() (reports []RoleReport) {
 	nodes := newNodeSpellings(h)
 	spellings := map[string][]string{}
 	var keys map[Value]Value // computed only if some report has a key

@@ -56,7 +56,7 @@ type History struct {
 	// consumerGroups is nil unless HasConsumerGroups.
 	consumerGroups *consumerGroupTable
 	// spans is shared by all forks of a fork, and nil in any other history.
-	spans *spanCache
+	faults *faultCache
 	// labels is shared in the same way, so that all parts of a verdict show a value alike.
 	labels *labelCache
 }
@@ -78,8 +78,8 @@ func (h *History) WaitedUntil(op *Operation) int64 {
 func (h *History) Fork() *History {
 	own := *h
 	own.Data = h.Data.Fork()
-	if own.spans == nil {
-		own.spans = &spanCache{}
+	if own.faults == nil {
+		own.faults = &faultCache{}
 	}
 	if own.labels == nil {
 		own.labels = newLabelCache(h)

@@ -167,6 +167,7 @@ type reader struct {
 
 	settings map[string]string // the kind of each line with a setting, which need not be read twice
 	current  Fact              // of the line that is being read; most lines have none, so it is reused
+	told     Fact              // what tell passes on, so that it need not be allocated
 	fetchers fetchers
 	statuses statusReader
 	client   *Client // nil unless the file begins like a client's log
@@ -382,9 +383,10 @@ func isSetting(text string) bool {
 }
 
 func (r *reader) tell(f Fact, text string) {
-	f.Text = shortened(text)
+	r.told = f
+	r.told.Text = shortened(text)
 	r.facts++
-	r.each(&f)
+	r.each(&r.told)
 }
 
 // tellAll tells the facts of one line, and reports whether there are any.

@@ -2,15 +2,18 @@ package checkcmd
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"runtime"
 	"slices"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
@@ -92,22 +95,10 @@ func judgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensi
 }
 
 func readAndJudgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensics.Report, error) {
-	var facts []kafkalogs.Fact
-	var files []kafkalogs.Reading
-	for _, name := range names {
-		r, err := readLog(in, name, func(fact *kafkalogs.Fact) {
-			if len(facts) == cap(facts) {
-				facts = slices.Grow(facts, len(facts)) // facts are large, and append would copy them far more often
-			}
-			facts = append(facts, *fact)
-		})
-		if errors.Is(err, fs.ErrNotExist) {
-			err = fmt.Errorf("%s: no such file", name)
-		}
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, *r)
+	defer cli.SetGCPercent(25)() // the facts are large, and are all needed until the end
+	facts, files, err := readLogs(in, names)
+	if err != nil {
+		return nil, err
 	}
 	report, err := forensics.Judge(facts, append(files, unread...))
 	if err != nil {
@@ -116,11 +107,47 @@ func readAndJudgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*
 	return report, nil
 }
 
-func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Reading, error) {
-	text, err := in.take(name)
-	if err != nil {
-		return nil, err
+// readLogs reads several files at a time, and returns their facts in the order of the files.
+func readLogs(in *inputs, names []string) ([]kafkalogs.Fact, []kafkalogs.Reading, error) {
+	facts := make([]factChunks, len(names))
+	files := make([]*kafkalogs.Reading, len(names))
+	errs := make([]error, len(names))
+	var readers errgroup.Group
+	readers.SetLimit(runtime.GOMAXPROCS(0))
+	for i, name := range names {
+		text, err := in.take(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			err = fmt.Errorf("%s: no such file", name)
+		}
+		if errs[i] = err; err != nil {
+			break
+		}
+		readers.Go(func() error {
+			files[i], errs[i] = readLog(text, facts[i].add)
+			return nil
+		})
 	}
+	_ = readers.Wait() // the error of the first file counts, and not the first in time
+	if err := cmp.Or(errs...); err != nil {
+		return nil, nil, err
+	}
+	readings := xslices.ConvertAll(files, func(r *kafkalogs.Reading) kafkalogs.Reading { return *r })
+	return slices.Concat(slices.Concat(facts...)...), readings, nil
+}
+
+// factChunks is a list of facts that grows without copying them.
+type factChunks [][]kafkalogs.Fact
+
+func (all *factChunks) add(fact *kafkalogs.Fact) {
+	const factsPerChunk = 64
+	if count := len(*all); count == 0 || len((*all)[count-1]) == factsPerChunk {
+		*all = append(*all, make([]kafkalogs.Fact, 0, factsPerChunk))
+	}
+	last := &(*all)[len(*all)-1]
+	*last = append(*last, *fact)
+}
+
+func readLog(text *cli.Input, keep func(*kafkalogs.Fact)) (*kafkalogs.Reading, error) {
 	defer text.Close()
 	head := text.Head()
 	binary, endless := bytes.IndexByte(head, 0) >= 0 && !utf8.Valid(head), len(head) >= 1<<16 && bytes.IndexByte(head, '\n') < 0 && head[0] != 0

@@ -51,8 +51,13 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		}
 	}
 	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
-	agreement, err := read.Confirm(r.answerAndClass(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
-		other := judgeReading(formats.Reading{History: h, Initial: initial})
+	// A dispute is about the first reading and one of another class, so the result of the latest such one is kept.
+	known := [2]Result{r}
+	agreement, err := read.Confirm(r.answerAndClass(), func(reading formats.Reading) (formats.Judgement, error) {
+		other := judgeReading(reading)
+		if other.answerAndClass().Class != r.answerAndClass().Class {
+			known[1] = other
+		}
 		if ctx.Err() != nil && other.Answer() != verdicts.Violated {
 			return formats.Judgement{}, ErrInterrupted
 		}
@@ -76,8 +81,14 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	// The readings have the same answer, but one shows only lag and another a divergence. The
 	// verdict must then claim neither, so Unclassify reduces it to what both readings support.
 	if d := agreement.Dispute; d != nil {
-		r = judgeReading(d.Lagging)
-		divergent := judgeReading(d.Divergent)
+		resultOf := func(reading formats.Reading) Result {
+			if i := slices.IndexFunc(known[:], func(r Result) bool { return r.Subject.History == reading.History }); i >= 0 {
+				return known[i]
+			}
+			return judgeReading(reading)
+		}
+		r = resultOf(d.Lagging)
+		divergent := resultOf(d.Divergent)
 		if r.Err != nil || divergent.Err != nil || ctx.Err() != nil { // both were checked before, so time has run out
 			return Failed(s.Name, errReadingsUnchecked(ctx))
 		}

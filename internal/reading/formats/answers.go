@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -28,9 +27,8 @@ type Judgement struct {
 	Class  verdicts.Class
 }
 
-// A Judge checks one reading, in which keys begin with the value initial. The answer is "" if no model can
-// check the reading. It returns an error only if it was interrupted.
-type Judge func(h *histories.History, initial histories.Value) (Judgement, error)
+// A Judge checks one reading. The answer is "" if no model can check it. It returns an error only if it was interrupted.
+type Judge func(Reading) (Judgement, error)
 
 // AnswerOf returns the answer of a check that may have failed.
 func AnswerOf(a verdicts.Answer, err error) Answer {
@@ -49,9 +47,9 @@ func AnswerOf(a verdicts.Answer, err error) Answer {
 
 // Checking returns the judge that only checks a history, without a policy.
 func Checking(ctx context.Context, o checker.Options) Judge {
-	return func(h *histories.History, initial histories.Value) (Judgement, error) {
-		o.Default = initial
-		v, err := checker.CheckWithLog(ctx, h, nil, o)
+	return func(r Reading) (Judgement, error) {
+		o.Default = r.Initial
+		v, err := checker.CheckWithLog(ctx, r.History, nil, o)
 		if err != nil {
 			return Judgement{Answer: AnswerOf("", err)}, ctx.Err()
 		}
@@ -64,7 +62,7 @@ func (r Result) ConfirmWith(judge Judge) (Agreement, error) {
 	if len(r.Questions) == 0 {
 		return Agreement{}, nil
 	}
-	first, err := judge(r.History, r.Initial)
+	first, err := judge(r.reading())
 	if err != nil {
 		return Agreement{}, err
 	}

@@ -17,6 +17,8 @@ type Reading struct {
 	Notes   []string
 }
 
+func (r Result) reading() Reading { return Reading{r.History, r.Initial, r.Notes} }
+
 // A Dispute is two supported readings with the same answer, of which one only lags and the other is divergent.
 type Dispute struct {
 	// Text names the question, and the flags that select each reading.
@@ -29,7 +31,7 @@ func (s *readingSearch) compareClasses(q *mapping.Question, c mapping.Choice, pa
 	if s.dispute != nil {
 		return
 	}
-	first := Reading{s.first.History, s.first.Initial, s.first.Notes}
+	first := s.first.reading()
 	ifFirst := fmt.Sprintf("if %s (%s)", q.Choices[0].Text, parent.departing.With(q.Choices[0].Mapping).FormatFlags())
 	ifOther := fmt.Sprintf("if %s (%s)", c.Text, other.departing.FormatFlags())
 	const text = "%s. It only lags %s, and it diverges %s"

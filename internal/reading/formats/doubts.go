@@ -35,7 +35,7 @@ func (r Result) ReadDoubt() (*Doubt, error) {
 		return nil, err
 	}
 	text := fmt.Sprintf("the history fails if %s (%s), but %s", q.Choices[0].Text, q.Choices[0].FormatFlags(), q.Text)
-	return &Doubt{Reading{got.History, got.Initial, got.Notes}, text}, nil
+	return &Doubt{Result{got}.reading(), text}, nil
 }
 
 // refuseIfUnproven returns an error if a history fails, but its Doubt does not. A converted file could not say so.
@@ -44,10 +44,10 @@ func (r Result) refuseIfUnproven(name string, judge Judge) error {
 	if doubt == nil {
 		return err
 	}
-	if first, err := judge(r.History, r.Initial); err != nil || first.Answer != fails {
+	if first, err := judge(r.reading()); err != nil || first.Answer != fails {
 		return err
 	}
-	if other, err := judge(doubt.History, doubt.Initial); err != nil || other.Answer == fails {
+	if other, err := judge(doubt.Reading); err != nil || other.Answer == fails {
 		return err
 	}
 	return &histories.InputError{File: name, Message: doubt.Text, Code: histories.CodeDoubtful}

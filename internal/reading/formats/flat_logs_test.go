@@ -95,7 +95,7 @@ func TestLogsOfScripts(t *testing.T) {
 			}
 			got := mustRead(t, convert.Options{}, texts...)
 			o := got.CheckOptions(checker.Options{Promise: test.promise})
-			judged, err := Checking(t.Context(), o)(got.History, o.Default)
+			judged, err := Checking(t.Context(), o)(Reading{History: got.History, Initial: o.Default})
 			if err != nil || judged.Answer != test.want {
 				t.Errorf("got %q and %v, want %q", judged.Answer, err, test.want)
 			}
@@ -117,7 +117,7 @@ func TestLogsThatCannotDecide(t *testing.T) {
 		if err == nil {
 			o := got.CheckOptions(checker.Options{})
 			judge := Checking(t.Context(), o)
-			first, _ := judge(got.History, o.Default)
+			first, _ := judge(Reading{History: got.History, Initial: o.Default})
 			_, err = got.Confirm(first, judge)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {

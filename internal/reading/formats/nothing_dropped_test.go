@@ -26,7 +26,7 @@ func answerAsCommand(t *testing.T, o convert.Options, limit time.Duration, texts
 	var first Judgement
 	if err == nil {
 		judge := Checking(t.Context(), got.CheckOptions(check))
-		first, _ = judge(got.History, histories.Nil)
+		first, _ = judge(Reading{History: got.History})
 		_, err = got.Confirm(first, judge)
 	}
 	switch {

@@ -158,8 +158,8 @@ func (s *readingSearch) tryBranch(b *branch, c mapping.Choice) (Answer, error) {
 		return answerIfUnfit(c), nil
 	}
 	b.questions = got.Questions
-	b.reading = Reading{got.History, got.Initial, got.Notes}
-	judged, err := s.judge(got.History, got.Initial)
+	b.reading = Result{got}.reading()
+	judged, err := s.judge(b.reading)
 	b.class = judged.Class
 	if judged.Answer == nothingChecked && c.Fields["key"] != "" { // a true key does not separate all operations
 		return "", err

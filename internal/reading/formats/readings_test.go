@@ -25,7 +25,7 @@ func answer(t *testing.T, o convert.Options, texts ...string) Answer {
 		t.Fatalf("%v\n%s", err, texts)
 	}
 	judge := Checking(t.Context(), checker.Options{})
-	first, _ := judge(got.History, o.Initial)
+	first, _ := judge(Reading{History: got.History, Initial: o.Initial})
 	if _, err := got.Confirm(first, judge); IsDoubtful(err) {
 		return "REFUSED"
 	} else if err != nil {

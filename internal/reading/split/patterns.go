@@ -159,7 +159,7 @@ func (r prefixReader) fieldsOfMatch(line sentenceLine, m match) []histories.Fiel
 		fields = appendField(fields, "rest", histories.String(rest))
 	}
 	words := strings.Trim(remaining[wordsStart:m.spans[0]], `"`)
-	return withPrefix(fields, appendWords(r.appendParts(nil, prefix.Parts), words, false))
+	return withPrefix(nil, fields, appendWords(r.appendParts(nil, prefix.Parts), words, false))
 }
 
 func (s Splitter) splitByPatterns(t Text) (Summary, error) {

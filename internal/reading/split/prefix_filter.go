@@ -115,6 +115,7 @@ type prefixFilter struct {
 	// prefixes has the fields of the lines whose records have not been passed on yet.
 	prefixes []Record
 	remarks  []int
+	joined   []histories.Field // of the record that was passed on last
 }
 
 func (f *prefixFilter) Read(into []byte) (n int, err error) {
@@ -175,7 +176,8 @@ func (f *prefixFilter) addPrefix(rec Record) Record {
 	for len(f.prefixes) > 1 && f.prefixes[1].Line <= rec.Line {
 		f.prefixes = f.prefixes[1:]
 	}
-	rec.Fields = withPrefix(rec.Fields, f.prefixes[0].Fields)
+	f.joined = withPrefix(f.joined, rec.Fields, f.prefixes[0].Fields)
+	rec.Fields = f.joined
 	return rec
 }
 

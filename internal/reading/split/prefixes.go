@@ -98,10 +98,9 @@ func appendWords(fields []histories.Field, words string, expectsMessage bool) []
 	return fields
 }
 
-// withPrefix returns a record's fields, followed by its prefix's fields.
-func withPrefix(fields, prefix []histories.Field) []histories.Field {
-	own := slices.Clip(fields)
-	fields = append(make([]histories.Field, 0, len(own)+len(prefix)), own...)
+// withPrefix returns a record's fields, followed by its prefix's fields. It overwrites the buffer.
+func withPrefix(buffer, own, prefix []histories.Field) []histories.Field {
+	fields := append(buffer[:0], own...)
 	for _, field := range prefix {
 		// The record's own time is nearer to the event, and often more precise.
 		if field.Name == string(logprefix.LoggerTime) && slices.ContainsFunc(own, isTimeOfLine) {
