@@ -3,6 +3,8 @@
 package main
 
 import (
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,7 +55,37 @@ func TestTheTimeLimitEndsReading(t *testing.T) {
 		_ = stdin.Close()
 		_ = writer.Close()
 	}
-	if out, _ := stalemate(t, "", "check", filepath.Join(dir, "small.jsonl"), "--timeout=1ns"); strings.Contains(out, "while reading") {
+	if out, _ := stalemate(t, "", "check", filepath.Join(dir, "small.jsonl"), "--timeout=1ns"); strings.Contains(out, "before there was a result") {
 		t.Errorf("a small file has no verdict: %s", out)
+	}
+}
+
+func TestTheMemoryLimitEndsEveryReader(t *testing.T) {
+	t.Parallel()
+	padding := strings.Repeat("x", 300)
+	endlessLogs := map[string]func(n int) string{
+		"our own format": func(n int) string {
+			return fmt.Sprintf(`{"process":0,"type":"invoke","f":"write","value":"%s%d"}`+"\n"+`{"process":0,"type":"ok","f":"write"}`+"\n", padding, n)
+		},
+		"Kafka's log": func(n int) string {
+			return fmt.Sprintf("[2026-03-02 10:00:00,000] INFO [Broker id=1] Follower t-0 starts at leader epoch %d from offset 0 with high watermark 0. "+
+				"Previous leader epoch was 0. (state.change.logger)\n", n)
+		},
+	}
+	for name, line := range endlessLogs {
+		stdin, writer := io.Pipe()
+		go func() {
+			var err error
+			for n := 0; err == nil; n++ {
+				_, err = io.WriteString(writer, line(n))
+			}
+		}()
+		command := program(t, "check", "-", "--memory", "20")
+		command.Stdin = stdin
+		out, said, code := outcome(t, command)
+		_ = stdin.Close()
+		if code != exitUndecided || !strings.Contains(said, "more than 20 MB of memory") {
+			t.Errorf("%s: exit code %d:\n%s%.500s", name, code, out, said)
+		}
 	}
 }

@@ -71,7 +71,7 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 	var err error
 	f.eachAsked(func(flag *pflag.Flag) {
 		switch {
-		case flag.Name == "timeout":
+		case flag.Name == "timeout" || flag.Name == "memory":
 		case flag.Name == "require" && verdicts.Level(f.require) == verdicts.None:
 		default:
 			err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)

@@ -50,24 +50,29 @@ func (all *sourceResults) resultOf(index int) keptResult {
 func (all *sourceResults) judgeNextBatch() {
 	first := len(all.judged)
 	count := max(1, all.countSmallFiles(first))
-	all.judged = append(all.judged, make([]keptResult, count)...)
+	batch := make([]keptResult, count)
 	if count > 1 {
 		defer cli.LimitMemory(all.options.Check)()
 		defer cli.CollectLess()()
 	}
 	var workers errgroup.Group
 	workers.SetLimit(runtime.GOMAXPROCS(0))
-	for i := first; i < first+count; i++ {
+	for i, s := range all.sources[first : first+count] {
+		if i > 0 && all.in.commandCtx.Err() != nil {
+			count = i
+			break
+		}
 		// The time limit of a file starts in its worker, and not while it waits for one.
 		workers.Go(func() error {
-			in := all.in.forSource(i, all.sources[i])
+			in := all.in.forSource(first+i, s)
 			defer in.Close()
-			in.isOneOfBatch = count > 1
-			all.judged[i] = all.judgeOne(in, all.sources[i])
+			in.isOneOfBatch = len(batch) > 1
+			batch[i] = all.judgeOne(in, s)
 			return nil
 		})
 	}
 	_ = workers.Wait() // errors are in the results
+	all.judged = append(all.judged, batch[:count]...)
 }
 
 func (all *sourceResults) judgeOne(in *inputs, s source) keptResult {
