@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/algorithms/radix"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -64,9 +65,7 @@ func FindCommonOrder(v *View, spec *model.Spec, final int32, isFull func(held in
 
 // FindCommonOrderWithin is like FindCommonOrder, but also gives up after a number of steps.
 func FindCommonOrderWithin(v *View, spec *model.Spec, final int32, maxSteps int, isFull func(held int64) bool) CommonOrder {
-	for _, ops := range v.Keys {
-		maxSteps -= setupStepsPerCall * len(ops)
-	}
+	maxSteps -= setupStepsPerCall * v.countOperations()
 	if maxSteps <= 0 {
 		return CommonOrder{Answer: linear.Undecided}
 	}
@@ -185,6 +184,7 @@ func newCommonFinder(v *View, spec *model.Spec, isFull func(held int64) bool) (*
 	}
 	perKeyObservers := map[observerOfKey]Observer{}
 	var machines []model.Machine
+	f.calls = make([]keyedCall, 0, v.countOperations())
 	for key := range int32(len(v.Keys)) {
 		prepared, calls, err := prepareKey(v, spec, key)
 		if err != nil {
@@ -205,7 +205,7 @@ func newCommonFinder(v *View, spec *model.Spec, isFull func(held int64) bool) (*
 			f.calls = append(f.calls, keyedCall{Call: c, key: key, observer: observer, seesState: c.IsRead()})
 		}
 	}
-	slices.SortFunc(f.calls, func(a, b keyedCall) int { return cmp.Compare(a.Op, b.Op) })
+	f.calls = radix.Sorted(f.calls, func(c keyedCall) int64 { return int64(c.Op) })
 	f.steps = commonSteps + commonStepsPerCall*len(f.calls)
 	f.isFull = func(held int64) bool {
 		for _, m := range machines {

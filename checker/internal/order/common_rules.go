@@ -60,9 +60,10 @@ type registerRules struct {
 }
 
 func newRegisterRules(s *commonSearch, calls []int32, lists *ruleLists, initial histories.Datum) *registerRules {
+	values := min(len(calls)/2, 1<<12) // a guess, which saves most of the time for growing the maps
 	r := &registerRules{
 		machineRules: machineRules{s, model.RegisterMachine{Initial: uint64(initial)}},
-		needs:        map[uint64]callList{}, supplies: map[uint64]callList{}, expects: map[uint64]callList{},
+		needs:        make(map[uint64]callList, values), supplies: make(map[uint64]callList, values), expects: map[uint64]callList{},
 	}
 	var needing, versioned []int32
 	for _, i := range calls {

@@ -1,12 +1,12 @@
 package order
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/internal/algorithms/radix"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -29,6 +29,7 @@ type commonSearch struct {
 	hasFreshReads bool
 	// earlier and later have the order of clients, by call.
 	earlier, later clientOrder
+	hasTurns       bool // there is such an order
 
 	// The lists have the calls that are not placed yet. They are in order of invocation, unless their name says otherwise.
 	families     []*callLists
@@ -36,6 +37,7 @@ type commonSearch struct {
 	updates      callList // without the updates of unknown outcome
 	observers    []callList
 	observerOf   []int32                // by read: an index into observers
+	listOfRead   []int32                // by read: an index into searchedKey.reads
 	shapes       map[int32]unknownShape // by the last update of the shape
 
 	placements []placement
@@ -55,6 +57,8 @@ type commonSearch struct {
 	isFull          func(held int64) bool
 	nextLimitCheck  int
 
+	// interesting is the memory of readsOfInterest.
+	interesting []callList
 	// stranded has the calls that forbade an update in the last call of nextMoves.
 	stranded []int32
 	// blocked has the calls that stopped the longest order, and the next read of each of their observers.
@@ -128,6 +132,8 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 		}
 	})
 	s.earlier, s.later = indexTurns(turns)
+	s.hasTurns = len(turns) > 0
+	s.listOfRead = make([]int32, len(calls))
 	lists := &ruleLists{needs: s.newFamily(), supplies: s.newFamily(), expects: s.newFamily(), versions: s.newFamily()}
 	byKey := make([][]int32, len(f.keys))
 	for i := range int32(len(calls)) {
@@ -156,15 +162,18 @@ func (s *commonSearch) newFamily() *callLists {
 
 func (s *commonSearch) listKnownCalls(k *searchedKey, onKey []int32, family *callLists) {
 	k.updates = family.newList()
-	byObserver := map[Observer]callList{}
+	listOfObserver := map[Observer]int32{}
 	for _, i := range onKey {
 		switch c := &s.calls[i]; {
 		case c.IsRead():
-			reads := listFor(family, byObserver, c.observer)
-			if reads.first() == noCall {
-				k.reads = append(k.reads, reads)
+			list, exists := listOfObserver[c.observer]
+			if !exists {
+				list = int32(len(k.reads))
+				listOfObserver[c.observer] = list
+				k.reads = append(k.reads, family.newList())
 			}
-			reads.append(i)
+			s.listOfRead[i] = list
+			k.reads[list].append(i)
 		case c.Known:
 			k.updates.append(i)
 		}
@@ -227,7 +236,7 @@ func (s *commonSearch) listCallsOfAllKeys() {
 }
 
 func (s *commonSearch) sortByCompletion(calls []int32) {
-	slices.SortStableFunc(calls, func(a, b int32) int { return cmp.Compare(s.calls[a].Completed, s.calls[b].Completed) })
+	copy(calls, radix.Sorted(calls, func(i int32) int64 { return int64(s.calls[i].Completed) }))
 }
 
 // run reports whether there is an order. It gives up after about the given number of steps.
@@ -404,7 +413,7 @@ func (s *commonSearch) readyCalls(yield func(int32) bool) {
 func (s *commonSearch) movesOnKey(k *searchedKey) (moves []int32, isEnough bool) {
 	var nextReads []int32
 	readMayBeNext := false
-	for _, reads := range k.reads {
+	for _, reads := range s.readsOfInterest(k) {
 		s.steps--
 		for i := range s.firstCalls(reads) {
 			nextReads = append(nextReads, i)
@@ -500,7 +509,7 @@ func (s *commonSearch) placeWithReads(call int32) {
 	if s.calls[call].IsRead() {
 		s.placeFittingReads(s.observers[s.observerOf[call]])
 	}
-	for _, reads := range k.reads {
+	for _, reads := range s.readsOfInterest(k) {
 		if first := reads.first(); first != noCall {
 			s.placeFittingReads(s.observers[s.observerOf[first]])
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/internal/algorithms/radix"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
@@ -117,13 +118,14 @@ func (k *keySequence) postponeReads() {
 	}
 	// A place is the number of writes before an operation. No read may pass a later read of its observer, or a write
 	// that its client sent afterwards. It may pass its client's earlier writes, as in "delete; read nil".
-	places := make(map[int32]int, len(k.ops))
+	type rankedOp struct{ op, rank int32 }
+	ranked := make([]rankedOp, len(k.ops))
 	placeOfObserver := map[Observer]int{}
 	place := len(writes)
-	for _, i := range slices.Backward(k.ops) {
+	for n, i := range slices.Backward(k.ops) {
 		op := &ops[i]
 		if op.F != histories.Read {
-			places[i] = place
+			ranked[n] = rankedOp{i, int32(2 * place)}
 			place--
 			continue
 		}
@@ -135,22 +137,19 @@ func (k *keySequence) postponeReads() {
 		if next := sort.Search(len(own), func(n int) bool { return writes[own[n]] > i }); next < len(own) {
 			limit = min(limit, own[next])
 		}
-		places[i] = place
+		latestPlace := place
 		for p := limit; p > max(place, limit-maxMove); p-- {
 			if k.mayReturnStateAfter(op, writes[:p]) {
-				places[i] = p
+				latestPlace = p
 				break
 			}
 		}
-		placeOfObserver[ObserverOf(k.h, op)] = places[i]
+		placeOfObserver[ObserverOf(k.h, op)] = latestPlace
+		ranked[n] = rankedOp{i, int32(2*latestPlace + 1)}
 	}
-	rank := func(i int32) int {
-		if ops[i].F == histories.Read {
-			return 2*places[i] + 1
-		}
-		return 2 * places[i]
+	for n, r := range radix.Sorted(ranked, func(r rankedOp) int64 { return int64(r.rank) }) {
+		k.ops[n] = r.op
 	}
-	slices.SortStableFunc(k.ops, func(a, b int32) int { return rank(a) - rank(b) })
 }
 
 // mayReturnStateAfter reports whether a read fits the state that some writes leave.

@@ -113,3 +113,10 @@ func (v *View) eachKey(do func(key int32)) {
 	}
 	workers.Wait()
 }
+
+func (v *View) countOperations() (count int) {
+	for _, ops := range v.Keys {
+		count += len(ops)
+	}
+	return count
+}

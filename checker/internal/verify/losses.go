@@ -3,7 +3,6 @@ package verify
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -91,25 +90,25 @@ func (m *miss) isShownToBeKept(counts func(witness int32) bool) bool {
 // readsWithNext yields the reads from the last to the first, each with the next read of the same copy, or with none.
 // A copy is a key as one node serves it on one path.
 func (r *Replay) readsWithNext(yield func(read, next int32) bool) {
-	type lastRead struct {
+	type copyOfKey struct {
+		key        int32
 		node, path int16
-		read       int32
 	}
-	copies := make([][]lastRead, len(r.h.Keys))
+	nextReads := map[copyOfKey]int32{}
 	for i := int32(len(r.stateOf)) - 1; i >= 0; i-- {
 		op := &r.h.Operations[i]
 		if !r.objects.isRead(op) || r.stateOf[i] == none {
 			continue
 		}
-		n := slices.IndexFunc(copies[op.Key], func(c lastRead) bool { return c.node == op.Node && c.path == op.Path })
-		if n < 0 {
-			n = len(copies[op.Key])
-			copies[op.Key] = append(copies[op.Key], lastRead{op.Node, op.Path, none})
+		at := copyOfKey{op.Key, op.Node, op.Path}
+		next, exists := nextReads[at]
+		if !exists {
+			next = none
 		}
-		if !yield(i, copies[op.Key][n].read) {
+		if !yield(i, next) {
 			return
 		}
-		copies[op.Key][n].read = i
+		nextReads[at] = i
 	}
 }
 

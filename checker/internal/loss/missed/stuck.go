@@ -18,12 +18,14 @@ type Behind struct {
 // findBehind takes the entries that end the reads of their nodes. It leaves out the former leaders on paths
 // that only leaders serve, since such a node no longer answers there.
 func (a *accountant) findBehind(last []*Entry, isLeaderOnly func() []bool) (all []Behind) {
+	lastReads := map[written.Key]map[readPlace]int32{}
 	for _, e := range last {
-		later := written.InvokedBetween(a.Index.Reads(e.Key), e.Read.Invoked+1, histories.Open)
+		if lastReads[e.Key] == nil {
+			lastReads[e.Key] = lastInvocations(a.Index.Reads(e.Key))
+		}
+		isReadAgainAt := func(node int16) bool { return lastReads[e.Key][readPlace{e.Read.Path, node}] > e.Read.Invoked }
 		// A counter may end with sums that are large enough, but do not count as complete.
-		isReadAgain := slices.ContainsFunc(later, func(read written.Entry) bool {
-			return read.Path == e.Read.Path && (read.Node == e.Read.Node || isLeaderOnly()[read.Path])
-		})
+		isReadAgain := isReadAgainAt(e.Read.Node) || (isReadAgainAt(anyNode) && isLeaderOnly()[e.Read.Path])
 		if e.Read.Invoked < a.final && !isReadAgain {
 			all = append(all, Behind{Read: e.Read, LooksStuck: a.faultFreeLag(e) >= longLag})
 		}
@@ -71,4 +73,19 @@ func (a *accountant) endOfEffect(f *recorded.Fault, e *Entry) int64 {
 		}
 	}
 	return recovery
+}
+
+// readPlace is a path, and a node or anyNode.
+type readPlace struct{ path, node int16 }
+
+const anyNode int16 = -1
+
+// lastInvocations returns the position at which the last of some reads was invoked in each place.
+func lastInvocations(reads []written.Entry) map[readPlace]int32 {
+	last := map[readPlace]int32{}
+	for _, read := range reads {
+		last[readPlace{read.Path, read.Node}] = read.Invoked
+		last[readPlace{read.Path, anyNode}] = read.Invoked
+	}
+	return last
 }
