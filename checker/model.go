@@ -87,8 +87,15 @@ func ParseModel(name string) (Model, error) {
 	if n := slices.IndexFunc(all, func(m Model) bool { return m.String() == name }); n >= 0 {
 		return all[n], nil
 	}
+	return Model{}, unknownModelError(name)
+}
+
+// unknownModelError looks for similar names only if it is printed. Each check of a user's model ignores several of them.
+type unknownModelError string
+
+func (e unknownModelError) Error() string {
 	known := xslices.ConvertAll(Models(), Model.String)
-	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, catalog.ModelsCommand))
+	return fmt.Sprintf("unknown model %q; %s", string(e), suggest.Listed(string(e), known, catalog.ModelsCommand))
 }
 
 // Definition defines an object by what its operations do when they come one at a time. S is its state, and two states are

@@ -57,6 +57,9 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 	}
 	if p, err := model.Compile(h, ops, spec, f.Key); err == nil && !f.Versions && ctx.Err() == nil {
 		b := &searchBudget{memory: o.withDefaults().Memory, steps: o.proofSteps(1)}
+		if b.steps < witnessSteps { // the user's model has a budget
+			b.stepCost = int64(spec.Model.StepCost())
+		}
 		if f.Brief = lastWindow(ctx, h, spec.Model, &p, b); f.Brief != nil {
 			return
 		}
@@ -64,6 +67,10 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 	shown := f.Witness
 	if f.failedAt > 0 {
 		shown = slices.DeleteFunc(slices.Clone(shown), func(i int32) bool { return h.Operations[i].Invoked > f.failedAt })
+	}
+	stuck := slices.IndexFunc(shown, func(i int32) bool { return h.Operations[i].Completed == f.failedAt })
+	if first := len(shown) - model.LastShown; spec.Model.IsUserDefined && 0 <= stuck && stuck < first {
+		shown[first] = shown[stuck] // the operation that no order got past has taken long
 	}
 	shown = shown[max(0, len(shown)-model.LastShown):]
 	f.Brief = &Brief{Shown: shown, Omitted: len(f.Witness) - len(shown)}
@@ -106,7 +113,7 @@ func lastWindow(ctx context.Context, h *histories.History, m *model.Model, p *mo
 		if w.completions%pointEvery == 0 {
 			w.recordCheckpoint()
 		}
-		b.steps += briefCallSteps
+		b.steps += briefCallSteps / max(b.stepCost, 1)
 		if w.passNextCompletion(ctx).answer != "" {
 			return nil
 		}

@@ -17,6 +17,8 @@ type searchBudget struct {
 	steps  int64 // for all searches together; 0 means no limit
 	taken  int64 // steps so far
 	full   bool  // a search needed more memory
+	// stepCost, if it is set, divides the steps that the search for a brief earns. See model.Model.StepCost.
+	stepCost int64
 }
 
 // The limits of the searches on one key.

@@ -99,7 +99,7 @@ func (d *Definition[S]) withComparableStates() *Definition[S] {
 func (m *Model) StepCost() int { return m.Own.stepCost() }
 
 func (d *Definition[S]) stepCost() int {
-	const hashingCost, printingCost = 2, 3
+	const hashingCost, printingCost = 3, 4
 	switch {
 	case d.Equal == nil:
 		return 1

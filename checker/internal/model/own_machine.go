@@ -27,6 +27,21 @@ type ownStep struct {
 	call uint32
 }
 
+// packedOp is the same for two operations if their Op is, and is much cheaper to hash.
+type packedOp struct {
+	argument, result histories.Datum
+	f                histories.Func
+	known            bool
+}
+
+func packOp(op *histories.Operation, known bool) packedOp {
+	packed := packedOp{argument: op.Argument, f: op.F, known: known}
+	if known || op.F == histories.CAS {
+		packed.result = op.Result
+	}
+	return packed
+}
+
 // refused stands in for the number of a state if the definition does not allow a step.
 const refused = ^uint64(0)
 
@@ -38,14 +53,14 @@ func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum
 	if err != nil {
 		return nil, err
 	}
-	m := &ownMachine[S]{d: d, states: []S{first}, number: map[S]uint64{first: 0}, steps: map[ownStep]uint64{}}
-	numbers := valueNumbering[Op]{}
+	m := &ownMachine[S]{d: d, ops: make([]Op, 0, len(calls)), states: []S{first}, number: map[S]uint64{first: 0}, steps: map[ownStep]uint64{}}
+	numbers := make(valueNumbering[packedOp], len(calls))
 	for i := range calls {
 		c := &calls[i]
-		op := newOp(h, &h.Operations[c.Op], c.Known)
-		n := uint64(numbers.numberOf(op))
+		op := &h.Operations[c.Op]
+		n := uint64(numbers.numberOf(packOp(op, c.Known)))
 		if isNew := n == uint64(len(m.ops)); isNew {
-			m.ops = append(m.ops, op)
+			m.ops = append(m.ops, newOp(h, op, c.Known))
 		}
 		c.Arg, c.Res = n, 0
 	}
