@@ -1,6 +1,10 @@
 package fromporcupine
 
 import (
+	"compress/gzip"
+	"encoding/base64"
+	"html"
+	"io"
 	"math"
 	"math/rand/v2"
 	"strings"
@@ -86,5 +90,22 @@ func TestOnlyASequentialClientMayNotGoBack(t *testing.T) {
 		if err != nil || got.Verdict.Class != want {
 			t.Errorf("second call at %d: want %s, got %v, %v", secondCall, want, got, err)
 		}
+	}
+}
+
+func TestThePageNamesOperationsOutsideTheProof(t *testing.T) {
+	var page strings.Builder
+	if _, err := Judge(t.Context(), register, laggingRegister(200), Options{ReadOnly: isRegisterRead, Page: &page}); err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(page.String(), `id="data"`)
+	_, rest, _ = strings.Cut(rest, ">")
+	packed, _, _ := strings.Cut(rest, "<")
+	unpacked, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(html.UnescapeString(packed))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if data, err := io.ReadAll(unpacked); err != nil || !strings.Contains(string(data), "put(11)") {
+		t.Errorf("the timeline does not describe an early write: %v", err)
 	}
 }

@@ -368,7 +368,7 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 		drawn = right
 		shade = 1 - shade
 		f.drawRect(left, y, right-left, height, calmColors[shade])
-		value := f.h.Label(f.h.Data.Unpack(ops[run[0]].Result))
+		value := f.h.Label(shownValue(f.h, &ops[run[0]], ops[run[0]].Result))
 		if stale >= 0 {
 			since := min(f.x(f.endOf(&ops[run[stale]])), right-2)
 			f.drawRect(since, y, right-since, height, lagColor)

@@ -42,13 +42,23 @@ func newPicture(in Input, line *checker.Timeline, clock *clock, anomalies []*ano
 // maxText is the maximum length of a value in the page, in characters.
 const maxText = 120
 
-// value returns the number of a value's text.
-func (p *picture) value(d histories.Datum) int32 {
+// shownValue returns the argument or the result of an operation. If the source has its own label for the operation, the
+// value is only a number that stands for it, so the label is shown.
+func shownValue(h *histories.History, op *histories.Operation, d histories.Datum) histories.Value {
+	value := h.Data.Unpack(d)
+	if label := h.OriginOf(op).Label; label != "" && !value.IsNil() {
+		return histories.String(label)
+	}
+	return value
+}
+
+// value returns the number of a datum's text, which is that of shown.
+func (p *picture) value(d histories.Datum, shown histories.Value) int32 {
 	n, ok := p.values[d]
 	if !ok {
 		n = int32(len(p.texts))
 		p.values[d] = n
-		p.texts = append(p.texts, p.in.History.Data.Unpack(d).Display())
+		p.texts = append(p.texts, shown.Display())
 	}
 	return n
 }
@@ -108,7 +118,8 @@ func (p *picture) operations(c *columns) {
 			lag[k] /= 1000
 		}
 		index[k], process[k], key[k] = op.Invoked, op.Process, op.Key
-		argument[k], result[k] = p.value(op.Argument), p.value(op.Result)
+		argument[k] = p.value(op.Argument, shownValue(h, op, op.Argument))
+		result[k] = p.value(op.Result, shownValue(h, op, op.Result))
 		version[k], place[k], behind[k], missed[k] = float64(op.Version), seen.Place, seen.Behind, -1
 		if seen.Missed != checker.NoPlace {
 			flags[k] |= flagStale
@@ -163,7 +174,7 @@ func (p *picture) orders(c *columns) {
 			if at, ok := p.place[s.Write]; ok {
 				writer = at
 			}
-			key, value, write = append(key, int32(k)), append(value, p.value(s.Value)), append(write, writer)
+			key, value, write = append(key, int32(k)), append(value, p.value(s.Value, p.in.History.Data.Unpack(s.Value))), append(write, writer)
 			at, version = append(at, since), append(version, float64(s.Version))
 		}
 	}
