@@ -287,24 +287,8 @@ func shortInt(s string) (Value, bool) {
 // Pairs returns the entries of a map in their canonical order; ok is false for any other
 // kind.
 func (v Value) Pairs() (pairs []Pair, ok bool) {
-	if v.kind != MapKind {
-		return nil, false
-	}
-	p := ednParser{buf: []byte(v.text), pos: 1, final: true}
-	for {
-		key, found, err := p.next('}')
-		if err != nil {
-			return nil, false // impossible: the text is canonical
-		}
-		if !found {
-			return pairs, true
-		}
-		value, _, err := p.next('}')
-		if err != nil {
-			return nil, false
-		}
-		pairs = append(pairs, Pair{key, value})
-	}
+	ok = EachPair(v, func(key, value Value) { pairs = append(pairs, Pair{key, value}) })
+	return pairs, ok
 }
 
 // Untag returns the tag and the content of a tagged value; ok is false for any other
