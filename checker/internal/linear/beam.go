@@ -53,15 +53,20 @@ func (b *beamLimits) maxExpansions() int {
 	return 8 * b.width
 }
 
-// maxCASChain returns how many open compare-and-sets may lead to a value that a call needs.
-func (b *beamLimits) maxCASChain() int {
+// noOpenCalls is the length of a chain of open compare-and-sets that does not even allow an open write.
+const noOpenCalls = -1
+
+// casChains returns how many open compare-and-sets may lead to a value that a call needs: at first, and at most if no
+// configuration survives otherwise. Without trouble, the search thus uses open calls only when it must. That saves the
+// many configurations that differ only in which of them they have used up.
+func (b *beamLimits) casChains() (first, last int) {
 	switch b.width {
 	case everything:
-		return math.MaxInt
+		return math.MaxInt, math.MaxInt
 	case b.base:
-		return 0
+		return noOpenCalls, 1
 	}
-	return 1 + b.level
+	return 1 + b.level, 1 + b.level
 }
 
 // windowedKey searches one key.

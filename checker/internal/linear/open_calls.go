@@ -89,8 +89,8 @@ func (w *searchWindow) useOpen(c *configuration, class int32) {
 // listPromisingClasses lists the classes that are worth trying now. In a register, an open update can
 // wait until a pending call needs its value: a read or cas, or an open cas that leads to
 // such a value. Any other update placed between the update and the first call that sees
-// it would hide it. The beam limits how many open cas may follow one another.
-func (w *searchWindow) listPromisingClasses() {
+// it would hide it. maxChain limits how many open cas may follow one another.
+func (w *searchWindow) listPromisingClasses(maxChain int) {
 	o := &w.open
 	o.awaited = o.awaited[:0]
 	o.wanted = o.wanted[:0]
@@ -101,7 +101,7 @@ func (w *searchWindow) listPromisingClasses() {
 	for left := w.pending &^ w.blind; left != 0; left &= left - 1 {
 		o.recordNeededValue(w.pendingCall(bits.TrailingZeros64(left)))
 	}
-	for from, chain := 0, w.beam.maxCASChain(); from < len(o.wanted); chain-- {
+	for from, chain := 0, maxChain; from < len(o.wanted); chain-- {
 		to := len(o.wanted)
 		for _, value := range o.wanted[from:to] {
 			for _, n := range o.leaving[value] {

@@ -16,11 +16,11 @@ func TestTheSearchTakesFewSteps(t *testing.T) {
 		spoiled  int   // reads of random values, which make it violated
 		maxSteps int64 // about a tenth more than it took
 	}{
-		{crowd{5, 1000, 5, 20}, 0, 75_000},
-		{crowd{20, 1000, 5, 5}, 0, 192_000},
-		{crowd{20, 1000, 30, 20}, 0, 54_000},
+		{crowd{5, 1000, 5, 20}, 0, 8_800},
+		{crowd{20, 1000, 5, 5}, 0, 11_600},
+		{crowd{20, 1000, 30, 20}, 0, 11_500},
 		{crowd{60, 1000, 30, 0}, 0, 486_000},
-		{crowd{5, 5000, 30, 20}, 0, 171_000},
+		{crowd{5, 5000, 30, 20}, 0, 359_000},
 		{crowd{20, 5000, 100, 1}, 3, 9_400},
 		{crowd{20, 2000, 300, 2}, 3, 5_300},
 	} {

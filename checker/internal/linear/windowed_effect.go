@@ -20,10 +20,23 @@ import (
 // searchUntilEffect extends the configurations in w.queue, breadth first, by one call at a time. It adds to w.next
 // those in which x has taken effect. why is the reason to give up, or "".
 func (w *searchWindow) searchUntilEffect(ctx context.Context, x uint64) (why string) {
+	queued := len(w.queue)
+	for chain, maxChain := w.beam.casChains(); ; chain++ {
+		w.listPromisingClasses(chain)
+		why = w.expandQueue(ctx, x)
+		mayUseMore := w.open.leaving != nil && chain < maxChain
+		if why != "" || len(w.next) > 0 || !mayUseMore {
+			return why
+		}
+		w.queue = w.queue[:queued]
+	}
+}
+
+// expandQueue is searchUntilEffect with the open calls that listPromisingClasses has chosen.
+func (w *searchWindow) expandQueue(ctx context.Context, x uint64) (why string) {
 	if len(w.met) > 0 {
 		clear(w.met)
 	}
-	w.listPromisingClasses()
 	maxExpansions := w.beam.maxExpansions()
 	for i := 0; i < len(w.queue); i++ {
 		if i == maxExpansions {
