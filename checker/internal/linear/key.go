@@ -34,6 +34,8 @@ type keyCheck struct {
 	suspended  model.Search
 	maySuspend bool
 	patience   int64 // see Options.Patience
+	// needsRules is set if the rules are tried although the key begins with the whole budget.
+	needsRules bool
 	// original, if not nil, is the key from which this one was rewritten, and source holds the
 	// index that each operation has there.
 	original *keyCheck
@@ -63,7 +65,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 		if out, done := k.asRegister(); done {
 			return out
 		}
-	} else if mayUseRules && k.share == firstShare { // only on the first attempt, since a larger budget does not help them
+	} else if mayUseRules && (k.share == firstShare || k.needsRules) { // only on the first attempt, since a larger budget does not help them
 		if out, done := k.tryFastEngines(); done {
 			return out
 		}

@@ -207,6 +207,7 @@ func CheckKey(ctx context.Context, h *histories.History, key int32, ops []int32,
 		ctx: ctx, h: h, ops: ops, spec: &spec, key: key, engine: o.Engine, memory: o.Memory, share: 1, zones: new(model.Zones),
 		proofSteps: o.proofSteps(1), patience: o.Patience,
 	}
+	k.needsRules = spec.Model.HasSums() // the general search takes long for these
 	out := k.decideKey()
 	if out.awaitsProof {
 		k.proveAwaited(&out)

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"math/bits"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
@@ -47,7 +48,7 @@ var bank = Definition[accountBalances]{
 		if _, ok := newTransfer(op.Input); op.F == "transfer" && !ok {
 			return fmt.Errorf("expected a transfer {:from a :to b :amount n}, found %v", op.Input)
 		}
-		if _, ok := Balances(op.Output); op.F == "read" && op.Known && !ok {
+		if op.F == "read" && op.Known && !areBalances(op.Output) {
 			return fmt.Errorf("expected a read to return a map with one integer for each account, found %v", op.Output)
 		}
 		return nil
@@ -94,21 +95,56 @@ func accountsOfBalances(all map[histories.Value]int64) histories.Value {
 // while a transfer may name the same accounts by numbers. A map that names an account twice is
 // not valid.
 func Balances(v histories.Value) (all map[histories.Value]int64, ok bool) {
-	pairs, ok := v.Pairs()
-	all = make(map[histories.Value]int64, len(pairs))
-	for _, p := range pairs {
-		n, isInt := p.Value.AsInt()
-		all[histories.LogKey(p.Key)] = n
-		ok = ok && isInt
-	}
-	return all, ok && len(all) == len(pairs)
+	all = map[histories.Value]int64{}
+	entries := 0
+	ok = eachBalance(v, func(account histories.Value, balance int64) {
+		all[account] = balance
+		entries++
+	})
+	return all, ok && len(all) == entries
 }
 
-func Total(all map[histories.Value]int64) (sum int64) {
-	for _, balance := range all {
-		sum += balance
+// eachBalance visits the entries of a map of accounts, and reports whether it is a map of integers.
+func eachBalance(v histories.Value, visit func(account histories.Value, balance int64)) bool {
+	areIntegers := true
+	isMap := histories.EachPair(v, func(account, balance histories.Value) {
+		n, isInteger := balance.AsInt()
+		areIntegers = areIntegers && isInteger
+		visit(histories.LogKey(account), n)
+	})
+	return isMap && areIntegers
+}
+
+// areBalances reports whether Balances accepts a value.
+func areBalances(v histories.Value) bool {
+	var kinds uint32 // of the keys, as bits
+	areIntegers := true
+	isMap := histories.EachPair(v, func(account, balance histories.Value) {
+		kinds |= 1 << account.Kind()
+		areIntegers = areIntegers && balance.Kind() == histories.IntKind
+	})
+	if bits.OnesCount32(kinds) > 1 { // only keys of different kinds can name the same account
+		_, ok := Balances(v)
+		return ok
 	}
-	return sum
+	return isMap && areIntegers
+}
+
+// BalanceSummary is what the invariant of a bank needs to know about a map of accounts.
+type BalanceSummary struct {
+	Total       int64
+	IsOverdrawn bool
+}
+
+// SummarizeBalances also reports whether v is a map of integers.
+func SummarizeBalances(v histories.Value) (summary BalanceSummary, ok bool) {
+	ok = eachBalance(v, func(_ histories.Value, balance int64) { summary.add(balance) })
+	return summary, ok
+}
+
+func (s *BalanceSummary) add(balance int64) {
+	s.Total += balance
+	s.IsOverdrawn = s.IsOverdrawn || balance < 0
 }
 
 func Overdrawn(all map[histories.Value]int64) bool {
@@ -126,17 +162,16 @@ type transfer struct {
 }
 
 func newTransfer(v histories.Value) (t transfer, ok bool) {
-	pairs, _ := v.Pairs()
-	for _, p := range pairs {
-		switch name, _ := p.Key.Name(); name {
+	histories.EachPair(v, func(field, value histories.Value) {
+		switch name, _ := field.Name(); name {
 		case "from":
-			t.from = histories.LogKey(p.Value)
+			t.from = histories.LogKey(value)
 		case "to":
-			t.to = histories.LogKey(p.Value)
+			t.to = histories.LogKey(value)
 		case "amount":
-			t.amount, ok = p.Value.AsInt()
+			t.amount, ok = value.AsInt()
 		}
-	}
+	})
 	if t.from == t.to {
 		t.amount = 0
 	}

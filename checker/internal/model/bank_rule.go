@@ -2,9 +2,7 @@ package model
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -26,76 +24,106 @@ const (
 
 // ruleBank checks the total of each read, and then looks for an order: see sum_search.go.
 func ruleBank(ctx context.Context, o *keyHistory) (Ruling, error) {
-	const irregular BeyondError = "the fast engine needs the same accounts in every read, and none overdrawn at first"
+	s, violation, err := newBankSums(o)
+	if s == nil {
+		return violation, err
+	}
+	return s.searchForOrder(ctx)
+}
+
+// newBankSums returns the history of a bank, or else a violation or an error.
+func newBankSums(o *keyHistory) (*sumHistory, Ruling, error) {
 	o.calls = slices.DeleteFunc(o.calls, func(c Call) bool { return !c.Known && o.h.Operations[c.Op].F == histories.Read })
 	s := newSums(o)
 	s.floor = true
-	var beyond error
-	accounts := map[histories.Value]int{}
-	inOrder := func(all map[histories.Value]int64) []int64 {
-		if len(accounts) == 0 {
-			for _, name := range slices.SortedFunc(maps.Keys(all), byText) {
-				accounts[name] = len(accounts)
-			}
-		}
-		list := make([]int64, len(accounts))
-		for name, balance := range all {
-			if n, ok := accounts[name]; ok && s.cannotOverflow(balance) {
-				list[n] = balance
-			} else {
-				beyond = irregular
-			}
-		}
-		if len(all) != len(list) || len(all) == 0 {
-			beyond = irregular
-		}
-		return list
+	accounts := accountNumbers{sums: s, numbers: map[histories.Value]int{}}
+	var first BalanceSummary
+	initial := o.h.Data.Unpack(o.initial)
+	hasFirst := areBalances(initial)
+	if hasFirst {
+		s.start, first = accounts.listBalances(initial)
 	}
-
-	first, known := Balances(o.h.Data.Unpack(o.initial))
-	if Overdrawn(first) {
-		return Ruling{}, irregular
-	}
-	if known {
-		s.start = inOrder(first)
+	if first.IsOverdrawn {
+		return nil, Ruling{}, irregularAccounts
 	}
 	var proof []Call // the read that first showed the total
 	for i, c := range o.calls {
 		if o.h.Operations[c.Op].F != histories.Read {
 			continue
 		}
-		all, _ := Balances(o.h.Data.Unpack(histories.Datum(c.Res)))
+		var summary BalanceSummary
+		s.seen[i], summary = accounts.listBalances(o.h.Data.Unpack(histories.Datum(c.Res)))
 		switch {
-		case Overdrawn(all):
-			return o.violationOf(violationNegative, c), nil
-		case !known:
-			first = all
-			known = true
+		case summary.IsOverdrawn:
+			return nil, o.violationOf(violationNegative, c), nil
+		case !hasFirst:
+			first = summary
+			hasFirst = true
 			proof = []Call{c}
-		case Total(all) != Total(first):
-			return o.violationOf(violationTotal, append(proof, c)...), nil
+		case summary.Total != first.Total:
+			return nil, o.violationOf(violationTotal, append(proof, c)...), nil
 		}
-		s.seen[i] = inOrder(all)
 	}
-	s.size = len(accounts)
+	s.size = len(accounts.names)
 	for i, c := range o.calls {
-		if s.seen[i] != nil {
-			continue
+		if s.seen[i] == nil {
+			s.changes[i] = accounts.changeOf(o.h.Data.Unpack(histories.Datum(c.Arg)))
 		}
-		t, _ := newTransfer(o.h.Data.Unpack(histories.Datum(c.Arg)))
-		from, hasFrom := accounts[t.from]
-		to, hasTo := accounts[t.to]
-		if !hasFrom || !hasTo {
-			beyond = irregular
-		} else if !s.cannotOverflow(t.amount) {
-			beyond = tooLarge
-		}
-		s.changes[i] = newChange(from, to, t.amount)
 	}
-	if beyond != nil {
-		return Ruling{}, beyond
+	if accounts.err != nil {
+		return nil, Ruling{}, accounts.err
 	}
-	return s.searchForOrder(ctx)
+	return s, Ruling{}, nil
 }
 
-func byText(a, b histories.Value) int { return strings.Compare(a.EDN(), b.EDN()) }
+const irregularAccounts BeyondError = "the fast engine needs the same accounts in every read, and none overdrawn at first"
+
+// accountNumbers numbers the accounts in the order in which the first map of balances has them.
+type accountNumbers struct {
+	sums    *sumHistory
+	names   []histories.Value
+	numbers map[histories.Value]int
+	// err is set once a map or a transfer has other accounts, or amounts that are too large.
+	err error
+}
+
+// listBalances returns the balances of a map by the numbers of their accounts.
+func (a *accountNumbers) listBalances(v histories.Value) (list []int64, summary BalanceSummary) {
+	if len(a.names) == 0 {
+		eachBalance(v, func(name histories.Value, _ int64) {
+			a.numbers[name] = len(a.names)
+			a.names = append(a.names, name)
+		})
+	}
+	list = make([]int64, len(a.names))
+	entries := 0
+	eachBalance(v, func(name histories.Value, balance int64) {
+		summary.add(balance)
+		n, exists := entries, true
+		if entries >= len(a.names) || a.names[entries] != name { // maps mostly have one order
+			n, exists = a.numbers[name]
+		}
+		if exists && a.sums.cannotOverflow(balance) {
+			list[n] = balance
+		} else {
+			a.err = irregularAccounts
+		}
+		entries++
+	})
+	if entries != len(list) || entries == 0 {
+		a.err = irregularAccounts
+	}
+	return list, summary
+}
+
+func (a *accountNumbers) changeOf(v histories.Value) balanceChange {
+	t, _ := newTransfer(v)
+	from, hasFrom := a.numbers[t.from]
+	to, hasTo := a.numbers[t.to]
+	if !hasFrom || !hasTo {
+		a.err = irregularAccounts
+	} else if !a.sums.cannotOverflow(t.amount) {
+		a.err = tooLarge
+	}
+	return newChange(from, to, t.amount)
+}

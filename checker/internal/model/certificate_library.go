@@ -106,11 +106,9 @@ func (b *plainBank) execute(op *histories.Operation) error {
 	if !happened {
 		return nil
 	}
-	all, _ := Balances(b.data.Unpack(op.Result))
-	if Overdrawn(all) {
-		return errors.New("returned a negative balance")
-	}
+	returned := b.data.Unpack(op.Result)
 	if !b.known {
+		all, _ := Balances(returned)
 		before := maps.Clone(all)
 		for _, t := range slices.Backward(b.early) {
 			before[t.from] += t.amount
@@ -122,8 +120,20 @@ func (b *plainBank) execute(op *histories.Operation) error {
 		b.balances = all
 		b.known = true
 	}
-	if !maps.Equal(all, b.balances) {
-		return mismatchError(accountsOfBalances(b.balances), accountsOfBalances(all))
+	var listed, equal int
+	isOverdrawn := false
+	eachBalance(returned, func(account histories.Value, balance int64) {
+		listed++
+		if held, exists := b.balances[account]; exists && held == balance {
+			equal++
+		}
+		isOverdrawn = isOverdrawn || balance < 0
+	})
+	if isOverdrawn {
+		return errors.New("returned a negative balance")
+	}
+	if equal != listed || equal != len(b.balances) {
+		return mismatchError(accountsOfBalances(b.balances), returned)
 	}
 	return nil
 }

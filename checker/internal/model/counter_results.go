@@ -7,9 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
-// CounterWithSums is a counter whose additions may return the new sum. The exact rule of Counter knows
-// nothing of these results. They leave a search few choices, since each fixes the place of its addition.
-var CounterWithSums = completeDefinition(&counterWithSums, Model{})
+// CounterWithSums is a counter whose additions may return the new sum.
+var CounterWithSums = completeDefinition(&counterWithSums, Model{rule: ruleSums})
 
 var counterWithSums = Definition[int64]{
 	Name:    Counter.Name,

@@ -43,7 +43,7 @@ func ruleCounter(ctx context.Context, o *keyHistory) (Ruling, error) {
 	}
 	c := counterRule{calls: calls, initial: machine.initial, stages: make([]orderStage, len(calls))}
 	if !c.findStep() {
-		return ruleSums(ctx, o, int64(c.initial))
+		return ruleSums(ctx, o)
 	}
 	for i := range calls {
 		if calls[i].Action != ActRead {

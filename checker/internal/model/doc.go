@@ -12,7 +12,7 @@
 //     finds phantoms and stale reads even if values repeat
 //   - queue: queues of all kinds, and stacks; the rule needs unique elements
 //   - set, mutex
-//   - counter and bank, which share the search from read to read in sum_*.go
+//   - counter and bank, which share the search from read to read in sum_*.go; it also serves reads that lag
 //   - key_value, whose rule rewrites a key as a register
 //   - ack_queue, fenced_lock, ids, registers
 //

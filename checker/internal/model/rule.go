@@ -49,6 +49,13 @@ func (e BeyondError) Error() string { return string(e) + "; use engine auto" }
 
 // Rule applies the rule of a model to the calls of one key.
 func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key int32) (Ruling, error) {
+	if s.Model.rule == nil {
+		return Ruling{}, BeyondError(fmt.Sprintf("the fast engine does not know the model %s", s.Model))
+	}
+	return s.Model.rule(ctx, newKeyHistory(h, calls, s, key))
+}
+
+func newKeyHistory(h *histories.History, calls []Call, s *Spec, key int32) *keyHistory {
 	// A call that is known to have happened but never returned ends after all others, so
 	// that only unknown ones have no end.
 	for i := range calls {
@@ -56,10 +63,7 @@ func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key 
 			c.Completed--
 		}
 	}
-	if s.Model.rule == nil {
-		return Ruling{}, BeyondError(fmt.Sprintf("the fast engine does not know the model %s", s.Model))
-	}
-	return s.Model.rule(ctx, &keyHistory{h, calls, s, s.Start(key)})
+	return &keyHistory{h, calls, s, s.Start(key)}
 }
 
 // withoutContext adapts a rule that searches nothing, and so cannot be interrupted.

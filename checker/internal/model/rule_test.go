@@ -133,7 +133,7 @@ func TestAProofOfSumsKeepsToItsSteps(t *testing.T) {
 	for n := range 60 {
 		s.changes[n] = newChange(1, 0, int64(2*(n+1)))
 	}
-	if r := s.refuteByEarlierReads([]int32{60}, 16_000); r.Kind != "" {
+	if r := s.refuteByEarlierReads(t.Context(), []int32{60}, 16_000); r.Kind != "" {
 		t.Errorf("got %+v from a search that was cut short", r)
 	}
 }

@@ -6,9 +6,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
+// maxArrangeSteps limits the wrong turns in the search for an order of some updates.
+const maxArrangeSteps = 1000
+
 // updateOrderSearch is a search for an order of some updates that overdraws no account.
 type updateOrderSearch struct {
-	*sumSearch
+	*moveLister
 	at    []int64
 	order []int32
 	all   bool
@@ -17,12 +20,12 @@ type updateOrderSearch struct {
 
 // orderWithoutOverdraft puts updates into an order that agrees with real time and overdraws nothing. Updates of
 // unknown outcome may be left out unless all is set.
-func (s *sumSearch) orderWithoutOverdraft(from []int64, updates []int32, all bool) (order []int32, found bool) {
+func (s *moveLister) orderWithoutOverdraft(from []int64, updates []int32, all bool) (order []int32, found bool) {
 	slices.Sort(updates)
 	if !s.floor || len(updates) == 0 {
 		return updates, true
 	}
-	a := updateOrderSearch{s, slices.Clone(from), make([]int32, 0, len(updates)+1), all, s.steps + len(updates) + s.maxSteps()/16}
+	a := updateOrderSearch{s, slices.Clone(from), make([]int32, 0, len(updates)+1), all, s.steps + len(updates) + maxArrangeSteps}
 	found = a.orderRest(make([]int32, 0, len(updates)), updates)
 	return a.order, found
 }

@@ -1,9 +1,12 @@
 package model
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
 // If one read completed before another began, their difference is made of all updates that lie
@@ -39,6 +42,9 @@ const (
 // sumAnchors is how many earlier reads a suspect is compared with.
 const sumAnchors = 64
 
+// maxReadsFromStart is how many suspects are compared with the start.
+const maxReadsFromStart = 8
+
 // updatesBetweenReads holds the updates that can come after one read, the anchor, and before another.
 type updatesBetweenReads struct {
 	anchor, read      int32 // anchor is noCall for the start
@@ -46,59 +52,62 @@ type updatesBetweenReads struct {
 	certain, possible []int32
 }
 
-// suspectReads returns the reads at which the search may be stuck.
-func (s *sumSearch) suspectReads(t *searchNode) (reads []int32) {
-	for _, i := range t.waiting {
-		if s.seen[i] != nil {
-			reads = append(reads, i)
-		}
-	}
-	if s.rising && len(reads) > 0 { // and the last read that leaves as little to spare
-		minSpare := s.spare[reads[0]]
-		for _, i := range reads {
-			minSpare = min(minSpare, s.spare[i])
-		}
-		for i := int32(len(s.calls) - 1); i >= 0; i-- {
-			if s.seen[i] != nil && s.spare[i] == minSpare {
-				return append(reads, i)
-			}
-		}
-	}
-	return reads
-}
-
 // refuteByEarlierReads compares reads with earlier reads: first each account by itself, then all together.
-func (s *sumHistory) refuteByEarlierReads(reads []int32, steps int) Ruling {
+func (s *sumHistory) refuteByEarlierReads(ctx context.Context, reads []int32, steps int) Ruling {
 	var pairs []updatesBetweenReads
 	for _, read := range reads[:min(len(reads), sumAnchors)] {
-		pairs = append(pairs, s.pairsWithEarlierReads(read)...)
+		if ctx.Err() == nil {
+			pairs = append(pairs, s.pairsWithEarlierReads(read)...)
+		}
 	}
 	slices.SortStableFunc(pairs, func(a, b updatesBetweenReads) int {
 		return len(a.certain) + len(a.possible) - len(b.certain) - len(b.possible)
 	})
 	for _, b := range pairs {
+		if ctx.Err() != nil {
+			return Ruling{}
+		}
 		for account := range s.size {
 			if r := s.outOfRange(&b, account); r.Kind != "" {
 				return r
 			}
 		}
 	}
-	p := sumSearch{sumHistory: s}
-	p.groupUpdatesIntoClasses()
+	return s.refuteByNoSet(ctx, pairs, steps, steps/16)
+}
+
+// refuteByStart compares reads with the start, or with the first read if the start is not known. That leaves no choice
+// about the updates of unknown outcome that earlier reads have seen, so it may prove what no nearer read does.
+func (s *sumHistory) refuteByStart(ctx context.Context, reads []int32, steps int) Ruling {
+	anchor := noCall
+	if s.start == nil {
+		anchor = int32(slices.IndexFunc(s.seen, func(balances []int64) bool { return balances != nil }))
+	}
+	var pairs []updatesBetweenReads
+	for _, read := range reads[:min(len(reads), maxReadsFromStart)] {
+		if anchor == noCall || s.calls[anchor].Completed < s.calls[read].Invoked {
+			pairs = append(pairs, s.sortUpdatesBefore(anchor, read, s.updatesBetween(read, -1)))
+		}
+	}
+	return s.refuteByNoSet(ctx, pairs, steps, steps/2)
+}
+
+// refuteByNoSet looks for a pair of reads for which no set of the possible updates fits.
+func (s *sumHistory) refuteByNoSet(ctx context.Context, pairs []updatesBetweenReads, steps, stepsPerPair int) Ruling {
+	p := newMoveLister(s)
 	p.anyMove = true
 	p.maxCost = math.MaxInt
 	for _, b := range pairs {
-		if p.steps >= steps {
+		if p.steps >= steps || ctx.Err() != nil {
 			break
 		}
-		t := searchNode{at: slices.Clone(b.from), limit: s.calls[b.read].Completed, early: -1}
+		from := moveOrigin{at: slices.Clone(b.from), limit: s.calls[b.read].Completed, early: -1, recentFrom: histories.Open}
 		for _, i := range b.certain {
-			s.changes[i].apply(t.at, 1)
+			s.changes[i].apply(from.at, 1)
 		}
-		t.waiting = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return !s.calls[i].Known })
-		p.beginMoveTo(&t, b.read)
-		p.fits = false
-		p.until = p.steps + steps/16
+		from.waiting = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return !s.calls[i].Known })
+		p.beginListing(from, anyUpdates)
+		p.beginMoveTo(b.read, stepsPerPair)
 		p.listMoves(0, 0)
 		if !p.fits && p.steps <= p.until {
 			o := *s.keyHistory
@@ -141,7 +150,7 @@ func (s *sumHistory) pairsWithEarlierReads(read int32) (pairs []updatesBetweenRe
 // updatesBetween returns the updates that complete after a position and begin before the end of a read.
 func (s *sumHistory) updatesBetween(read, after int32) (all []int32) {
 	for i := 0; i < len(s.calls) && s.calls[i].Invoked < s.calls[read].Completed; i++ {
-		if s.calls[i].Completed > after && s.changes[i].amount > 0 {
+		if s.calls[i].Completed > after && s.changes[i].amount > 0 && int32(i) != read {
 			all = append(all, int32(i))
 		}
 	}
@@ -164,12 +173,12 @@ func (s *sumHistory) anchorAhead(read int32) (anchor int32, found bool) {
 			for s.calls[next].Invoked < s.calls[i].Completed {
 				next++
 			}
-			if s.seen[i][0]+since[next] > s.seen[read][0] {
+			if s.seen[i][0]+since[next] > s.found(read, 0) {
 				return i, true
 			}
 		}
 	}
-	return noCall, s.start[0]+since[0] > s.seen[read][0]
+	return noCall, s.start[0]+since[0] > s.found(read, 0)
 }
 
 // sortUpdatesBefore sorts some updates that began before the end of a read.
@@ -183,7 +192,7 @@ func (s *sumHistory) sortUpdatesBefore(anchor, read int32, updates []int32) upda
 	for _, i := range updates {
 		if c := &s.calls[i]; c.Invoked > a.Completed && c.Completed < s.calls[read].Invoked {
 			b.certain = append(b.certain, i)
-		} else if c.Completed > a.Invoked {
+		} else if c.Completed > a.Invoked && i != anchor {
 			b.possible = append(b.possible, i)
 		}
 	}
@@ -195,16 +204,8 @@ func (s *sumHistory) sortUpdatesBefore(anchor, read int32, updates []int32) upda
 // matter.
 func (s *sumHistory) outOfRange(b *updatesBetweenReads, account int) Ruling {
 	for _, sign := range []int64{1, -1} {
-		adds := func(i int32) int64 {
-			switch c := s.changes[i]; account {
-			case c.to:
-				return sign * c.amount
-			case c.from:
-				return -sign * c.amount
-			}
-			return 0
-		}
-		lacks := sign * (b.from[account] - s.seen[b.read][account])
+		adds := func(i int32) int64 { return sign * s.changes[i].addedTo(account) }
+		lacks := sign * (b.from[account] - s.found(b.read, account))
 		for _, i := range b.certain {
 			lacks += adds(i)
 		}
@@ -216,7 +217,7 @@ func (s *sumHistory) outOfRange(b *updatesBetweenReads, account int) Ruling {
 		}
 		part := *b
 		kind := violationUnbacked
-		nearest := s.seen[b.read][account] + sign*lacks
+		nearest := s.found(b.read, account) + sign*lacks
 		part.possible = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return adds(i) >= 0 })
 		part.certain = nil
 		for _, i := range b.certain {
@@ -239,13 +240,13 @@ func (s *sumHistory) outOfRange(b *updatesBetweenReads, account int) Ruling {
 		}
 		last := &proof[len(proof)-1]
 		last.Action = ActRead
-		last.Res = uint64(s.seen[b.read][account])
+		last.Res = uint64(s.found(b.read, account))
 		r := provenViolation(kind, proof)
 		if r.Omitted == 0 {
 			r.Final.Machine = counterMachine{uint64(b.from[account])}
 			r.Final.Pure = true
 		} else {
-			r.Kind += fmt.Sprintf(" (a sum went from %d to %d, and the updates lead no closer than %d)", b.from[account], s.seen[b.read][account], nearest)
+			r.Kind += fmt.Sprintf(" (a sum went from %d to %d, and the updates lead no closer than %d)", b.from[account], s.found(b.read, account), nearest)
 		}
 		return s.fromEarlierRead(r, b)
 	}
@@ -274,28 +275,4 @@ func (s *sumHistory) fromEarlierRead(r Ruling, b *updatesBetweenReads) Ruling {
 		r.Part.Initial = s.h.Data.Unpack(s.h.Operations[r.Anchor].Result)
 	}
 	return r
-}
-
-// cannotOverflow reports whether sums of a number for each call cannot overflow.
-func (s *sumHistory) cannotOverflow(n int64) bool {
-	maxAmount := math.MaxInt64 / int64(len(s.calls)+4)
-	return -maxAmount < n && n < maxAmount
-}
-
-const tooLarge BeyondError = "the fast engine needs sums that fit into 63 bits"
-
-// newSums returns the history of an object, still without changes and balances.
-func newSums(o *keyHistory) *sumHistory {
-	return &sumHistory{keyHistory: o, changes: make([]balanceChange, len(o.calls)), seen: make([][]int64, len(o.calls))}
-}
-
-// newChange returns the change that moves an amount, which may be negative.
-func newChange(from, to int, amount int64) balanceChange {
-	switch {
-	case from == to:
-		return balanceChange{}
-	case amount < 0:
-		return balanceChange{to, from, -amount}
-	}
-	return balanceChange{from, to, amount}
 }

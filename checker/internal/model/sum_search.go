@@ -2,245 +2,373 @@ package model
 
 import (
 	"cmp"
+	"container/heap"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// A bank is a list of sums, and a counter is a bank of two accounts that may be overdrawn. Their
-// updates commute, and each read shows the whole state. So an order is a path from read to read,
-// and each move is a set of updates that makes up the difference (sum_moves.go).
+// An order of a bank or a counter is a path from read to read, and each move is a set of updates that makes up the
+// difference (sum_moves.go). This file searches for such a path.
 //
-// This search goes depth first, and tries the moves with the fewest updates first. The next read
-// is mostly one or two updates away, however many are pending. If it is stuck, it goes back and
-// tries harder, unless two reads prove a violation (sum_proof.go). It skips moves that are
-// unlikely to help, so its failure proves nothing.
+// The difficulty is the updates that timed out and never took effect. They pile up, and soon some set of them makes up
+// any difference. A wrong move then does not lead to a dead end, but to more and more costly moves. So the search goes best
+// first, like a sequential decoder. Each read on a path lowers its score, and each unlikely move raises it. The search
+// always continues the path with the lowest score. It thus tries likely moves a few reads back before it tries unlikely
+// ones at the front.
 //
-// No answer rests on the search. An order that it finds is replayed by certificate.go, a violation
-// comes only from sum_proof.go, and anything else is left to another engine.
+// No answer rests on the search. An order that it finds is replayed by other code, and a violation comes only from
+// sum_proof.go. It skips moves that are unlikely to help, so its failure proves nothing.
 
-// balanceChange is what an update does. Its amount is not negative.
-type balanceChange struct {
-	from, to int
-	amount   int64
+// searchStage says which moves are listed from a node. Each node goes through searchStages as far as is needed.
+type searchStage struct {
+	moveRules
+	// penalty is added to the node's score, so that the stage waits for the earlier stages of that many earlier reads.
+	// The attempt's unknownPenalty is added unknownWeight times.
+	penalty, unknownWeight int
+	steps                  int
 }
 
-// sumHistory is the history of a bank or a counter.
-type sumHistory struct {
-	*keyHistory
-	changes []balanceChange // by call
-	seen    [][]int64       // by call: the balances that a read returned, else nil
-	start   []int64         // nil if they are not known
-	size    int             // the number of accounts
-	floor   bool            // no balance may be negative
-	// rising is set if every update goes to the first account. Then spare holds, by read, how
-	// much the updates of unknown outcome can have added before it.
-	rising bool
-	spare  []int64
+var searchStages = [...]searchStage{
+	{penalty: 0, unknownWeight: 0, steps: 500},
+	{penalty: 2, unknownWeight: 1, steps: 1000, moveRules: moveRules{takesRecent: true}},
+	{penalty: 6, unknownWeight: 1, steps: 2000, moveRules: moveRules{takesRecent: true, maxOld: 1}},
+	{penalty: 10, unknownWeight: 2, steps: 4000, moveRules: moveRules{takesRecent: true, maxOld: 2}},
+	{penalty: 14, unknownWeight: 2, steps: 20_000, moveRules: moveRules{takesRecent: true, addsCycles: true}},
+	{penalty: 16, unknownWeight: 3, steps: 500, moveRules: anyUpdates},
+	{penalty: 26, unknownWeight: 3, steps: 50_000, moveRules: moveRules{takesRecent: true, maxOld: 4, addsCycles: true}},
+	{penalty: 32, unknownWeight: 3, steps: 10_000, moveRules: anyUpdates},
+	{penalty: 40, unknownWeight: 3, steps: 500_000, moveRules: moveRules{takesRecent: true, addsCycles: true}},
 }
 
-// The limits of the search, in steps. Each level multiplies them by 4.
 const (
-	sumEffort      = 2000 // for the moves from one node
-	sumStallFactor = 32   // times that, without getting further
-	sumBack        = 16   // reads that it may go back
-	sumLevels      = 4
-	// sumCallSteps limits the whole search, for each call.
-	sumCallSteps = 5000
+	// nodeSteps is what a new node counts for, so that the limit on steps also limits the memory.
+	nodeSteps = 16
+	// maxReadsBack is how many reads an attempt can go back, at least.
+	maxReadsBack = 1024
+	// maxMovePenalty is the most that its stage adds to the score of a move. Once an unlikely move has turned out to be
+	// needed, the search should follow it.
+	maxMovePenalty = 8
 )
 
-// searchNode is a point on the path of the search: the state just after a read.
+// searchNode is the state just after a read, with the move that led there.
 type searchNode struct {
-	at      []int64 // nil before the first read, if the start is not known
-	waiting []int32 // the known calls that can come next, in order of completion
-	next    int     // the calls from here on begin after limit
-	limit   int32   // the first completion of a waiting read
-	// Updates that began before early can also have come before the first read, if the start is
-	// not known.
+	moveToRead
+	parent *searchNode
+	depth  int // the number of reads so far
+	placed int // the number of calls so far
+	// Updates that began before early can also have come before the first read, if the start is not known.
 	early   int32
+	latest  int32  // the last invocation of a successful update so far
 	unknown int64  // the amounts of the updates of unknown outcome so far
 	hash    uint64 // of the calls so far
 
-	moves       []moveToRead
-	tried, cost int // moves, and the cost up to which they were listed
-	steps       int
-	exhausted   bool
+	// priority is the score that the next moves from the node can be expected to have.
+	score, priority int
+	// The moves have been listed in all stages before stage, and in that one for all costs below cost, which took steps.
+	stage, cost, steps int
+	children           int
 }
 
-// moveToRead is a sequence of updates that leads to a read.
-type moveToRead struct {
-	calls  []int32 // in order, with the read at the end
-	before []int32 // updates that are put before the first read
+// penaltyOfNextMove returns how unlikely a further move from a node is, apart from its updates of unknown outcome.
+func (t *searchNode) penaltyOfNextMove() int {
+	return searchStages[t.stage].penalty + min(t.children, 2)
+}
+
+// nodeQueue is a heap of the nodes that may have further moves. Among equals, the deepest comes first.
+type nodeQueue []*searchNode
+
+func (q nodeQueue) Len() int      { return len(q) }
+func (q nodeQueue) Swap(a, b int) { q[a], q[b] = q[b], q[a] }
+func (q nodeQueue) Less(a, b int) bool {
+	return cmp.Or(q[a].priority-q[b].priority, q[b].depth-q[a].depth) < 0
+}
+func (q *nodeQueue) Push(node any) { *q = append(*q, node.(*searchNode)) }
+func (q *nodeQueue) Pop() any {
+	last := (*q)[len(*q)-1]
+	*q = (*q)[:len(*q)-1]
+	return last
 }
 
 // sumSearch is the working memory of the search.
 type sumSearch struct {
-	*sumHistory
-	moveLister
-	path   []searchNode
-	failed map[uint64]bool
-	level  int
-	steps  int
+	*moveLister
+	attempt searchAttempt
+	// unplaced and the classes of the moveLister are as the path to current has left them.
+	unplaced unplacedCalls
+	current  *searchNode
+	furthest *searchNode
+	queue    nodeQueue
+	reached  map[uint64]bool // the hashes of the nodes
+	// lastProgress is the value of steps when furthest was found.
+	lastProgress int
+	// maxPlaced is how many calls earlier attempts have placed.
+	maxPlaced int
+	// recentSpan is for how many positions after its invocation an update of unknown outcome is likely to take effect.
+	recentSpan int32
+	// Buffers.
+	reads []int32
+	path  []*searchNode
 }
 
-// searchForOrder returns an order or a violation, or why it found neither.
-func (o *sumHistory) searchForOrder(ctx context.Context) (Ruling, error) {
-	s := &sumSearch{sumHistory: o, failed: map[uint64]bool{}}
-	s.groupUpdatesIntoClasses()
-	root := searchNode{at: o.start, early: -1}
-	s.admitCalls(&root)
-	s.path = append(s.path, root)
-	furthest := root
-	depth := 1
-	trouble := 0
-	since := 0
-	for turn := 0; turn%64 != 0 || ctx.Err() == nil; turn++ {
-		if order, found := s.stepOrBacktrack(); found {
-			return Ruling{Order: order}, nil
+func newSumSearch(o *sumHistory) *sumSearch {
+	root := &searchNode{early: -1}
+	return &sumSearch{
+		moveLister: newMoveLister(o), unplaced: newUnplacedCalls(o), recentSpan: 2*o.meanDuration() + 16,
+		current: root, furthest: root, reached: map[uint64]bool{},
+	}
+}
+
+// meanDuration returns how many positions a successful update takes on average.
+func (s *sumHistory) meanDuration() int32 {
+	var sum, count int64
+	for i := range s.calls {
+		if c := &s.calls[i]; c.Completed < histories.Open-1 && s.changes[i].amount > 0 {
+			sum += int64(c.Completed - c.Invoked)
+			count++
 		}
-		if len(s.path) > depth {
-			furthest, depth, since = s.path[len(s.path)-1], len(s.path), s.steps
-			if depth > trouble+sumBack {
-				s.level = 0
+	}
+	return int32(sum / max(count, 1))
+}
+
+// beginAttempt drops all nodes but one on the way to the furthest.
+func (s *sumSearch) beginAttempt(attempt searchAttempt) {
+	t := s.furthest
+	for t.parent != nil && s.furthest.depth-t.depth < attempt.readsBack {
+		t = t.parent
+	}
+	t.stage = 0
+	t.cost = 0
+	t.steps = 0
+	t.children = 0
+	s.attempt = attempt
+	s.furthest = t
+	s.lastProgress = s.steps
+	s.queue = nodeQueue{t}
+	clear(s.reached)
+}
+
+// run searches until it has an order, or the attempt ends.
+func (s *sumSearch) run(ctx context.Context) (order []int32, found bool) {
+	for len(s.queue) > 0 && !s.isOver(ctx) && s.steps-s.lastProgress < s.attempt.patience {
+		t := heap.Pop(&s.queue).(*searchNode)
+		s.goTo(t)
+		var limit int32
+		s.reads, limit = s.unplaced.nextReads(s.reads[:0])
+		if limit == histories.Open {
+			if order, found = s.finishOrder(); found {
+				return order, true
 			}
-			if len(s.failed) > sumEffort {
-				clear(s.failed)
-			}
-		}
-		maxStalledSteps := sumStallFactor * s.maxSteps()
-		if len(s.path) > 0 && len(s.path) >= depth-s.backtrackLimit() && s.steps-since < maxStalledSteps {
 			continue
 		}
-		if s.level > 0 {
-			if r := s.refuteByEarlierReads(s.suspectReads(&furthest), maxStalledSteps); r.Kind != "" {
-				return r, nil
-			}
+		s.expand(t, limit)
+		if t.stage < len(searchStages) {
+			t.priority = t.score + t.penaltyOfNextMove() + searchStages[t.stage].unknownWeight*s.attempt.unknownPenalty
+			heap.Push(&s.queue, t)
 		}
-		if s.level+1 == sumLevels || s.steps > 4*sumStallFactor*sumEffort<<(2*sumLevels)+sumCallSteps*len(o.calls) {
-			break
-		}
-		for len(s.path) > max(depth-s.backtrackLimit(), 1) {
-			s.undoMove()
-		}
-		if len(s.path) == 0 {
-			s.path = append(s.path, root)
-		}
-		top := &s.path[len(s.path)-1]
-		top.moves = nil
-		top.tried = 0
-		top.cost = 0
-		top.steps = 0
-		top.exhausted = false
-		s.level++
-		trouble = depth
-		since = s.steps
-		clear(s.failed)
-	}
-	return Ruling{}, BeyondError("the fast engine found neither an order of the updates nor two reads that contradict them")
-}
-
-func (s *sumSearch) maxSteps() int       { return sumEffort << (2 * s.level) }
-func (s *sumSearch) backtrackLimit() int { return sumBack << (2 * s.level) }
-
-// stepOrBacktrack makes one move, or takes one back.
-func (s *sumSearch) stepOrBacktrack() (order []int32, found bool) {
-	s.steps++
-	top := &s.path[len(s.path)-1]
-	if top.limit == histories.Open {
-		if order, found = s.finishOrder(top); found {
-			return order, true
-		}
-		top.exhausted = true
-	}
-	for top.tried == len(top.moves) && !top.exhausted && top.steps < s.maxSteps() {
-		s.addCostlierMoves(top)
-	}
-	if top.tried == len(top.moves) {
-		s.failed[top.hash] = true
-		s.undoMove()
-		return nil, false
-	}
-	m := &top.moves[top.tried]
-	top.tried++
-	read := m.calls[len(m.calls)-1]
-	to := searchNode{at: s.seen[read], next: top.next, early: top.early, unknown: top.unknown, hash: top.hash}
-	if top.at == nil {
-		to.early = top.limit
-	}
-	for _, i := range m.before {
-		s.gone[i], to.hash = true, to.hash+Mix(uint64(i)+1<<32)
-	}
-	for _, i := range m.calls {
-		s.gone[i], to.hash, to.early = true, to.hash+Mix(uint64(i)+1), min(to.early, s.calls[i].Completed)
-		if !s.calls[i].Known {
-			s.classes[s.classOf[i]].used++
-			to.unknown += s.changes[i].amount
-		}
-	}
-	to.waiting = slices.DeleteFunc(slices.Clone(top.waiting), func(i int32) bool { return s.gone[i] })
-	s.admitCalls(&to)
-	s.path = append(s.path, to)
-	if s.failed[to.hash] {
-		s.undoMove()
 	}
 	return nil, false
 }
 
-// undoMove takes back the last move.
-func (s *sumSearch) undoMove() {
-	if s.path = s.path[:len(s.path)-1]; len(s.path) == 0 {
+// expand lists moves from the current node until it finds a new one, or the node's stage ends. s.reads must have the
+// reads that can come next, and limit is the first completion of a read.
+func (s *sumSearch) expand(t *searchNode, limit int32) {
+	s.steps += 1 + len(s.reads)/8
+	if s.placeWithoutChoice(t, limit) {
+		t.stage = len(searchStages)
 		return
 	}
-	top := &s.path[len(s.path)-1]
-	m := &top.moves[top.tried-1]
+	if s.attempt.assumesOneReplica {
+		s.reads = slices.DeleteFunc(s.reads, func(i int32) bool { return s.calls[i].Invoked > limit })
+	}
+	slices.SortFunc(s.reads, func(a, b int32) int { return cmp.Compare(s.calls[a].Completed, s.calls[b].Completed) })
+	stage := &searchStages[t.stage]
+	for children := t.children; t.children == children; {
+		began := s.steps
+		maxCost := t.cost + t.cost/2
+		if stage.isGreedy {
+			maxCost = stage.steps
+		}
+		limits := moveLimits{minCost: t.cost, maxCost: maxCost, lateReadCost: s.attempt.lateReadCost, stepsPerRead: stage.steps}
+		moves, mayHaveMore := s.listMovesToReads(s.originOf(t, limit, maxCost), s.reads, stage.moveRules, limits)
+		for _, m := range moves {
+			s.addChild(t, m)
+		}
+		t.cost = maxCost + 1
+		t.steps += s.steps - began
+		if !mayHaveMore || t.steps >= stage.steps || stage.isGreedy {
+			t.stage++
+			t.cost = 0
+			t.steps = 0
+			return
+		}
+	}
+}
+
+// placeWithoutChoice adds the moves that need no listing, and reports whether there were any. If the start is unknown, any
+// read can come first. And a read that fits as it is uses up nothing that another read might need.
+func (s *sumSearch) placeWithoutChoice(t *searchNode, limit int32) bool {
+	if t.stage > 0 || t.cost > 0 {
+		return false
+	}
+	balances := s.balancesAt(t)
+	if balances == nil {
+		s.from.waiting, _ = s.unplaced.nextUpdates(s.from.waiting[:0], limit, limit, 0)
+		t.early = limit
+		for _, read := range s.reads {
+			s.addChild(t, moveToRead{[]int32{read}, slices.Clone(s.from.waiting[:s.dueFor(read)])})
+		}
+		return true
+	}
+	var firstCompletion int32
+	s.from.waiting, firstCompletion = s.unplaced.appendFirstOfList(s.from.waiting[:0], updateList, limit)
+	if len(s.from.waiting) > 0 && s.calls[s.from.waiting[0]].Invoked < t.early {
+		return false // after this read, an update might no longer be able to come before the first one
+	}
+	for _, read := range s.reads {
+		lacksNoUpdate := s.mayBeOld(read) || s.calls[read].Invoked < firstCompletion
+		if lacksNoUpdate && s.changes[read].amount == 0 && slices.Equal(s.seen[read], balances) {
+			s.addChild(t, moveToRead{calls: []int32{read}})
+			return true
+		}
+	}
+	return false
+}
+
+// balancesAt returns the state at a node, or nil at the start if that is not known.
+func (s *sumSearch) balancesAt(t *searchNode) []int64 {
+	if t.parent == nil {
+		return s.start
+	}
+	return s.seen[t.read()]
+}
+
+// originOf describes the current node for a listing of moves up to some cost.
+func (s *sumSearch) originOf(t *searchNode, limit int32, maxCost int) moveOrigin {
+	countFrom := t.early
+	for _, read := range s.reads {
+		if !s.mayBeOld(read) {
+			countFrom = max(countFrom, s.calls[read].Invoked)
+		}
+	}
+	waiting, usedLimit := s.unplaced.nextUpdates(s.from.waiting[:0], limit, countFrom, maxCost)
+	s.steps += 1 + len(waiting)/4
+	return moveOrigin{
+		at: s.balancesAt(t), waiting: waiting, limit: usedLimit, isPartial: usedLimit < limit,
+		early: t.early, recentFrom: t.latest - s.recentSpan, unknown: t.unknown,
+	}
+}
+
+// addChild queues the node to which a move leads, unless another path with the same calls has led there.
+func (s *sumSearch) addChild(t *searchNode, m moveToRead) {
+	child := searchNode{moveToRead: m, parent: t, depth: t.depth + 1, placed: t.placed + len(m.calls), early: t.early, latest: t.latest, unknown: t.unknown, hash: t.hash}
+	child.score = t.score - 1 + min(t.penaltyOfNextMove(), maxMovePenalty)
 	for _, i := range m.before {
-		s.gone[i] = false
+		child.hash += Mix(uint64(i) + 1<<32)
 	}
 	for _, i := range m.calls {
-		s.gone[i] = false
+		child.hash += Mix(uint64(i) + 1)
+		child.early = min(child.early, s.calls[i].Completed)
 		if !s.calls[i].Known {
+			child.unknown += s.changes[i].amount
+			child.score += s.attempt.unknownPenalty
+		} else if s.changes[i].amount > 0 {
+			child.latest = max(child.latest, s.calls[i].Invoked)
+		}
+	}
+	if s.reached[child.hash] {
+		return
+	}
+	s.reached[child.hash] = true
+	child.priority = child.score
+	t.children++
+	s.steps += nodeSteps
+	queued := new(child)
+	heap.Push(&s.queue, queued)
+	if child.depth > s.furthest.depth {
+		s.furthest = queued
+		s.lastProgress = s.steps
+		s.forgetOldNodes()
+	}
+}
+
+// forgetOldNodes drops the nodes that are far behind, now and then.
+func (s *sumSearch) forgetOldNodes() {
+	if s.furthest.depth%maxReadsBack != 0 {
+		return
+	}
+	s.queue = slices.DeleteFunc(s.queue, func(t *searchNode) bool { return t.depth < s.furthest.depth-maxReadsBack })
+	heap.Init(&s.queue)
+	clear(s.reached)
+}
+
+// goTo makes a node the current one. It takes back moves up to the common ancestor, and then makes the moves from there.
+func (s *sumSearch) goTo(target *searchNode) {
+	s.path = s.path[:0]
+	for t := target; t != s.current; s.steps++ {
+		if t.depth > s.current.depth {
+			s.path = append(s.path, t)
+			t = t.parent
+		} else {
+			s.undoMove(&s.current.moveToRead)
+			s.current = s.current.parent
+		}
+	}
+	for _, t := range slices.Backward(s.path) {
+		s.makeMove(&t.moveToRead)
+	}
+	s.current = target
+}
+
+func (s *sumSearch) makeMove(m *moveToRead) {
+	for _, i := range m.before {
+		s.unplaced.remove(i)
+	}
+	for _, i := range m.calls {
+		if s.calls[i].Known {
+			s.unplaced.remove(i)
+		} else {
+			s.classes[s.classOf[i]].used++
+		}
+	}
+}
+
+func (s *sumSearch) undoMove(m *moveToRead) {
+	for _, i := range slices.Backward(m.calls) {
+		if s.calls[i].Known {
+			s.unplaced.putBack(i)
+		} else {
 			s.classes[s.classOf[i]].used--
 		}
 	}
+	for _, i := range slices.Backward(m.before) {
+		s.unplaced.putBack(i)
+	}
 }
 
-// admitCalls adds the calls that begin before any waiting read has completed.
-func (s *sumSearch) admitCalls(t *searchNode) {
-	t.limit = histories.Open
-	if n := slices.IndexFunc(t.waiting, func(i int32) bool { return s.seen[i] != nil }); n >= 0 {
-		t.limit = s.calls[t.waiting[n]].Completed
-	}
-	for ; t.next < len(s.calls) && s.calls[t.next].Invoked < t.limit; t.next++ {
-		if c := &s.calls[t.next]; c.Known {
-			t.waiting = append(t.waiting, int32(t.next))
-			if s.seen[t.next] != nil {
-				t.limit = min(t.limit, c.Completed)
-			}
-		}
-	}
-	slices.SortFunc(t.waiting, func(a, b int32) int { return cmp.Compare(s.calls[a].Completed, s.calls[b].Completed) })
-	s.steps += len(t.waiting) / 8
-}
-
-// finishOrder adds the updates after the last read, and returns the whole order.
-func (s *sumSearch) finishOrder(last *searchNode) (order []int32, found bool) {
-	rest := slices.Clone(last.waiting)
+// finishOrder adds the updates after the last read, and returns the whole order as indexes into History.Operations.
+func (s *sumSearch) finishOrder() (order []int32, found bool) {
+	rest, _ := s.unplaced.nextUpdates(nil, histories.Open, histories.Open, math.MaxInt)
 	for _, class := range s.classes {
 		rest = append(rest, class.calls[class.used:]...)
 	}
 	s.steps += len(s.calls) / 8
-	if rest, found = s.orderWithoutOverdraft(last.at, rest, false); !found {
+	if rest, found = s.orderWithoutOverdraft(s.balancesAt(s.current), rest, false); !found {
 		return nil, false
 	}
+	s.path = s.path[:0]
+	for t := s.current; t.parent != nil; t = t.parent {
+		s.path = append(s.path, t)
+	}
 	var before []int32
-	for n := range len(s.path) - 1 {
-		m := &s.path[n].moves[s.path[n].tried-1]
-		before = append(before, m.before...)
-		order = append(order, m.calls...)
+	for _, t := range slices.Backward(s.path) {
+		before = append(before, t.before...)
+		order = append(order, t.calls...)
 	}
 	if len(before) > 0 {
-		start := slices.Clone(s.path[1].at)
+		start := slices.Clone(s.balancesAt(s.path[len(s.path)-1]))
 		for _, i := range before {
 			s.changes[i].apply(start, -1)
 		}
@@ -251,15 +379,5 @@ func (s *sumSearch) finishOrder(last *searchNode) (order []int32, found bool) {
 			return nil, false
 		}
 	}
-	order = slices.Concat(before, order, rest)
-	for n, i := range order {
-		order[n] = s.calls[i].Op
-	}
-	return order, true
-}
-
-// apply makes a change, or reverts it if sign is -1.
-func (c balanceChange) apply(balances []int64, sign int64) {
-	balances[c.from] -= sign * c.amount
-	balances[c.to] += sign * c.amount
+	return s.operationsOf(slices.Concat(before, order, rest)), true
 }

@@ -8,6 +8,7 @@
 //	register.go            registers, by the order of their writes
 //	objects*.go            ordered lag and staleness of other objects, by a search
 //	growing*.go, set.go    the same for sets and counters, by rules
+//	sums_lag.go            ordered lag of banks, and of counters that also fall
 //	stuck.go               lag that never ends
 //	eventual*.go           eventual consistency
 //	clients_overlap.go     histories with coarse clocks

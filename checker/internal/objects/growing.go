@@ -79,12 +79,12 @@ type growth interface {
 // growthOf returns the rules of a model that only adds, and nil for any other model.
 func growthOf(d *catalog.Descriptor) growth {
 	switch {
-	case !d.OnlyAdds:
-		return nil
-	case d.Values == written.Sets:
+	case d.Values == written.Counters:
+		return counterGrowth{}
+	case d.OnlyAdds:
 		return setGrowth{}
 	}
-	return counterGrowth{}
+	return nil
 }
 
 // lagOfGrowing returns for each key whether it keeps ordered lag. The answer is empty for a key

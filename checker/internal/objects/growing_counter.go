@@ -19,6 +19,7 @@ import (
 //
 // Operations are given as indexes into History.Operations, and ops lists the operations on one key
 // in order of invocation. An addition has its amount in Argument, and a read has the sum in Result.
+// An addition may return the new sum too. Unlike a read, it cannot be old.
 type counterGrowth struct{}
 
 // grows reports whether no addition is negative, and the sum of all additions does not overflow.
@@ -46,7 +47,7 @@ func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*
 	totals := []int64{0}
 	begunAt := []int32{-1}
 	for _, i := range ops {
-		if op := &j.History.Operations[i]; op.F == histories.Add && op.Outcome != histories.Failed {
+		if op := &j.History.Operations[i]; op.F != histories.Read && op.Outcome != histories.Failed {
 			totals = append(totals, totals[len(totals)-1]+integerOrZero(j.Input, op.Argument))
 			begunAt = append(begunAt, op.Invoked)
 		}
@@ -144,7 +145,7 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 		ownSum := integerOrZero(j.Input, j.Spec.Start(key))
 		for _, i := range session {
 			op := &j.History.Operations[i]
-			if op.F == histories.Add {
+			if op.F != histories.Read {
 				adds = append(adds, i)
 				ownSum += integerOrZero(j.Input, op.Argument)
 				continue

@@ -171,7 +171,7 @@ func (j *judgement) followSetElements(context.Context) {
 }
 
 // findImpossibleBalances is the invariant of banks. It finds reads with a negative balance or a
-// changed total, which no lag can explain.
+// changed total, which no lag can explain. If there are none, it decides ordered lag.
 func (j *judgement) findImpossibleBalances(ctx context.Context) {
 	if j.linear.Answer == linear.Holds {
 		return
@@ -179,24 +179,27 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 	for key, ops := range j.view.Keys {
 		// The total must stay as in the initial balances. If none are given, the first read sets the
 		// total. proof then has that read, so that an anomaly shows both totals.
-		first, hasFirst := model.Balances(j.History.Data.Unpack(j.Spec.Start(int32(key))))
+		first, hasFirst := model.SummarizeBalances(j.History.Data.Unpack(j.Spec.Start(int32(key))))
 		var proof []int32
 		for _, i := range ops {
 			op := &j.History.Operations[i]
 			if op.F != histories.Read || op.Outcome != histories.Happened {
 				continue
 			}
-			switch all, _ := model.Balances(j.History.Data.Unpack(op.Result)); {
-			case model.Overdrawn(all):
+			switch all, _ := model.SummarizeBalances(j.History.Data.Unpack(op.Result)); {
+			case all.IsOverdrawn:
 				j.addFlaw(verdicts.KindPhantom, "a balance is negative", i)
 			case !hasFirst:
 				first = all
 				hasFirst = true
 				proof = []int32{i}
-			case model.Total(all) != model.Total(first):
-				j.addFlaw(verdicts.KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
+			case all.Total != first.Total:
+				j.addFlaw(verdicts.KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", all.Total, first.Total), append(slices.Clip(proof), i)...)
 			}
 		}
+	}
+	if j.linear.Answer == linear.Violated && j.answers[verdicts.OrderedLag] != verdicts.Violated {
+		j.answers[verdicts.OrderedLag] = j.lagOfObjects(ctx, histories.Open)
 	}
 	j.checkFinalReads(ctx)
 }

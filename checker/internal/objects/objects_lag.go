@@ -35,8 +35,11 @@ import (
 // it again with the position at which the system had settled, to find nodes that never caught up.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answer {
 	j.commonOrder = nil
-	// The search for all keys has rules for appends and sums, and so is much faster for them than searchLag.
-	if j.Spec.Model == model.KeyValue || j.Spec.Model == model.CounterWithSums {
+	if j.Spec.Model == model.Bank {
+		return j.lagOfBanks(ctx, final)
+	}
+	// The search for all keys has rules for appends, and so is much faster for them than searchLag.
+	if j.Spec.Model == model.KeyValue {
 		if j.commonOrder = j.findCommonOrder(ctx, final).Sequence; j.commonOrder != nil {
 			return verdicts.Holds
 		}
@@ -133,6 +136,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.An
 	if ctx.Err() != nil || j.lagBudget.isUsedUp() {
 		return verdicts.Undecided
 	}
+	if j.Spec.Model.HasSums() && !j.grows(key, j.view.Keys[key]) && j.hasLaggingSums(ctx, key, final) {
+		return verdicts.Holds
+	}
 	// Compile turns the operations into calls, which are the form that a search needs.
 	program, err := model.Compile(j.History, j.view.Keys[key], &j.Spec, key)
 	if err != nil {
@@ -161,7 +167,7 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.An
 	// calls near the blocking read. The smaller search gives a shorter witness, and may finish where
 	// the full search gave up.
 	calls := program.Calls
-	if j.grows(key, j.view.Keys[key]) && blocker.IsRead() {
+	if j.Model.OnlyAdds && j.grows(key, j.view.Keys[key]) && blocker.IsRead() {
 		near := j.growth.callsNear(calls, program.Machine.Start(), blocker)
 		if near != nil && newSearch(near).Run(order.Steps) == linear.Violated {
 			calls = near
@@ -179,9 +185,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) verdicts.An
 	// The changes may be impossible without any read, as when two increments both return 2.
 	// minimizeReads never drops the last read, so it then returns one read that is not to blame.
 	// Detect this case by searching the changes alone, and record nothing: the witness against
-	// linearizability already shows the two increments. The test is skipped for models with growth
-	// rules, whose additions return nothing and so fit any order.
-	mayBeInnocentRead := len(reads) == 1 && j.growth == nil
+	// linearizability already shows the two increments. The test is skipped for models
+	// whose additions return nothing and so fit any order.
+	mayBeInnocentRead := len(reads) == 1 && !j.Model.OnlyAdds
 	if mayBeInnocentRead && newSearch(changes).Run(order.ProofSteps) == linear.Violated {
 		return answer
 	}

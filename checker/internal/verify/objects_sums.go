@@ -81,10 +81,9 @@ func newBank(h *histories.History, initial histories.Value) *bank {
 
 func balancesIn(ledger histories.Value) map[histories.Value]int64 {
 	balances := map[histories.Value]int64{}
-	pairs, _ := ledger.Pairs()
-	for _, p := range pairs {
-		balances[histories.LogKey(p.Key)], _ = p.Value.AsInt()
-	}
+	histories.EachPair(ledger, func(account, balance histories.Value) {
+		balances[histories.LogKey(account)], _ = balance.AsInt()
+	})
 	return balances
 }
 
@@ -93,11 +92,10 @@ func (b *bank) execute(op *histories.Operation) (isChange bool, err error) {
 		return false, b.read(balancesIn(b.h.Data.Unpack(op.Result)))
 	}
 	fields := map[string]histories.Value{}
-	pairs, _ := b.h.Data.Unpack(op.Argument).Pairs()
-	for _, p := range pairs {
-		name, _ := p.Key.Name()
-		fields[name] = p.Value
-	}
+	histories.EachPair(b.h.Data.Unpack(op.Argument), func(field, value histories.Value) {
+		name, _ := field.Name()
+		fields[name] = value
+	})
 	amount, _ := fields["amount"].AsInt()
 	return b.transfer(histories.LogKey(fields["from"]), histories.LogKey(fields["to"]), amount)
 }
