@@ -435,7 +435,9 @@ func (s *commonSearch) movesOnKey(k *searchedKey) (moves []int32, isEnough bool)
 		case !readMayBeNext && k.rules.isHarmless(k.state, i):
 			return []int32{i}, true
 		default:
-			shapes = append(shapes, shape)
+			if s.calls[i].Known { // the others may be thousands, and each has a shape of its own
+				shapes = append(shapes, shape)
+			}
 			moves = append(moves, i)
 		}
 	}
