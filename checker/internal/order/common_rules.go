@@ -55,6 +55,8 @@ type registerRules struct {
 	// These lists are by value. needs has the known calls that must find it, in order of completion. supplies has the
 	// updates that leave it, and expects the compare-and-sets that expect it.
 	needs, supplies, expects map[uint64]callList
+	// isWanted has the values that a known call needs, and those from which compare-and-sets of unknown outcome lead to one.
+	isWanted map[uint64]bool
 	// byVersion has the calls that returned a version, in the order of these.
 	byVersion callList
 }
@@ -86,6 +88,7 @@ func newRegisterRules(s *commonSearch, calls []int32, lists *ruleLists, initial 
 		value, _ := s.calls[i].Needs()
 		listFor(lists.needs, r.needs, value).append(i)
 	}
+	r.isWanted = r.wantedValues(needing)
 	if len(versioned) == 0 {
 		return r
 	}
@@ -97,6 +100,24 @@ func newRegisterRules(s *commonSearch, calls []int32, lists *ruleLists, initial 
 		r.byVersion.append(i)
 	}
 	return r
+}
+
+// wantedValues returns isWanted, given the known calls that need a value.
+func (r *registerRules) wantedValues(needing []int32) map[uint64]bool {
+	isWanted := make(map[uint64]bool, len(r.needs))
+	for n := 0; n < len(needing); n++ {
+		value, _ := r.s.calls[needing[n]].Needs()
+		if isWanted[value] {
+			continue
+		}
+		isWanted[value] = true
+		for i := range r.supplies[value].all() {
+			if c := &r.s.calls[i]; c.Action == model.ActCAS && !c.Known {
+				needing = append(needing, i)
+			}
+		}
+	}
+	return isWanted
 }
 
 // An update strands a call with a lower version, and a call that needs the present value if nothing can write that again in
@@ -130,8 +151,7 @@ func (r *registerRules) isHarmless(_ uint64, update int32) bool {
 }
 
 func (r *registerRules) mayBeSeen(update int32) bool {
-	value := r.s.calls[update].Left()
-	return r.needs[value].first() != noCall || r.expects[value].first() != noCall
+	return r.isWanted[r.s.calls[update].Left()]
 }
 
 func (r *registerRules) mayBeSeenNext(update int32, nextReads []int32, until int32) bool {
