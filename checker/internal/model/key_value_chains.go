@@ -15,7 +15,7 @@ type appendChains struct {
 	made map[histories.Datum]histories.Datum
 	// writers counts the ways in which a value can have been written whole, and unknownCAS lists the compare-and-sets of
 	// unknown outcome among them that no value needs so far.
-	writers    map[histories.Datum]int
+	writers    []int32 // by numberOfValue
 	unknownCAS map[histories.Datum][]int32
 	// certain has the calls that have seen a value, and possible those that may have.
 	certain, possible []valueNeed
@@ -26,13 +26,14 @@ type valueNeed struct{ call, shownBy int32 }
 
 func newAppendChains(sp *valueParser, r *Rewritten) *appendChains {
 	c := &appendChains{
-		valueParser: sp, register: r, made: map[histories.Datum]histories.Datum{},
-		writers: map[histories.Datum]int{r.Spec.Fallback: 1}, unknownCAS: map[histories.Datum][]int32{},
+		valueParser: sp, register: r, made: make(map[histories.Datum]histories.Datum, len(sp.calls)/4),
+		writers: make([]int32, len(sp.numbers)+len(sp.calls)), unknownCAS: map[histories.Datum][]int32{},
 	}
+	c.writers[numberOfValue(r.Spec.Fallback)]++
 	for i, call := range sp.calls {
 		op := &r.History.Operations[i]
 		if op.F != histories.Read {
-			c.writers[Written(op)]++
+			c.writers[numberOfValue(Written(op))]++
 		}
 		if _, sees := seenBy(op); sees && call.Known {
 			c.certain = append(c.certain, valueNeed{int32(i), call.Op})
@@ -127,7 +128,7 @@ func (c *appendChains) makeValue(saw histories.Datum, s valueNeed, isCertain boo
 // needWriterOf queues the compare-and-sets of unknown outcome that may have written the beginning of a value.
 func (c *appendChains) needWriterOf(value histories.Datum, shownBy int32, isCertain bool) {
 	for _, cas := range c.unknownCAS[value] {
-		if isCertain && c.writers[value] == 1 {
+		if isCertain && c.writers[numberOfValue(value)] == 1 {
 			c.certain = append(c.certain, valueNeed{cas, shownBy})
 		} else {
 			c.possible = append(c.possible, valueNeed{cas, shownBy})

@@ -137,6 +137,13 @@ func numberedValue(n int) histories.Datum {
 	return none.Pack(histories.Int(int64(n)))
 }
 
+// numberOfValue is the inverse of numberedValue.
+func numberOfValue(value histories.Datum) int64 {
+	var none histories.Data
+	n, _ := none.Unpack(value).AsInt()
+	return n
+}
+
 // seenBy returns the value that a read or a cas needs.
 func seenBy(op *histories.Operation) (value histories.Datum, sees bool) {
 	if op.F == histories.CAS {

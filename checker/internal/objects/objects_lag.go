@@ -40,8 +40,11 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) verdicts.Answ
 	}
 	// The search for all keys has rules for appends, and so is much faster for them than searchLag.
 	if j.Spec.Model == model.KeyValue {
-		if j.commonOrder = j.findCommonOrder(ctx, final).Sequence; j.commonOrder != nil {
-			return verdicts.Holds
+		// The witness of searchLag is easier to read, but it is found quickly only in a short history.
+		const maxShortHistory = 200
+		found := j.findCommonOrder(ctx, final)
+		if found.Answer == linear.Holds || (found.Answer == linear.Violated && len(j.History.Operations) > maxShortHistory) {
+			return j.recordCommonOrder(found, final)
 		}
 	}
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
@@ -106,7 +109,11 @@ const tooManyChanges = " (the changes are too many to show)"
 
 // searchCommonOrder searches for one order of the changes to all keys.
 func (j *judgement) searchCommonOrder(ctx context.Context, final int32) verdicts.Answer {
-	found := j.findCommonOrder(ctx, final)
+	return j.recordCommonOrder(j.findCommonOrder(ctx, final), final)
+}
+
+// recordCommonOrder records the order or the anomaly that a search has found, and returns its answer.
+func (j *judgement) recordCommonOrder(found order.CommonOrder, final int32) verdicts.Answer {
 	j.commonOrder = found.Sequence
 	j.reason = cmp.Or(found.Bug, j.reason) // Bug describes an internal error of the search
 	if found.Answer != linear.Violated {
