@@ -3,6 +3,7 @@ package written
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -18,11 +19,16 @@ import (
 // value (Datum) that it added or read.
 type set struct {
 	h *histories.History
-	// elements has each element at the place of its first addition, which placeOf finds.
+	// elements has each element at the place of its first addition, which index finds.
 	elements []element
-	placeOf  func(histories.Datum) int32
 	// shown has the elements in the order in which they were first acknowledged or read.
 	shown []*element
+
+	// mutex guards the fields below it.
+	mutex sync.Mutex
+	index *model.ElementIndex
+	// missed caches the results of Missed by what was read.
+	missed map[histories.Datum]*histories.Operation
 }
 
 // element is one value that was added to a set.
@@ -36,8 +42,8 @@ type element struct {
 }
 
 func newSet(h *histories.History, adds, reads []Entry) *set {
-	s := &set{h: h, elements: make([]element, len(adds))}
-	s.placeOf, _ = model.FirstPlaces(xslices.ConvertAll(adds, func(add Entry) histories.Datum { return add.Datum }))
+	s := &set{h: h, elements: make([]element, len(adds)), missed: map[histories.Datum]*histories.Operation{}}
+	s.index, _ = model.NewElementIndex(h, xslices.ConvertAll(adds, func(add Entry) histories.Datum { return add.Datum }))
 	for n, add := range adds {
 		e := s.elementOf(add.Datum)
 		if e.adds == nil {
@@ -65,18 +71,18 @@ func newSet(h *histories.History, adds, reads []Entry) *set {
 
 // elementOf returns the element with a value, or nil if nobody added it.
 func (s *set) elementOf(value histories.Datum) *element {
-	if place := s.placeOf(value); place >= 0 {
+	if place := s.index.Added.Find(value); place >= 0 {
 		return &s.elements[place]
 	}
 	return nil
 }
 
-// eachElement visits the elements that a read returned. It skips values that nobody added.
+// eachElement visits the elements that a read returned. It skips values that nobody added. The caller must hold
+// the mutex, unless it is still building the set.
 func (s *set) eachElement(read Entry, visit func(*element)) {
 	s.h.Data.Unpack(read.Datum).EachElement(func(v histories.Value) {
-		datum, isKnown := s.h.Data.Find(v)
-		if e := s.elementOf(datum); isKnown && e != nil {
-			visit(e)
+		if place := s.index.Find(v); place >= 0 {
+			visit(&s.elements[place])
 		}
 	})
 }
@@ -85,6 +91,8 @@ func (s *set) eachElement(read Entry, visit func(*element)) {
 // addition of 2 for the read {1, 2}. If an element was added several times, its first addition
 // counts.
 func (s *set) source(read Entry) (newest *histories.Operation) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
 	s.eachElement(read, func(e *element) {
 		if newest == nil || e.adds[0].Invoked > newest.Invoked {
 			newest = e.adds[0].Operation
@@ -97,6 +105,15 @@ func (s *set) source(read Entry) (newest *histories.Operation) {
 // an acknowledged addition, or another read. It may be later than the read, so the read is stale
 // only if the result precedes it.
 func (s *set) Missed(read Entry) *histories.Operation {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if _, isKnown := s.missed[read.Datum]; !isKnown {
+		s.missed[read.Datum] = s.findMissed(read)
+	}
+	return s.missed[read.Datum]
+}
+
+func (s *set) findMissed(read Entry) *histories.Operation {
 	has := make([]bool, len(s.shown))
 	s.eachElement(read, func(e *element) { has[e.rank] = true })
 	if rank := slices.Index(has, false); rank >= 0 {

@@ -20,7 +20,7 @@ type growingReads struct {
 	addedAgain map[*histories.Operation]int32
 	hidden     []Entry
 	// elementsOfRead caches what certainlyLacks has unpacked.
-	elementsOfRead map[*histories.Operation]map[histories.Value]bool
+	elementsOfRead map[*histories.Operation]map[histories.Datum]bool
 }
 
 // ending is how the reads of one copy end. complete is the last read that lacked nothing. firstStale and
@@ -32,14 +32,14 @@ type ending struct {
 	// last is the copy's last read. missedByResult is like missed, but only for the reads that returned the same as last.
 	last, missedByResult *histories.Operation
 	// elements has what lastStale returned, if the key is a set or a list.
-	elements map[histories.Value]bool
+	elements map[histories.Datum]bool
 }
 
 func (a *accountant) hasElements() bool { return a.Kind == written.Sets || a.HasLists }
 
 func (a *accountant) newGrowingReads(key written.Key, reads []written.Entry) *growingReads {
 	g := &growingReads{accountant: a, key: key, writes: a.Index.Writes(key)}
-	g.elementsOfRead = map[*histories.Operation]map[histories.Value]bool{}
+	g.elementsOfRead = map[*histories.Operation]map[histories.Datum]bool{}
 	missedBy := g.missedByValue
 	switch {
 	case a.Kind == written.Sets:
@@ -187,14 +187,18 @@ func (g *growingReads) overlapsAcknowledgedWrite(read *histories.Operation) bool
 }
 
 // elementsOf returns the elements that a read returned, or nil if the key is neither a set nor a list.
-func (g *growingReads) elementsOf(read written.Entry) map[histories.Value]bool {
+func (g *growingReads) elementsOf(read written.Entry) map[histories.Datum]bool {
 	if !g.hasElements() {
 		return nil
 	}
 	data := g.History.Data
-	elements := map[histories.Value]bool{}
+	elements := map[histories.Datum]bool{}
 	if !g.HasLists {
-		data.Unpack(read.Datum).EachElement(func(element histories.Value) { elements[element] = true })
+		data.Unpack(read.Datum).EachElement(func(element histories.Value) {
+			if datum, isKnown := data.Find(element); isKnown { // else nobody has added it
+				elements[datum] = true
+			}
+		})
 		return elements
 	}
 	for step := range written.Accesses(g.History, read.Operation) {
@@ -204,7 +208,7 @@ func (g *growingReads) elementsOf(read written.Entry) map[histories.Value]bool {
 		// Reads that extend each other share one stored list, and this read has its first step.Length bytes.
 		data.EachOfList(step.List, func(element histories.Datum, isKnown bool, length uint32) {
 			if isKnown && length <= step.Length {
-				elements[data.Unpack(element)] = true
+				elements[element] = true
 			}
 		})
 	}
@@ -234,7 +238,7 @@ func (g *growingReads) entries(yield func(Entry) bool) {
 func (g *growingReads) lackedAt(end ending) (lacked []written.Entry) {
 	if g.hasElements() {
 		for _, write := range g.writes {
-			if isAcknowledgedBefore(write, end.lastStale) && !end.elements[g.History.Data.Unpack(write.Datum)] {
+			if isAcknowledgedBefore(write, end.lastStale) && !end.elements[write.Datum] {
 				lacked = append(lacked, write)
 			}
 		}
@@ -266,7 +270,7 @@ func (g *growingReads) showing(writes []written.Entry) iter.Seq[*histories.Opera
 			if end.complete != nil && write.Precedes(end.complete) && !yield(end.complete) {
 				return
 			}
-			if end.elements[g.History.Data.Unpack(write.Datum)] && !yield(end.lastStale) {
+			if end.elements[write.Datum] && !yield(end.lastStale) {
 				return
 			}
 		}
@@ -294,5 +298,5 @@ func (g *growingReads) certainlyLacks(read *histories.Operation, write written.E
 		}
 		g.elementsOfRead[read] = g.elementsOf(written.Entry{Operation: read, Datum: read.Result})
 	}
-	return !g.elementsOfRead[read][g.History.Data.Unpack(write.Datum)]
+	return !g.elementsOfRead[read][write.Datum]
 }
