@@ -34,7 +34,7 @@ var (
 	ours     = userInterface{name: "ours", save: saveUnchanged}
 	script   = userInterface{name: "script", save: scriptJSONL.saveAsFile}
 	merged   = userInterface{name: "merged", save: scriptJSONL.saveByClient, flags: []string{"--merge"}}
-	folder   = userInterface{name: "folder", save: ourJSONL.saveAsSmallHistories}
+	folder   = userInterface{name: "folder", save: inSmallHistories(saveUnchanged, ".jsonl")}
 	goAPI    = userInterface{name: "Go", save: saveUnchanged, call: callWithRecorder}
 	ownModel = userInterface{name: "own model", save: saveUnchanged, call: callWithOwnModel}
 )
@@ -51,7 +51,7 @@ func (i userInterface) withFlags(flags ...string) userInterface {
 var otherFormats = []userInterface{
 	{name: "CSV", save: scriptCSV.saveAsFile},
 	{name: "merged CSV", save: scriptCSV.saveByClient, flags: []string{"--merge"}},
-	{name: "folder of CSV", save: scriptCSV.saveAsSmallHistories},
+	{name: "folder of CSV", save: inSmallHistories(scriptCSV.saveAsFile, scriptCSV.extension)},
 	{name: "CSV of events", save: eventCSV.saveAsFile},
 	{name: "prefixed", save: prefixedJSONL.saveAsFile},
 	{name: "logfmt", save: logfmt.saveAsFile},
@@ -81,29 +81,32 @@ func (f format) saveByClient(from source, path string) error {
 	return f.convert(from.file, func(r record) string { return filepath.Join(path, fmt.Sprint("client-", r.client, f.extension)) })
 }
 
-// saveAsSmallHistories fills a folder with separate histories of 100 operations. If the sample is broken, the last
-// history has the defect, and is longer.
-func (f format) saveAsSmallHistories(from source, path string) error {
+// inSmallHistories returns a function that fills a folder with separate histories of 100 operations, which saveEach
+// saves. If the sample is broken, the last history has the defect, and is longer.
+func inSmallHistories(saveEach func(source, string) error, extension string) func(source, string) error {
 	const smallSize = 100
-	scratch := from.file + ".small"
-	defer os.Remove(scratch)
-	random := from.newRandom()
-	for left := from.Size; left > 0; {
-		small := sample{Size: smallSize, Seed: random.Uint64()}
-		if from.Broken && left <= minSize {
-			small.Size = minSize
-			small.Broken = true
-		}
-		if err := from.write.toFile(scratch, small); err != nil {
+	return func(from source, path string) error {
+		if err := os.Mkdir(path, 0o777); err != nil {
 			return err
 		}
-		file := filepath.Join(path, fmt.Sprint("test-", left, f.extension))
-		if err := f.saveAsFile(source{file: scratch}, file); err != nil {
-			return err
+		random := from.newRandom()
+		for left := from.Size; left > 0; {
+			small := source{sample: sample{Size: smallSize, Seed: random.Uint64()}, file: from.file + ".small"}
+			if from.Broken && left <= minSize {
+				small.Size = minSize
+				small.Broken = true
+			}
+			if err := from.write.toFile(small.file, small.sample); err != nil {
+				return err
+			}
+			file := filepath.Join(path, fmt.Sprint("test-", left, extension))
+			if err := cmp.Or(saveEach(small, file), os.Remove(small.file)); err != nil {
+				return err
+			}
+			left -= small.Size
 		}
-		left -= small.Size
+		return nil
 	}
-	return nil
 }
 
 // saveByBroker deals the lines of writeStateChangeLogs to the brokers' folders.

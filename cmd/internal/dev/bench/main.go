@@ -2,7 +2,7 @@
 
 // Command bench measures the checks for docs/results/speed.md, and prints the worst rows first.
 //
-//	go run ./cmd/internal/dev/bench [-only regexp] [-size 100000] [-seed N] [-limit 10s] [-against PROGRAM] [-keep FOLDER]
+//	go run ./cmd/internal/dev/bench [-only regexp] [-size 100000] [-seed N] [-limit 8s] [-against PROGRAM] [-keep FOLDER]
 //
 // A row is a workload in an interface, which either passes or fails, such as "bank / merged / fail". workloads.go lists
 // the workloads, and interfaces.go the interfaces. Each row is measured at two sizes, of which one is a tenth of the
@@ -43,7 +43,7 @@ func main() {
 	flag.TextVar(&b.only, "only", regexp.MustCompile(""), "regular `expression` of the rows to measure, such as '^bank.* / ours / fail'")
 	flag.IntVar(&b.size, "size", 100_000, "the larger number of operations, or of lines for logs of messages, locks and leaders")
 	flag.Uint64Var(&b.seed, "seed", 0, "seed of the inputs (default: a new one)")
-	flag.DurationVar(&b.limit, "limit", 10*time.Second, "CPU time after which a check is stopped")
+	flag.DurationVar(&b.limit, "limit", 8*time.Second, "CPU time after which a check is stopped")
 	against := flag.String("against", "", "another stalemate to measure on the same files, such as a release; flags of check may follow its name")
 	flag.StringVar(&b.keep, "keep", "", "`folder` in which to keep the inputs, for profiling")
 	flag.Parse()

@@ -72,16 +72,19 @@ type inputFacts struct {
 	hashCPU time.Duration
 }
 
-// measureRows measures rows, and prints each to progress as soon as it is done. It measures plain registers again for
-// each workload, so that their median is typical of the whole run even if the speed of the machine changes.
+// measureRows measures rows, and prints each to progress as soon as it is done. It measures plain registers again
+// from time to time, so that their median is typical of the whole run even if the speed of the machine changes.
 func (b *bench) measureRows(rows []row, dir string, progress io.Writer) (report, error) {
+	const rowsBetweenPlain = 15
 	all := report{size: b.size}
 	inputs := cmp.Or(b.keep, filepath.Join(dir, "inputs"))
 	for n, r := range rows {
-		if n == 0 || r.workload.name != rows[n-1].workload.name {
+		if n > 0 && r.workload.name != rows[n-1].workload.name {
 			if err := os.RemoveAll(filepath.Join(dir, "inputs")); err != nil {
 				return all, err
 			}
+		}
+		if n%rowsBetweenPlain == 0 {
 			plain, err := b.measureRow(allRows()[0], dir)
 			if err != nil {
 				return all, err
@@ -124,7 +127,7 @@ func inputPath(inputs string, r row, s sample) string {
 
 // measureSample writes an input and checks it. A short check is repeated, and the least time counts.
 func (b *bench) measureSample(t task, r row) (best measurement, err error) {
-	const maxRounds, enoughTime = 3, 400 * time.Millisecond
+	const maxRounds, enoughTime = 3, 250 * time.Millisecond
 	if err := writeInput(t); err != nil {
 		return best, err
 	}
