@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -307,14 +308,28 @@ func TestAnEventThatIsTooLargeIsRefusedAndTakesLittleMemory(t *testing.T) {
 	}
 }
 
+func TestRunningOutOfMemoryEndsWithAMessage(t *testing.T) {
+	t.Parallel()
+	file := saved(t, largeEvents(t, 40, 1))
+	_, said, code := outcome(t, limited(t, 1<<20, program(t, "check", file)))
+	if code != exitUndecided || !strings.Contains(said, "all that this machine allows") {
+		t.Errorf("exit code %d: %.300s", code, said)
+	}
+}
+
 // Go's runtime ends a crash with 2, which says undecided here.
 func TestACrashIsNoAnswer(t *testing.T) {
 	t.Parallel()
-	file := saved(t, largeEvents(t, 40, 1))
-	c := limited(t, 1<<20, program(t, "check", file))
-	_, said, code := outcome(t, c)
-	status := c.ProcessState.Sys().(syscall.WaitStatus)
-	if !strings.Contains(said, "out of memory") || status.Signal() != syscall.SIGABRT {
-		t.Errorf("exit code %d, %v; want memory to run out and the program to abort: %.300s", code, c.ProcessState, said)
+	c := program(t, "check", "-")
+	stdin, err := c.StdinPipe()
+	if err = cmp.Or(err, c.Start()); err != nil {
+		t.Fatal(err)
+	}
+	// This is more than a pipe holds, so the program has begun to read.
+	_, _ = stdin.Write(bytes.Repeat([]byte{'\n'}, 1<<17))
+	_ = c.Process.Signal(syscall.SIGSEGV)
+	_ = c.Wait()
+	if status := c.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGABRT {
+		t.Errorf("%v; want the program to abort", c.ProcessState)
 	}
 }

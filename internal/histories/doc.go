@@ -23,7 +23,8 @@
 //
 // The files, by what they are about:
 //
-//	values      value*.go, version.go, elements.go, quote.go, intern.go, names.go; datum.go packs them
+//	values      value*.go, version.go, elements.go, quote.go, intern.go, names.go, pairs.go; datum.go and
+//	            arena.go pack them
 //	history     event.go, operation.go, history.go, transaction*.go, messages.go, offsets.go, labels.go,
 //	            notes.go, time_order.go, origin.go, consumer_groups.go
 //	faults      fault*.go

@@ -17,8 +17,8 @@ const minIndexedObservers = 8
 // value of an update of unknown outcome that can be next. The result is valid until the next call.
 func (s *commonSearch) readsOfInterest(k *searchedKey) []callList {
 	register, isRegister := k.rules.(*registerRules)
-	isIndexed := isRegister && register.versioned == nil && len(k.reads) >= minIndexedObservers
-	if !isIndexed || s.hasTurns { // a read that waits for its client may become ready by a move on any key
+	isIndexed := isRegister && register.versioned == nil && len(k.reads) >= s.minIndexedObservers
+	if !isIndexed {
 		return k.reads
 	}
 	lists := s.interesting[:0]

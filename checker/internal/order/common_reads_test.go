@@ -2,6 +2,7 @@ package order
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -60,7 +61,7 @@ func TestLookingUpReadsByValueFindsTheSameOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 		indexed, plain := f.newSearch(f.calls, histories.Open), f.newSearch(f.calls, histories.Open)
-		plain.hasTurns = true // so that it looks at all observers
+		plain.minIndexedObservers = math.MaxInt // so that it looks at all observers
 		got, want := indexed.run(f.steps), plain.run(f.steps)
 		if got != want || !slices.Equal(indexed.sequence(), plain.sequence()) {
 			t.Fatalf("got %s with %v, want %s with %v:\n%s", got, indexed.sequence(), want, plain.sequence(), modeltest.Show(h))

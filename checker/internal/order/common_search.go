@@ -25,16 +25,14 @@ type commonSearch struct {
 	calls []keyedCall // in order of invocation
 	keys  []searchedKey
 	final int32 // reads invoked after this position must not be old
-	// hasFreshReads is set if some call has isFresh.
-	hasFreshReads bool
 	// earlier and later have the order of clients, by call.
 	earlier, later clientOrder
-	hasTurns       bool // there is such an order
 
 	// The lists have the calls that are not placed yet. They are in order of invocation, unless their name says otherwise.
 	families     []*callLists
 	byCompletion callList // without the calls of unknown outcome
 	updates      callList // without the updates of unknown outcome
+	freshReads   callList // the reads that must not be old
 	observers    []callList
 	observerOf   []int32                // by read: an index into observers
 	listOfRead   []int32                // by read: an index into searchedKey.reads
@@ -58,7 +56,8 @@ type commonSearch struct {
 	nextLimitCheck  int
 
 	// interesting is the memory of readsOfInterest.
-	interesting []callList
+	interesting         []callList
+	minIndexedObservers int
 	// stranded has the calls that forbade an update in the last call of nextMoves.
 	stranded []int32
 	// blocked has the calls that stopped the longest order, and the next read of each of their observers.
@@ -121,7 +120,7 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 		calls: calls, keys: make([]searchedKey, len(f.keys)), final: final, isFull: f.isFull,
 		observerOf: make([]int32, len(calls)), isPlaced: make([]bool, len(calls)), isUseless: make([]bool, len(calls)),
 		shapes: map[int32]unknownShape{}, failed: map[fingerprint]bool{}, blockedAt: -1, patience: f.patience,
-		hasFreshReads: slices.ContainsFunc(calls, func(c keyedCall) bool { return c.isFresh }),
+		minIndexedObservers: minIndexedObservers,
 	}
 	turns := findTurns(f.view.History, func(yield func(clientStep) bool) {
 		for i := range calls {
@@ -132,7 +131,6 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 		}
 	})
 	s.earlier, s.later = indexTurns(turns)
-	s.hasTurns = len(turns) > 0
 	s.listOfRead = make([]int32, len(calls))
 	lists := &ruleLists{needs: s.newFamily(), supplies: s.newFamily(), expects: s.newFamily(), versions: s.newFamily()}
 	byKey := make([][]int32, len(f.keys))
@@ -207,6 +205,7 @@ func (s *commonSearch) listUnknownUpdates(k *searchedKey, onKey []int32, ofKeys,
 func (s *commonSearch) listCallsOfAllKeys() {
 	family := s.newFamily()
 	s.updates = family.newList()
+	s.freshReads = s.newFamily().newList()
 	numbers := map[Observer]int32{}
 	var known []int32
 	for i := range int32(len(s.calls)) {
@@ -218,6 +217,9 @@ func (s *commonSearch) listCallsOfAllKeys() {
 		if !c.IsRead() {
 			s.updates.append(i)
 			continue
+		}
+		if !c.mayBeOld(s.final) {
+			s.freshReads.append(i)
 		}
 		number, exists := numbers[c.observer]
 		if !exists {
@@ -381,6 +383,9 @@ func (s *commonSearch) nextMoves() []int32 {
 				lastMoves = append(lastMoves, move)
 			}
 		}
+		if len(visited) == len(s.keys) {
+			break
+		}
 	}
 	s.sortByCompletion(moves)
 	return append(moves, lastMoves...)
@@ -528,10 +533,13 @@ func (s *commonSearch) placeAllFittingReads() {
 
 // placeFreshReads places the reads that fit and must not be old. Only they wait for the calls of other keys and observers.
 func (s *commonSearch) placeFreshReads() {
-	for count := -1; count < len(s.placements) && (s.hasFreshReads || s.firstUnplacedCompletion() > s.final); {
+	for count := -1; count < len(s.placements); {
 		count = len(s.placements)
-		for _, reads := range s.observers {
-			s.placeFittingReads(reads)
+		for i := range s.freshReads.all() {
+			if s.calls[i].Invoked > s.firstUnplacedCompletion() {
+				break
+			}
+			s.placeFittingReads(s.observers[s.observerOf[i]])
 		}
 	}
 }

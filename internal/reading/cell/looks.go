@@ -59,23 +59,11 @@ func LooksLikeOutcome(v histories.Value) bool {
 		return true
 	}
 	text, isText := v.Name()
-	if !isText || vocab.IsPlainValue(text) || isISOTime(text) || isHexID(text) {
+	if !isText || vocab.IsPlainValue(text) {
 		return false
 	}
 	return text == "" || vocab.UsualWords[vocab.Fold(text)] != 0 || lexicon.MayBeFailure(text)
 }
-
-// isISOTime and isHexID recognize texts that differ in each line, and have no words that would be worth looking up.
-func isISOTime(text string) bool {
-	return len(text) > len("2006-01-02") && text[4] == '-' && hasOnly(text, "0123456789-:.,+ TZ")
-}
-
-func isHexID(text string) bool {
-	const minLength = 16
-	return len(text) >= minLength && hasOnly(text, "0123456789abcdefABCDEF-")
-}
-
-func hasOnly(text, characters string) bool { return strings.Trim(text, characters) == "" }
 
 // IsListOfObjects reports whether a value is a list that begins with an object.
 func IsListOfObjects(v histories.Value) bool {

@@ -105,7 +105,10 @@ func (g *flatLog) inferMessages() error {
 	if !isQueue {
 		namesStage := func(name string) bool { return vocab.StageOf(cell.Word(known[0].Get(name))) != 0 } // as a logger's message does
 		payloads := slices.DeleteFunc(g.findFields(messageNames...), namesStage)
-		g.assign("value", cmp.Or(cmp.Or(payloads...), g.findIDField(), g.fieldOf("version")))
+		if len(payloads) == 0 {
+			payloads = []string{g.findIDField(), g.fieldOf("version")}
+		}
+		g.assign("value", cmp.Or(payloads...))
 	}
 	if g.fieldOf("value") == "" {
 		return g.errWithoutID()
@@ -170,7 +173,9 @@ func (g *flatLog) errWithoutID() error {
 func (g *flatLog) errIfOnlyProgressIsLogged(known []*Line) error {
 	hasMessages := map[string]bool{}
 	for _, line := range known {
-		hasMessages[line.File] = hasMessages[line.File] || slices.Contains(receiveWords, line.function)
+		if slices.Contains(receiveWords, line.function) {
+			hasMessages[line.File] = true
+		}
 	}
 	for _, line := range g.lines {
 		if line.function == "recordsconsumed" && cell.IsFilled(line.Get("count")) && !hasMessages[line.File] {

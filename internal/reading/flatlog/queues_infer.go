@@ -102,9 +102,9 @@ func (g *flatLog) findIDField() (best string) {
 	}
 	field := g.fieldOf("f")
 	for _, name := range g.findIDFields() {
-		isSent := map[histories.Value]bool{}
+		isSent := make(map[histories.Value]bool, len(g.lines)/2)
 		var sends int
-		var received []histories.Value
+		var receives []*Line
 		for _, line := range g.lines {
 			stage := g.stageOf(g.renamedWord(line.Get(field)))
 			switch v := line.Get(name); {
@@ -113,13 +113,13 @@ func (g *flatLog) findIDField() (best string) {
 				isSent[v] = true
 				sends++
 			default:
-				received = append(received, v)
+				receives = append(receives, line)
 			}
 		}
 		const maxLinesOfSend = 3 // a failed attempt, the next one and its acknowledgement
 		switch {
 		case sends == 0 || maxLinesOfSend*len(isSent) < sends:
-		case slices.ContainsFunc(received, func(v histories.Value) bool { return isSent[v] }):
+		case slices.ContainsFunc(receives, func(line *Line) bool { return isSent[line.Get(name)] }):
 			return name
 		default:
 			best = cmp.Or(best, name)
@@ -142,7 +142,7 @@ func (g *flatLog) inferStages() {
 	id := g.fieldOf("value")
 	byWord := map[string]*stageWord{}
 	var words []*stageWord
-	firstReceive := map[histories.Value]string{}
+	firstReceive := make(map[histories.Value]string, len(g.lines)/2)
 	meant := map[string]string{}
 	for _, line := range g.lines {
 		stage := g.stageOf(g.renamedWord(histories.String(line.Word)))

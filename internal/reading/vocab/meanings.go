@@ -72,14 +72,28 @@ func IsAbsence(text string) bool {
 	return folded == "empty" || folded == "none" || slices.Contains(absenceWords, folded)
 }
 
-// IsPlainValue is a quick test for texts such as c3-17 and v12, which most clients write.
+// IsPlainValue is a quick test for texts such as c3-17 and v12, which most clients write, and for times and random ids.
 func IsPlainValue(text string) bool {
 	const minMessageLength = len("err 1")
+	if isISOTime(text) || isHexID(text) {
+		return true
+	}
 	if text == "" || text[len(text)-1]-'0' > 9 {
 		return false
 	}
 	return len(text) < minMessageLength || (!startsWithLetters(text, len("err")) && !strings.Contains(text, " "))
 }
+
+func isISOTime(text string) bool {
+	return len(text) > len("2006-01-02") && text[4] == '-' && hasOnly(text, "0123456789-:.,+ TZ")
+}
+
+func isHexID(text string) bool {
+	const minLength = 16
+	return len(text) >= minLength && hasOnly(text, "0123456789abcdefABCDEF-")
+}
+
+func hasOnly(text, characters string) bool { return strings.Trim(text, characters) == "" }
 
 func startsWithLetters(text string, n int) bool {
 	for i := range n {
