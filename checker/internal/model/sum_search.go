@@ -46,6 +46,8 @@ var searchStages = [...]searchStage{
 const (
 	// nodeSteps is what a new node counts for, so that the limit on steps also limits the memory.
 	nodeSteps = 16
+	// maxListingSteps limits one listing of moves, during which the search cannot be cancelled.
+	maxListingSteps = 1_000_000
 	// maxReadsBack is how many reads an attempt can go back, at least.
 	maxReadsBack = 1024
 	// maxMovePenalty is the most that its stage adds to the score of a move. Once an unlikely move has turned out to be
@@ -185,13 +187,14 @@ func (s *sumSearch) expand(t *searchNode, limit int32) {
 	}
 	slices.SortFunc(s.reads, func(a, b int32) int { return cmp.Compare(s.calls[a].Completed, s.calls[b].Completed) })
 	stage := &searchStages[t.stage]
+	stepsPerRead := min(stage.steps, maxListingSteps/max(len(s.reads), 1))
 	for children := t.children; t.children == children; {
 		began := s.steps
 		maxCost := t.cost + t.cost/2
 		if stage.isGreedy {
 			maxCost = stage.steps
 		}
-		limits := moveLimits{minCost: t.cost, maxCost: maxCost, lateReadCost: s.attempt.lateReadCost, stepsPerRead: stage.steps}
+		limits := moveLimits{minCost: t.cost, maxCost: maxCost, lateReadCost: s.attempt.lateReadCost, stepsPerRead: stepsPerRead}
 		moves, mayHaveMore := s.listMovesToReads(s.originOf(t, limit, maxCost), s.reads, stage.moveRules, limits)
 		for _, m := range moves {
 			s.addChild(t, m)

@@ -47,6 +47,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	if checkInvariant := j.invariant(); checkInvariant != nil {
 		checkInvariant(ctx)
 	}
+	j.explainUndecidedLagOfSums(ctx)
 	j.applyImplications()
 }
 

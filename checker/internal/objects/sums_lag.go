@@ -36,9 +36,9 @@ func (j *judgement) lagOfBanks(ctx context.Context, final int32) verdicts.Answer
 		return verdicts.Holds
 	}
 	// The search for all keys knows nothing of sums, and would take long to give up on a long history.
-	isLong := slices.ContainsFunc(j.view.Keys, func(ops []int32) bool { return len(ops) > model.FewCalls })
+	const maxOperations = 32
+	isLong := slices.ContainsFunc(j.view.Keys, func(ops []int32) bool { return len(ops) > maxOperations })
 	if !hasOrders && isLong {
-		j.reason += ": the search for an order of the transfers gave up; " + model.FewerUnknownSums
 		return verdicts.Undecided
 	}
 	if j.hasInitialBalances() {
@@ -49,6 +49,14 @@ func (j *judgement) lagOfBanks(ctx context.Context, final int32) verdicts.Answer
 		return verdicts.Holds
 	}
 	return verdicts.Undecided
+}
+
+// explainUndecidedLagOfSums adds the limit and a remedy to the reason, if the lag of a bank or a counter is undecided.
+func (j *judgement) explainUndecidedLagOfSums(ctx context.Context) {
+	isLagUndecided := j.linear.Answer == linear.Violated && j.answers[verdicts.OrderedLag] == verdicts.Undecided
+	if isLagUndecided && j.Spec.Model.HasSums() && ctx.Err() == nil {
+		j.reason += ", since the search reached its limit on steps; " + model.FewerUnknownSums
+	}
 }
 
 func (j *judgement) hasInitialBalances() bool {
