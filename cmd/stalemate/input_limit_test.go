@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -60,32 +62,46 @@ func TestTheTimeLimitEndsReading(t *testing.T) {
 	}
 }
 
-func TestTheMemoryLimitEndsEveryReader(t *testing.T) {
-	t.Parallel()
-	padding := strings.Repeat("x", 300)
-	endlessLogs := map[string]func(n int) string{
-		"our own format": func(n int) string {
-			return fmt.Sprintf(`{"process":0,"type":"invoke","f":"write","value":"%s%d"}`+"\n"+`{"process":0,"type":"ok","f":"write"}`+"\n", padding, n)
-		},
-		"Kafka's log": func(n int) string {
-			return fmt.Sprintf("[2026-03-02 10:00:00,000] INFO [Broker id=1] Follower t-0 starts at leader epoch %d from offset 0 with high watermark 0. "+
-				"Previous leader epoch was 0. (state.change.logger)\n", n)
-		},
-	}
-	for name, line := range endlessLogs {
-		stdin, writer := io.Pipe()
-		go func() {
-			var err error
-			for n := 0; err == nil; n++ {
-				_, err = io.WriteString(writer, line(n))
-			}
-		}()
-		command := program(t, "check", "-", "--memory", "20")
-		command.Stdin = stdin
-		out, said, code := outcome(t, command)
-		_ = stdin.Close()
-		if code != exitUndecided || !strings.Contains(said, "more than 20 MB of memory") {
-			t.Errorf("%s: exit code %d:\n%s%.500s", name, code, out, said)
+// checkEndlessLog feeds a command lines until it stops reading, and returns its errors and its exit code.
+func checkEndlessLog(t *testing.T, command *exec.Cmd, line func(number int) string) (said string, code int) {
+	t.Helper()
+	stdin, writer := io.Pipe()
+	defer stdin.Close()
+	go func() {
+		var err error
+		for number := 0; err == nil; number++ {
+			_, err = io.WriteString(writer, line(number))
 		}
+	}()
+	command.Stdin = stdin
+	_, said, code = outcome(t, command)
+	return said, code
+}
+
+func largeWrite(number int) string {
+	value := strings.Repeat("x", 10_000) + strconv.Itoa(number)
+	return `{"process":0,"type":"invoke","f":"write","value":"` + value + `"}` + "\n" + `{"process":0,"type":"ok","f":"write"}` + "\n"
+}
+
+func TestTheMemoryLimitEndsReading(t *testing.T) {
+	t.Parallel()
+	kafkaLine := func(epoch int) string {
+		return fmt.Sprintf("[2026-03-02 10:00:00,000] INFO [Broker id=1] Follower t-0 starts at leader epoch %d from offset 0 with high watermark 0. "+
+			"Previous leader epoch was 0. (state.change.logger)\n", epoch)
+	}
+	for name, line := range map[string]func(int) string{"a history": largeWrite, "Kafka's log": kafkaLine} {
+		said, code := checkEndlessLog(t, program(t, "check", "-", "--memory", "20"), line)
+		if code != exitUndecided || !strings.Contains(said, "more than 20 MB of memory") {
+			t.Errorf("%s: exit code %d: %.500s", name, code, said)
+		}
+	}
+}
+
+func TestRunningOutOfMemoryEndsWithAMessage(t *testing.T) {
+	t.Parallel()
+	const kilobytes = 3 << 19
+	said, code := checkEndlessLog(t, limited(t, kilobytes, program(t, "check", "-")), largeWrite)
+	if code != exitUndecided || !strings.Contains(said, "all that this machine allows") {
+		t.Errorf("exit code %d: %.500s", code, said)
 	}
 }

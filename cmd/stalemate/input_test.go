@@ -308,15 +308,6 @@ func TestAnEventThatIsTooLargeIsRefusedAndTakesLittleMemory(t *testing.T) {
 	}
 }
 
-func TestRunningOutOfMemoryEndsWithAMessage(t *testing.T) {
-	t.Parallel()
-	file := saved(t, largeEvents(t, 40, 1))
-	_, said, code := outcome(t, limited(t, 1<<20, program(t, "check", file)))
-	if code != exitUndecided || !strings.Contains(said, "all that this machine allows") {
-		t.Errorf("exit code %d: %.300s", code, said)
-	}
-}
-
 // Go's runtime ends a crash with 2, which says undecided here.
 func TestACrashIsNoAnswer(t *testing.T) {
 	t.Parallel()
