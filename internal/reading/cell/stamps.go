@@ -18,9 +18,11 @@ import (
 // IsNever reports whether a time says that an operation never returned. Programs write the largest
 // number of their language for that.
 func IsNever(v histories.Value) bool {
-	const largestExactFloat = 1<<53 - 1 // as in JavaScript
 	if n, ok := v.AsInt(); ok {
 		return n == math.MaxInt64 || n == math.MaxInt32 || n == math.MaxUint32 || n == largestExactFloat
+	}
+	if x, ok := v.AsFloat(); ok {
+		return isNeverAsFloat(x)
 	}
 	text, isText := v.Name()
 	if isText && len(text) > len("2006-01") && text[4] == '-' {
@@ -30,7 +32,13 @@ func IsNever(v histories.Value) bool {
 		text = strings.TrimRight(v.EDN(), "NM")
 	}
 	x, err := strconv.ParseFloat(strings.TrimPrefix(text, "##"), 64)
-	return (err == nil || errors.Is(err, strconv.ErrRange)) && (x >= 9.22e18 || x == math.MaxInt32 || x == math.MaxUint32 || x == largestExactFloat)
+	return (err == nil || errors.Is(err, strconv.ErrRange)) && isNeverAsFloat(x)
+}
+
+const largestExactFloat = 1<<53 - 1 // as in JavaScript
+
+func isNeverAsFloat(x float64) bool {
+	return x >= 9.22e18 || slices.Contains([]float64{math.MaxInt32, math.MaxUint32, largestExactFloat}, x)
 }
 
 // Stamp is a time as it was written: whole units and billionths of one.

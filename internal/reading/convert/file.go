@@ -246,6 +246,12 @@ func (f *file) startConverting(all bool) error {
 	if len(f.raw) == 0 || f.logKind != flatlog.NotFlat {
 		return nil
 	}
+	form := f.formForSharing()
+	if shared := f.findInferenceFor(form); shared != nil {
+		f.inferred = shared.inferred
+		f.remarks = shared.remarks
+		return f.convertFirstRecords(shared.layout, shared.sample, nil, all)
+	}
 	sample := f.raw
 	if !all && f.mayLackKindsOfLines() {
 		sample = slices.Concat(f.raw, f.sampleKindsOfLines())
@@ -254,15 +260,11 @@ func (f *file) startConverting(all bool) error {
 		f.logKind = flatlog.Recognize(f.flatOptions(), sample, f.merging)
 	}
 	if f.logKind != flatlog.NotFlat {
-		f.changed = true
-		f.understood = len(f.raw)
-		f.flatLines = flatlog.NewFile(f.Mapping, f.name, sample)
-		for _, rec := range f.raw {
-			f.flatLines.Add(rec)
-		}
+		f.collectFlatLog(sample)
 		return nil
 	}
 	f.findRecipe(f.raw[0])
+	count := len(f.raw)
 	f.dropRemarks(sample)
 	if len(f.raw) == 0 {
 		return nil // the requests begin later
@@ -279,6 +281,14 @@ func (f *file) startConverting(all bool) error {
 		return err
 	}
 	l, s, err := f.detectFileLayout()
+	if hasOnlyRequests := len(f.raw) == count; form != nil && hasOnlyRequests && err == nil {
+		f.shareInference(&sharedInference{form, f.inferred, f.remarks, l, s})
+	}
+	return f.convertFirstRecords(l, s, err, all)
+}
+
+// convertFirstRecords adopts a layout, and converts the records so far. err is the error of its detection.
+func (f *file) convertFirstRecords(l *layout.Layout, s *layout.Sample, err error, all bool) error {
 	f.layout = l
 	f.changed = f.changed || l.Changed
 	f.untimed = f.untimed || (l.Untimed && f.Order != mapping.ByFile)

@@ -9,11 +9,22 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A flat log is held in memory until all files of the history are read. Package flatlog then translates it to
 // records, which take the same route as all others.
+
+// collectFlatLog makes a file keep its lines, beginning with the records so far.
+func (f *file) collectFlatLog(sample []split.Record) {
+	f.changed = true
+	f.understood = len(f.raw)
+	f.flatLines = flatlog.NewFile(f.Mapping, f.name, sample)
+	for _, rec := range f.raw {
+		f.flatLines.Add(rec)
+	}
+}
 
 // convertFlatLogs translates the lines of some files, and converts the resulting records.
 func (r *reading) convertFlatLogs(files []*file) error {

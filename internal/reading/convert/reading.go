@@ -75,6 +75,7 @@ type reading struct {
 	names         []string
 	functionField string
 	idleParts     []idlePart
+	inferences    []*sharedInference
 	document
 
 	// For the account of the mapping: what it says about these had an effect, and it says nothing about unexplained.
