@@ -19,8 +19,11 @@ func (in *input) newMergedSample(o Options) *layout.MergedSample {
 		return nil
 	}
 	return layout.NewMergedSample(func() (samples [][]split.Record) {
+		const recordsOfAllFiles, minRecordsOfFile = 20 * SampleSize, 100
+		share := max(minRecordsOfFile, recordsOfAllFiles/len(in.sources))
 		for i := range in.sources {
-			samples = append(samples, in.sampleSource(o, i, func(split.Record) bool { return true }))
+			sample := in.sampleSource(o, i, func(split.Record) bool { return true })
+			samples = append(samples, slices.Clone(sample[:min(share, len(sample))]))
 		}
 		return samples
 	})

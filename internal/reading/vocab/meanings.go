@@ -75,7 +75,7 @@ func IsAbsence(text string) bool {
 // IsPlainValue is a quick test for texts such as c3-17 and v12, which most clients write, and for times and random ids.
 func IsPlainValue(text string) bool {
 	const minMessageLength = len("err 1")
-	if isISOTime(text) || isHexID(text) {
+	if isNumbersOrTime(text) || isHexID(text) {
 		return true
 	}
 	if text == "" || text[len(text)-1]-'0' > 9 {
@@ -84,8 +84,10 @@ func IsPlainValue(text string) bool {
 	return len(text) < minMessageLength || (!startsWithLetters(text, len("err")) && !strings.Contains(text, " "))
 }
 
-func isISOTime(text string) bool {
-	return len(text) > len("2006-01-02") && text[4] == '-' && hasOnly(text, "0123456789-:.,+ TZ")
+// isNumbersOrTime is true of texts such as "17;18;" and "2026-03-02T10:00:00Z".
+func isNumbersOrTime(text string) bool {
+	const minLength = len("404;") + 1
+	return len(text) >= minLength && IsDigits(text[:1]) && hasOnly(text, "0123456789-:.,;+ TZ")
 }
 
 func isHexID(text string) bool {

@@ -267,9 +267,12 @@ func (s *registerSample) returnsWritten(input, output string) bool {
 func (s *registerSample) findKeyField(written, returned string) string {
 	for _, usual := range vocab.OtherKeyNames {
 		for _, name := range s.names {
+			if vocab.Fold(name) != usual {
+				continue
+			}
 			isFree := !s.AssignsRoleTo(name) && !mapping.HasRelation(s.Ignore, name, mapping.Same)
 			isEverywhere := len(split.ValuesIn(s.writes, name)) == len(s.writes) && len(split.ValuesIn(s.reads, name)) == len(s.reads)
-			if vocab.Fold(name) == usual && isFree && isEverywhere && s.keepsValuesApart(name, written, returned) {
+			if isFree && isEverywhere && s.keepsValuesApart(name, written, returned) {
 				return name
 			}
 		}

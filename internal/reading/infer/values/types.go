@@ -1,6 +1,7 @@
 package values
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -14,13 +15,17 @@ import (
 // Such a conversion affects most operations, so it looks at a sample from all parts of the history.
 func AskAboutTypes(h *histories.History, m mapping.Mapping) *mapping.Question {
 	const sampleSize = 200
-	var written, read spellings
+	var arguments, results []histories.Value
 	for i := 0; i < len(h.Operations); i += len(h.Operations)/sampleSize + 1 {
 		for _, op := range h.Operations[i:min(i+3, len(h.Operations))] { // a step could miss all reads of a regular test
-			written.add(h.Data.Unpack(op.Argument))
-			read.add(h.Data.Unpack(op.Result))
+			arguments = appendUnlessLong(arguments, h.Data.Unpack(op.Argument))
+			results = appendUnlessLong(results, h.Data.Unpack(op.Result))
 		}
 	}
+	if !slices.ContainsFunc(slices.Concat(arguments, results), mayHaveNumberAsText) { // which saves parsing each value
+		return nil
+	}
+	written, read := spellingsOf(arguments), spellingsOf(results)
 	areMixed := (written.asNumber && read.asText) || (written.asText && read.asNumber)
 	if !areMixed || m.Returns["read"] != "" {
 		return nil
@@ -34,16 +39,33 @@ func AskAboutTypes(h *histories.History, m mapping.Mapping) *mapping.Question {
 // spellings says how some values have numbers.
 type spellings struct{ asNumber, asText bool }
 
-func (s *spellings) add(v histories.Value) {
+func spellingsOf(values []histories.Value) (s spellings) {
+	for _, v := range values {
+		mapLeaves(v, func(leaf histories.Value) histories.Value {
+			s.asNumber = s.asNumber || leaf.Kind() == histories.IntKind || leaf.Kind() == histories.FloatKind
+			s.asText = s.asText || asNumber(leaf) != leaf
+			return leaf
+		})
+	}
+	return s
+}
+
+func appendUnlessLong(values []histories.Value, v histories.Value) []histories.Value {
 	const maxBytes = 10_000 // the read of a set may have millions
 	if len(v.EDN()) > maxBytes {
-		return
+		return values
 	}
-	mapLeaves(v, func(leaf histories.Value) histories.Value {
-		s.asNumber = s.asNumber || leaf.Kind() == histories.IntKind || leaf.Kind() == histories.FloatKind
-		s.asText = s.asText || asNumber(leaf) != leaf
-		return leaf
-	})
+	return append(values, v)
+}
+
+// mayHaveNumberAsText reports whether a quote in the EDN of a value is followed by what may begin a number.
+func mayHaveNumberAsText(v histories.Value) bool {
+	for _, rest, found := strings.Cut(v.EDN(), `"`); found && rest != ""; _, rest, found = strings.Cut(rest, `"`) {
+		if strings.ContainsAny(rest[:1], "-0123456789") {
+			return true
+		}
+	}
+	return false
 }
 
 // WithNumbers returns a value in which each text that spells a number is that number.
