@@ -64,12 +64,18 @@ const defaultMemoryMB = 2048
 // minLargeHistory is the number of operations from which saving memory matters more than saving time.
 const minLargeHistory = 1_000_000
 
+// sizeOf returns the size of a history in operations. An election has only other events, which take far more memory.
+func sizeOf(h *histories.History) int {
+	const operationsPerEvent = 10
+	return len(h.Operations) + operationsPerEvent*len(h.Faults)
+}
+
 // UseDefaultGCUnlessLarge restores Go's default GC rate while a history is checked, unless the
 // history is large. The command check otherwise collects more often, to save memory. But explaining
 // many violations builds tables with many pointers, and the additional scans of them take a tenth
 // of the time.
 func UseDefaultGCUnlessLarge(h *histories.History) (restore func()) {
-	if h == nil || len(h.Operations) >= minLargeHistory {
+	if h == nil || sizeOf(h) >= minLargeHistory {
 		return func() {}
 	}
 	const defaultGCPercent = 100
@@ -79,7 +85,7 @@ func UseDefaultGCUnlessLarge(h *histories.History) (restore func()) {
 // CollectIfLarge collects garbage if a history is large. Converting a log leaves as much garbage as the history
 // takes, and the check can then use that memory instead of new memory.
 func CollectIfLarge(h *histories.History) {
-	if len(h.Operations) >= minLargeHistory/10 {
+	if sizeOf(h) >= minLargeHistory/10 {
 		runtime.GC()
 	}
 }
