@@ -62,7 +62,10 @@ const (
 
 // searchForOrder returns an order or a violation, or why it found neither.
 func (o *sumHistory) searchForOrder(ctx context.Context) (Ruling, error) {
-	s := newSumSearch(o)
+	return newSumSearch(o).runAttempts(ctx)
+}
+
+func (s *sumSearch) runAttempts(ctx context.Context) (Ruling, error) {
 	s.beginAttempt(firstAttempt)
 	var best *searchNode // the furthest node of all attempts
 	var later []searchAttempt

@@ -22,14 +22,16 @@ type Lag struct {
 func (m *Model) HasSums() bool { return m == Bank || m == Counter || m == CounterWithSums }
 
 // OrderOfLaggingSums searches for an order of the operations on a bank or a counter in which reads may be old. ops and the
-// result are indexes into History.Operations. It returns nil if it finds none, which proves nothing.
-func OrderOfLaggingSums(ctx context.Context, h *histories.History, ops []int32, spec *Spec, key int32, lag Lag) []int32 {
-	s := newLaggingSums(h, ops, spec, key, lag)
-	if s == nil {
-		return nil
+// order are indexes into History.Operations. The order is nil if it finds none, which proves nothing; reachedLimit then says
+// whether it ran out of steps.
+func OrderOfLaggingSums(ctx context.Context, h *histories.History, ops []int32, spec *Spec, key int32, lag Lag) (order []int32, reachedLimit bool) {
+	sums := newLaggingSums(h, ops, spec, key, lag)
+	if sums == nil {
+		return nil, false
 	}
-	ruling, _ := s.searchForOrder(ctx)
-	return ruling.Order
+	s := newSumSearch(sums)
+	ruling, err := s.runAttempts(ctx)
+	return ruling.Order, err != nil && s.steps >= firstAttempt.patience
 }
 
 // newLaggingSums returns nil for a history that the search cannot take.

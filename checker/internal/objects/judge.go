@@ -72,6 +72,8 @@ type judgement struct {
 	// commonOrder is the order of the operations on all keys that the last call of lagOfObjects found.
 	commonOrder []int32
 	lagBudget   lagBudget
+	// sumsReachedLimit is set if hasLaggingSums ran out of steps on some key.
+	sumsReachedLimit bool
 
 	// The conclusion.
 	answers map[verdicts.Level]verdicts.Answer

@@ -17,7 +17,8 @@ import (
 // hasLaggingSums reports whether the search for sums finds an order for a key.
 func (j *judgement) hasLaggingSums(ctx context.Context, key, final int32) bool {
 	observerOf := func(read *histories.Operation) int64 { return int64(order.ObserverOf(j.History, read)) }
-	sequence := model.OrderOfLaggingSums(ctx, j.History, j.view.Keys[key], &j.Spec, key, model.Lag{Final: final, ObserverOf: observerOf})
+	sequence, reachedLimit := model.OrderOfLaggingSums(ctx, j.History, j.view.Keys[key], &j.Spec, key, model.Lag{Final: final, ObserverOf: observerOf})
+	j.sumsReachedLimit = j.sumsReachedLimit || reachedLimit
 	if !j.needsCommonSearch() {
 		j.commonOrder = sequence
 	}
@@ -51,10 +52,10 @@ func (j *judgement) lagOfBanks(ctx context.Context, final int32) verdicts.Answer
 	return verdicts.Undecided
 }
 
-// explainUndecidedLagOfSums adds the limit and a remedy to the reason, if the lag of a bank or a counter is undecided.
+// explainUndecidedLagOfSums adds the limit and a remedy to the reason, if that limit left the lag undecided.
 func (j *judgement) explainUndecidedLagOfSums(ctx context.Context) {
 	isLagUndecided := j.linear.Answer == linear.Violated && j.answers[verdicts.OrderedLag] == verdicts.Undecided
-	if isLagUndecided && j.Spec.Model.HasSums() && ctx.Err() == nil {
+	if isLagUndecided && j.sumsReachedLimit && ctx.Err() == nil {
 		j.reason += ", since the search reached its limit on steps; " + model.FewerUnknownSums
 	}
 }

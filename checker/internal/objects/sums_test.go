@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -196,5 +197,28 @@ func TestLongBanksAndCountersWithTimeoutsAreDecided(t *testing.T) {
 				t.Errorf("%+v: got %s (%s), want %s", s, v.Class, v.Reason, want)
 			}
 		}
+	}
+}
+
+func TestUndecidedLagOfAShortBankDoesNotBlameALimit(t *testing.T) {
+	s := sumStore{update: "transfer", accounts: 2, balance: 5}
+	var events []histories.Event
+	record := func(f string, value histories.Value) {
+		for _, eventType := range []histories.Type{histories.Invoke, histories.OK} {
+			events = append(events, histories.Event{Type: eventType, F: f, Value: value})
+		}
+	}
+	record("transfer", s.randomRequest(rand.New(rand.NewPCG(1, 166))))
+	record("read", histories.Map())
+	h, err := histories.FromEvents(events)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := checker.Check(t.Context(), h, checker.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.HasSuffix(v.Reason, "were only old is not decided") {
+		t.Errorf("got the reason %q, want one that names no limit", v.Reason)
 	}
 }
