@@ -485,7 +485,7 @@ func (j *registerJoiner) inOrder(known []int32, last int32) []int {
 type keyWriter struct {
 	from, to int32 // its part of registerJoiner.writes
 	when     int32 // its place in the order that is being tried
-	// version is that of its first write that has one, or 0.
+	// version is the first version that any of its writes reported. It is 0 unless hasVersion is set.
 	hasVersion bool
 	version    int64
 }

@@ -107,7 +107,7 @@ func forgetTimeouts(calls []model.Call) (relaxed []model.Call, forgotten []int32
 	return relaxed, forgotten
 }
 
-// appendMissing appends to an order those of some sorted operations that it lacks.
+// appendMissing appends each operation of ops that is not yet in order. ops must be sorted.
 func appendMissing(order, ops []int32) []int32 {
 	isInOrder := make([]bool, len(ops))
 	for _, op := range order {
@@ -194,8 +194,8 @@ func (k *keyCheck) proveAwaited(out *keyOutcome) {
 // minStepsPerCall is what a search takes at least that tries all orders of some concurrent calls.
 const minStepsPerCall = 16
 
-// mayReduce reports whether the steps are well spent on reducing a witness. That of a user's model keeps all updates
-// before the failure, since nothing shows which are overwritten. If these are too many to show, a brief replaces it.
+// mayReduce reports whether reducing a witness is worth the steps. For a user's model, a witness keeps all updates before
+// the failure, since nothing shows which are overwritten. If there are too many to show, the report has a brief instead.
 func (k *keyCheck) mayReduce(calls []model.Call, failedAt int32) bool {
 	if k.proofSteps == witnessSteps {
 		return true

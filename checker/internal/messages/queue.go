@@ -91,7 +91,7 @@ func (q *queue) newUse(message histories.Datum, op int32) use {
 	return use{number, op}
 }
 
-// opsByMessage has the operations of some uses. Those of message n are from starts[n] up to starts[n+1].
+// opsByMessage groups operations by message. The operations on message n are ops[starts[n]:starts[n+1]].
 type opsByMessage struct{ starts, ops []int32 }
 
 func groupByMessage(uses []use, messages int) opsByMessage {

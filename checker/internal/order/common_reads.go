@@ -13,8 +13,8 @@ import (
 // minIndexedObservers is the number of observers of a key from which it pays to look up reads by their values.
 const minIndexedObservers = 8
 
-// readsOfInterest returns those of k.reads that may have a read which fits the state of the key, or which returned the
-// value of an update of unknown outcome that can be next. The result is valid until the next call.
+// readsOfInterest returns the lists in k.reads that are worth trying. Such a list may have a read that fits the state of
+// the key, or a read of the value of an unknown update that can be next. The result is valid until the next call.
 func (s *commonSearch) readsOfInterest(k *searchedKey) []callList {
 	register, isRegister := k.rules.(*registerRules)
 	isIndexed := isRegister && register.versioned == nil && len(k.reads) >= s.minIndexedObservers

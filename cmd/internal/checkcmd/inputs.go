@@ -51,7 +51,7 @@ func (all *inputs) forNextHistory() *inputs {
 	return next
 }
 
-// forSource is like forNextHistory for the source with some number, and hands over those of its files that were looked at.
+// forSource returns the inputs for checking one source. Any of its files that are already open move to the result.
 // The first source keeps the time limit of all, so that the time for finding it counts too.
 func (all *inputs) forSource(number int, s source) *inputs {
 	own := all.forNextHistory()

@@ -16,7 +16,7 @@ import (
 )
 
 // Merged files usually come from one script, and inferring a layout takes longer than converting a thousand records. So a
-// file takes over the layout of an earlier one, if its first records show nothing that those of the earlier file did not.
+// file takes over the layout of an earlier one, if its first records show nothing new.
 // Its times are still examined on their own.
 
 // A sharedInference is what the first records of a file have shown.

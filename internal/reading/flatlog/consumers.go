@@ -177,18 +177,21 @@ func (g *flatLog) assignSessions(messages []message) {
 			cursors[view{name, m.log}] = previous
 		}
 		offset, hasOffset := m.offset.Get()
+		goesBack := offset <= previous.offset
+		goesBackInNextFile := goesBack && previous.file != m.File
 		switch {
 		case !hasOffset || !previous.isKnown:
-		case m.isSend && isUnnamed && offset <= previous.offset: // there may be several producers
+		case m.isSend && isUnnamed && goesBack: // there may be several producers
 			generations[name]++
 		case m.isSend:
-		case offset <= previous.offset && previous.file != m.File && g.given.Fields["process"] != "" && len(g.Inconclusive) == 0:
+		case goesBackInNextFile && g.given.Fields["process"] != "" && len(g.Inconclusive) == 0:
 			g.addDoubt("%s goes back in line %d of %s, but a client is followed only within one file; join its files into one", name, m.Line.Line, m.File)
 		case offset > previous.offset+1 && lastReader[subscription{m.group, m.log}] != name:
 			generations[name]++
 			rebalances++
 		}
-		if isUnnamed && !m.isSend && !previous.isKnown && len(generations) == 0 {
+		isUnnamedConsumer := isUnnamed && !m.isSend
+		if isUnnamedConsumer && !previous.isKnown && len(generations) == 0 {
 			g.describe("consumers have no names, so they count as one; if there are several, set --field process=NAME")
 		}
 		if hasOffset {

@@ -210,7 +210,7 @@ func joinKey(line *Line, fields []string) string {
 	return key
 }
 
-// namesOf lists the fields of some lines in order of appearance, except those of stalemate's own events.
+// namesOf lists the field names of lines in order of appearance. It skips stalemate's own events.
 func namesOf(lines []*Line) []string {
 	var examples []split.Record
 	isSeen := map[*form]bool{}

@@ -286,8 +286,9 @@ func (g *flatLog) sortLines() error {
 			return line.errorf("%v", err)
 		}
 		line.at = at
+		lacksWord := line.Word == "" && wordField != ""
 		switch {
-		case !at.Known && (meaning.isLeftOut || (line.Word == "" && wordField != "") || layout.SaysLifecycle(line.record())):
+		case !at.Known && (meaning.isLeftOut || lacksWord || layout.SaysLifecycle(line.record())):
 			g.LeftOut["lines without a time"]++
 		case !at.Known:
 			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])

@@ -52,7 +52,7 @@ func shownValue(h *histories.History, op *histories.Operation, d histories.Datum
 	return value
 }
 
-// value returns the number of a datum's text, which is that of shown.
+// value returns the index in p.texts of the text for d. If d is new, it adds the text of shown.
 func (p *picture) value(d histories.Datum, shown histories.Value) int32 {
 	n, ok := p.values[d]
 	if !ok {

@@ -60,7 +60,7 @@ type record struct {
 	client        int
 }
 
-// readRecords calls take for each event of a file in our format, all of whose events are those of clients.
+// readRecords calls take for each event of a file in our format. The file must have only client events.
 func readRecords(file string, take func(record)) error {
 	f, err := os.Open(file)
 	if err != nil {
