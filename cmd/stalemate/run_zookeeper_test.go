@@ -241,8 +241,9 @@ func TestARunThroughAllPathsKeepsThePromisesOfWriteAndCheck(t *testing.T) {
 	store := runtest.Store(t)
 	c := runcmd.NewRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
+	// The run is undecided unless some old leader still answers after its successor's first write. One failover may miss that.
 	c.SetArgs([]string{"zookeeper", "--store", store, "--tick-time=500ms", "--faults=pause-leader",
-		"--time=5s", "--fault-every=5s", "--keys=2", "--seed=5"})
+		"--time=15s", "--fault-every=5s", "--keys=2", "--seed=5"})
 	c.SetOut(io.Discard)
 	c.SetErr(io.Discard)
 	err := c.ExecuteContext(t.Context())
