@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
@@ -44,18 +43,14 @@ func (s Step) CrashPoint() (p CrashPoint, ok bool) {
 	return CrashPoint{s.event.node, systems.FileOp{Kind: systems.FileOpKind(s.event.kind), Name: s.event.key}, s.event.previous}, true
 }
 
-// PointReached says that a node has passed a crash point during a script.
-type PointReached struct {
-	CrashPoint
-	// Node is the node's name relative to the leader, such as follower-1.
-	Node string
-	// ScriptTime is when the script last began or ended a fault, or saw an awaited event. That was Delay ago in real time.
-	ScriptTime, Delay time.Duration
-}
-
 var (
 	// numberInName matches a word that is a hexadecimal number, as in log.10000003e, and any other digits.
 	numberInName = regexp.MustCompile(`\b[[:xdigit:]]*\d[[:xdigit:]]*\b|\d+`)
+	// temporaryName matches the names of Python's tempfile, and wordOfSix what may be the random part of a name from mkstemp.
+	temporaryName = regexp.MustCompile(`\btmp[a-z\d_]{8}\b`)
+	wordOfSix     = regexp.MustCompile(`\b[[:alnum:]]{6}\b`)
+	// unlikeWord matches a mix of small letters and later capitals, or a letter that follows a digit.
+	unlikeWord = regexp.MustCompile(`[a-z].*[A-Z]|.[A-Z].*[a-z]|\d[[:alpha:]]`)
 	// specialInName matches what a pattern or a line of a script cannot have literally.
 	specialInName = regexp.MustCompile(`[^\pL\pN._+,:=@~-]`)
 )
@@ -63,7 +58,15 @@ var (
 // asPattern returns a node's operation with a pattern that matches the same file at any node and in any run.
 func asPattern(op systems.FileOp, node string) systems.FileOp {
 	rest, isNamedAfterNode := strings.CutPrefix(op.Name, node+".") // as its folder is
-	op.Name = numberInName.ReplaceAllString(specialInName.ReplaceAllString(rest, "?"), wildcard)
+	rest = specialInName.ReplaceAllString(rest, "?")
+	rest = temporaryName.ReplaceAllString(rest, "tmp"+wildcard)
+	rest = wordOfSix.ReplaceAllStringFunc(rest, func(word string) string {
+		if unlikeWord.MatchString(word) {
+			return wildcard
+		}
+		return word
+	})
+	op.Name = numberInName.ReplaceAllString(rest, wildcard)
 	if isNamedAfterNode {
 		op.Name = wildcard + "." + op.Name
 	}
@@ -121,24 +124,22 @@ func (p *injector) awaitFileOp(ctx context.Context, nodes []string, on *eventCon
 	})
 }
 
-// reportCrashPoints passes the points of all nodes to Nemesis.Reached, until ctx is done. Nodes without a
+// reportCrashPoints passes the points of all nodes to Nemesis.Reached, until end is called. Nodes without a
 // simulated disk have none.
-func (p *injector) reportCrashPoints(ctx context.Context) {
-	peers := leaderAndFollowers(p.Cluster)
-	_ = forEachNode(p.Cluster.Nodes(), func(node string) error {
-		await := systems.MachineAbilitiesOf(systems.MachineOf(p.Cluster, node)).AwaitFileOp
-		if await == nil {
-			return nil
+func (p *injector) reportCrashPoints() (end func()) {
+	var ends []func()
+	for _, node := range p.Cluster.Nodes() {
+		observe := systems.MachineAbilitiesOf(systems.MachineOf(p.Cluster, node)).ObserveFileOps
+		if observe == nil {
+			continue
 		}
-		_, err := await(ctx, func(op, previous systems.FileOp) bool {
-			change := p.lastChange.Load()
-			p.Reached(PointReached{
-				CrashPoint: CrashPoint{p.roleOf(node), asPattern(op, node), asPattern(previous, node)},
-				Node:       relativeNames(peers, []string{node}, p.Elections.lastLeader())[0],
-				ScriptTime: change.scriptTime, Delay: time.Since(change.realTime),
-			})
-			return false
-		})
-		return err
-	})
+		ends = append(ends, observe(func(op, previous systems.FileOp) (whileStopped func()) {
+			return p.Reached(node, CrashPoint{p.roleOf(node), asPattern(op, node), asPattern(previous, node)})
+		}))
+	}
+	return func() {
+		for _, end := range ends {
+			end()
+		}
+	}
 }

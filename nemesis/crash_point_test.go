@@ -37,7 +37,7 @@ type watchedDisk struct {
 }
 
 func (d watchedDisk) MachineAbilities() systems.MachineAbilities {
-	return systems.MachineAbilities{AwaitFileOp: d.AwaitFileOp}
+	return systems.MachineAbilities{AwaitFileOp: d.AwaitFileOp, ObserveFileOps: d.ObserveFileOps}
 }
 
 func (c *watchedDisks) Machine(node string) systems.Machine { return watchedDisk{of: c, node: node} }
@@ -60,6 +60,13 @@ func (d watchedDisk) AwaitFileOp(ctx context.Context, matches func(op, previous 
 	return nil, ctx.Err()
 }
 
+func (d watchedDisk) ObserveFileOps(observe systems.FileOpObserver) (end func()) {
+	d.of.mu.Lock()
+	defer d.of.mu.Unlock()
+	d.of.watches[d.node] = append(d.of.watches[d.node], func(op, previous systems.FileOp) { observe(op, previous) })
+	return func() {}
+}
+
 // do has a node do operations such as "rename a".
 func (c *watchedDisks) do(node string, ops ...string) {
 	c.mu.Lock()
@@ -75,7 +82,7 @@ func (c *watchedDisks) do(node string, ops ...string) {
 }
 
 // playOnDisks plays a script on three nodes, of which n3 leads. It returns at 0.5 s.
-func playOnDisks(t *testing.T, text string, reached func(PointReached)) (*watchedDisks, *performance) {
+func playOnDisks(t *testing.T, text string, reached func(CrashPoint)) (*watchedDisks, *performance) {
 	t.Helper()
 	c := &watchedDisks{strict: &strict{fake: newFake(3)}, previous: map[string]systems.FileOp{}, watches: map[string][]func(op, previous systems.FileOp){}}
 	script, err := ParseScript([]byte(text), "s", Settings{})
@@ -84,9 +91,15 @@ func playOnDisks(t *testing.T, text string, reached func(PointReached)) (*watche
 	}
 	p := &performance{done: make(chan error, 1)}
 	p.Nemesis = Nemesis{
-		Cluster: c, Script: script, Rand: rand.New(rand.NewPCG(1, 2)), Elections: &Elections{}, Reached: reached,
+		Cluster: c, Script: script, Rand: rand.New(rand.NewPCG(1, 2)), Elections: &Elections{},
 		Played: func(s Step) { p.played = append(p.played, s) }, Note: func(histories.Event) {},
 		Missed: func(why string) { p.missed = append(p.missed, why) },
+	}
+	if reached != nil {
+		p.Reached = func(_ string, point CrashPoint) func() {
+			reached(point)
+			return nil
+		}
 	}
 	p.elect("n3")
 	go func() { p.done <- p.Run(t.Context()) }()
@@ -119,7 +132,7 @@ func TestAFaultWaitsForItsCrashPoint(t *testing.T) {
 func TestAKilledLeaderIsAFollowerUntilItIsElectedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var roles []string
-		c, p := playOnDisks(t, "at 0s for 10ms kill-leader\nat 1s for 1s pause-node n1", func(r PointReached) { roles = append(roles, r.Role) })
+		c, p := playOnDisks(t, "at 0s for 10ms kill-leader\nat 1s for 1s pause-node n1", func(r CrashPoint) { roles = append(roles, r.Role) })
 		c.do("n3", "fsync a")
 		p.elect("n3")
 		c.do("n3", "fsync a")
@@ -176,17 +189,18 @@ func TestAFaultDoesNotEndWhileAnEventsFaultBegins(t *testing.T) {
 func TestAReportedPointCanBeAwaited(t *testing.T) {
 	for name, want := range map[string]string{
 		"log.10000003e": "log.*", "0000000000000001-00000000000000af.wal": "*-*.wal", "n1.data": "*.data", "seg12": "seg*", "face.db": "face.db",
+		"redis.conf.7NOAzV": "redis.conf.*", "meta.xQnrKN": "meta.*", "tmpa_9x0kqz": "tmp*", "config.Backup": "config.Backup",
 		"#a [b]\\*": "?a??b???", "after": "after", "within": "within", "größe\n": "größe?",
 	} {
 		var points []string
 		ops := []string{"rename " + name, "truncate " + name}
 		synctest.Test(t, func(t *testing.T) {
-			c, p := playOnDisks(t, "at 0s for 1s pause-node n2", func(r PointReached) { points = append(points, fmt.Sprint(r.CrashPoint, "|", r.Node, "|", r.Delay)) })
+			c, p := playOnDisks(t, "at 0s for 1s pause-node n2", func(r CrashPoint) { points = append(points, r.String()) })
 			c.do("n1", ops...)
 			p.healed(t, c.strict)
 		})
 		point := fmt.Sprintf("follower truncate %s after rename %[1]s", want)
-		if !slices.Contains(points, point+"|follower-1|500ms") {
+		if !slices.Contains(points, point) {
 			t.Errorf("%q: got %q", name, points)
 		}
 		synctest.Test(t, func(t *testing.T) {

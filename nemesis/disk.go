@@ -45,7 +45,7 @@ func wipeDisk(c systems.Cluster, args actionArgs) Disruption {
 		// Sync the files that the restarted nodes create, as is done after a node's first start. A
 		// later power loss would otherwise drop them.
 		defer systems.FlushDisks(c, args.nodes)
-		return restartNodes(ctx, c, args.nodes)
+		return RestartNodes(ctx, c, args.nodes)
 	}
 	return d
 }
@@ -91,7 +91,7 @@ func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArg
 				// Ignore errors: Kill fails for a node that has already exited. If a node is still
 				// running afterwards, its restart reports that.
 				_ = forEachNode(nodes, func(node string) error { return c.Kill(ctx, node) })
-				return restartNodes(ctx, c, nodes)
+				return RestartNodes(ctx, c, nodes)
 			},
 			restarts: nodesWithErrors,
 		}

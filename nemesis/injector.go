@@ -63,8 +63,7 @@ type injector struct {
 	beginLock chan struct{}
 	// lastEvent tells whether the fault of the last line with an event has begun. It is nil once that has been awaited.
 	// Only runScript's goroutine uses the field.
-	lastEvent  chan bool
-	lastChange atomic.Pointer[scriptMoment] // see PointReached
+	lastEvent chan bool
 	// killedTerm counts the leaders up to the last one that was killed. It is reset when the cluster has recovered, since a
 	// run may not notice that the same node was elected again.
 	killedTerm atomic.Int64
@@ -248,6 +247,9 @@ func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 	if p.Script == nil {
 		f.step.at = time.Since(p.start) - p.clockStoppedFor - f.planningTime
 		defer func() { p.clockStoppedFor = f.begunAt.Sub(p.start) - f.step.at }()
+	}
+	if p.Injecting != nil {
+		p.Injecting(f.step.fault)
 	}
 	if f.rolls { // a rolling restart injects and heals one fault for each node
 		p.runRollingRestart(ctx, f)

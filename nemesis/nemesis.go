@@ -39,6 +39,8 @@ type Nemesis struct {
 	// BeforeFault, if not nil, is called just before a fault begins, unless an event has triggered it. inForce is called
 	// when it has begun, and healed is closed when it is over.
 	BeforeFault func(ctx context.Context, f histories.Fault, healed <-chan struct{}) (inForce func())
+	// Injecting, if not nil, is called just before each fault begins. It must not block.
+	Injecting func(Fault)
 	// KeyLeaders, if not nil, returns the leader of each key that has one of its own.
 	KeyLeaders func() map[string]string
 
@@ -69,8 +71,8 @@ type Nemesis struct {
 	// Skipped, if not nil, is told the same as values.
 	Skipped func(Step, error)
 	// Reached, if not nil, is told of each crash point that a node passes during a script. It is called from
-	// several goroutines, and the node's disk waits for it.
-	Reached func(PointReached)
+	// several goroutines, and is like a systems.FileOpObserver.
+	Reached func(node string, point CrashPoint) (whileStopped func())
 	// ShutdownTimedOut, if not nil, is told about each node that a fault had to kill, since it did not exit after SIGTERM.
 	ShutdownTimedOut func(fault string, timeout *systems.ShutdownTimeoutError)
 	// AwaitingSync, if not nil, is called when a rolling restart begins to wait for nodes to catch up, and done when it goes on.

@@ -35,7 +35,7 @@ func stopAndRestart(c systems.Cluster, args actionArgs, state string, stop func(
 		Targets:  args.nodes,
 		What:     args.describeAs(state),
 		Begin:    stop,
-		End:      func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
+		End:      func(ctx context.Context) error { return RestartNodes(ctx, c, args.nodes) },
 		restarts: func() []string { return args.nodes },
 	}
 }
@@ -86,9 +86,9 @@ func (e *RestartError) Error() string {
 
 func (e *RestartError) Unwrap() []error { return []error{e.Err, ErrLeftBroken} }
 
-// restartNodes starts nodes and waits until they serve. It starts them in parallel, since each may
+// RestartNodes starts nodes and waits until they serve. It starts them in parallel, since each may
 // need the others for a quorum. It returns a RestartError if a node exits or the time runs out.
-func restartNodes(ctx context.Context, c systems.Cluster, nodes []string) error {
+func RestartNodes(ctx context.Context, c systems.Cluster, nodes []string) error {
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	var (

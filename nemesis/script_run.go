@@ -29,12 +29,6 @@ type stepBoundary struct {
 	isEnd bool
 }
 
-// scriptMoment is a moment by the script's clock and by the real one.
-type scriptMoment struct {
-	scriptTime time.Duration
-	realTime   time.Time
-}
-
 // boundaries returns the starts of all steps, and the ends of the faults that have a fixed time, in
 // order. If one fault ends when a later one starts, the end comes first.
 func (s Script) boundaries() (all []stepBoundary) {
@@ -67,14 +61,9 @@ func (p *injector) runScript(ctx context.Context) {
 	resumeClockAt := func(at time.Duration) { origin = time.Now().Add(-at) }
 	eventsCtx, stopAwaitingEvents := context.WithCancel(context.Background())
 	defer stopAwaitingEvents()
-	noteChange := func(at time.Duration) { p.lastChange.Store(&scriptMoment{at, time.Now()}) }
-	noteChange(0)
 	if p.Reached != nil {
-		var reporter sync.WaitGroup
-		reporting, stopReporting := context.WithCancel(ctx)
-		defer reporter.Wait()
+		stopReporting := p.reportCrashPoints()
 		defer stopReporting()
-		reporter.Go(func() { p.reportCrashPoints(reporting) })
 	}
 	boundaries := p.Script.boundaries()
 	for i, boundary := range boundaries {
@@ -98,7 +87,6 @@ func (p *injector) runScript(ctx context.Context) {
 			if p.awaitBeginningFault() {
 				resumeClockAt(boundary.at)
 			}
-			noteChange(boundary.at)
 			if !isRunning && !f.rolls { // a rolling restart reports its own progress
 				p.reportMissedStep(step, errors.New("the run ended while it was in force"))
 			}
@@ -117,9 +105,6 @@ func (p *injector) runScript(ctx context.Context) {
 				isSkipping = !p.awaitState(ctx, step) && step.awaits == Triggered
 				resumeClockAt(boundary.at)
 			}
-			if step.awaits == Triggered {
-				noteChange(boundary.at)
-			}
 		case step.event != nil:
 			// A step with "on" starts to wait for its event.
 			began := make(chan bool, 1)
@@ -129,7 +114,6 @@ func (p *injector) runScript(ctx context.Context) {
 			// A timed fault begins.
 			p.awaitEarlierHealing(ctx, step)
 			f, err := p.beginStep(ctx, step, "")
-			noteChange(boundary.at)
 			resumeClockAt(boundary.at)
 			if stopped, ok := errors.AsType[*nodesStoppedError](err); ok {
 				// The clock must go on, since it ends the fault for which this step waits.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/driving/settle"
@@ -59,6 +60,16 @@ func (o Options) Check() error {
 
 // KeyName returns the name of the i-th key.
 func KeyName(i int) string { return "k" + strconv.Itoa(i) }
+
+// KeyNumber is the inverse of KeyName. It returns -1 for any other key.
+func KeyNumber(key histories.Value) int {
+	name, _ := key.AsString()
+	n, err := strconv.Atoi(strings.TrimPrefix(name, "k"))
+	if err != nil {
+		return -1
+	}
+	return n
+}
 
 // WritingNodes returns the nodes, out of all, that writers connect to.
 func (o Options) WritingNodes(all []string) []string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
@@ -74,6 +75,8 @@ type Experiment struct {
 	FaultsAtOnce int
 	// Schedule is a file with faults, as in nemesis.ParseScript. It takes the place of Faults.
 	Schedule string
+	// CrashImage is the file of a hunt's crash image. The nodes then start from it, in place of the load and the faults.
+	CrashImage string
 	// SpareClients is how many more clients of each kind wait at each node, to send operations
 	// while the leader changes.
 	SpareClients int
@@ -104,10 +107,11 @@ type Experiment struct {
 	Required *runs.Required
 
 	given      givenSettings
-	pods       *kubernetes.Pods // once they were found
-	clientPort int              // at which those nodes listen, if a file says so
-	promises   *promises        // if a file gives other ones than the system
-	fitted     bool             // Load is what the faults need, and grows if the cluster turns out to be slower
+	recovery   *crashimage.Recovery // takes the place of CrashImage
+	pods       *kubernetes.Pods     // once they were found
+	clientPort int                  // at which those nodes listen, if a file says so
+	promises   *promises            // if a file gives other ones than the system
+	fitted     bool                 // Load is what the faults need, and grows if the cluster turns out to be slower
 	// optionalFaults is set if nobody has asked for Faults, so that containers that cannot have them run without.
 	optionalFaults bool
 	isSeedOpen     bool // a simulation may use a later seed than Seed
@@ -123,7 +127,7 @@ type Experiment struct {
 type givenSettings struct {
 	place, workload, load, settle, stopOnViolation, seed, skipPreflight         bool
 	clients, spareClients, read, require, rate, keys, timeout, think, writeOnce bool
-	faults, trouble, schedule, faultsAtOnce                                     bool
+	faults, trouble, schedule, crashImage, faultsAtOnce                         bool
 	faultEvery, faultFor, healthy, delay, deposeWithin, restartWithin           bool
 	compose, services, containers, projectName, profiles, envFiles              bool
 	pods, namespace, context, helperImage                                       bool
@@ -242,7 +246,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 			all[i].Places = append([]systems.Place{systems.Simulator}, ours...)
 		}
 	}
-	return append(all, x.troubleSettings(d, all[0])...)
+	return slices.Concat(all, x.crashImageSettings(d), x.troubleSettings(d, all[0]))
 }
 
 // faultsUsage describes the setting faults of a system that can have the named faults.
@@ -272,6 +276,9 @@ func (x *Experiment) effective() map[string]string {
 			continue
 		}
 		if s.To == &x.Read && x.Read == "all" && x.hasBrokers() { // as in their runs from before they had this setting
+			continue
+		}
+		if s.To == &x.CrashImage && x.CrashImage == "" {
 			continue
 		}
 		if (s.To == &x.RestartWithin && x.RestartWithin == 0) || (s.To == &x.Require && x.Require == "") {

@@ -57,8 +57,14 @@ func (x Experiment) Record(ctx context.Context, w Watch) (Result, error) {
 	if err := x.refuseUnconfirmedHarm(ctx); err != nil {
 		return Result{}, err
 	}
+	recovery, release, err := x.openRecovery()
+	if err != nil {
+		return Result{}, err
+	}
+	defer release()
 	r, err := run.Record(ctx, run.Job{
-		Plan: p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: w, Info: x.runInfo, Preflight: x.preflightFor(p), Judge: runcheck.JudgeHistory,
+		Recovery: recovery,
+		Plan:     p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: w, Info: x.runInfo, Preflight: x.preflightFor(p), Judge: runcheck.JudgeHistory,
 	})
 	if _, refused := errors.AsType[*plan.RefusedError](err); refused {
 		return r, &RefusedError{err}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -161,6 +163,34 @@ func (r *Recorder) Events() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.events
+}
+
+// Hold keeps all clients from recording until release is called, and returns the number of events so far.
+func (r *Recorder) Hold() (events int, release func()) {
+	r.mu.Lock()
+	return r.events, r.mu.Unlock
+}
+
+// Repeat records the events of earlier clients again, in their order, as those of new clients. The operations
+// that are still open at the end get an unknown outcome, with cutShort as their error.
+func (r *Recorder) Repeat(events []Event, cutShort error) {
+	clients := map[int]*Client{}
+	open := map[int]*Pending{}
+	for _, e := range events {
+		process := e.Process.Client
+		if clients[process] == nil {
+			clients[process] = r.Client()
+		}
+		if e.Type == Invoke {
+			open[process] = clients[process].Invoke(e)
+		} else if open[process] != nil {
+			open[process].Complete(e)
+			delete(open, process)
+		}
+	}
+	for _, process := range slices.Sorted(maps.Keys(open)) {
+		open[process].Info(cutShort)
+	}
 }
 
 // Err returns the first error, after which nothing was recorded.

@@ -1,8 +1,6 @@
 package hunt
 
 import (
-	"context"
-	"os"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -102,7 +100,7 @@ type Variant struct {
 func (s *State) add(f *Finding) *Finding {
 	old := s.findingFor(f.Symptom)
 	f.Number = 0
-	if old != nil && (f.followsCrashAtPoint() || old.followsCrashAtPoint()) {
+	if old != nil && (f.CrashAt != nil || old.CrashAt != nil) {
 		alike := s.findingsLike(f)
 		if i := slices.IndexFunc(alike, f.hasPointOf); i >= 0 {
 			old = alike[i]
@@ -116,6 +114,7 @@ func (s *State) add(f *Finding) *Finding {
 	}
 	if old != nil && old.sameCulprit(f.Symptom) {
 		old.Seen += f.Seen
+		old.addCrashesOf(f)
 		old.addVariants(f.Variants...)
 		return old
 	}
@@ -141,42 +140,14 @@ func (s *State) add(f *Finding) *Finding {
 // would otherwise have one for each point.
 const maxFindingsOfSymptom = 4
 
-// mayNeedCrashPoint reports whether a symptom is one of damaged or lost data, unlike a stale read.
-func (s Symptom) mayNeedCrashPoint() bool {
-	return s.isUnproven() || s.Diverged() || slices.Contains([]string{lostWrites, string(verdicts.KindConflict), string(verdicts.KindInconsistentOffsets)}, s.What)
+// showsDamagedData reports whether a symptom proves that data is damaged or lost, unlike a stale read.
+func (s Symptom) showsDamagedData() bool {
+	return s.Diverged() || slices.Contains([]string{lostWrites, string(verdicts.KindConflict), string(verdicts.KindInconsistentOffsets)}, s.What)
 }
 
 // findingsLike returns the other findings whose symptom a finding repeats.
 func (s *State) findingsLike(f *Finding) []*Finding {
 	return xslices.Filter(s.Findings, func(g *Finding) bool { return g != f && g.isRepeatedBy(f.Symptom) && g.Cause == f.Cause })
-}
-
-// followsCrashAtPoint reports whether some crash at a point may have led to a finding, even if it is unknown which.
-func (f *Finding) followsCrashAtPoint() bool {
-	return f.mayNeedCrashPoint() && slices.ContainsFunc(f.Trial.Faults, func(line Fault) bool { return crashOf(line) != nil })
-}
-
-// hasPointOf reports whether two findings have the same crash point, both have an unknown one, or both have none.
-func (f *Finding) hasPointOf(g *Finding) bool {
-	if f.CrashAt == nil || g.CrashAt == nil {
-		return f.CrashAt == g.CrashAt && f.followsCrashAtPoint() == g.followsCrashAtPoint()
-	}
-	return f.CrashAt.CrashPoint == g.CrashAt.CrashPoint
-}
-
-// mergeIfSamePoint makes a finding a variant of an earlier one, if shrinking has shown that its crash point was only a coincidence.
-func (s *State) mergeIfSamePoint(_ context.Context, f *Finding) error {
-	alike := s.findingsLike(f)
-	i := slices.IndexFunc(alike, f.hasPointOf)
-	if f.Number == 0 || i < 0 || alike[i].Number > f.Number {
-		return nil
-	}
-	alike[i].mergeVariants(f)
-	s.Findings = slices.DeleteFunc(s.Findings, func(g *Finding) bool { return g == f })
-	if err := s.save(); err != nil {
-		return err
-	}
-	return os.RemoveAll(s.findingDir(f))
 }
 
 // shouldReplace reports whether a finding is a worse degree of another, on which no work would be lost.
@@ -191,15 +162,18 @@ func (f *Finding) mergeVariants(other *Finding) {
 
 func (f *Finding) addVariants(more ...Variant) {
 	for _, v := range more {
-		i := slices.IndexFunc(f.Variants, func(o Variant) bool {
-			return o.What == v.What && slices.Equal(o.Paths, v.Paths) && o.sameCulprit(v.Symptom)
-		})
-		if i < 0 {
+		if i := f.indexOfVariant(v); i < 0 {
 			f.Variants = append(f.Variants, v)
 		} else {
 			f.Variants[i].Seen += v.Seen
 		}
 	}
+}
+
+func (f *Finding) indexOfVariant(v Variant) int {
+	return slices.IndexFunc(f.Variants, func(o Variant) bool {
+		return o.What == v.What && slices.Equal(o.Paths, v.Paths) && o.sameCulprit(v.Symptom)
+	})
 }
 
 func (v Variant) String() string {

@@ -37,9 +37,6 @@ func (h *Hunt) blameLastFaults(f *Finding) {
 	if err != nil || f.Known {
 		return
 	}
-	if f.CrashAt != nil && h.knownPoint(f.CrashAt.CrashPoint) != nil {
-		h.knownPoint(f.CrashAt.CrashPoint).misses++
-	}
 	last := Trial{Faults: f.Suspects[max(0, len(f.Suspects)-lastFaults):]}
 	steps, _ := nemesis.ParseSteps([]byte(last.scheduleText()), "", settingsOf(x)) // they were played
 	for _, step := range steps {

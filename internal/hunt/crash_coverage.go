@@ -6,33 +6,81 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// PointCoverage is a crash point that a trial has passed, and the crashes that happened exactly there.
+// PointCoverage is a crash point that a trial has passed, and the recoveries from crashes exactly there.
 type PointCoverage struct {
 	nemesis.CrashPoint
+	// Kills and PowerLosses count the recoveries in which all nodes started at once.
 	Kills       int `json:"kills"`
 	PowerLosses int `json:"power_losses"`
+	// These count the recoveries that began with a majority.
+	MajorityKills       int `json:"majority_kills,omitempty"`
+	MajorityPowerLosses int `json:"majority_power_losses,omitempty"`
+	// Ways counts how many of these four the point can have, or is 0 if no image of it was saved.
+	Ways int `json:"ways,omitempty"`
 }
 
-func (c *Coverage) addPoint(p PointCoverage) {
+// A way is one of the four recoveries of a point.
+type way struct{ powerLoss, majorityFirst bool }
+
+var allWays = []way{{false, false}, {true, false}, {false, true}, {true, true}}
+
+func (p *PointCoverage) count(w way) *int {
+	switch w {
+	case way{false, false}:
+		return &p.Kills
+	case way{true, false}:
+		return &p.PowerLosses
+	case way{false, true}:
+		return &p.MajorityKills
+	}
+	return &p.MajorityPowerLosses
+}
+
+// Recoveries counts the recoveries in all ways.
+func (p PointCoverage) Recoveries() int {
+	return p.Kills + p.PowerLosses + p.MajorityKills + p.MajorityPowerLosses
+}
+
+func (p PointCoverage) missingWays() int {
+	tried := xslices.Count(allWays, func(w way) bool { return *p.count(w) > 0 })
+	return max(0, max(p.Ways, 1)-tried)
+}
+
+// addPoint adds the recoveries of a point, with combine for each two counts.
+func (c *Coverage) addPoint(p PointCoverage, combine func(a, b int) int) {
 	i := slices.IndexFunc(c.CrashPoints, func(old PointCoverage) bool { return old.CrashPoint == p.CrashPoint })
 	if i < 0 {
-		c.CrashPoints = append(c.CrashPoints, p)
+		if len(c.CrashPoints) < crashimage.MaxPoints {
+			c.CrashPoints = append(c.CrashPoints, p)
+		}
 		return
 	}
-	c.CrashPoints[i].Kills += p.Kills
-	c.CrashPoints[i].PowerLosses += p.PowerLosses
+	old := &c.CrashPoints[i]
+	for _, w := range allWays {
+		*old.count(w) = combine(*old.count(w), *p.count(w))
+	}
+	old.Ways = max(old.Ways, p.Ways)
 }
 
-func (c *Coverage) crashesAt(point nemesis.CrashPoint) int {
-	p := xslices.Find(c.CrashPoints, func(p PointCoverage) bool { return p.CrashPoint == point })
-	return p.Kills + p.PowerLosses
+func sumOf(a, b int) int    { return a + b }
+func largerOf(a, b int) int { return max(a, b) }
+
+// addRecovery counts a recovery for each crash that its image stands for.
+func (c *Coverage) addRecovery(r crashimage.Recovery) {
+	for _, crash := range r.Crashes {
+		p := PointCoverage{CrashPoint: crash.CrashPoint}
+		*p.count(way{crash.PowerLoss, r.MajorityFirst}) = 1
+		c.addPoint(p, sumOf)
+	}
 }
 
 // maxPointRows is how many rows the table of crash points has.
@@ -40,17 +88,11 @@ const maxPointRows = 15
 
 // pointRow sums up the crash points of one operation, which differ in the role and in the operation before it.
 type pointRow struct {
-	op                                  systems.FileOp
-	points, crashed, kills, powerLosses int
+	op                                              systems.FileOp
+	points, covered, kills, powerLosses, majorities int
 }
 
-// crashPointTable says at which points nodes have crashed. The operations with the most points without a crash come first.
-func (c *Coverage) crashPointTable() string {
-	if len(c.CrashPoints) == 0 {
-		return ""
-	}
-	var rows []pointRow
-	crashed := 0
+func (c *Coverage) pointRows() (rows []pointRow) {
 	for _, p := range c.CrashPoints {
 		i := slices.IndexFunc(rows, func(r pointRow) bool { return r.op == p.Op })
 		if i < 0 {
@@ -58,26 +100,38 @@ func (c *Coverage) crashPointTable() string {
 			rows = append(rows, pointRow{op: p.Op})
 		}
 		rows[i].points++
-		rows[i].kills += p.Kills
-		rows[i].powerLosses += p.PowerLosses
-		if p.Kills+p.PowerLosses > 0 {
-			rows[i].crashed++
-			crashed++
-		}
+		rows[i].covered += min(1, p.Recoveries())
+		rows[i].kills += p.Kills + p.MajorityKills
+		rows[i].powerLosses += p.PowerLosses + p.MajorityPowerLosses
+		rows[i].majorities += p.MajorityKills + p.MajorityPowerLosses
 	}
 	slices.SortFunc(rows, func(a, b pointRow) int {
-		return cmp.Or(cmp.Compare(b.points-b.crashed, a.points-a.crashed), cmp.Compare(a.op.Name, b.op.Name), cmp.Compare(a.op.Kind, b.op.Kind))
+		return cmp.Or(cmp.Compare(b.points-b.covered, a.points-a.covered), cmp.Compare(a.op.Name, b.op.Name), cmp.Compare(a.op.Kind, b.op.Kind))
 	})
+	return rows
+}
+
+// CoveredPoints counts the crash points that have had a recovery.
+func (c *Coverage) CoveredPoints() int {
+	return xslices.Count(c.CrashPoints, func(p PointCoverage) bool { return p.Recoveries() > 0 })
+}
+
+// crashPointTable says which points have had a recovery. The operations with the most points without one come first.
+func (c *Coverage) crashPointTable() string {
+	if len(c.CrashPoints) == 0 {
+		return ""
+	}
 	passed := english.Count(len(c.CrashPoints), "crash point")
-	if len(c.CrashPoints) >= maxCrashPoints { // the hunt has ignored any later ones
+	if len(c.CrashPoints) >= crashimage.MaxPoints { // the hunt has ignored any later ones
 		passed = "first " + passed
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "\nNodes crashed at %d of the %s that the trials passed:\n", crashed, passed)
+	fmt.Fprintf(&text, "\nCrashes were tried at %d of the %s that the trials passed:\n", c.CoveredPoints(), passed)
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "  operation\tpoints\tkills\tpower losses")
+	fmt.Fprintln(table, "  operation\tpoints\tkills\tpower losses\tmajority first")
+	rows := c.pointRows()
 	for _, r := range rows[:min(len(rows), maxPointRows)] {
-		fmt.Fprintf(table, "  %s %s\t%d of %d\t%d\t%d\n", r.op.Kind, r.op.Name, r.crashed, r.points, r.kills, r.powerLosses)
+		fmt.Fprintf(table, "  %s %s\t%d of %d\t%d\t%d\t%d\n", r.op.Kind, r.op.Name, r.covered, r.points, r.kills, r.powerLosses, r.majorities)
 	}
 	_ = table.Flush() // a Builder does not fail
 	if more := len(rows) - maxPointRows; more > 0 {
@@ -86,26 +140,43 @@ func (c *Coverage) crashPointTable() string {
 	return text.String()
 }
 
-var pastTenses = map[systems.FileOpKind]string{
-	systems.FileSync: "synced", systems.FileRename: "renamed", systems.FileTruncate: "truncated", systems.FileRemove: "removed", systems.ProcessStart: "started",
+// timeToFullCoverage says in a sentence how much longer one machine would hunt until each known point has had a recovery,
+// and until each has had all. It assumes the pace of the recoveries so far, and returns "" if there were none.
+// A point for which isDone is true needs no more.
+func (c *Coverage) timeToFullCoverage(isDone func(nemesis.CrashPoint) bool) string {
+	uncovered := len(c.CrashPoints) - c.CoveredPoints()
+	missing := 0
+	done := 0
+	for _, p := range c.CrashPoints {
+		if !isDone(p.CrashPoint) {
+			missing += p.missingWays()
+		}
+		done += p.Recoveries()
+	}
+	recoveries := c.Recoveries.sum()
+	if recoveries == 0 || done == 0 {
+		return ""
+	}
+	if missing == 0 {
+		return "Each of these points was tried in every way, or has a finding."
+	}
+	// A recovery covers one new point, but may count for several ways, since equal images are tried once.
+	forPoints := c.Time * time.Duration(uncovered) / time.Duration(recoveries)
+	forWays := max(forPoints, c.Time*time.Duration(missing)/time.Duration(max(done, recoveries)))
+	if uncovered == 0 {
+		return fmt.Sprintf("At this pace, one machine needs about %s more to try each point in every way.", roughly(forWays))
+	}
+	return fmt.Sprintf("At this pace, one machine needs about %s more to try the other %s, and %s to try each point in every way.",
+		roughly(forPoints), english.Count(uncovered, "point"), roughly(forWays))
 }
 
-// String returns a clause such as "a follower lost power after it synced epoch.tmp and renamed epoch.tmp".
-func (c Crash) String() string {
-	who := "a " + c.Role
-	switch c.Role {
-	case "*":
-		who = "a node"
-	case string(nemesis.AtLeader):
-		who = "the leader"
+// roughly returns an estimated time, such as "40 seconds" or "3 hours".
+func roughly(d time.Duration) string {
+	switch {
+	case d >= 2*time.Hour:
+		return english.Count(int(d.Round(time.Hour).Hours()), "hour")
+	case d >= 2*time.Minute:
+		return english.Count(int(d.Round(time.Minute).Minutes()), "minute")
 	}
-	what := "was killed"
-	if c.PowerLoss {
-		what = "lost power"
-	}
-	previous := strings.TrimSpace(pastTenses[c.Previous.Kind] + " " + c.Previous.Name)
-	if c.Op.Kind == systems.FileSync {
-		return fmt.Sprintf("%s %s after it %s, just before a sync of %s", who, what, previous, c.Op.Name)
-	}
-	return fmt.Sprintf("%s %s after it %s and %s %s", who, what, previous, pastTenses[c.Op.Kind], c.Op.Name)
+	return english.Count(int(max(d, time.Second).Round(time.Second).Seconds()), "second")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -17,9 +18,9 @@ import (
 
 func pickRandom[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
-// A crash trial restarts most of its nodes in each move, and more nodes have no other crash points. So it draws its
-// settings a few times, in search of a small cluster.
-const maxNodesOfCrashTrial, smallClusterAttempts = 3, 8
+// Each recovery starts all nodes, and more nodes have no other crash points. So a trial that explores draws its
+// settings a few times, in search of a small cluster and a workload that can be resumed.
+const maxNodesToExplore, smallClusterAttempts = 3, 8
 
 // generateTrial returns the nth trial of the seed, with a size. It depends on what the hunt has
 // tried and measured so far. Unless anyLoad is set, the load is one that the system is known to take.
@@ -30,7 +31,7 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 	if h.Given != nil {
 		return *h.Given, nil
 	}
-	rng := workloads.Rand(uint64(seed), fmt.Sprint("trial ", n))
+	rng := h.randOfTrial(seed, n)
 	described := describeTarget(h.Target)
 	if x, err := h.prepareExperiment(nil); err == nil && described.Name != "" { // the user's flags may rule choices out
 		described = x.System.Describe()
@@ -54,7 +55,7 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 			x, err = h.prepareExperiment(t.Flags)
 		}
 		if err == nil && anyLoad {
-			t.Flags = append(t.Flags, h.chooseLoad(rng, x, described.Choices, h.disks && limit.crashMoves > 0)...)
+			t.Flags = append(t.Flags, h.chooseLoad(rng, x, described.Choices, h.disks && limit.explores)...)
 			x, err = h.prepareExperiment(t.Flags)
 		}
 		if err == nil {
@@ -78,15 +79,16 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 		if KeepsUsualFaults(h.Faults) {
 			d.sparePower(workloadOf(x).Unsynced)
 		}
+		t.images, t.whyNoImages = d.imageRequest(workloadOf(x).Unsynced)
 		if len(h.blamed) > 0 && rng.IntN(2) == 0 {
 			d.avoidBlamedSort(h.blamed)
 		}
-		t.reportsPoints = d.canVisitPoints()
-		if limit.crashMoves > 0 && t.reportsPoints {
-			if shape.Nodes > maxNodesOfCrashTrial && attempt < smallClusterAttempts {
+		if limit.explores && t.images != nil && len(d.explorations()) > 0 {
+			if (shape.Nodes > maxNodesToExplore || !load.CanResume(workloadOf(x))) && attempt < smallClusterAttempts {
 				continue
 			}
-			h.generateCrashTrial(&d, &t, limit.crashMoves)
+			t.Faults = d.exploringSchedule(t.Flags)
+			t.explores = true
 			return t, nil
 		}
 		if len(d.possible) > 0 {
@@ -98,6 +100,14 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 		}
 	}
 	return t, errors.New("none of the faults is possible in this cluster; see `stalemate help faults`")
+}
+
+func (h *Hunt) randOfTrial(seed int64, n int) *rand.Rand {
+	name := fmt.Sprint("trial ", n)
+	if h.state != nil && h.state.Round > 0 {
+		name += fmt.Sprint(" of round ", h.state.Round)
+	}
+	return workloads.Rand(uint64(seed), name)
 }
 
 // maxIneffectiveFaults is after how many faults without effect their kind is given up, if none had one.

@@ -3,7 +3,6 @@ package hunt
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,7 +14,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/bom"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // StateFile is the file in the folder of a hunt from which it resumes.
@@ -117,9 +115,13 @@ func (s *State) save() error {
 	}
 	for _, f := range s.Findings {
 		dir := s.findingDir(f)
-		err = errors.Join(err, os.MkdirAll(dir, 0o777),
-			writeIfChanged(dir, runs.ScheduleFile, s.scheduleFile(f)),
-			writeIfChanged(dir, reportFile, s.markdownReport(f)))
+		err = errors.Join(err, os.MkdirAll(dir, 0o777), writeIfChanged(dir, reportFile, s.markdownReport(f)))
+		if f.hasSchedule() {
+			err = errors.Join(err, writeIfChanged(dir, runs.ScheduleFile, s.scheduleFile(f)))
+		}
+		if f.hasImage() {
+			err = errors.Join(err, s.saveImage(f))
+		}
 		if s.PlainSchedule(f) != "" {
 			err = errors.Join(err, writeIfChanged(dir, plainScheduleFile, s.plainFaults(f)))
 		} else { // shrinking may have left no fault
@@ -153,75 +155,4 @@ func writeIfChanged(dir, name, text string) error {
 		return nil
 	}
 	return writeFile(dir, name, []byte(text))
-}
-
-// Merge joins the shards of a hunt in a new folder.
-func Merge(out string, dirs []string) (*State, error) {
-	var all *State
-	sources := map[string]string{}
-	for _, dir := range dirs {
-		s, err := Read(dir)
-		if err != nil {
-			return nil, err
-		}
-		if all == nil {
-			all = &State{Format: format, Subject: s.Subject, Seed: s.Seed, Of: s.Of, Finished: true, dir: out}
-		}
-		if s.Subject.String() != all.Subject.String() || s.Of != all.Of {
-			return nil, refusedErrorf("%s: expected a hunt of %v in %s, found one of %v in %d", dir, all.Subject, english.Count(all.Of, "shard"), s.Subject, s.Of)
-		}
-		for _, n := range s.Shards {
-			if slices.Contains(all.Shards, n) {
-				return nil, refusedErrorf("%s: expected each shard once, found %d/%d again", dir, n, s.Of)
-			}
-			all.Shards = append(all.Shards, n)
-		}
-		all.mergeShard(s, func(run string) string {
-			name := fmt.Sprintf("%s-%d", run, s.Shards[0])
-			sources[name] = s.runDir(run)
-			return name
-		})
-	}
-	slices.Sort(all.Shards)
-	lock, err := createAndLockFolder(out)
-	if err != nil {
-		return nil, err
-	}
-	defer lock.Close()
-	if _, err := Read(out); !errors.Is(err, errNoHunt) {
-		return nil, refusedErrorf("--out %s holds a hunt already: expected a new folder", out)
-	}
-	for _, name := range all.keptRuns() {
-		if err := errors.Join(os.RemoveAll(all.runDir(name)), os.CopyFS(all.runDir(name), os.DirFS(sources[name]))); err != nil {
-			return nil, fmt.Errorf("copying %s: %w", sources[name], err)
-		}
-	}
-	return all, errors.Join(all.restoreReplay(), all.save())
-}
-
-// mergeShard adds a shard, whose runs get new names. Of two examples it prefers one that failed again,
-// and then the shorter.
-func (s *State) mergeShard(shard *State, rename func(string) string) {
-	s.Finished = s.Finished && shard.Finished
-	s.Covered.add(shard.Covered)
-	for result, run := range shard.Samples {
-		s.setSampleRun(result, rename(run))
-	}
-	for _, f := range shard.Findings {
-		f.Run = rename(f.Run)
-		for i, v := range f.Variants {
-			f.Variants[i].Run = rename(v.Run)
-		}
-		old := s.add(f)
-		better := f.Failures > 0
-		if better == (old.Failures > 0) {
-			better = f.Trial.faultCount() < old.Trial.faultCount()
-		}
-		if better && old.isRepeatedBy(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) && f.hasPointOf(old) {
-			f.Seen = old.Seen
-			f.Number = old.Number
-			f.Variants = old.Variants
-			*old = *f
-		}
-	}
 }

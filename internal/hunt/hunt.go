@@ -7,11 +7,11 @@
 package hunt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -63,7 +63,6 @@ type Hunt struct {
 	// useful and spoilt count the trials with each flag that had a result, and that had none.
 	useful, spoilt counts
 	blamed         counts // see blameLastFaults
-	points         []*knownPoint
 	// Tests replace these.
 	play func(ctx context.Context, t Trial, patient bool) (trialOutcome, error)
 	now  func() time.Time
@@ -112,9 +111,9 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	if err = h.clearScratch(); err == nil {
 		err = h.runSearch(ctx)
 	}
-	for _, f := range slices.Clone(s.Findings) {
-		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrinkFinding, s.mergeIfSamePoint, h.playTwice, h.measureFailureRate} {
-			if err == nil && !f.Known && slices.Contains(s.Findings, f) {
+	for _, f := range s.Findings {
+		for _, step := range []func(context.Context, *Finding) error{h.repeatRecovery, h.playTwice, h.shrinkFinding, h.playTwice, h.measureFailureRate} {
+			if err == nil && !f.Known {
 				err = step(ctx, f)
 			}
 		}
@@ -127,20 +126,21 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 }
 
 // loadOrCreateState resumes the hunt in h.Dir with the time that is left, or begins a new one. A finished hunt
-// keeps its findings, and searches for the whole of h.For again.
+// keeps its findings, and searches for the whole of h.For again. A merged hunt, or another shard, begins a new round.
 func (h *Hunt) loadOrCreateState() error {
 	s, err := Read(h.Dir)
 	switch {
 	case errors.Is(err, errNoHunt):
-		s = &State{Format: format, Subject: h.Subject, Seed: h.Seed, Shards: []int{h.Shard}, Of: h.Shards, dir: h.Dir}
-		if s.Seed == 0 {
-			s.Seed = 1 + int64(rand.Uint32())
-		}
+		s = &State{Format: format, Subject: h.Subject, Seed: h.seedOrRandom(), Shards: []int{h.Shard}, Of: h.Shards, dir: h.Dir}
 		h.Say("hunt %s, seed %d", h.Dir, s.Seed)
 	case err != nil:
 		return err
-	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed) || s.Of != h.Shards || !slices.Equal(s.Shards, []int{h.Shard}):
-		return refusedErrorf("%s holds another hunt (%v, seed %d, shards %v of %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed, s.Shards, s.Of)
+	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed && s.isShard(h.Shard, h.Shards)):
+		return refusedErrorf("%s holds another hunt (%v, seed %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed)
+	case !s.isShard(h.Shard, h.Shards):
+		s.beginRound(h.Shard, h.Shards)
+		s.Seed = h.seedOrRandom()
+		h.Say("going on with %s after %s and %s", h.Dir, english.Count(s.Earlier.Trials.sum(), "trial"), english.Count(len(s.Findings), "finding"))
 	default:
 		h.Say("resuming %s after %s and %s", h.Dir, english.Count(s.Covered.Trials.sum(), "trial"), english.Count(len(s.Findings), "finding"))
 	}
@@ -153,3 +153,5 @@ func (h *Hunt) loadOrCreateState() error {
 	h.state = s
 	return s.save()
 }
+
+func (h *Hunt) seedOrRandom() int64 { return cmp.Or(h.Seed, 1+int64(rand.Uint32())) }

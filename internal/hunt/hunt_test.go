@@ -191,12 +191,37 @@ func TestShardsDivideTheTrialsAndMerge(t *testing.T) {
 	}
 	refused(Merge(t.TempDir(), []string{dirs[0], dirs[0]}))
 	refused(Merge(dirs[0], dirs))
-	refused(fake(dirs[0], planted).Run(t.Context()))
+	other := fake(dirs[0], planted)
+	other.Faults = "kill"
+	refused(other.Run(t.Context()))
 	refused(fake(filepath.Dir(dirs[0]), planted).Run(t.Context()))
 	const head = `{"format":1,"shards":[0],"of":1,`
 	for _, text := range []string{"", "null", `{"format":99}`, `{"format":1}`, head + `"findings":[null]}`, head + `"samples":{"passed":"../x"}}`} {
 		must(t, os.WriteFile(filepath.Join(dirs[0], StateFile), []byte(text), 0o666))
 		refused(Read(dirs[0]))
+	}
+}
+
+func TestTwoNightsOfOneShardMerge(t *testing.T) {
+	huntIn := func(dir string, seed int64) string {
+		h := fake(dir, planted)
+		h.Seed = seed
+		_, err := h.Run(t.Context())
+		must(t, err)
+		return dir
+	}
+	first := t.TempDir()
+	s, err := Merge(first, []string{huntIn(t.TempDir(), 1), huntIn(t.TempDir(), 2)})
+	must(t, err)
+	checkPlanted(t, s, 10)
+
+	// The second round has the first in it, which must not count twice.
+	second := t.TempDir()
+	must(t, os.CopyFS(second, os.DirFS(first)))
+	s, err = Merge(t.TempDir(), []string{first, huntIn(second, 3)})
+	must(t, err)
+	if total := s.Total(); total.Trials.sum() != 15 || s.Covered.Trials.sum() != 5 || len(s.Findings) != 2 || s.Findings[0].Seen != 15 {
+		t.Error(s.Summary(reports.TextOptions{}))
 	}
 }
 

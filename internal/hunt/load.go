@@ -25,11 +25,11 @@ var writeOnce = []Flag{{Name: "write-once", Value: "true"}, {Name: "keys", Value
 // chooseLoad draws the load for whatever the system's own choices, the user and an experiment file
 // leave open. Few keys make clients meet, and many keep a loss from being overwritten. Many clients
 // or a short timeout leave a deposed leader with a long tail of writes that were never committed.
-// A low rate leaves room for more trials side by side. But a crash trial keeps the full rate, since it would
+// A low rate leaves room for more trials side by side. But a trial that explores keeps the full rate, since it would
 // otherwise wait long for a snapshot or a new segment.
-func (h *Hunt) chooseLoad(rng *rand.Rand, x lab.Experiment, chosen []systems.Choice, isCrashTrial bool) (flags []Flag) {
+func (h *Hunt) chooseLoad(rng *rand.Rand, x lab.Experiment, chosen []systems.Choice, explores bool) (flags []Flag) {
 	open := func(f Flag) bool {
-		return x.Open(f.Name) && (f.Name != "rate" || !isCrashTrial) && !h.isSetByUser(f) && (h.useful[f.String()] > 0 || h.spoilt[f.String()] < maxSpoiltTrials) &&
+		return x.Open(f.Name) && (f.Name != "rate" || !explores) && !h.isSetByUser(f) && (h.useful[f.String()] > 0 || h.spoilt[f.String()] < maxSpoiltTrials) &&
 			!slices.ContainsFunc(chosen, func(c systems.Choice) bool { return c.Setting == f.Name }) &&
 			!slices.ContainsFunc(flags, func(g Flag) bool { return g.Name == f.Name })
 	}

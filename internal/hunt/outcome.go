@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
@@ -31,7 +32,6 @@ type trialOutcome struct {
 	symptoms  []Symptom
 	ignored   []Symptom
 	played    []Fault
-	reached   []nemesis.PointReached
 	mistaken  bool   // the description of the system has a mistake
 	stalled   bool   // it ended because no write succeeded after the last move that it played
 	stuck     bool   // if it did not recover, neither a busy machine nor impatient clients are to blame
@@ -40,6 +40,9 @@ type trialOutcome struct {
 	covered   Coverage
 	required  *runs.Required
 	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
+	// saved is nil unless the trial has saved images, and nobody has taken them yet.
+	saved          *crashimage.Set
+	majorityServed bool // as in lab.Ended
 	// See measureFailovers.
 	failovers []float64
 	faulty    time.Duration
@@ -62,7 +65,12 @@ const (
 	failed    = "failed to run"
 	ignored   = "with an ignored symptom"
 	found     = "with a finding"
+	// unfit is only for a recovery that has failed as its control did.
+	unfit = "not caused by the crash"
 )
+
+// troubledRecovery is the sample of a recovery that has neither passed nor found something.
+const troubledRecovery = "recovery without a result"
 
 // ofEachTrial returns the options with which a trial is judged.
 func (h *Hunt) ofEachTrial() judge.Options {

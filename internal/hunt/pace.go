@@ -28,8 +28,6 @@ type measuredPace struct {
 	stretches []float64
 	// overheads are the seconds that a trial took without faults.
 	overheads []float64
-	// crashMoves are the seconds that a move of a crash trial took. It mostly waits, so its written times say little.
-	crashMoves []float64
 	// These are the sums of the same fields in the outcomes of all trials.
 	leaderChanges, missedFailovers int
 }
@@ -67,10 +65,7 @@ func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) 
 		return
 	}
 	p.overheads = appendRecent(p.overheads, (took - o.faulty).Seconds())
-	if t.isCrashTrial {
-		moves := xslices.Count(o.played, Fault.awaitsRecovery)
-		p.crashMoves = appendRecent(p.crashMoves, o.faulty.Seconds()/float64(max(1, moves)))
-	} else {
+	if !t.explores { // whose moves mostly wait, so that their written times say little
 		p.stretches = appendRecent(p.stretches, o.faulty.Seconds()/max(timeStep, scheduleEnd(t.Faults)).Seconds())
 	}
 }
@@ -79,8 +74,8 @@ func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) 
 type scheduleSize struct {
 	moves  int
 	length time.Duration // as written; 0 for any
-	// crashMoves is the number of moves if the trial is to be a crash trial, where that is possible, and otherwise 0.
-	crashMoves int
+	// explores is set if the trial is to explore crash points instead, where that is possible.
+	explores bool
 	// isYoung is set for a trial that is kept short, so that all its faults meet a young cluster.
 	isYoung bool
 }
@@ -91,19 +86,13 @@ func (s scheduleSize) isNearlyFull(moves int, lines []Fault) bool {
 }
 
 // sizeOfTrial returns the size of the next trial, if so much time is left.
-func (p *measuredPace) sizeOfTrial(left time.Duration, isCrashTrial bool) scheduleSize {
+func (p *measuredPace) sizeOfTrial(left time.Duration) scheduleSize {
 	size := scheduleSize{moves: firstMoves}
 	overhead := median.Of(p.overheads)
 	longest := min(maxFaultPeriod.Seconds(), left.Seconds()-overhead)
 	if p.stretches != nil {
 		length := min(max(worthStarting*overhead, minFaultPeriod.Seconds()), longest)
 		size = scheduleSize{moves: maxMoves, length: max(timeStep, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
-	}
-	// The first crash trials are short, since what they learn helps the next ones only when they have ended.
-	if isCrashTrial && p.crashMoves == nil {
-		size.crashMoves = minMoves + 1
-	} else if isCrashTrial {
-		size.crashMoves = min(max(int(min(worthStarting*overhead, longest)/median.Of(p.crashMoves)), firstMoves), firstMoves+len(p.crashMoves))
 	}
 	return size
 }
@@ -122,17 +111,12 @@ func timeOfShare(share float64, usual systems.Usual) time.Duration {
 	return max(10*timeStep, time.Duration(min(share, 1)*float64(usual.FaultFor)).Round(timeStep))
 }
 
-// writeTimeoutFor returns how long a system with these defaults may take until it accepts writes again.
-func writeTimeoutFor(usual systems.Usual) time.Duration {
-	return 2 * (max(usual.FaultFor, usual.Takeover) + usual.Healthy)
-}
-
 // setTimes gives a generator the times of the system.
 func (p *measuredPace) setTimes(d *scheduleGenerator, usual systems.Usual) {
 	d.failover = p.expectedFailover(usual)
 	d.maxFailover = usual.FaultFor
 	d.electionTimeout = max(usual.FaultFor, usual.Takeover)
-	d.writeTimeout = writeTimeoutFor(usual)
+	d.writeTimeout = usual.WriteTimeout()
 	if p.failovers != nil {
 		d.electionTimeout = 5 * d.failover
 	}

@@ -15,7 +15,7 @@ func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 	var sum time.Duration
 	const trials = 20
 	for n := range 1 + trials {
-		trial, err := h.generateTrial(t.Context(), 1, n, h.pace.sizeOfTrial(time.Hour, false), true)
+		trial, err := h.generateTrial(t.Context(), 1, n, h.pace.sizeOfTrial(time.Hour), true)
 		must(t, err)
 		faulty := stretch * scheduleEnd(trial.Faults)
 		if n == 0 { // the others begin before the next one ends
@@ -27,7 +27,7 @@ func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 	if mean, want := sum/trials, worthStarting*overhead; mean < want*2/3 || mean > want*3/2 {
 		t.Errorf("faults last %v in the mean, want about %v", mean, want)
 	}
-	if got := h.pace.sizeOfTrial(overhead+10*time.Second, false).length; got != 10*time.Second/stretch {
+	if got := h.pace.sizeOfTrial(overhead + 10*time.Second).length; got != 10*time.Second/stretch {
 		t.Errorf("with 10s left for faults, their schedule is %v long", got)
 	}
 }

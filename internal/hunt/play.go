@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
-	"github.com/stalemate-io/stalemate/nemesis"
 )
 
 // shortTail is how long clients go on after the last fault, twice, once writes succeed again.
@@ -37,12 +36,15 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 		Store: o.store, Load: runTimeMargin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout, Ignore: h.Ignore,
 		Fault: stall.faultsChanged, Overdue: stall.shouldKeepWaiting, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
 	}
-	points := &pointCollector{seen: map[nemesis.PointReached]bool{}}
-	if t.reportsPoints {
-		job.Reached = points.add
+	if t.mayStall {
+		job.Overdue = nil
 	}
+	job.Images = t.images
+	job.Recovery = t.recovery
 	if patient {
-		t = Trial{Faults: endingInRecovery(t, writeTimeoutFor(usual))}
+		if !t.startsFromImage() {
+			t = Trial{Faults: endingInRecovery(t, usual.WriteTimeout())}
+		}
 		job.Settle *= doubtfulWaitFactor
 		job.Timeout = max(x.Timeout, x.UsualTimeout)
 	} else if n := len(t.Faults); n > 0 && t.Faults[n-1].isAwait() { // writes succeed again, so clients need not go on
@@ -55,6 +57,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 		}
 	}
 	r := x.Run(ctx, job)
+	o.saved = r.Images
+	o.majorityServed = r.MajorityServed
 	if len(t.Faults) == 0 || x.Load != usual.Load { // otherwise the command run fits its length to the schedule
 		length := max(r.Length, scheduleEnd(t.allLines()))*5/4 + runTimeMargin(usual)
 		o.length = []Flag{{Name: "time", Value: length.Round(time.Second).String()}}
@@ -65,7 +69,6 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 	}
 	o.dir = r.Run.Dir
 	o.stalled = r.Stalled
-	o.reached = points.reached
 	schedule, _ := os.ReadFile(r.Run.Path(runs.ScheduleFile)) // a run without faults has none
 	o.played = t.playedFaults(schedule, settingsOf(x))
 	x.Timeout = job.Timeout

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -42,6 +43,9 @@ func markdownSection(title, text string) string {
 
 // Replay returns the flags of run that play a finding, and the folder of the run that showed it.
 func (s *State) Replay(f *Finding) (flags []Flag, run string) {
+	if !f.hasSchedule() {
+		return s.recoveryFlags(f, s.findingDir(f)), s.runDir(f.Run)
+	}
 	return s.replayFlags(f, s.findingDir(f)), s.runDir(f.Run)
 }
 
@@ -80,14 +84,30 @@ func (s *State) replayCommand(f *Finding, dir string) string {
 	return "stalemate run " + reports.ShellWord(s.Subject.Target) + formatFlags(s.replayFlags(f, dir))
 }
 
+// recoveryFlags returns the flags that repeat a finding from its image, which is in dir.
+func (s *State) recoveryFlags(f *Finding, dir string) []Flag {
+	return slices.Concat(f.Recovery.Flags, s.Subject.Flags, []Flag{imageFlag(dir)}, f.requiringFlags(dir))
+}
+
+func (s *State) imageCommand(f *Finding, dir string) string {
+	return "stalemate run " + reports.ShellWord(s.Subject.Target) + formatFlags(s.recoveryFlags(f, dir))
+}
+
 // Standing says how far a finding was shrunk, and how often it repeats.
 func (f *Finding) Standing() string {
 	text := fmt.Sprintf("Seen in %s, first after %v. ", english.Count(f.Seen, "trial"), f.After.Round(time.Second))
-	if f.CrashAt != nil {
+	if f.Recovery != nil {
+		text = f.recoveryStanding()
+	} else if f.CrashAt != nil {
 		text = fmt.Sprintf("Before it, %v. ", f.CrashAt) + text
 	}
-	if f.Known {
+	switch {
+	case f.Known:
 		return text + "This is known behaviour, so it was not shrunk."
+	case !f.hasSchedule() && f.Shrinking == 0:
+		return text + "No schedule was tried."
+	case !f.hasSchedule():
+		return text + "No schedule has shown it on a running cluster."
 	}
 	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faultCount(), english.Count(f.Drawn, "fault"))
 	if f.Trial.Rounds > 1 {
@@ -115,9 +135,16 @@ func (f *Finding) Standing() string {
 // markdownReport returns a finding as Markdown, for the system's bug tracker.
 func (s *State) markdownReport(f *Finding) string {
 	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
-	return "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n" +
-		f.Standing() + "\n" + markdownSection("Command", s.replayCommand(f, "")) +
-		markdownSection("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none")) + f.policySection() + f.Evidence + s.untestedSection()
+	text := "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n"
+	text += f.Standing() + "\n"
+	if f.hasImage() {
+		text += markdownSection("Command for the nodes' files in "+crashimage.FileName, s.imageCommand(f, ""))
+	}
+	if f.hasSchedule() {
+		text += markdownSection("Command", s.replayCommand(f, ""))
+		text += markdownSection("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none"))
+	}
+	return text + f.policySection() + f.Evidence + s.untestedSection()
 }
 
 // untestedSection returns the end of a report, if the trials left something untested.
@@ -148,6 +175,9 @@ func (f *Finding) ShortSchedule() string {
 // NotTested returns sentences about what the trials could not test, and about the faults without effect.
 func (c *Coverage) NotTested() (lines []string) {
 	lines = xslices.ConvertAll(c.Gaps(), func(line string) string { return strings.TrimSuffix(line, ".") + "." })
+	if c.WhyNoRecovery != "" && c.CoveredPoints() == 0 {
+		lines = append(lines, "No crash point was tested, since "+c.WhyNoRecovery+".")
+	}
 	idle := c.ineffectiveKinds()
 	if len(idle) > 0 {
 		lines = append(lines, "These faults never took effect, so they were not tested:")
@@ -180,9 +210,13 @@ func (s *State) Results() []string {
 
 // Troubled names the last run of each result that is neither a pass nor a finding.
 func (s *State) Troubled() (lines []string) {
-	for _, result := range []string{undecided, misread, unformed, failed} {
+	for _, result := range []string{undecided, misread, unformed, failed, troubledRecovery} {
+		title := "trial, " + result
+		if result == troubledRecovery {
+			title = result
+		}
 		if run := s.Samples[result]; run != "" {
-			lines = append(lines, fmt.Sprintf("Last trial, %s: %s", result, s.runDir(run)))
+			lines = append(lines, fmt.Sprintf("Last %s: %s", title, s.runDir(run)))
 		}
 		if why := s.whyOfSample[result]; why != "" {
 			lines = append(lines, "  "+why)
@@ -210,11 +244,17 @@ func (s *State) Summary(style reports.TextOptions) string {
 	for _, f := range s.Findings {
 		fmt.Fprintf(&b, "\n%v\n", f.Symptom)
 		say("%s", f.Standing())
-		if !f.Known {
+		if !f.Known && f.hasSchedule() {
 			b.WriteString(f.ShortSchedule())
 		}
 		dir := s.findingDir(f)
-		fmt.Fprintf(&b, "  report  %s\n  run     %s\n  play    %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run), s.replayCommand(f, dir))
+		fmt.Fprintf(&b, "  report  %s\n  run     %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run))
+		if f.hasImage() {
+			fmt.Fprintf(&b, "  repeat  %s\n", s.imageCommand(f, dir))
+		}
+		if f.hasSchedule() {
+			fmt.Fprintf(&b, "  play    %s\n", s.replayCommand(f, dir))
+		}
 		for _, v := range f.Variants {
 			say("%v", v)
 			fmt.Fprintf(&b, "  run     %s\n", s.runDir(v.Run))
@@ -232,7 +272,17 @@ func (s *State) Summary(style reports.TextOptions) string {
 	}
 	say("Events: %v.", c.Events)
 	say("Settings drawn: %v.", c.Settings)
-	b.WriteString(c.crashPointTable())
+	if len(c.Recoveries) > 0 {
+		say("Recoveries from crash images: %v.", c.Recoveries)
+	}
+	total := s.Total()
+	if s.Earlier != nil {
+		say("With %s, the hunt has had %s in %v.", english.Count(s.Round, "earlier round"), english.Count(total.Trials.sum(), "trial"), total.Time.Round(time.Second))
+	}
+	b.WriteString(total.crashPointTable())
+	if estimate := total.timeToFullCoverage(s.hasFindingAt); estimate != "" {
+		say("%s", estimate)
+	}
 	for _, line := range s.Troubled() {
 		b.WriteString(line + "\n")
 	}

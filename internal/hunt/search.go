@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/nemesis"
 )
 
 // trialJob is a trial of the search.
@@ -21,6 +23,10 @@ type trialJob struct {
 	// doubted is set if it repeats a trial that did not recover. It runs alone, and waits longer.
 	// An overloaded machine can look like a cluster that does not recover.
 	doubted bool
+	// source is nil unless it is a recovery. number is then that of the source.
+	source *imageSource
+	// onOtherPorts is set if the recovery does not use the ports of its source.
+	onOtherPorts bool
 
 	trialOutcome
 	took time.Duration
@@ -31,6 +37,7 @@ type trialJob struct {
 // searcher runs trials side by side, and notes their results one at a time.
 type searcher struct {
 	*Hunt
+	recoveries
 	throttle   *throttle
 	running    []*trialJob
 	doubted    []*trialJob // that wait for the others to end
@@ -40,12 +47,17 @@ type searcher struct {
 	earlier    int       // findings from before a resume
 	firstTrial int       // State.Begun at the start or the resume
 	saved      time.Time // when the state last was
+	// endOfTrials is the Unix time in nanoseconds after which the running trials begin no more moves.
+	endOfTrials atomic.Int64
 }
 
 func (h *Hunt) runSearch(ctx context.Context) (err error) {
 	trials, stop := context.WithCancel(ctx)
 	defer stop()
 	r := &searcher{Hunt: h, throttle: newThrottle(h.sideBySide()), done: make(chan *trialJob), earlier: len(h.state.Findings), firstTrial: h.state.Begun}
+	r.passes = map[nemesis.CrashPoint]int{}
+	r.situations = map[situationKey]bool{}
+	defer r.releaseSources()
 	var look <-chan time.Time
 	if r.throttle.read != nil {
 		ticker := time.NewTicker(loadSampleInterval)
@@ -65,7 +77,7 @@ func (h *Hunt) runSearch(ctx context.Context) (err error) {
 		select {
 		case j = <-r.running[0].done:
 		case <-look:
-			r.throttle.adjustLimit(len(r.running))
+			r.throttle.adjustLimit(r.runningTrials(), len(r.running)-r.runningTrials())
 		}
 		now := h.now()
 		h.state.Spent += now.Sub(last)
@@ -76,6 +88,7 @@ func (h *Hunt) runSearch(ctx context.Context) (err error) {
 			if err = cmp.Or(err, r.finishTrial(trials, j), r.clearStore(j.store)); err != nil || r.foundEnough() {
 				stop()
 			}
+			j.saved.Release()
 		}
 	}
 }
@@ -99,7 +112,7 @@ func (h *Hunt) sideBySide() int {
 }
 
 // startTrials begins as many trials as may run now.
-func (r *searcher) startTrials(ctx context.Context) error {
+func (r *searcher) startTrials(ctx context.Context) (err error) {
 	s := r.state
 	reported := s.findingFor(Symptom{What: noRecovery}) != nil
 	r.stalls.setReported(reported)
@@ -114,27 +127,50 @@ func (r *searcher) startTrials(ctx context.Context) error {
 		r.start(ctx, r.doubted[0])
 		r.doubted = r.doubted[1:]
 	}
-	for len(r.doubted) == 0 && r.wantsMore() && len(r.running) < r.throttle.limit && (len(r.running) == 0 || !r.running[0].doubted) {
-		s.Begun = max(s.Begun, s.Covered.Trials.sum())
-		j := &trialJob{number: s.Begun*r.Shards + r.Shard}
-		var err error
-		if j.Trial, err = r.generateTrial(ctx, s.Seed, j.number, r.sizeOfTrial(), s.Begun > 0 && r.failures == 0); err != nil {
-			return err
+	r.endOfTrials.Store(r.now().Add(r.timeLeftForTrials()).UnixNano())
+	for r.hasRoom() {
+		j := r.nextRecovery()
+		if j == nil && !r.wantsMore() {
+			break
 		}
-		s.Begun++
-		if r.Given == nil {
-			deadline := r.now().Add(r.For - s.Spent)
-			j.enough = func() bool { return !r.now().Before(deadline) }
+		if j == nil {
+			if j, err = r.nextTrial(ctx); err != nil {
+				return err
+			}
 		}
-		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faultCount(), "fault"), formatFlags(j.Flags[1:]))
 		r.start(ctx, j)
 	}
 	return nil
 }
 
+// hasRoom reports whether another job may run beside those that do.
+func (r *searcher) hasRoom() bool {
+	oneRunsAlone := len(r.running) > 0 && r.running[0].doubted
+	return len(r.doubted) == 0 && !oneRunsAlone && len(r.running) < r.throttle.jobs
+}
+
+func (r *searcher) nextTrial(ctx context.Context) (j *trialJob, err error) {
+	s := r.state
+	s.Begun = max(s.Begun, s.Covered.Trials.sum())
+	j = &trialJob{number: s.Begun*r.Shards + r.Shard}
+	if j.Trial, err = r.generateTrial(ctx, s.Seed, j.number, r.sizeOfTrial(), s.Begun > 0 && r.failures == 0); err != nil {
+		return nil, err
+	}
+	s.Begun++
+	r.completeRequest(&j.Trial, r.randOfTrial(s.Seed, j.number))
+	if r.Given == nil {
+		j.enough = func() bool { return r.now().UnixNano() >= r.endOfTrials.Load() }
+	}
+	r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faultCount(), "fault"), formatFlags(j.Flags[1:]))
+	return j, nil
+}
+
 // wantsMore reports whether another trial is to begin. None does that would only have the time to start and end.
 func (r *searcher) wantsMore() bool {
-	left := r.For - r.state.Spent
+	if r.runningTrials() >= r.throttle.limit {
+		return false
+	}
+	left := r.timeLeftForTrials()
 	if !r.traits.Cheap && r.pace.overheads != nil {
 		left -= time.Duration(median.Of(r.pace.overheads) * float64(time.Second))
 	}
@@ -146,9 +182,11 @@ func (r *searcher) sizeOfTrial() scheduleSize {
 	if r.traits.Cheap && r.pace.stretches != nil {
 		return sizeOfCheapTrial(r.state.Begun, r.Parallel)
 	}
-	// The first trial explores. If it has seen no crash point, the nodes do not use their disks.
-	isCrashTrial := r.state.Begun == r.firstTrial || r.isCrashTrial(r.state.Begun)
-	return r.pace.sizeOfTrial(r.For-r.state.Spent, isCrashTrial)
+	size := r.pace.sizeOfTrial(r.timeLeftForTrials())
+	// If the first trials have seen no crash point, the nodes do not use their disks.
+	n := r.state.Begun - r.firstTrial
+	size.explores = isExploringTrial(n) && (n < firstExploringTrials || len(r.passes) > 0)
+	return size
 }
 
 func (r *searcher) start(ctx context.Context, j *trialJob) {
@@ -162,7 +200,11 @@ func (r *searcher) start(ctx context.Context, j *trialJob) {
 	}
 	go func() {
 		start := r.now()
-		j.trialOutcome, j.err = r.play(ctx, j.Trial, j.doubted)
+		if j.source != nil {
+			j.trialOutcome, j.err = r.playRecovery(ctx, j)
+		} else {
+			j.trialOutcome, j.err = r.play(ctx, j.Trial, j.doubted)
+		}
 		j.took = r.now().Sub(start)
 		j.done <- j
 	}()
@@ -181,21 +223,20 @@ func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 	if j.err != nil {
 		return j.err
 	}
-	s := r.state
-	if stuck := (Symptom{What: noRecovery}); !j.doubted && !j.stuck && s.findingFor(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.isRepeatedBy) {
-		again := Trial{Flags: j.Flags, Faults: j.Faults}
-		if j.stalled {
-			again.Faults = stallRetrySchedule(j.played)
-		}
-		// Damaged data explains a stall, and the proof of a stall holds up all other trials for minutes.
-		if !slices.ContainsFunc(j.symptoms, func(s Symptom) bool { return s.mayNeedCrashPoint() && !s.isUnproven() }) {
-			r.doubted = append(r.doubted, &trialJob{Trial: again, number: j.number, doubted: true})
-		}
-		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.isRepeatedBy); len(j.symptoms) == 0 {
-			j.result = undecided
-			j.why = "it did not recover in time"
-		}
+	if j.testsPorts() {
+		r.acceptsOtherPorts = j.result == passed
+		return nil
 	}
+	s := r.state
+	isRepeated := r.doubtStall(j)
+	if j.source != nil {
+		if isRepeated && len(j.symptoms) == 0 {
+			return nil
+		}
+		return r.finishRecovery(j)
+	}
+	r.trialTimes.add(j.took)
+	r.takeImages(j)
 	if !j.doubted && !j.stalled {
 		r.pace.recordTrial(j.Trial, j.trialOutcome, j.took)
 	}
@@ -209,7 +250,6 @@ func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 			r.useful[f.String()]++
 		}
 	}
-	r.learnPoints(j.Trial, &j.trialOutcome)
 	s.Covered.add(j.covered)
 	r.noteIgnored(j)
 	if err := r.recordOutcome(j); err != nil {
@@ -226,14 +266,36 @@ func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 	case j.mistaken && s.Covered.Trials.sum() == s.Covered.Trials[failed]:
 		return errors.New(j.why)
 	case j.crowded && !r.traits.Undisturbed: // they may have been in each other's way
-		r.throttle.maxLimit = max(1, min(r.throttle.maxLimit, len(r.running)))
-		r.throttle.limit = max(1, min(r.throttle.limit, len(r.running)))
+		r.throttle.capAt(len(r.running))
 	default:
 		if r.failures++; r.failures == maxConsecutiveFailures {
 			return fmt.Errorf("%d trials in a row failed to run: %s\n(the last is in %s)", r.failures, j.why, s.runDir(s.Samples[failed]))
 		}
 	}
 	return nil
+}
+
+// doubtStall takes a stall out of the symptoms of a job, unless it is proven. It reports whether the job will be played
+// again, to prove it.
+func (r *searcher) doubtStall(j *trialJob) (isRepeated bool) {
+	stall := Symptom{What: noRecovery}
+	isProven := j.doubted || j.stuck || r.state.findingFor(stall) != nil
+	if isProven || !slices.ContainsFunc(j.symptoms, stall.isRepeatedBy) {
+		return false
+	}
+	again := Trial{Flags: j.Flags, Faults: j.Faults, recovery: j.recovery}
+	if j.stalled && j.source == nil {
+		again.Faults = stallRetrySchedule(j.played)
+	}
+	// Damaged data explains a stall, and the proof of a stall holds up all other trials for minutes.
+	if isRepeated = !slices.ContainsFunc(j.symptoms, Symptom.showsDamagedData); isRepeated {
+		r.doubted = append(r.doubted, &trialJob{Trial: again, number: j.number, doubted: true, source: j.source, onOtherPorts: j.onOtherPorts})
+	}
+	if j.symptoms = slices.DeleteFunc(j.symptoms, stall.isRepeatedBy); len(j.symptoms) == 0 {
+		j.result = undecided
+		j.why = "it did not recover in time"
+	}
+	return isRepeated
 }
 
 // noteIgnored counts the known symptoms of a trial. Like a finding that repeats, they make later trials avoid their faults.

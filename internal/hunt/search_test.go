@@ -167,16 +167,28 @@ func TestStopsAtTheFirstFindingThatIsNotKnown(t *testing.T) {
 
 func TestTheThrottleFollowsTheLoad(t *testing.T) {
 	var now machineUsage
-	th := throttle{limit: 1, maxLimit: 3, read: func() (machineUsage, error) { return now, nil }}
+	th := throttle{limit: 1, maxLimit: 3, jobs: 1, maxJobs: 8, read: func() (machineUsage, error) { return now, nil }}
 	for i, c := range []struct {
 		busy   int64 // of 100
 		memory float64
 		want   int
 	}{{30, 0, 2}, {30, 0, 2}, {50, 0, 3}, {70, 0, 3}, {70, 0, 3}, {99, 0, 2}, {10, 0.9, 1}, {99, 0, 1}, {1, 0, 2}, {1, 0, 2}, {1, 0, 3}, {1, 0, 3}, {1, 0, 3}} {
 		now = machineUsage{now.busy + c.busy, now.all + 100, c.memory}
-		th.adjustLimit(th.limit)
+		th.adjustLimit(th.limit, 0)
 		if th.limit != c.want {
 			t.Fatalf("look %d: %d trials, want %d", i, th.limit, c.want)
+		}
+	}
+}
+
+func TestLightRecoveriesDoNotRaiseTheLimitOfTrials(t *testing.T) {
+	var now machineUsage
+	th := throttle{limit: 2, maxLimit: 6, jobs: 2, maxJobs: 16, read: func() (machineUsage, error) { return now, nil }}
+	for i, want := range []int{4, 8, 10, 10} {
+		now = machineUsage{busy: now.busy + int64(8*th.jobs), all: now.all + 100}
+		th.adjustLimit(0, th.jobs)
+		if th.jobs != want || th.limit != 2 {
+			t.Fatalf("look %d: %d jobs and %d trials, want %d and 2", i, th.jobs, th.limit, want)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
@@ -61,6 +60,10 @@ func (h *Hunt) shrinkFinding(ctx context.Context, f *Finding) error {
 		return err
 	}
 	s.settings = settingsOf(x)
+	if !f.hasSchedule() && !s.findSchedule() {
+		f.Minimal = s.canContinue()
+		return s.err
+	}
 	h.Say("shrinking %v: %s, for up to %v", f.Symptom, english.Count(f.Trial.faultCount(), "fault"), s.timeLeft())
 	played := f.played
 	if played == nil {
@@ -77,7 +80,6 @@ func (h *Hunt) shrinkFinding(ctx context.Context, f *Finding) error {
 		if len(suspects) > 0 && !with(likeliestSuspects(lines, suspects)) {
 			with(suspects)
 		}
-		s.replacePowerLossByKill()
 		lines = f.Trial.Faults
 		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.isAwait), with)
 		for i, flag := range slices.Backward(f.Trial.Flags) {
@@ -94,23 +96,6 @@ func (h *Hunt) shrinkFinding(ctx context.Context, f *Finding) error {
 	}
 	f.Minimal = s.canContinue()
 	return s.err
-}
-
-// replacePowerLossByKill tries a kill at the finding's crash point, if the hunt uses kills. The search avoids a point after
-// its first finding, so nothing else would show that a bug there needs no power loss.
-func (s *shrinker) replacePowerLossByKill() {
-	const kill = "kill-node"
-	if s.CrashAt == nil || !s.CrashAt.PowerLoss || s.state.Covered.Faults[kill] == 0 {
-		return
-	}
-	t := s.Trial
-	t.Faults = slices.Clone(t.Faults)
-	for i, line := range t.Faults {
-		if c := crashOf(line); c != nil && *c == *s.CrashAt {
-			t.Faults[i].What = strings.Replace(line.What, line.step().Fault().Name(), kill, 1)
-		}
-	}
-	s.reproducesWith(t)
 }
 
 // timeToShrink returns how much of the time that is left is not needed to play a finding afterwards.
@@ -159,7 +144,7 @@ func (s *shrinker) failsWithFaults(lines, faults []Fault) bool {
 func (s *shrinker) mayFail(faults []Fault) bool {
 	switch {
 	case len(faults) == 0:
-		return s.attempts == 1 && s.What != noRecovery && s.What != notRestarted
+		return s.attempts == 1 && s.Recovery == nil && s.What != noRecovery && s.What != notRestarted
 	case s.What != notRestarted:
 		return true
 	}
@@ -198,6 +183,9 @@ func (s *shrinker) reproducesWith(t Trial) bool {
 		if shown {
 			s.setExample(t, o)
 			s.Suspects = nil // they were for the first trial
+			if s.Recovery != nil {
+				s.Recovery.Scheduled = true
+			}
 		} else {
 			s.misses[key]++
 			result = "not seen"
@@ -236,20 +224,28 @@ func keepOnlyFaults(lines, kept []Fault) []Fault {
 
 // measureFailureRate measures how often a finding's schedule fails. The run that selected it does not count.
 func (h *Hunt) measureFailureRate(ctx context.Context, f *Finding) error {
+	if !f.hasSchedule() {
+		return nil
+	}
+	return h.repeat(ctx, f, f.Trial, &f.Repeats, &f.Failures)
+}
+
+// repeat plays a trial of a finding, and counts its repeats and failures.
+func (h *Hunt) repeat(ctx context.Context, f *Finding, t Trial, repeats, failures *int) error {
 	began := h.now()
 	hasTime := func() bool {
 		return (h.RepeatFor == 0 || h.now().Sub(began) < h.RepeatFor) && (h.Until.IsZero() || h.now().Before(h.Until))
 	}
-	for !f.Exact && f.Repeats < h.Repeat && hasTime() && ctx.Err() == nil {
-		o, err := h.play(ctx, f.Trial, f.What == noRecovery)
+	for !f.Exact && *repeats < h.Repeat && hasTime() && ctx.Err() == nil {
+		o, err := h.play(ctx, t, f.What == noRecovery)
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		f.Repeats++
+		*repeats++
 		if slices.ContainsFunc(o.symptoms, f.shownBy) {
-			f.Failures++
+			*failures++
 		}
-		h.Say("repeating %v: it failed in %d of %d, %d to go", f.Symptom, f.Failures, f.Repeats, h.Repeat-f.Repeats)
+		h.Say("repeating %v: it failed in %d of %d, %d to go", f.Symptom, *failures, *repeats, h.Repeat-*repeats)
 		if err := cmp.Or(h.state.save(), h.clearStore(o.store)); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 )
@@ -36,6 +37,11 @@ type State struct {
 	Seed    int64   `json:"seed"`
 	Shards  []int   `json:"shards"`
 	Of      int     `json:"of"`
+	// Round counts the earlier rounds, and Earlier is what they have covered. All other fields but Findings are
+	// about this round. Merged is set for the result of Merge.
+	Round   int       `json:"round,omitempty"`
+	Earlier *Coverage `json:"earlier,omitempty"`
+	Merged  bool      `json:"merged,omitempty"`
 	// Spent is how long it has searched since it last finished.
 	Spent    time.Duration `json:"spent_ns"`
 	Finished bool          `json:"finished"`
@@ -61,10 +67,15 @@ type Finding struct {
 	Seen  int           `json:"seen"`
 	After time.Duration `json:"after_ns"`
 	Drawn int           `json:"drawn"`
-	// CrashAt is the crash at a point that probably led to it, if there is one. Findings with the same symptom differ in its
-	// point, and all but the first have a Number from 2 on.
-	CrashAt *Crash `json:"crash_at,omitempty"`
-	Number  int    `json:"number,omitempty"`
+	// Inherited is how much of Seen is from earlier rounds.
+	Inherited int `json:"inherited,omitempty"`
+	// CrashAt is the crash at a point that led to it, if there is one, and AlsoAt has others nearby that did. Findings with
+	// the same symptom differ in these points, and all but the first have a Number from 2 on.
+	CrashAt *crashimage.Crash  `json:"crash_at,omitempty"`
+	AlsoAt  []crashimage.Crash `json:"also_at,omitempty"`
+	Number  int                `json:"number,omitempty"`
+	// Recovery is nil unless it was found in a crash image.
+	Recovery *Recovery `json:"recovery,omitempty"`
 	// Variants are other symptoms that probably have the same cause.
 	Variants []Variant `json:"variants,omitempty"`
 
@@ -98,10 +109,6 @@ func (f *Finding) setExample(t Trial, o trialOutcome) {
 	f.Required = o.required
 	f.Unchecked = o.unchecked
 	f.Evidence, f.Moment, f.Suspects = o.evidence(f.Symptom)
-	f.CrashAt = nil
-	if f.mayNeedCrashPoint() {
-		f.CrashAt = suspectCrash(o.played, f.Suspects)
-	}
 }
 
 var notInName = regexp.MustCompile(`[^\pL\pN]+`)
@@ -147,6 +154,9 @@ func (s *State) keptRuns() []string {
 	names := slices.Collect(maps.Values(s.Samples))
 	for _, f := range s.Findings {
 		names = append(names, f.Run)
+		if f.Recovery != nil {
+			names = append(names, f.Recovery.Run)
+		}
 		for _, v := range f.Variants {
 			names = append(names, v.Run)
 		}
@@ -186,6 +196,10 @@ type Coverage struct {
 	// StaleLeaderTrials counts the trials that tested stale-leader reads.
 	StaleLeaderTrials int             `json:"stale_leader_trials,omitempty"`
 	CrashPoints       []PointCoverage `json:"crash_points,omitempty"`
+	// Recoveries counts the recoveries from crash images, by result.
+	Recoveries counts `json:"recoveries,omitempty"`
+	// WhyNoRecovery says why the images of some trial were of no use.
+	WhyNoRecovery string `json:"why_no_recovery,omitempty"`
 }
 
 // Kind counts the faults of one kind that took effect, and the faults that did not. Why explains the
@@ -220,8 +234,10 @@ func (c *Coverage) add(o Coverage) {
 	c.LeftOut.add(o.LeftOut)
 	c.Untested.add(o.Untested)
 	for _, p := range o.CrashPoints {
-		c.addPoint(p)
+		c.addPoint(p, sumOf)
 	}
+	c.Recoveries.add(o.Recoveries)
+	c.WhyNoRecovery = cmp.Or(o.WhyNoRecovery, c.WhyNoRecovery)
 	for name, k := range o.Kinds {
 		c.addKind(name, k)
 	}

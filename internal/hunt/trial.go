@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -37,11 +38,19 @@ type Trial struct {
 
 	// enough, if not nil, is asked after each move whether to leave out the others.
 	enough func() bool
-	// reportsPoints gives the nodes simulated disks, which report their crash points.
-	reportsPoints bool
-	// isCrashTrial is set for the trials of crash_moves.go, which alone have visits.
-	isCrashTrial bool
-	visits       []visit
+	// images, if not nil, says which crash images the trial saves. whyNoImages is as in imageRequest.
+	images      *crashimage.Request
+	whyNoImages string
+	// recovery, if not nil, is the image from which the trial starts. It then has no faults.
+	recovery *crashimage.Recovery
+	// mayStall is set if a stall is expected, and so need not be proven.
+	mayStall bool
+	// explores is set for the trials of exploring_moves.go.
+	explores bool
+}
+
+func (t Trial) startsFromImage() bool {
+	return t.recovery != nil || slices.ContainsFunc(t.Flags, func(f Flag) bool { return f.Name == lab.CrashImageSetting })
 }
 
 // allLines returns the lines of all rounds.
@@ -73,22 +82,6 @@ func (f Fault) isAwait() bool {
 }
 
 func (f Fault) awaitsEvent() bool { return f.What == nemesis.Triggered.Await() }
-
-// step parses a line. It returns the zero Step for a fault or an event that only some system has.
-func (f Fault) step() nemesis.Step {
-	if steps, _ := nemesis.ParseSteps([]byte("at 0s "+f.What), "", nemesis.Settings{}); len(steps) > 0 {
-		return steps[0]
-	}
-	return nemesis.Step{}
-}
-
-// hasEvent reports whether a fault waits for an event.
-func (f Fault) hasEvent() bool { return slices.Contains(strings.Fields(f.What), "on") }
-
-// isInForceAt reports whether a line that has begun by some time is a fault which the schedule ends later.
-func (f Fault) isInForceAt(at time.Duration) bool {
-	return !f.isAwait() && !f.hasEvent() && f.At+f.For > at
-}
 
 func shiftLines(lines []Fault, by time.Duration) []Fault {
 	lines = slices.Clone(lines)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
@@ -51,12 +52,15 @@ type Group struct {
 	systems.Members[string, *Node]
 	place *Place
 	names []string
+	needs systems.Needs
 	mesh  *links.Mesh  // nil if there are no proxies
 	held  *local.Ports // of processes
 	store *Group       // see DependOn
 	// monitor watches the sockets of processes that have proxies; otherwise it is nil.
 	monitor    *bypass.Monitor
 	oneAddress bool // see Layout
+	// routes has the name of each proxy's port in the cluster's identity, if there is one.
+	routes *sync.Map
 	// clockOffset is nil unless the clocks of containers are measured.
 	clockOffset *nodeclock.Meter
 	// started is set when every node is installed. Until then every dialler is unknown.
@@ -65,7 +69,7 @@ type Group struct {
 
 // Group gives every node its addresses. Each node then has to be installed.
 func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
-	g := &Group{Members: map[string]*Node{}, place: p, names: l.Names, started: new(atomic.Bool)}
+	g := &Group{Members: map[string]*Node{}, place: p, names: l.Names, needs: l.Needs, routes: new(sync.Map), started: new(atomic.Bool)}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, g.Close())
@@ -91,11 +95,12 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 		}
 		return g, err
 	}
-	if g.held, err = p.Ports(len(l.Names) * len(l.Ports)); err != nil {
+	ports, err := g.reserveNodePorts(len(l.Names) * len(l.Ports))
+	if err != nil {
 		return g, err
 	}
 	for i, name := range l.Names {
-		g.Members[name].ports = g.held.Numbers[i*len(l.Ports):][:len(l.Ports)]
+		g.Members[name].ports = ports[i*len(l.Ports):][:len(l.Ports)]
 	}
 	if g.oneAddress = l.OneAddress; l.OneAddress && !local.TellsDiallers {
 		return g, nil
@@ -136,12 +141,15 @@ func (g *Group) Log(node string) string {
 
 // Reach returns the host:port at which a node has to dial another one so that their
 // link can be broken: a proxy's, or the target itself if there are no proxies.
-func (g *Group) Reach(r links.Route) (string, error) {
+func (g *Group) Reach(r links.Route) (_ string, err error) {
 	if g.mesh == nil {
 		return r.Target, nil
 	}
 	if target := g.registerRoutePort(r); g.oneAddress {
 		r.From, r.Who = "", g.callerFinder(target)
+	}
+	if r.Port, err = g.reserveProxyPort(r); err != nil {
+		return "", err
 	}
 	port, err := g.mesh.Open(r)
 	return address(g.mesh.Host(), port), err
@@ -189,7 +197,7 @@ func LinkFaults(p systems.Place, oneAddress bool) systems.LinkFaults {
 	return systems.Unbreakable
 }
 
-// StartAll starts every node for the first time, in order.
+// StartAll starts every node for the first time, in order. If the Layout needs the nodes stopped, it only lets them be started.
 func (g *Group) StartAll() error { return g.StartInOrder(func(string) error { return nil }) }
 
 // StartInOrder is like StartAll, and starts each node when ready has returned for the one before.
@@ -198,6 +206,9 @@ func (g *Group) StartInOrder(ready func(node string) error) error {
 		g.held.HandOver()
 	}
 	g.started.Store(true)
+	if g.needs.Stopped {
+		return nil
+	}
 	for _, name := range g.names {
 		if err := g.Members[name].Start(); err != nil {
 			return err

@@ -43,6 +43,10 @@ func (m *machine) MachineAbilities() systems.MachineAbilities {
 		AwaitTear:   m.AwaitTear,
 		LosePower:   m.LosePower,
 		AwaitFileOp: m.AwaitFileOp,
+
+		ObserveFileOps: m.ObserveFileOps,
+		CopyDisk:       m.CopyDisk,
+		RestoreDisk:    m.RestoreDisk,
 	}
 }
 
@@ -259,9 +263,15 @@ func (m *machine) Wipe() error {
 		return err
 	}
 	for _, e := range entries {
-		if path := filepath.Join(m.dir, e.Name()); path != m.node.Log && path != m.controlPath() && !strings.HasPrefix(e.Name(), FormerPrefix) {
+		if path := filepath.Join(m.dir, e.Name()); !m.isOurs(path) {
 			err = errors.Join(err, os.Rename(path, filepath.Join(former, e.Name())))
 		}
 	}
 	return errors.Join(err, os.Chmod(former, 0o755), m.node.write(m.files))
+}
+
+// isOurs reports whether a file or folder belongs to stalemate, and so is no part of the node's data.
+func (m *machine) isOurs(path string) bool {
+	isFormerData := filepath.Dir(path) == m.node.Dir && strings.HasPrefix(filepath.Base(path), FormerPrefix)
+	return path == m.node.Log || path == m.controlPath() || isFormerData
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -36,7 +37,7 @@ func hostAddress(i int) netip.Prefix {
 // OpenNetwork gives every node its address, at which it has the ports of the layout. Each node then
 // has to be installed.
 func OpenNetwork(l Layout) (*Network, error) {
-	n := &Network{Group: &Group{Members: map[string]*Node{}, place: Here(), names: l.Names, mesh: links.New(loopback, l.Names...), started: new(atomic.Bool)}}
+	n := &Network{Group: &Group{Members: map[string]*Node{}, place: Here(), names: l.Names, needs: l.Needs, routes: new(sync.Map), mesh: links.New(loopback, l.Names...), started: new(atomic.Bool)}}
 	for i, name := range l.Names {
 		dir, address := filepath.Join(l.Dir, name), hostAddress(i)
 		n.Members[name] = &Node{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/foldercopy"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 )
@@ -279,6 +280,8 @@ type DataAbilities struct {
 	// LongestReign is as in ClusterAbilities.
 	LongestReign func(key histories.Value, node string) time.Duration
 
+	// Resume is for registers that remember what Registers.Create has done. It tells them that an earlier run has created these keys.
+	Resume func(keys []string)
 	// Forget is for registers that record every write in the system, to be compared later with what clients saw. It
 	// makes each register keep only its latest value, so that the record does not grow if clients never stop. It is
 	// called before Registers.Create.
@@ -357,6 +360,12 @@ type MachineAbilities struct {
 	// called. A sync is held before it takes effect. Any other operation takes effect, and the later ones are
 	// held. matches also gets the node's previous operation, and must not block.
 	AwaitFileOp func(ctx context.Context, matches func(op, previous FileOp) bool) (release func(), err error)
+	// ObserveFileOps tells an observer of each operation, until end is called.
+	ObserveFileOps func(FileOpObserver) (end func())
+	// CopyDisk returns what a crash would leave of the node's data. The disk must have the fault Off meanwhile.
+	CopyDisk func(context.Context) (DiskCopy, error)
+	// RestoreDisk gives a node that has never run the files of a DiskCopy, in place of all its data.
+	RestoreDisk func(files foldercopy.Folder, from Installation) error
 }
 
 // MachineAbilitiesOf returns the abilities of a machine, which may be nil.

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/foldercopy"
 )
 
 // Hardware is a set of things that can be done to the machine of a node.
@@ -111,6 +114,28 @@ type FileOp struct {
 	Kind FileOpKind `json:"kind"`
 	// Name has no folder. Of a rename, it is the old name.
 	Name string `json:"name,omitempty"`
+}
+
+// A FileOpObserver is told of a node's operation and of the one before it. It must not block. If it returns a function,
+// the disk is stopped as by MachineAbilities.AwaitFileOp, and goes on when that function has run.
+type FileOpObserver func(op, previous FileOp) (whileStopped func())
+
+// DiskCopy is what a crash would leave of a node's data.
+type DiskCopy struct {
+	// Killed has the files as they are, and PowerLost has them without the writes that were not synced.
+	Killed, PowerLost foldercopy.Folder
+	// Loss describes the difference.
+	Loss         histories.DiskLoss
+	Installation Installation
+}
+
+// Installation describes what a node was given before its first start. The same node of another cluster has been given
+// another folder, and a configuration that names it.
+type Installation struct {
+	// Home is the path of the node's folder as the node sees it.
+	Home string `json:"home"`
+	// Checksums has the SHA-256 of each file that was installed among the node's data, by its path there.
+	Checksums map[string]string `json:"checksums,omitempty"`
 }
 
 // PowerCut is what a power loss does besides dropping unsynced writes.

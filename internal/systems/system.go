@@ -60,6 +60,11 @@ type Needs struct {
 	Hardware Hardware
 	// Hide, if not nil, is applied to what containers and pods print before it reaches a file.
 	Hide secrets.Hider
+	// Identity, if not nil, remembers the ports and ids of the cluster. If it has some already, the cluster gets them.
+	Identity *Identity
+	// Stopped makes Start return once the nodes are installed, without running or initializing any. The caller gives
+	// them the data of an earlier cluster with the same Identity, and starts them with Cluster.Start.
+	Stopped bool
 }
 
 // ErrToFetch reports something large that a system downloads when it is started.
@@ -145,6 +150,8 @@ type Workload struct {
 	// LeaderOnly is what only leaders serve. Clients must record the node that served it.
 	// See also ClusterAbilities.LeaderOnly.
 	LeaderOnly histories.LeaderOnly
+	// NeedsOwnClients is set if only the clients that wrote the data can check it, so that no other run can go on with it.
+	NeedsOwnClients bool
 	// Takeover takes the place of Usual.Takeover, if these clients are served again only later.
 	Takeover time.Duration
 	// Extends names a workload whose clients this one has too. If this one is the default, the runs
@@ -177,3 +184,6 @@ type Usual struct {
 	// outlasts it, if the run is long enough for that.
 	Session time.Duration
 }
+
+// WriteTimeout returns how long a system with these defaults may take until it accepts writes again.
+func (u Usual) WriteTimeout() time.Duration { return 2 * (max(u.FaultFor, u.Takeover) + u.Healthy) }

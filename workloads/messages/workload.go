@@ -69,6 +69,16 @@ func (w *Workload) Counts() workloads.Counts { return w.tally.Counts() }
 
 // Setup opens every client.
 func (w *Workload) Setup(ctx context.Context) error {
+	if err := w.connect(ctx); err != nil {
+		return err
+	}
+	if err := w.Settle(ctx); err != nil {
+		return fmt.Errorf("before any fault: %w", err)
+	}
+	return nil
+}
+
+func (w *Workload) connect(ctx context.Context) error {
 	nodes, roles := w.logs.Nodes(), w.options.Roles
 	if roles == nil {
 		roles = crew
@@ -99,9 +109,6 @@ func (w *Workload) Setup(ctx context.Context) error {
 		a.Node = "" // only the client knows which node answers
 		a.Sender = w.load.Sender(c, "")
 		a.Next = func(rng *rand.Rand) systems.Op { return c.next(rng, w.number) }
-	}
-	if err := w.Settle(ctx); err != nil {
-		return fmt.Errorf("before any fault: %w", err)
 	}
 	return nil
 }

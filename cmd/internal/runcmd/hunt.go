@@ -183,7 +183,7 @@ func huntSettings(x *experiment.Experiment) []systems.Setting {
 	// To adopt nodes is to test the user's own containers or pods.
 	mayAdopt := cli.CanAdopt(x.System) || x.Adopts()
 	return slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
-		isChosenByHunt := slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
+		isChosenByHunt := slices.Contains([]string{"addr", "faults", "schedule", "crash-image", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
 		modifiesFaults := s.Beside == "faults"
 		// Places is nil if the setting applies everywhere.
 		needsOtherPlace := s.Places != nil && !mayAdopt && !slices.ContainsFunc(s.Places, canHuntIn)

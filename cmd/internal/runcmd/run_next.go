@@ -31,11 +31,11 @@ var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for",
 //	run zookeeper --faults halves --fault-for 1s    the user's command
 //	run zookeeper --faults isolate-leader           the suggestion
 //
-// The result is "" if the run did test such reads, if it stopped early at a violation, or if no
-// fault can depose a leader in this cluster.
+// The result is "" if the run did test such reads, if it stopped early at a violation, if it started
+// from a crash image, or if no fault can depose a leader in this cluster.
 func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *verdicts.Verdict) string {
 	testedStaleLeader := reports.Untested(v) == ""
-	if testedStaleLeader || v.Warns(verdicts.CodeStoppedEarly) {
+	if testedStaleLeader || v.Warns(verdicts.CodeStoppedEarly) || x.CrashImage != "" {
 		return ""
 	}
 	if v.Warns(verdicts.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster

@@ -55,6 +55,15 @@ func Events(run *runs.Run) ([]histories.Event, error) {
 	return readFile(run.Path(runs.HistoryFile), readEvents)
 }
 
+// RecordedEvents returns the events that the recorder of a run has written, without those that were merged into them.
+func RecordedEvents(run *runs.Run) ([]histories.Event, error) {
+	events, err := SeenByClients(run)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Events(run)
+	}
+	return events, err
+}
+
 // EventsSoFar is like HistorySoFar, but returns the events.
 func EventsSoFar(run *runs.Run) ([]histories.Event, error) {
 	events, err := Events(run)

@@ -54,6 +54,7 @@ type brokerWorkload struct {
 	// moved and produced are the partitions of its two parts, in this order: see divide.
 	moved, produced []protocol.Partition
 	topic           systems.Topic
+	lastValue       *atomic.Int64 // that was produced
 	unfollow        func()
 	named           int   // how many names clients have taken
 	difference      error // with which Settle last ended
@@ -95,8 +96,8 @@ func newBrokerWorkload(ctx context.Context, e *Env, moving bool) (*brokerWorkloa
 	if err == nil && moving && len(t.Paths) == 0 && e.Promises == nil && !e.Reads(string(protocol.ReadBroker)) { // clients would fall back on the path broker
 		err = errors.Join(fmt.Errorf("--read %s: these brokers answer only on the path %s", e.Read, protocol.ReadBroker), e.removeTopic())
 	}
-	var produced atomic.Int64
-	return &brokerWorkload{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{
+	produced := new(atomic.Int64)
+	return &brokerWorkload{Env: e, topic: t, lastValue: produced, loadTimeout: e.readTimeout(t), options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: e.Clients, Think: e.Think,
 		Timeout:   max(time.Second, e.readTimeout(t)),
 		NextValue: func() int64 { return produced.Add(1) },
@@ -160,7 +161,9 @@ func (c *brokerWorkload) Load(ctx context.Context, length time.Duration) error {
 	if err != nil {
 		return err
 	}
-	c.unfollow = c.followPartitions()
+	if c.unfollow == nil {
+		c.unfollow = c.followPartitions()
+	}
 	return c.runClients(ctx, clients)
 }
 
@@ -229,7 +232,7 @@ func (c *brokerWorkload) Close() (err error) {
 
 // Committed merges what the system committed into what the clients saw.
 func (c *brokerWorkload) Committed(ctx context.Context) (map[string]int64, error) {
-	if !c.Connected {
+	if c.knowsCommitted() {
 		c.Say("reading what the nodes committed")
 	}
 	truth, err := c.committedChanges(ctx)
@@ -237,14 +240,17 @@ func (c *brokerWorkload) Committed(ctx context.Context) (map[string]int64, error
 		return nil, err
 	}
 	events, err := folder.CompleteHistory(c.Run, truth)
-	if c.Connected {
+	if !c.knowsCommitted() {
 		return nil, err // the positions of changes in the metadata log are not known
 	}
 	return leadership.OffsetsBehind(events, truth), err
 }
 
+// knowsCommitted reports whether the run has seen the whole life of the cluster, and may read its files.
+func (c *brokerWorkload) knowsCommitted() bool { return !c.Connected && c.ResumedKeys == "" }
+
 func (c *brokerWorkload) committedChanges(ctx context.Context) ([]protocol.Change, error) {
-	if c.Connected {
+	if !c.knowsCommitted() {
 		return folder.ObservedChanges(c.Run) // since there is no other source
 	}
 	changes, err := c.Cluster.Can.Committed(ctx, c.began)

@@ -201,7 +201,7 @@ func (e *Env) keepDoubtfulAnswers(describe func() string) error {
 // Committed keeps the system's own log with the run, if it is available. Without it
 // the history is judged as the clients saw it.
 func (k *onKeys) Committed(context.Context) (map[string]int64, error) {
-	if k.Cluster.Can.RegisterLog == nil {
+	if k.Cluster.Can.RegisterLog == nil || k.ResumedKeys != "" { // a log need not go back to the earlier run
 		return nil, nil
 	}
 	if err := k.Cluster.Close(); err != nil {

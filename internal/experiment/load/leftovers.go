@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -66,7 +67,7 @@ const (
 // recordKeysAsLeftover returns the name of the run's keys, after it has recorded them as a leftover. It records
 // nothing if the run has started the cluster itself, or if the system cannot name the data of a run.
 func (e *Env) recordKeysAsLeftover() (name string, err error) {
-	name = KeysName(e.Run)
+	name = cmp.Or(e.ResumedKeys, KeysName(e.Run))
 	dataOf := e.Cluster.Can.DataOf
 	if dataOf == nil || !e.Connected {
 		return name, nil

@@ -66,6 +66,8 @@ type Kind struct {
 // Registers is the name of the workload of registers.
 const Registers = "register"
 
+const coordinationName = "coordination"
+
 // allKinds lists the kinds of workloads. It is a function, since a variable would make an initialization cycle.
 func allKinds() []Kind {
 	history := (*runs.Run).CreateHistory
@@ -76,7 +78,7 @@ func allKinds() []Kind {
 		{"counter", "add to counters and read them", Keys, checkRegisters, history, beginRegisters},
 		{"queue", "enqueue and dequeue elements", Keys, checkRegisters, history, beginRegisters},
 		{"list-append", "append to lists and read them in transactions", Keys, checkKeys, history, beginTransactions},
-		{"coordination", "use ephemeral nodes, watches and an election", Keys, checkKeys, history, beginCoordination},
+		{coordinationName, "use ephemeral nodes, watches and an election", Keys, checkKeys, history, beginCoordination},
 		{"log", "send messages to logs, poll them", Logs, checkLogs, history, beginLogs},
 		{"leadership", "move leaders, ask who leads", Partitions, checkBrokers, folder.CreateClients, beginLeadership},
 		{"data", "produce, fetch", Partitions, checkBrokers, history, beginData},
@@ -111,6 +113,11 @@ type Env struct {
 	NeedsSpares bool
 	// Preflight, if not nil, checks before the load that the operations on keys work.
 	Preflight func(context.Context, Data) error
+
+	// ResumedKeys is the KeysName of an earlier run, if this one goes on with its data. See Resumer.
+	ResumedKeys string
+	// AwaitWrite returns when the next write is acknowledged, or ctx is over.
+	AwaitWrite func(context.Context)
 
 	Store    string
 	Run      *runs.Run

@@ -50,6 +50,9 @@ type Needs struct {
 	Say func(text string)
 	// Hide is as in systems.Needs.
 	Hide secrets.Hider
+	// Identity and Stopped are as in systems.Needs. They are only for a place that starts the nodes.
+	Identity *systems.Identity
+	Stopped  bool
 	// Print, if not nil, takes each line that a node prints, in a place that HandsOverLines.
 	Print func(node, line string)
 }

@@ -35,7 +35,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.awaitRecovery, ShutdownTimedOut: shutdowns.noteTimeout,
 		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
-		Rolled: shutdowns.noteRoll, Reached: r.watch.Reached, ExpectsNoFailover: !r.canElect() || !r.ExpectsFailover(),
+		Rolled: shutdowns.noteRoll, ExpectsNoFailover: !r.canElect() || !r.ExpectsFailover(),
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true
@@ -54,15 +54,10 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		},
 		Watch: func(what string) {
 			seen.recordFault(what)
-			_ = r.batches.flush() // the next write returns the error too
-			if r.cluster.Can.NoteFaults != nil {
-				r.cluster.Can.NoteFaults(what != "")
-			}
-			if r.watch.Fault != nil {
-				r.watch.Fault(what)
-			}
+			r.noteFaults(what)
 		},
 	}
+	r.reportToImages(n)
 	var (
 		wait   sync.WaitGroup
 		broken error
@@ -112,6 +107,17 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		missed = folder.Notes(verdicts.CodeStoppedEarly, r.describeEarlyStop(time.Since(start)))
 	}
 	return missed, errors.Join(err, schedule.close(), r.warnOfTimedOutWrites(), r.rec.Err())
+}
+
+// noteFaults tells the cluster and the caller what is in force, or with "" that all is healed.
+func (r *activeRun) noteFaults(what string) {
+	_ = r.batches.flush() // the next write returns the error too
+	if r.cluster.Can.NoteFaults != nil {
+		r.cluster.Can.NoteFaults(what != "")
+	}
+	if r.watch.Fault != nil {
+		r.watch.Fault(what)
+	}
 }
 
 // mayOutlastLoad reports whether the clients may have to work for longer than planned.

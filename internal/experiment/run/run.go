@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/experiment/failover"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
@@ -53,6 +54,8 @@ type Job struct {
 	// Store is where the run's folder is created.
 	Store string
 	Watch Watch
+	// Recovery, if not nil, is the image from which the nodes start. It takes the place of the load and the faults.
+	Recovery *crashimage.Recovery
 	// Info returns what run.json says about a plan. It is asked again once the cluster is known.
 	Info func(*plan.Plan) runs.Info
 	// Preflight, if not nil, checks before the load that the operations on keys work. It is passed to load.Env.
@@ -79,6 +82,10 @@ type Result struct {
 	OffsetsBehind map[string]int64
 	// LoadBegan is set if the workload could be set up.
 	LoadBegan bool
+	// Images is nil unless Watch.Images has asked for them, and the load began. The caller must release them.
+	Images *crashimage.Set
+	// MajorityServed is set if a recovery has done all its steps with a majority.
+	MajorityServed bool
 }
 
 // activeRun is a run in progress.
@@ -93,6 +100,8 @@ type activeRun struct {
 	nodes nodesFolder
 
 	cluster   *place.Cluster
+	identity  *systems.Identity // nil unless the run saves images, or begins with one
+	images    *crashimage.Saver // nil unless it saves them
 	startTook time.Duration
 	clients   *load.Env
 	rec       *histories.Recorder
@@ -116,11 +125,11 @@ type activeRun struct {
 // the end, it heals and ends everything in order. If the run fails, the result has its folder. None is
 // created if the place lacks something, and none is left if the cluster turns out not to allow the experiment.
 func Record(ctx context.Context, job Job) (Result, error) {
-	needs := place.NeedsOf(job.Plan)
-	needs.Confirmed = job.Confirmed
-	if job.Watch.Reached != nil {
-		needs.Hardware |= systems.Disks
+	if err := job.checkRecovery(); err != nil {
+		return Result{}, err
 	}
+	needs := job.withImageNeeds(place.NeedsOf(job.Plan))
+	needs.Confirmed = job.Confirmed
 	if err := job.Place.Find(ctx, needs); err != nil {
 		return Result{}, err
 	}
@@ -140,7 +149,9 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	needs.Dir = r.nodes.path
 	needs.Say = job.Watch.Say
 	needs.Hide = r.hide
+	r.identity = needs.Identity
 	outcome, err := r.startAndRun(ctx, needs)
+	r.finishImages()
 	if isOnlyRefusal(err) && r.rec == nil {
 		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
 	}
@@ -193,7 +204,7 @@ func (r *activeRun) startAndRun(ctx context.Context, needs place.Needs) (outcome
 }
 
 func (r *activeRun) startCluster(ctx context.Context, needs place.Needs) (err error) {
-	if r.Site.Starting != "" {
+	if r.Site.Starting != "" && !needs.Stopped {
 		done := r.watch.sayWhileBusy(r.Site.Starting + " " + r.Site.System.Describe().Name)
 		defer done()
 	}
@@ -222,6 +233,10 @@ func (r *activeRun) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 		Spec: r.Work, Cluster: r.cluster.ClusterWithAbilities, Connected: r.Site.Kind == systems.Connected, Hosts: r.cluster.Hosts,
 		NeedsSpares: r.needsSpares(), Preflight: r.job.Preflight,
 		Store: r.job.Store, Run: r.run, Recorder: r.rec, Say: r.watch.printProgress,
+		AwaitWrite: func(ctx context.Context) { r.failovers.AwaitWrite(ctx, 1) },
+	}
+	if r.job.Recovery != nil {
+		r.clients.ResumedKeys = r.job.Recovery.Source.KeysName
 	}
 	unobserve := r.observePlace()
 	w, err := r.clients.Begin(ctx)
@@ -309,23 +324,36 @@ func (r *activeRun) historyTime() int64 {
 // errNothingSucceeded reports a run that shows nothing about the system.
 var errNothingSucceeded = errors.New("no operation succeeded, so there is nothing to check")
 
+// prepareLoad sets up the clients and the faults, or restores an image. It returns the signs of life of the nodes.
+func (r *activeRun) prepareLoad(ctx context.Context, w load.Work) ([]signOfLife, error) {
+	if r.job.Recovery != nil {
+		return nil, r.restoreImage(w)
+	}
+	if err := w.Setup(ctx); err != nil {
+		return nil, err
+	}
+	if err := nemesis.Prepare(ctx, r.cluster.ClusterWithAbilities, r.PossibleFaults()); err != nil {
+		return nil, err
+	}
+	signs := r.signsOfLife(ctx)
+	systems.FlushDisks(r.cluster.ClusterWithAbilities, systems.Breakable(r.cluster.ClusterWithAbilities))
+	r.beginImages()
+	return signs, nil
+}
+
 // runPhases does the experiment. When ctx is over it heals, and returns without an error
 // if something was recorded.
 func (r *activeRun) runPhases(ctx context.Context, w load.Work) error {
-	if err := w.Setup(ctx); err != nil {
-		return errors.Join(r.cluster.Died(), err)
-	}
-	if err := nemesis.Prepare(ctx, r.cluster.ClusterWithAbilities, r.PossibleFaults()); err != nil {
+	signs, err := r.prepareLoad(ctx, w)
+	if err != nil {
 		return errors.Join(r.cluster.Died(), err)
 	}
 	r.result.LoadBegan = true
-	signs := r.signsOfLife(ctx)
-	systems.FlushDisks(r.cluster.ClusterWithAbilities, systems.Breakable(r.cluster.ClusterWithAbilities))
 	if err := r.startClock(); err != nil {
 		return err
 	}
 	r.failovers = failover.NewWatch(r.Timeout)
-	if r.HasFaults() { // it works on every event, under the recorder's lock
+	if r.HasFaults() || r.job.Recovery != nil { // it works on every event, under the recorder's lock
 		r.observeHistory()
 	}
 	r.noteMembers()
@@ -338,7 +366,12 @@ func (r *activeRun) runPhases(ctx context.Context, w load.Work) error {
 	unfollow := sync.OnceFunc(r.followLeaders())
 	defer unfollow()
 	before := w.Counts().OK
-	missed, err := r.loadUnderFaults(ctx, w)
+	var missed []verdicts.Note
+	if r.job.Recovery != nil {
+		err = r.recoverCluster(ctx, w)
+	} else {
+		missed, err = r.loadUnderFaults(ctx, w)
+	}
 	if r.notRestarted != nil { // final reads would only show that it is missing
 		r.watch.printProgress("%s did not restart; the history ends here", r.notRestarted[0].Node)
 		return err
@@ -347,7 +380,7 @@ func (r *activeRun) runPhases(ctx context.Context, w load.Work) error {
 	if err := errors.Join(r.cluster.Died(), err); err != nil {
 		return err
 	}
-	if w.Counts().OK == before && !r.IsElection() {
+	if w.Counts().OK == before && !r.IsElection() && r.job.Recovery == nil {
 		return errNothingSucceeded
 	}
 	if ctx.Err() != nil {
@@ -367,6 +400,9 @@ func (r *activeRun) runPhases(ctx context.Context, w load.Work) error {
 		return err
 	}
 	err = w.Final(ctx, settled)
+	if r.images != nil && settled {
+		r.images.SaveControl() // later data is more likely to show that the nodes cannot start from a copy
+	}
 	unfollow() // a node is asked one question at a time
 	if err == nil && r.cluster.Died() == nil {
 		err = r.compareMetadata(ctx, healed)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -28,8 +29,8 @@ type Watch struct {
 	Started func(io.Closer)
 	// Awaiting receives what a schedule has begun to wait for, such as "a new leader (at most 20s)", and "" when it goes on.
 	Awaiting func(what string)
-	// Reached receives the crash points that the nodes pass during a schedule. If it is set, they get simulated disks.
-	Reached func(nemesis.PointReached)
+	// Images asks for crash images during a schedule, which Result.Images then has. The nodes get simulated disks for that.
+	Images *crashimage.Request
 }
 
 func (w *Watch) printProgress(format string, a ...any) {

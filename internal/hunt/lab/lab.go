@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
@@ -94,6 +95,9 @@ type Experiment struct {
 // MovesSetting ends a schedule in virtual time after so many moves.
 const MovesSetting = "moves"
 
+// CrashImageSetting starts real servers from the file of a crash image.
+const CrashImageSetting = "crash-image"
+
 // FirstStartSetting crashes a node in virtual time before the load.
 const FirstStartSetting = "first-start"
 
@@ -128,7 +132,10 @@ type Job struct {
 	Fault   func(what string)
 	Overdue func() (again bool)
 	Enough  func() bool
-	Reached func(nemesis.PointReached)
+	Images  *crashimage.Request
+
+	// Recovery, if not nil, is the image from which the nodes start, in place of the load and the faults.
+	Recovery *crashimage.Recovery
 }
 
 // Ended is a run that is over. Run, Verdict and Failure are what experiment.Run returns.
@@ -150,6 +157,9 @@ type Ended struct {
 	FailedTest bool
 	// Chosen are the settings that the lab has chosen, and that the same run needs.
 	Chosen []Flag
+	// Images and MajorityServed are as in experiment.Result.
+	Images         *crashimage.Set
+	MajorityServed bool
 	Progress
 }
 

@@ -75,9 +75,12 @@ func (l *Lab) run(ctx context.Context, x experiment.Experiment, job lab.Job) (en
 		x.Load = x.System.Describe().Usual.Load
 		x.FitLoad()
 	}
+	if job.Recovery != nil {
+		x = x.Recovering(*job.Recovery)
+	}
 	release := func() {}
 	r, err := experiment.Run(ctx, x, experiment.Watch{
-		Fault: job.Fault, Overdue: job.Overdue, Enough: job.Enough, Reached: job.Reached, Load: ended.Loaded, Skipped: ended.Skipped,
+		Fault: job.Fault, Overdue: job.Overdue, Enough: job.Enough, Images: job.Images, Load: ended.Loaded, Skipped: ended.Skipped,
 		Started: func(c io.Closer) {
 			release = l.Hold(c)
 			ended.Started = true
@@ -87,6 +90,8 @@ func (l *Lab) run(ctx context.Context, x experiment.Experiment, job lab.Job) (en
 	ended.Run = r.Run
 	ended.Verdict = r.Verdict
 	ended.Failure = err
+	ended.Images = r.Images
+	ended.MajorityServed = r.MajorityServed
 	if m, ok := errors.AsType[*own.PreflightError](err); ok {
 		ended.Mistaken = !m.Unserved
 	}

@@ -7,8 +7,10 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -48,6 +50,8 @@ type Route struct {
 	Who func(net.Conn) (string, error)
 	// Target is the host:port at which To listens.
 	Target string
+	// Port is where the proxy listens, or 0 for any free port.
+	Port int
 	// Greeting, if set, reads the first bytes that the dialler sends and returns what To
 	// receives instead. With it, the addresses that a protocol has in its hello can be
 	// replaced by the proxies' addresses. What it returns with an error is passed on
@@ -93,7 +97,7 @@ func (m *Mesh) Open(r Route) (port int, err error) {
 	} else if !slices.Contains(m.nodes, r.To) {
 		return 0, fmt.Errorf("no node %q: expected one of %v", r.To, m.nodes)
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort(m.host, "0"))
+	l, err := listen(net.JoinHostPort(m.host, strconv.Itoa(r.Port)))
 	if err != nil {
 		return 0, fmt.Errorf("proxy for the link from %s to %s: %w", r.From, r.To, err)
 	}
@@ -106,6 +110,19 @@ func (m *Mesh) Open(r Route) (port int, err error) {
 	m.listeners = append(m.listeners, l)
 	m.wg.Go(func() { m.accept(r, l) })
 	return l.Addr().(*net.TCPAddr).Port, nil
+}
+
+// listen waits a little for a port that is in use. A listener that was just closed stays open in each child process
+// that is between its fork and its exec.
+func listen(address string) (net.Listener, error) {
+	const attempts, pause = 50, 20 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		l, err := net.Listen("tcp", address)
+		if attempt == attempts || !errors.Is(err, syscall.EADDRINUSE) {
+			return l, err
+		}
+		time.Sleep(pause)
+	}
 }
 
 // acceptPause keeps a proxy that cannot accept (because no descriptor is free, say)

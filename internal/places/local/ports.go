@@ -54,21 +54,43 @@ func ReservePorts(n int) (*Ports, error) {
 		}
 		port := firstPort + at
 		at = (at + 1) % span
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
+		if err := p.reserve(port); err != nil {
 			last = err
-			continue
 		}
-		if err := p.claim(port); err != nil {
-			last = err
-			l.Close()
-			continue
-		}
-		p.listeners = append(p.listeners, l)
-		p.Numbers = append(p.Numbers, port)
 	}
 	p.Release()
 	return nil, fmt.Errorf("no %d free TCP ports between %d and %d: %w", n, firstPort, lastPort, last)
+}
+
+// ReserveExactly is like ReservePorts for ports with given numbers.
+func ReserveExactly(numbers []int) (*Ports, error) {
+	p := &Ports{}
+	for _, port := range numbers {
+		if err := p.reserve(port); err != nil {
+			p.Release()
+			return nil, fmt.Errorf("port %d is in use: %w", port, err)
+		}
+	}
+	return p, nil
+}
+
+func (p *Ports) reserve(port int) error {
+	// The claim comes first. Even a short listen at a port that another run has claimed could keep its server from binding it.
+	claimed := len(p.claims)
+	if err := p.claim(port); err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	if err != nil {
+		for _, mark := range p.claims[claimed:] {
+			mark.Close()
+		}
+		p.claims = p.claims[:claimed]
+		return err
+	}
+	p.listeners = append(p.listeners, l)
+	p.Numbers = append(p.Numbers, port)
+	return nil
 }
 
 // Release frees the ports for all programs.

@@ -40,6 +40,7 @@ func (c *cluster) Abilities() systems.ClusterAbilities {
 // DataAbilities implements systems.Keys.
 func (r *registers) DataAbilities() systems.DataAbilities {
 	return systems.DataAbilities{
+		Resume:  r.Resume,
 		Growth:  r.Growth,
 		Remarks: r.Remarks,
 		Remove:  r.Remove,

@@ -27,10 +27,11 @@ type cluster struct {
 	log    *histories.Log
 	logErr error
 	// What is needed to change such a cluster.
-	servers *places.Servers
-	peers   map[string]string // the host:port at which the others reach each member
-	upgrade places.Command
-	compact bool // by the clients of the workload log
+	servers    *places.Servers
+	peers      map[string]string // the host:port at which the others reach each member
+	upgrade    places.Command
+	compact    bool // by the clients of the workload log
+	askVersion sync.Once
 }
 
 // Each member listens for clients and for the other members.
@@ -62,6 +63,9 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs 
 			if c.upgrade, err = servers.Command(ctx, s.upgradeProgram()); err != nil {
 				return err
 			}
+		}
+		if needs.Stopped {
+			return nil
 		}
 		return c.awaitAll(ctx)
 	})
@@ -110,12 +114,12 @@ func (c *cluster) answers(ctx context.Context, name string) error {
 	if _, err := m.revision(ctx); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if c.versions == nil {
-		c.versions = map[string]string{}
-	}
-	if _, known := c.versions["etcd"]; !known { // later, members may start at once
+	c.askVersion.Do(func() {
+		if c.versions == nil {
+			c.versions = map[string]string{}
+		}
 		c.versions["etcd"] = m.version(ctx)
-	}
+	})
 	return nil
 }
 

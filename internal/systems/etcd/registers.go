@@ -93,6 +93,9 @@ func (r *registers) begin(ctx context.Context, node string) error {
 	return err
 }
 
+// Resume implements systems.DataAbilities.Resume. The earlier run had a new cluster, so watches begin at its first revision.
+func (r *registers) Resume([]string) { r.first = 1 }
+
 // Create writes a register's first value.
 func (r *registers) Create(ctx context.Context, node, key string, value histories.Value) systems.Outcome {
 	if err := r.begin(ctx, node); err != nil {

@@ -85,7 +85,7 @@ By default, three members run as processes on this machine.
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
 			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths)},
-			{Name: "log", Model: "log", Paths: slices.Clone(events), Choices: []systems.Choice{systems.OneOf("compact", "", "true", "true")}},
+			{Name: "log", Model: "log", NeedsOwnClients: true, Paths: slices.Clone(events), Choices: []systems.Choice{systems.OneOf("compact", "", "true", "true")}},
 		},
 		Choices: []systems.Choice{
 			systems.OneOf("workload", "", "log"),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -108,8 +109,21 @@ func (c *Cluster) launch(ctx context.Context) error {
 	if err := c.StartInOrder(func(node string) error { return c.awaitFirstVoters(ctx, node) }); err != nil {
 		return err
 	}
-	return c.createTopic(ctx)
+	identity := c.options.Needs.Identity
+	if c.options.Needs.Stopped {
+		id, err := hex.DecodeString(identity.ID(topicIDName))
+		copy(c.topicID[:], id)
+		return err
+	}
+	if err := c.createTopic(ctx); err != nil {
+		return err
+	}
+	identity.SetID(topicIDName, hex.EncodeToString(c.topicID[:]))
+	return nil
 }
+
+// topicIDName is the name of the topic's id in a systems.Identity.
+const topicIDName = "topic"
 
 // Versions returns the versions of what the cluster runs from.
 func (c *Cluster) Versions() map[string]string {

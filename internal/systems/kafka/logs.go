@@ -73,6 +73,9 @@ func (o Options) messaging() systems.Workload {
 
 // Logs returns the partitions of the topic.
 func (c *Cluster) Logs(ctx context.Context, _ string, _ int) (systems.Logs, error) {
+	if c.options.Needs.Stopped { // the data that the nodes get has the coordinators
+		return c.watch(), nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
 	err := groupCoordinator.awaitExists(ctx, c, c.request)

@@ -35,6 +35,7 @@ func (c *cluster) Abilities() systems.ClusterAbilities {
 // DataAbilities implements systems.Keys.
 func (r *registers) DataAbilities() systems.DataAbilities {
 	return systems.DataAbilities{
+		Resume:   r.Resume,
 		Accepts:  r.Accepts,
 		Forget:   r.Forget,
 		Remarks:  r.Remarks,

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -28,17 +29,18 @@ import (
 // cluster is a running cluster of servers.
 type cluster struct {
 	systems.Hosts
-	foreign   bool
-	adopted   bool                 // they are containers of the user
-	storeless int                  // the number of those that run without JetStream
-	access    []nats.Option        // for servers that somebody else runs
-	login     *systems.Credentials // the same
-	creds     string               // the same: a file
-	direct    bool
-	versions  map[string]string
-	keys      *registers // of the latest run
-	cuts      cutLinks
-	claimants roles.Claimants
+	foreign    bool
+	adopted    bool                 // they are containers of the user
+	storeless  int                  // the number of those that run without JetStream
+	access     []nats.Option        // for servers that somebody else runs
+	login      *systems.Credentials // the same
+	creds      string               // the same: a file
+	direct     bool
+	versions   map[string]string
+	keys       *registers // of the latest run
+	cuts       cutLinks
+	claimants  roles.Claimants
+	askVersion sync.Once
 }
 
 // Each server listens for clients and for the other servers.
@@ -56,6 +58,9 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs 
 		return s.install(ctx, g, command)
 	}, func(servers *places.Servers) error {
 		c = &cluster{Hosts: servers, direct: s.direct == "on", versions: servers.Versions}
+		if needs.Stopped {
+			return nil
+		}
 		return c.awaitAll(ctx)
 	})
 	return c, err
@@ -209,9 +214,7 @@ func (c *cluster) serves(ctx context.Context, node string) error {
 		return err
 	}
 	defer conn.Close()
-	if _, known := c.versions["nats"]; !known { // later, servers may start at once
-		c.versions["nats"] = conn.ConnectedServerVersion()
-	}
+	c.askVersion.Do(func() { c.versions["nats"] = conn.ConnectedServerVersion() })
 	_, err = js.AccountInfo(ctx)
 	return c.explain(err)
 }

@@ -42,6 +42,9 @@ func (r *registers) subject(key string) string { return "$KV." + r.bucket + "." 
 // Forget makes the bucket keep only the latest value of each key.
 func (r *registers) Forget() { r.kept = 1 }
 
+// Resume implements systems.DataAbilities.Resume. A bucket that is missing then is lost, and must not be created again.
+func (r *registers) Resume([]string) { r.made = true }
+
 // make creates the bucket. It keeps every value, so that all can be read at the end.
 func (r *registers) make(ctx context.Context, node string) error {
 	r.mu.Lock()

@@ -50,6 +50,7 @@ func (c *cluster) Abilities() systems.ClusterAbilities {
 // DataAbilities implements systems.Keys.
 func (r *registers) DataAbilities() systems.DataAbilities {
 	return systems.DataAbilities{
+		Resume:          r.Resume,
 		OpenAt:          r.OpenAt,
 		Accepts:         r.Accepts,
 		KeyLeadership:   r.KeyLeadership,

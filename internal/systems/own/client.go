@@ -343,6 +343,13 @@ func (c *cluster) Registers(run, model string) systems.Registers {
 	return &registers{cluster: c, words: wordsOf(model), prefix: "s" + run + "-", scouts: map[string]surveyResult{}}
 }
 
+// Resume implements systems.DataAbilities.Resume.
+func (r *registers) Resume(keys []string) {
+	for _, key := range keys {
+		r.created(key)
+	}
+}
+
 // Create creates a register by writing to it.
 func (r *registers) Create(ctx context.Context, node, key string, value histories.Value) systems.Outcome {
 	if err := r.begin(ctx, node); err != nil {

@@ -88,6 +88,9 @@ func (c *cluster) begin(ctx context.Context, dir string, start func() error) (_ 
 	if err := start(); err != nil {
 		return nil, err
 	}
+	if c.needs.Stopped {
+		return c, nil
+	}
 	return c, c.setUp(ctx)
 }
 

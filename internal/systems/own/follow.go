@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -159,7 +160,15 @@ func (r *registers) proberFor(ctx context.Context, path string) (*leaderProber, 
 	if known {
 		return found.prober, found.err
 	}
+	// Nodes that get the data of an earlier run may not all be up. That run has found out whether a leader serves alone.
+	name := "only a leader serves " + cmp.Or(path, "writes")
+	if r.needs.Stopped && r.needs.Identity.ID(name) == "false" {
+		return nil, nil
+	}
 	found.prober, found.err = r.surveyNodes(ctx, nodes, path)
+	if found.err == nil && !r.needs.Stopped {
+		r.needs.Identity.SetID(name, strconv.FormatBool(found.prober != nil))
+	}
 	if found.err == nil || ctx.Err() == nil {
 		r.scouts[path] = found
 	}
@@ -184,7 +193,11 @@ func (r *registers) surveyNodes(ctx context.Context, nodes []string, path string
 	if required || slices.Contains(r.leaderOnly, path) { // the run cannot go on without an answer, and programs may be slow to start
 		patience = r.beginLimit()
 	}
-	leader, err := onlyServer(ctx, clients, patience)
+	soleTime := minSoleServingTime
+	if r.needs.Stopped {
+		soleTime = 0
+	}
+	leader, err := onlyServer(ctx, clients, soleTime, patience)
 	if leader == "" {
 		if err == nil && required {
 			err = r.noOnlyWriter(clients)
@@ -207,9 +220,9 @@ func (r *registers) surveyNodes(ctx context.Context, nodes []string, path string
 	return s, nil
 }
 
-// onlyServer returns the node that serves its client while others refuse theirs; "" if a second
+// onlyServer returns the node that serves its client for soleTime while others refuse theirs; "" if a second
 // one serves beside it, or the others do not answer within patience. It fails if no node serves.
-func onlyServer(ctx context.Context, clients []*client, patience time.Duration) (leader string, err error) {
+func onlyServer(ctx context.Context, clients []*client, soleTime, patience time.Duration) (leader string, err error) {
 	type result struct {
 		*client
 		err error
@@ -257,7 +270,7 @@ func onlyServer(ctx context.Context, clients []*client, patience time.Duration) 
 				leading, leader, since, silence = r.client, r.node, time.Now(), time.After(patience)
 			}
 		case <-refusals:
-			if leader != "" && time.Since(since) > minSoleServingTime {
+			if leader != "" && time.Since(since) > soleTime {
 				return leader, nil
 			}
 		case <-silence:

@@ -28,6 +28,9 @@ func (c *cluster) startProcesses(ctx context.Context) error {
 			return err
 		}
 	}
+	if c.needs.Stopped {
+		return c.StartAll()
+	}
 	helpers := c.helperNodes()
 	if c.isApplication() && len(helpers) == 0 {
 		if err := c.prepareHelpers(ctx); err != nil {

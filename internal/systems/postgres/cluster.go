@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -64,6 +65,7 @@ type Cluster struct {
 	options      Options
 	installation Installation
 	versions     map[string]string
+	askVersion   sync.Once
 	// data holds the servers' databases. It is not part of the run's folder: PostgreSQL's
 	// programs refuse to run as root, and other users may have no access to that folder.
 	data string
@@ -138,7 +140,11 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err
 	}
-	if err := c.install(ctx, names); err != nil {
+	install := c.install
+	if c.options.Needs.Stopped {
+		install = c.installWithoutData
+	}
+	if err := install(ctx, names); err != nil {
 		return err
 	}
 	if err := c.StartAll(); err != nil {
@@ -152,10 +158,18 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 		c.servers = append(c.servers, s)
 	}
 	c.lead(names[0])
+	if c.options.Needs.Stopped {
+		return nil
+	}
 	if err := c.awaitStandbys(ctx, names[0], c.options.standbys()); err != nil {
 		return err
 	}
-	c.versions["postgres"], err = c.version(ctx, names[0])
+	return c.learnVersion(ctx, names[0])
+}
+
+// learnVersion asks a server for its version, unless one was asked before.
+func (c *Cluster) learnVersion(ctx context.Context, node string) (err error) {
+	c.askVersion.Do(func() { c.versions["postgres"], err = c.version(ctx, node) })
 	return err
 }
 
@@ -216,6 +230,21 @@ func (c *Cluster) install(ctx context.Context, names []string) error {
 		}
 		if err := c.settle(name, follow); err != nil {
 			return err
+		}
+		if err := c.Members[name].Install(ctx, nil, c.command(name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// installWithoutData prepares the servers for the databases of an earlier cluster, in which the first server was the primary.
+func (c *Cluster) installWithoutData(ctx context.Context, names []string) error {
+	for _, name := range names {
+		if name != names[0] {
+			if _, err := c.upstream(name, names[0]); err != nil {
+				return err
+			}
 		}
 		if err := c.Members[name].Install(ctx, nil, c.command(name)); err != nil {
 			return err
@@ -331,8 +360,10 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 	ctx, cancel := launch.UnlessLimited(ctx, launchTimeout)
 	defer cancel()
 	return systems.Await(ctx, c, node+" to take clients", func() error {
-		_, err := c.ask(ctx, node, "select 1")
-		return err
+		if _, err := c.ask(ctx, node, "select 1"); err != nil {
+			return err
+		}
+		return c.learnVersion(ctx, node)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -26,7 +27,8 @@ const sentinels = 3
 type cluster struct {
 	*places.Servers
 	*directory
-	watchers []string // the Sentinels
+	watchers   []string // the Sentinels
+	askVersion sync.Once
 }
 
 func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs systems.Needs) (c *cluster, err error) {
@@ -40,6 +42,9 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string, needs 
 		return s.install(ctx, g, c, command)
 	}, func(running *places.Servers) error {
 		c.Servers = running
+		if needs.Stopped {
+			return nil
+		}
 		return c.awaitAll(ctx)
 	})
 	return c, err
@@ -122,7 +127,13 @@ func (c *cluster) awaitAll(ctx context.Context) error {
 	for _, s := range c.sentinels {
 		_, _ = c.ask(ctx, s, "SENTINEL", "DEBUG", "info-period", "500", "publish-period", "250", "ask-period", "250")
 	}
-	return c.noteVersion(ctx, c.ClientAddr(c.names[0]), c.Servers.Versions)
+	return c.learnVersion(ctx, c.names[0])
+}
+
+// learnVersion asks a node for its version, unless one was asked before.
+func (c *cluster) learnVersion(ctx context.Context, node string) (err error) {
+	c.askVersion.Do(func() { err = c.noteVersion(ctx, c.Group.ClientAddr(node), c.Servers.Versions) })
+	return err
 }
 
 // allFollow returns an error unless all servers but the master are connected to it.
@@ -152,8 +163,10 @@ func (d *directory) noteVersion(ctx context.Context, address string, versions ma
 // Start restarts a killed server on its data and returns once it serves.
 func (c *cluster) Start(ctx context.Context, node string) error {
 	return launch.Restart(ctx, c.Servers, node, func(ctx context.Context, node string) error {
-		_, err := c.ask(ctx, c.Group.ClientAddr(node), "PING")
-		return err
+		if _, err := c.ask(ctx, c.Group.ClientAddr(node), "PING"); err != nil {
+			return err
+		}
+		return c.learnVersion(ctx, node)
 	})
 }
 

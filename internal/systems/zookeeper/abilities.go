@@ -54,7 +54,7 @@ func (e *Ensemble) Abilities() systems.ClusterAbilities {
 
 // DataAbilities implements systems.Keys.
 func (r *Registers) DataAbilities() systems.DataAbilities {
-	return systems.DataAbilities{Remove: r.Remove}
+	return systems.DataAbilities{Resume: r.Resume, Remove: r.Remove}
 }
 
 // A run finds this interface by type assertion, so the compiler would not notice a missing method otherwise.

@@ -74,6 +74,9 @@ func (r *Registers) use(access login, path string) {
 	}
 }
 
+// Resume implements systems.DataAbilities.Resume.
+func (r *Registers) Resume(keys []string) { r.keys = keys }
+
 // Root returns the znode that contains everything of the run.
 func (r *Registers) Root() string { return r.root }
 

@@ -1,12 +1,14 @@
 package zookeeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
@@ -23,9 +25,9 @@ type Ensemble struct {
 	place        *places.Place
 	own          bool // the place is closed with the ensemble
 	options      Options
-	installation Installation // none if the image runs its own command
-	image        string       // for containers
-	version      string
+	installation Installation            // none if the image runs its own command
+	image        string                  // for containers
+	version      *atomic.Pointer[string] // nil until a server has served
 }
 
 var _ systems.Cluster = (*Ensemble)(nil)
@@ -86,7 +88,7 @@ func LaunchIn(ctx context.Context, place *places.Place, o Options, image string)
 	defer cancel()
 	var e *Ensemble
 	err = places.Retry(func() error {
-		e = &Ensemble{place: place, options: o, installation: in, image: image}
+		e = &Ensemble{place: place, options: o, installation: in, image: image, version: new(atomic.Pointer[string])}
 		err := e.launch(ctx)
 		if err != nil {
 			err = errors.Join(err, e.Close())
@@ -116,14 +118,14 @@ func (e *Ensemble) launch(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := e.StartAll(); err != nil {
+	if err := e.StartAll(); err != nil || e.options.Needs.Stopped {
 		return err
 	}
 	roles, err := awaitRoles(ctx, "all servers to serve and one to lead", e.Roles, Roles.AllServe, e.launchCheck())
 	if err != nil {
 		return err
 	}
-	e.version = roles[names[0]].Version
+	e.version.Store(new(roles[names[0]].Version))
 	return nil
 }
 
@@ -195,7 +197,7 @@ func portTaken(log string) bool {
 }
 
 // Version returns the version that the servers report.
-func (e *Ensemble) Version() string { return e.version }
+func (e *Ensemble) Version() string { return *cmp.Or(e.version.Load(), new("")) }
 
 // Image returns the image that servers in containers run from.
 func (e *Ensemble) Image() string { return e.image }
@@ -243,7 +245,10 @@ func (e *Ensemble) Start(ctx context.Context, node string) error {
 	ctx, cancel := launch.UnlessLimited(ctx, launchTimeout)
 	defer cancel()
 	serves := func(r Roles) bool { return r[node].Err == nil }
-	_, err := awaitRoles(ctx, node+" to serve", e.Roles, serves, e.Members[node].Died)
+	roles, err := awaitRoles(ctx, node+" to serve", e.Roles, serves, e.Members[node].Died)
+	if err == nil {
+		e.version.CompareAndSwap(nil, new(roles[node].Version))
+	}
 	return err
 }
 

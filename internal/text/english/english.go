@@ -12,6 +12,8 @@ func Count(n int, thing string) string {
 	case n == 1:
 	case strings.HasSuffix(thing, "tch"):
 		thing += "es"
+	case strings.HasSuffix(thing, "ry"):
+		thing = strings.TrimSuffix(thing, "y") + "ies"
 	default:
 		thing += "s"
 	}

@@ -129,7 +129,7 @@ func (c *Cluster) launch(ctx context.Context) error {
 	if c.store != nil {
 		c.DependOn(c.store.Group)
 	}
-	if err := c.StartAll(); err != nil {
+	if err := c.StartAll(); err != nil || c.options.Needs.Stopped {
 		return err
 	}
 	return c.awaitLeaders(ctx)

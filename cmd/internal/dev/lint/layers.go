@@ -34,7 +34,7 @@ var layers = slices.Concat(
 		"histories internal/judging/... internal/simfaults",
 		"internal/toys/...",
 		"internal/systems/... internal/reports/...",
-		"internal/troubles",
+		"internal/troubles internal/crashimage",
 		"workloads/... nemesis internal/judging/finding",
 		"internal/driving/...",
 		"internal/policy internal/places/... internal/reading/...",

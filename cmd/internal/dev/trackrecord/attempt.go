@@ -163,7 +163,7 @@ func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, e
 		return nil, result{}, err
 	}
 	got := result{Searched: state.Covered.Time, Points: len(state.Covered.CrashPoints)}
-	got.CrashedPoints = xslices.Count(state.Covered.CrashPoints, func(p hunt.PointCoverage) bool { return p.Kills+p.PowerLosses > 0 })
+	got.CrashedPoints = state.Covered.CoveredPoints()
 	got.Trials, got.Faults = state.Covered.Totals()
 	got.Findings = xslices.ConvertAll(state.Findings, func(f *hunt.Finding) string { return f.Symptom.String() })
 	return state, got, nil

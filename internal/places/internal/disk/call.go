@@ -41,7 +41,11 @@ type heldCall struct {
 	names          []string // that it changes, without symbolic links in their folders
 
 	delayed bool
+	allowed bool // it was told to continue
 }
+
+// isPureSync reports whether a call syncs, and changes no file.
+func (c *heldCall) isPureSync() bool { return c.durable && c.kind != writes }
 
 // procPath returns a path in the caller's folder of /proc.
 func (c *heldCall) procPath(path string) string {

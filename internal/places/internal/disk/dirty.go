@@ -29,6 +29,9 @@ type dirtyFile struct {
 // sectorSize is the least that a disk writes at once.
 const sectorSize = 512
 
+// isOld reports whether a kernel would have written the file back by now.
+func (d *dirtyFile) isOld(now time.Time) bool { return now.Sub(d.since) > maxAge }
+
 // refreshSize lowers the size to the present one, which it returns: shrinking a file is durable at once.
 func (d *dirtyFile) refreshSize() int64 {
 	now := d.stat().Size

@@ -27,6 +27,9 @@ type Disk struct {
 	mu        sync.Mutex
 	listeners map[*listener]bool
 	cache     pageCacheModel
+	contents  contentCache
+	running   runningCalls
+	observer  *observer
 	faults    map[*fault]bool
 	watches   map[*watch]bool
 	waiting   []*heldCall // until a fault or a watch ends
@@ -44,6 +47,8 @@ type fault struct {
 func New(c Config) *Disk {
 	d := &Disk{config: c, listeners: map[*listener]bool{}, faults: map[*fault]bool{}, watches: map[*watch]bool{}}
 	d.cache = newCache(&d.config)
+	d.contents.mapped = map[inode]bool{}
+	d.running = runningCalls{}
 	return d
 }
 
@@ -85,6 +90,7 @@ func (d *Disk) receive(c *heldCall) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.cache.through.endWrite(c.thread) // a new call shows that the thread's last write has returned
+	delete(d.running, c.thread)
 	switch {
 	case err != nil:
 		// A call on a closed descriptor does nothing. Any other may be a sync.
@@ -147,6 +153,11 @@ func (d *Disk) answerOrDefer(c *heldCall) {
 		c.from.answerCall(c.id, errno)
 	default:
 		d.cache.trackCall(c)
+		d.contents.trackCall(c)
+		if !c.isPureSync() {
+			d.running.add(c)
+		}
+		c.allowed = true
 		c.from.answerCall(c.id, 0)
 	}
 }
@@ -193,6 +204,7 @@ func (d *Disk) Flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.cache.flush()
+	clear(d.contents.files) // the caller may be about to replace them
 }
 
 // LosePower waits until all processes on the disk have ended, and undoes what they did not sync.
@@ -208,6 +220,7 @@ func (d *Disk) LosePower(ctx context.Context, how systems.PowerCut) (histories.D
 	if d.blind != nil {
 		return histories.DiskLoss{}, d.blind
 	}
+	clear(d.contents.files)
 	return d.cache.undoUnsynced(how)
 }
 

@@ -28,5 +28,7 @@
 // other programs are not seen, nor are mappings that only mprotect makes writable. A write counts as
 // synced by a sync that overlaps it. A signal handler without SA_RESTART can make a call return EINTR.
 //
+// Copy returns what a kill and a power loss would leave, without stopping the program (copy.go).
+//
 // A process can have only one listener, so the same filter also reports where the program connects.
 package disk

@@ -20,6 +20,11 @@ type rewrite struct {
 	seenOpen   time.Time
 }
 
+// isOld reports whether the file may have been closed before the journal's last commit. It is false for the zero value.
+func (r rewrite) isOld(now time.Time) bool {
+	return r.descriptor != "" && now.Sub(r.seenOpen) > maxNameAge
+}
+
 // noteEmptied is for a file that is about to be truncated to nothing.
 func (u *undoLog) noteEmptied(i inode) {
 	if len(u.emptied) < maxLedger {
@@ -55,7 +60,7 @@ func (u *undoLog) spareClosedRewrites(now time.Time) {
 // spareOldRewrites writes back the rewritten files that may have been closed before the journal's last commit.
 func (u *undoLog) spareOldRewrites(now time.Time) {
 	for i, r := range u.rewrites {
-		if now.Sub(r.seenOpen) > maxNameAge {
+		if r.isOld(now) {
 			u.spareFile(i, histories.SparedReplace)
 		}
 	}
@@ -68,12 +73,11 @@ func (u *undoLog) settleNames() {
 	}
 }
 
-// reportIfLeftEmpty is for a file that has just lost some bytes.
-func (u *undoLog) reportIfLeftEmpty(o *powerLossOutcome, i inode, dropped int64, now time.Time) {
+// reportLeftEmpty is for a file that loses all its bytes.
+func (u *undoLog) reportLeftEmpty(o *powerLossOutcome, i inode, dropped int64, now time.Time) {
 	d := u.files[i]
 	_, isRewritten := u.rewrites[i]
 	switch {
-	case d.stat().Size > 0:
 	case isRewritten:
 		o.ext4Keeps[d.name] += dropped
 	case d.fresh && now.Sub(d.since) <= maxNameAge:

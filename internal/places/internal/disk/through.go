@@ -55,12 +55,15 @@ func (all writesThrough) underWay(i inode) bool {
 }
 
 // hasEnded reports whether the thread is gone, or sleeps outside of such a call.
-func (w writeThrough) hasEnded(thread uint32) bool {
+func (w writeThrough) hasEnded(thread uint32) bool { return hasLeftCall(thread, w.number) }
+
+// hasLeftCall reports whether a thread is gone, or sleeps outside of the system call with some number.
+func hasLeftCall(thread, call uint32) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/syscall", thread))
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)
 	}
 	first, _, _ := strings.Cut(string(text), " ")
 	number, err := strconv.Atoi(first) // fails for a thread that runs
-	return err == nil && number != int(w.number)
+	return err == nil && number != int(call)
 }

@@ -45,7 +45,7 @@ func (u *undoLog) saveOldContent(c *heldCall, now time.Time) {
 func (u *undoLog) savePages(c *heldCall, now time.Time) error {
 	s, known := c.writtenRange()
 	d := u.files[c.inode]
-	if d == nil || now.Sub(d.since) > maxAge {
+	if d == nil || d.isOld(now) {
 		u.spareFile(c.inode, histories.SparedAge)
 		if len(u.files) == maxFiles {
 			u.makeRoom()
@@ -179,7 +179,7 @@ func (u *undoLog) undoWrites(o *powerLossOutcome, tearing *rand.Rand, now time.T
 	byName := func(a, b inode) int { return strings.Compare(u.files[a].name, u.files[b].name) }
 	for _, i := range slices.SortedFunc(maps.Keys(u.files), byName) {
 		d := u.files[i]
-		if now.Sub(d.since) > maxAge {
+		if d.isOld(now) {
 			u.spareFile(i, histories.SparedAge)
 			continue
 		}
@@ -201,7 +201,9 @@ func (u *undoLog) undoWrites(o *powerLossOutcome, tearing *rand.Rand, now time.T
 			if from > 0 {
 				o.torn[d.name] += all - dropped
 			}
-			u.reportIfLeftEmpty(o, i, dropped, now)
+			if d.stat().Size == 0 {
+				u.reportLeftEmpty(o, i, dropped, now)
+			}
 		}
 	}
 	for _, f := range u.spared {

@@ -37,3 +37,9 @@ func (*Disk) LosePower(context.Context, systems.PowerCut) (histories.DiskLoss, e
 func (*Disk) AwaitFileOp(context.Context, func(op, previous systems.FileOp) bool) (func(), error) {
 	return nil, errPlatform
 }
+
+func (*Disk) ObserveFileOps(systems.FileOpObserver) func() { return func() {} }
+
+func (*Disk) Copy(context.Context, string, func(string) bool) (systems.DiskCopy, error) {
+	return systems.DiskCopy{}, errPlatform
+}

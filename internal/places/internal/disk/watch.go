@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -66,17 +67,70 @@ func (c *heldCall) fileOp() (op systems.FileOp, ok bool) {
 	return op, isShortened && file.Mode&unix.S_IFMT == unix.S_IFREG
 }
 
-// maxEffectDelay is how long a call may take to change its file. One that fails never does.
+// maxEffectDelay is how long a call may take to change its file. A fault may keep it waiting.
 const maxEffectDelay = time.Second
 
-// awaitEffect returns when a rename, a removal or a truncation is done. A kill could otherwise overtake a call
-// that was already allowed to continue.
-func (c *heldCall) awaitEffect() {
-	for began := time.Now(); !c.durable && time.Since(began) < maxEffectDelay; time.Sleep(100 * time.Microsecond) {
+// awaitEffect waits until a rename, a removal or a truncation is done, and reports whether it has changed its file.
+// A kill could otherwise overtake a call that was already allowed to continue. For a sync, it returns true at once.
+func (d *Disk) awaitEffect(c *heldCall) bool {
+	if c.durable {
+		return true
+	}
+	isAllowed := func() bool {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		return c.allowed
+	}
+	deadline := time.Now().Add(maxEffectDelay)
+	for !isAllowed() && time.Now().Before(deadline) {
+		time.Sleep(callPollInterval)
+	}
+	for hasEnded := d.followCall(c); time.Now().Before(deadline); time.Sleep(callPollInterval) {
+		isOver := hasEnded()
 		if file := c.changedFile(); inodeOf(file) != c.inode || file.Size < c.size {
-			return
+			return true
+		}
+		if isOver {
+			break
 		}
 	}
+	return false
+}
+
+// An observer is told of each operation, and may stop the disk there for a moment.
+type observer struct {
+	systems.FileOpObserver
+	stops sync.WaitGroup
+}
+
+// ObserveFileOps implements systems.MachineAbilities.ObserveFileOps. A disk has one observer at a time.
+func (d *Disk) ObserveFileOps(observe systems.FileOpObserver) (end func()) {
+	o := &observer{FileOpObserver: observe}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.observer = o
+	return func() {
+		d.mu.Lock()
+		d.observer = nil
+		d.mu.Unlock()
+		o.stops.Wait()
+	}
+}
+
+// notifyObserver shows a new call to the observer, and stops the disk for as long as that wants.
+func (d *Disk) notifyObserver(c *heldCall, op systems.FileOp) {
+	whileStopped := d.observer.FileOpObserver(op, d.lastOp)
+	if whileStopped == nil {
+		return
+	}
+	w := &watch{matched: c}
+	d.watches[w] = true
+	d.observer.stops.Go(func() {
+		defer d.removalFunc(func() { delete(d.watches, w) })()
+		if d.awaitEffect(c) {
+			whileStopped()
+		}
+	})
 }
 
 // notifyWatches shows a new call to the watches.
@@ -91,9 +145,13 @@ func (d *Disk) notifyWatches(c *heldCall) {
 			close(w.reached)
 		}
 	}
-	if !c.deleted {
-		d.lastOp = op
+	if c.deleted {
+		return
 	}
+	if d.observer != nil {
+		d.notifyObserver(c, op)
+	}
+	d.lastOp = op
 }
 
 // AwaitFileOp implements systems.MachineAbilities.AwaitFileOp. It skips the calls on deleted files, which AwaitSync counts.
@@ -138,7 +196,7 @@ func (d *Disk) awaitCall(ctx context.Context, matches func(*heldCall, systems.Fi
 	release = d.removalFunc(func() { delete(d.watches, w) })
 	select {
 	case <-w.reached:
-		w.matched.awaitEffect()
+		d.awaitEffect(w.matched)
 		return release, nil
 	case <-ctx.Done():
 		release()
