@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -64,5 +65,34 @@ func TestAScheduleCrashesANodeExactlyAtItsPoint(t *testing.T) {
 		if len(v.Tested.Faults) != 1 || (len(v.Tested.NotRestarted) > 0) != isFatal || strings.HasPrefix(out, "FAIL") {
 			t.Errorf("%s: %s", point, out)
 		}
+	}
+}
+
+// With the bug, a crash between two steps of a compaction leaves a log that the node cannot read.
+func TestAHuntFindsABugInACrashImageWhichOneCommandRepeats(t *testing.T) {
+	needs.Declare(t, needs.Long, needs.Servers)
+	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
+		t.Skip(err)
+	}
+	dir := runtest.Store(t)
+	file, err := planted.Build(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("BUG", string(planted.StaleSegment))
+	hunt := filepath.Join(dir, "hunt")
+	out, code := stalemate(t, "", "hunt", file, "--time", "5m", "--faults", "kill-all,isolate-node", "--stop-on-violation", "--shrink-for", "0", "--repeat", "0", "--out", hunt)
+	images, _ := filepath.Glob(filepath.Join(hunt, "findings", "*", crashimage.FileName))
+	if code != exitUndecided || len(images) == 0 || !strings.Contains(out, "a node does not restart: panic") {
+		t.Fatalf("exit code %d: %s", code, out)
+	}
+
+	out, code = stalemate(t, "", "run", file, "--crash-image", images[0], "--store", dir)
+	if v := readVerdict(t, filepath.Join(dir, "latest")); code != exitUndecided || len(v.Tested.NotRestarted) != 1 {
+		t.Errorf("with the bug, exit code %d: %s", code, out)
+	}
+	out, code = stalemate(t, "", "run", "etcd", "--crash-image", images[0], "--store", dir)
+	if code != exitUsage || !strings.Contains(out, "the image is of zoo") {
+		t.Errorf("with another system, exit code %d: %s", code, out)
 	}
 }

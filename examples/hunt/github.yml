@@ -2,6 +2,9 @@
 #
 # Each shard uploads its folder, whatever it has found. The merge decides the result: it fails on a
 # finding, and if a shard is missing or did not finish.
+#
+# The merged folder is cached, and the next night goes on from it with the crash points that are left. It keeps
+# its findings, so change HUNT when you test another version or have fixed a bug.
 name: hunt
 on:
   schedule:
@@ -9,6 +12,8 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+env:
+  HUNT: etcd-3.7.4
 jobs:
   shard:
     runs-on: ubuntu-latest
@@ -26,12 +31,19 @@ jobs:
           go-version-file: tools/stalemate/go.mod
           cache-dependency-path: tools/stalemate/go.sum
       - run: go install -C tools/stalemate ./cmd/stalemate
+      - uses: actions/cache/restore@v5
+        with:
+          path: hunts/merged
+          key: hunt-${{ env.HUNT }}-run-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: hunt-${{ env.HUNT }}-run-
       - name: Hunt
         continue-on-error: true
         env:
           SHARD: ${{ matrix.shard }}
           SHARDS: ${{ strategy.job-total }}
-        run: stalemate hunt etcd --server-version 3.7.4 --time 1h --shard "$SHARD/$SHARDS" --out "hunts/shard-$SHARD"
+        run: |
+          if [ -d hunts/merged ]; then mv hunts/merged "hunts/shard-$SHARD"; fi
+          stalemate hunt etcd --server-version 3.7.4 --time 1h --shard "$SHARD/$SHARDS" --out "hunts/shard-$SHARD"
       - uses: actions/upload-artifact@v6
         if: always()
         with:
@@ -58,6 +70,11 @@ jobs:
           merge-multiple: true
       - name: Merge
         run: stalemate hunt merge hunts/shard-* --out hunts/merged --report markdown="$GITHUB_STEP_SUMMARY"
+      - uses: actions/cache/save@v5
+        if: ${{ !cancelled() && hashFiles('hunts/merged/hunt.json') != '' }}
+        with:
+          path: hunts/merged
+          key: hunt-${{ env.HUNT }}-run-${{ github.run_id }}-${{ github.run_attempt }}
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -7,6 +7,9 @@
 # Job fails: on a finding, and if a shard is missing or did not finish. Its log has the summary, and
 # the reports are in /results/JOB/merged.
 #
+# /results/latest links to the last merged folder, from which the next night goes on with the crash points that
+# are left. It keeps its findings, so remove the link when you test another version or have fixed a bug.
+#
 # The servers run as processes in each pod, so the image needs them and a shell:
 #
 #   FROM debian:12-slim
@@ -48,6 +51,8 @@ spec:
                   night=/results/$JOB shard=$JOB_COMPLETION_INDEX
                   mkdir -p "$night"
                   if [ "$shard" -lt "$SHARDS" ]; then
+                    rm -rf hunt
+                    if [ -e /results/latest/hunt.json ]; then cp -R /results/latest/. hunt; fi
                     stalemate hunt etcd --time 1h --shard "$shard/$SHARDS" --out hunt || echo "exit code $?"
                     rm -rf "$night/partial-$shard" "$night/shard-$shard"
                     if [ -e hunt/hunt.json ]; then
@@ -62,7 +67,10 @@ spec:
                     waited=$((waited + 10))
                   done
                   rm -rf "$night/merged"
-                  exec stalemate hunt merge "$night"/shard-* --out "$night/merged"
+                  code=0
+                  stalemate hunt merge "$night"/shard-* --out "$night/merged" || code=$?
+                  if [ -e "$night/merged/hunt.json" ]; then ln -sfn "$JOB/merged" /results/latest; fi
+                  exit "$code"
               env:
                 - {name: SHARDS, value: "4"}
                 - {name: PATIENCE, value: "10800"} # seconds that the merge waits for the other shards

@@ -87,11 +87,13 @@ func (d *scheduleGenerator) absenceMove(f nemesis.Fault) []Fault {
 	return []Fault{d.openingLine(), {0, min(back, maxAbsence), f.Name() + " " + d.shuffledFollowers()[0]}}
 }
 
-// absenceOverTermsMove also restarts the leader at the beginning of the absence, so the follower misses a new term.
+// absenceOverTermsMove also restarts the leader soon after the absence began. So the follower misses a new term, and
+// the leader restarts with writes that the follower lacks.
 func (d *scheduleGenerator) absenceOverTermsMove(f nemesis.Fault) []Fault {
 	move := d.absenceMove(f)
 	if killers := d.crashFaults(nemesis.AtLeader); len(killers) > 0 {
-		move = append(move, Fault{timeStep, timeStep, d.pickWeighted(killers).Name()}, d.awaitWrite(3*timeStep))
+		at := d.randomDuration(0.3, 0.5)
+		move = append(move, Fault{at, timeStep, d.pickWeighted(killers).Name()}, d.awaitWrite(at+2*timeStep))
 	}
 	return move
 }

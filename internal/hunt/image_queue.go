@@ -66,12 +66,12 @@ func (s stage) maxShare() float64 {
 // rank orders recoveries. Its fields are compared in their order, and less is better.
 type rank struct {
 	stage stage
-	// done counts the recoveries of the point, in this way for a repetition.
+	// done counts the recoveries of the point, in this way for a repetition. It is 0 before the stage newWay.
 	done int
-	// sources counts the trials that have an image of the point. A rare point must be tried by the few that have it.
-	sources int
-	// newPoints counts the points without a recovery that the image stands for. Here more is better.
-	newPoints int
+	// The next two are 0 except in the stage newPoint. sources counts the trials that have an image of the point,
+	// since a rare point must be tried by the few that have it. newPoints counts the points without a recovery that the
+	// image stands for, and here more is better.
+	sources, newPoints int
 	// weakness is 0 for the recovery that is most likely to show a bug in the time that its stage has.
 	weakness int
 }
@@ -159,7 +159,7 @@ func (r *ranker) rankOf(recovery crashimage.Recovery, canUseMajority bool) rank 
 	for i, crash := range recovery.Crashes {
 		w := way{crash.PowerLoss, recovery.MajorityFirst}
 		point := cmp.Or(r.points[crash.CrashPoint], &PointCoverage{})
-		next := rank{stage: newWay, done: point.Recoveries(), sources: r.sources[crash.CrashPoint]}
+		next := rank{stage: newWay, done: point.Recoveries()}
 		isOurs := shardOf(crash.CrashPoint, r.shards) == r.shard
 		isThorough := recovery.MajorityFirst == canUseMajority
 		switch {
@@ -169,8 +169,9 @@ func (r *ranker) rankOf(recovery crashimage.Recovery, canUseMajority bool) rank 
 			next.stage = newOperation
 		case point.Recoveries() == 0:
 			next.stage = newPoint
+			next.sources = r.sources[crash.CrashPoint]
 		case isOurs && isThorough && !r.situations[situationOf(recovery, crash)]:
-			next.stage = newSituation
+			next = rank{stage: newSituation}
 		case !isOurs || *point.count(w) > 0:
 			next.stage = repetition
 			next.done = *point.count(w)
@@ -182,7 +183,9 @@ func (r *ranker) rankOf(recovery crashimage.Recovery, canUseMajority bool) rank 
 		}
 	}
 	best := slices.MinFunc(ranks, rank.compare)
-	best.newPoints = len(newPoints)
+	if best.stage == newPoint {
+		best.newPoints = len(newPoints)
+	}
 	return best
 }
 

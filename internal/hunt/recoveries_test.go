@@ -270,7 +270,7 @@ func TestAServerThatFailsFromAnyCopyIsNotBlamed(t *testing.T) {
 	s := newFakeServer(t, t.TempDir(), 60)
 	s.losesWrites = func(crashimage.Recovery) bool { return true }
 	state := s.hunt(t)
-	if len(state.Findings) > 0 || len(s.recovered) > maxUnfitSources+maxUnservedMajorities {
+	if len(state.Findings) > 0 || len(s.recovered) > 3*maxUnfitSources {
 		t.Errorf("after %d recoveries: %s", len(s.recovered), summaryOf(state))
 	}
 	wantInSummary(t, state, "but not all was tested", "No crash point was tested, since a copy of the healthy cluster failed in the same steps: lost writes.")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
@@ -175,7 +176,7 @@ func withSymptom(all []Symptom, s Symptom, path string) []Symptom {
 		all = slices.Insert(all, i, s)
 	}
 	if path != "" {
-		all[i].Paths = append(all[i].Paths, path)
+		all[i].Paths = xslices.AppendNew(all[i].Paths, path)
 	}
 	return all
 }

@@ -35,6 +35,9 @@ import (
 func huntDescription(system string) string {
 	return `hunt searches ` + system + ` for bugs. It makes short runs, called trials. Each trial has a new cluster, random faults and random settings. A setting that you give is not varied.
 
+Trials also save what a crash would leave on the disks, and hunt starts new
+clusters from these crash images.
+
 When a trial fails, hunt removes the faults that the failure does not need. This
 is called shrinking. Then it repeats the failure, and writes a bug report.
 
@@ -93,7 +96,7 @@ func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
   stalemate hunt TARGET --time 1h
 
   # Search only with crashes and pauses.
-  stalemate hunt TARGET --faults kill,pause`, "TARGET", reports.ShellWord(target)),
+  stalemate hunt TARGET --faults kill,kill-all,pause`, "TARGET", reports.ShellWord(target)),
 	}
 	if commandline.IsExperiment(target) {
 		c.Use = "FILE.yaml"
@@ -264,6 +267,8 @@ func newHuntMerge() *cobra.Command {
 		Long: `merge joins the folders of a hunt that --shard has spread over several machines.
 It keeps one example of each failure. The result does not pass if a shard is
 missing or not finished.
+
+To go on from the result, copy it to the --out of each shard. Their number may change.
 
 ` + huntCodes,
 		Example: "  stalemate hunt merge hunts/etcd-0-of-2 hunts/etcd-1-of-2",

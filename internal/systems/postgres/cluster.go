@@ -354,7 +354,7 @@ func (c *Cluster) awaitStandbys(ctx context.Context, primary string, n int) erro
 
 // Start restarts a killed server on its data and returns once it accepts clients.
 func (c *Cluster) Start(ctx context.Context, node string) error {
-	if err := c.Group.Start(ctx, node); err != nil {
+	if err := errors.Join(c.removeEmptyLockFile(node), c.Group.Start(ctx, node)); err != nil {
 		return err
 	}
 	ctx, cancel := launch.UnlessLimited(ctx, launchTimeout)
@@ -365,6 +365,16 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 		}
 		return c.learnVersion(ctx, node)
 	})
+}
+
+// removeEmptyLockFile does what an operator has to do if a server has crashed while it wrote postmaster.pid. PostgreSQL
+// refuses to start then on purpose, since an empty file may also mean that another server is starting.
+func (c *Cluster) removeEmptyLockFile(node string) error {
+	file := filepath.Join(c.folder(node), "postmaster.pid")
+	if info, err := os.Stat(file); err == nil && info.Size() == 0 {
+		return os.Remove(file)
+	}
+	return nil
 }
 
 // Versions returns the versions of what the servers run from.

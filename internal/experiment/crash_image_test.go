@@ -1,0 +1,100 @@
+package experiment
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/crashimage"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
+	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/nemesis"
+)
+
+// experimentWith returns an experiment on processes, from words such as "etcd size=1".
+func experimentWith(t *testing.T, words string) Experiment {
+	t.Helper()
+	fields := strings.Fields(words)
+	x := New(Named(fields[0]))
+	x.Place = systems.Processes
+	x.Store = runtest.Store(t)
+	for _, field := range fields[1:] {
+		name, value, _ := strings.Cut(field, "=")
+		settings := x.Settings()
+		if err := settings[slices.IndexFunc(settings, func(s systems.Setting) bool { return s.Name == name })].Set(value); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := errors.Join(x.System.Find(t.Context(), x.Place, systems.NoHardware), places.FindDisks(t.Context(), x.Place)); err != nil {
+		t.Skip(err)
+	}
+	return x
+}
+
+// recoverFromLastImage lets a node restart under load, and then starts a new cluster from the file of the last image.
+func recoverFromLastImage(t *testing.T, words string, majorityFirst bool) Result {
+	t.Helper()
+	x := experimentWith(t, words)
+	x.Schedule = filepath.Join(t.TempDir(), "schedule.txt")
+	if err := os.WriteFile(x.Schedule, []byte("at 500ms for 10ms kill-node\nat 600ms for 20s await recovery\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	x.Healthy = 100 * time.Millisecond
+	x.FitLoad()
+	first, err := x.Record(t.Context(), Watch{Images: &crashimage.Request{PowerLosses: true, PassOf: func(nemesis.CrashPoint) int { return 1 }}})
+	first.Images.Release()
+	if err != nil || len(first.Images.Images) == 0 {
+		t.Fatalf("no images: %v, %+v", err, first.Images)
+	}
+	image := slices.MaxFunc(first.Images.Images, func(a, b *crashimage.Image) int { return len(a.History) - len(b.History) })
+
+	x = experimentWith(t, words)
+	x.CrashImage = filepath.Join(t.TempDir(), crashimage.FileName)
+	if err := outfile.Owned(x.CrashImage).WriteWith(crashimage.Recovery{Image: image, MajorityFirst: majorityFirst}.Write); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(t.Context(), x, Watch{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if writes := r.Verdict.Tested.Writes.OK; int64(writes) <= r.Counts.OK-int64(r.Verdict.Tested.Reads.OK) {
+		t.Errorf("the history has only the %d writes of the recovery itself", writes)
+	}
+	return r
+}
+
+// etcd keeps its addresses in its files, PostgreSQL runs as another user, and ZooKeeper's clients cache the keys.
+func TestCorrectServersRecoverFromAnImage(t *testing.T) {
+	for words, majorityFirst := range map[string]bool{
+		"etcd election-timeout=300ms":         true,
+		"zookeeper size=3 tick-time=250ms":    true,
+		"postgres":                            false,
+		"kraft workload=leadership":           true,
+		"redis wait=2 set=appendfsync=always": false,
+	} {
+		t.Run(words, func(t *testing.T) {
+			needs.Declare(t, needs.Servers, needs.Long)
+			if r := recoverFromLastImage(t, words, majorityFirst); r.Verdict.Kept != verdicts.Holds || r.MajorityServed != majorityFirst {
+				t.Errorf("%s: %s; the majority served: %v", r.Verdict.Kept, r.Verdict.Reason, r.MajorityServed)
+			}
+		})
+	}
+}
+
+func TestARecoveryFindsTheWritesThatWereNotSynced(t *testing.T) {
+	needs.Declare(t, needs.Servers)
+	for setting, want := range map[string]verdicts.Answer{"always": verdicts.Holds, "everysec": verdicts.Violated} {
+		r := recoverFromLastImage(t, "redis size=2 set=appendfsync="+setting, false)
+		if r.Verdict.Kept != want {
+			t.Errorf("with %s: %s: %s", setting, r.Verdict.Kept, r.Verdict.Reason)
+		}
+	}
+}
