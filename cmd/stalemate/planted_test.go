@@ -45,15 +45,7 @@ func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
 // With the bug, a node that dies between the two operations of the crash point replays a stale segment of its log.
 func TestAScheduleCrashesANodeExactlyAtItsPoint(t *testing.T) {
 	needs.Declare(t, needs.Servers)
-	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
-		t.Skip(err)
-	}
-	dir := runtest.Store(t)
-	file, err := planted.Build(t.Context(), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("BUG", string(planted.StaleSegment))
+	dir, file := plantStaleSegment(t)
 	for point, isFatal := range map[string]bool{"rename wal.tmp after fsync wal.tmp": true, "remove wal.* after fsync *.data": false} {
 		schedule := filepath.Join(dir, "schedule.txt")
 		text := "at 0s for 10ms kill-node on follower " + point + "\nat 0s for 2m await event\nat 10ms for 2m await recovery\n"
@@ -71,15 +63,7 @@ func TestAScheduleCrashesANodeExactlyAtItsPoint(t *testing.T) {
 // With the bug, a crash between two steps of a compaction leaves a log that the node cannot read.
 func TestAHuntFindsABugInACrashImageWhichOneCommandRepeats(t *testing.T) {
 	needs.Declare(t, needs.Long, needs.Servers)
-	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
-		t.Skip(err)
-	}
-	dir := runtest.Store(t)
-	file, err := planted.Build(t.Context(), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("BUG", string(planted.StaleSegment))
+	dir, file := plantStaleSegment(t)
 	hunt := filepath.Join(dir, "hunt")
 	out, code := stalemate(t, "", "hunt", file, "--time", "5m", "--faults", "kill-all,isolate-node", "--stop-on-violation", "--shrink-for", "0", "--repeat", "0", "--out", hunt)
 	images, _ := filepath.Glob(filepath.Join(hunt, "findings", "*", crashimage.FileName))
@@ -95,4 +79,19 @@ func TestAHuntFindsABugInACrashImageWhichOneCommandRepeats(t *testing.T) {
 	if code != exitUsage || !strings.Contains(out, "the image is of zoo") {
 		t.Errorf("with another system, exit code %d: %s", code, out)
 	}
+}
+
+// plantStaleSegment builds the planted store in a new folder, and switches that bug of recovery on.
+func plantStaleSegment(t *testing.T) (dir, experimentFile string) {
+	t.Helper()
+	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
+		t.Skip(err)
+	}
+	dir = runtest.Store(t)
+	experimentFile, err := planted.Build(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("BUG", string(planted.StaleSegment))
+	return dir, experimentFile
 }

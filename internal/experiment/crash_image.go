@@ -1,7 +1,6 @@
 package experiment
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/crashimage"
@@ -30,19 +29,13 @@ func (x Experiment) Recovering(r crashimage.Recovery) Experiment {
 	return x
 }
 
-func (x *Experiment) startsFromImage() bool { return x.recovery != nil || x.CrashImage != "" }
-
-// withoutFaultsIfRecovering returns the experiment without its default faults, if it starts from an image.
-func (x Experiment) withoutFaultsIfRecovering() (Experiment, error) {
-	if !x.startsFromImage() {
-		return x, nil
+// withoutFaultsIfRecovering returns the experiment without the faults of its system or its file, if it starts from an image.
+func (x Experiment) withoutFaultsIfRecovering() Experiment {
+	if x.recovery != nil || x.CrashImage != "" {
+		x.Faults = "none"
+		x.Schedule = ""
 	}
-	hasChosenFaults := x.given.faults && x.Faults != "none"
-	if x.CrashImage != "" && (hasChosenFaults || x.Schedule != "" || x.hasRealTrouble()) {
-		return x, errors.New("--crash-image takes the place of --faults, --schedule and --trouble")
-	}
-	x.Faults = "none"
-	return x, nil
+	return x
 }
 
 // openRecovery returns the image from which the run starts, or nil. release gives up the ports of one that it has read.

@@ -28,11 +28,7 @@ func (x Experiment) plan() (*plan.Plan, place.Deployment, error) {
 	if err := x.checkTrouble(); err != nil {
 		return nil, nil, &RefusedError{err}
 	}
-	x, err := x.withoutFaultsIfRecovering()
-	if err != nil {
-		return nil, nil, &RefusedError{err}
-	}
-	x = x.forTrouble()
+	x = x.forTrouble().withoutFaultsIfRecovering()
 	in, err := x.chosenPlace()
 	if err != nil {
 		return nil, nil, &RefusedError{err}

@@ -84,8 +84,12 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 			d.avoidBlamedSort(h.blamed)
 		}
 		if limit.explores && t.images != nil && len(d.explorations()) > 0 {
-			if (shape.Nodes > maxNodesToExplore || !load.CanResume(workloadOf(x))) && attempt < smallClusterAttempts {
+			canResume := load.CanResume(workloadOf(x))
+			if (shape.Nodes > maxNodesToExplore || !canResume) && attempt < smallClusterAttempts {
 				continue
+			}
+			if !canResume {
+				t.whyNoImages = "the workload " + x.Workload + " cannot go on in another run"
 			}
 			t.Faults = d.exploringSchedule(t.Flags)
 			t.explores = true

@@ -162,6 +162,11 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			c.MarkFlagsMutuallyExclusive("schedule", random)
 		}
 	}
+	for _, replaced := range append([]string{"faults", "time", "stop-on-violation"}, faultPlanFlags...) {
+		if f.Lookup("crash-image") != nil && f.Lookup(replaced) != nil {
+			c.MarkFlagsMutuallyExclusive("crash-image", replaced)
+		}
+	}
 	f.StringVar(&x.Store, "store", x.Store, "`folder` in which runs are kept")
 	f.StringVar(&x.Name, "name", x.Name, "name of the run and its folder in the store (default: made from the system and its settings)")
 	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit for the whole check of the history (default: 5m)")

@@ -2,16 +2,21 @@ package run
 
 import (
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// This file saves crash images during a run. recovery.go starts a run from one.
+// This file saves crash images during a run, and restores one at the beginning of a run. recovery.go then starts its nodes.
 
 // savesImages reports whether the job asks for images, and its workload could go on from one.
 func (j *Job) savesImages() bool {
@@ -74,4 +79,43 @@ func (r *activeRun) finishImages() {
 		set.Failure = errors.Join(set.Failure, err)
 	}
 	r.result.Images = set
+}
+
+// restoreImage gives the stopped nodes their files, and the history its beginning.
+func (r *activeRun) restoreImage(w load.Work) error {
+	image := r.job.Recovery
+	servers := crashimage.Servers(r.cluster.ClusterWithAbilities)
+	if saved := slices.Sorted(maps.Keys(image.Files)); !slices.Equal(saved, servers) {
+		return fmt.Errorf("the image has the nodes %s, but this cluster has %s; use the flags of the finding's command", english.List(saved), english.List(servers))
+	}
+	for _, node := range servers {
+		restore := systems.MachineAbilitiesOf(systems.MachineOf(r.cluster.ClusterWithAbilities, node)).RestoreDisk
+		if restore == nil {
+			return fmt.Errorf("the data of %s cannot be replaced", node)
+		}
+		if err := restore(image.Files[node], image.Source.Installations[node]); err != nil {
+			return fmt.Errorf("restoring the data of %s: %w", node, err)
+		}
+	}
+	r.startTook = image.Source.StartTook
+	r.rec.Repeat(image.History, errCrashed)
+	load.ResumerOf(w).Resume(image.History)
+	return nil
+}
+
+// checkRecovery refuses an image that does not fit the plan.
+func (j *Job) checkRecovery() error {
+	if j.Recovery == nil {
+		return nil
+	}
+	source := j.Recovery.Source
+	system := j.Plan.Site.System.Describe().Name
+	if source.System != system || source.Workload != j.Plan.Workload {
+		err := fmt.Errorf("the image is of %s with the workload %s, and not of %s with %s", source.System, source.Workload, system, j.Plan.Workload)
+		return &plan.RefusedError{Err: err}
+	}
+	if !j.Plan.Site.StartsNodes || !load.CanResume(j.Plan.Work.Offer) {
+		return &plan.RefusedError{Err: errors.New("an image needs nodes that stalemate starts, and a workload without sessions")}
+	}
+	return nil
 }

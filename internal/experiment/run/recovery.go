@@ -11,12 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
-	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -48,45 +46,6 @@ type recovery struct {
 	work load.Resumer
 	// down has the fault that keeps each stopped server down.
 	down map[string]histories.Fault
-}
-
-// restoreImage gives the stopped nodes their files, and the history its beginning.
-func (r *activeRun) restoreImage(w load.Work) error {
-	image := r.job.Recovery
-	servers := crashimage.Servers(r.cluster.ClusterWithAbilities)
-	if saved := slices.Sorted(maps.Keys(image.Files)); !slices.Equal(saved, servers) {
-		return fmt.Errorf("the image has the nodes %s, but this cluster has %s; use the flags of the finding's command", english.List(saved), english.List(servers))
-	}
-	for _, node := range servers {
-		restore := systems.MachineAbilitiesOf(systems.MachineOf(r.cluster.ClusterWithAbilities, node)).RestoreDisk
-		if restore == nil {
-			return fmt.Errorf("the data of %s cannot be replaced", node)
-		}
-		if err := restore(image.Files[node], image.Source.Installations[node]); err != nil {
-			return fmt.Errorf("restoring the data of %s: %w", node, err)
-		}
-	}
-	r.startTook = image.Source.StartTook
-	r.rec.Repeat(image.History, errCrashed)
-	load.ResumerOf(w).Resume(image.History)
-	return nil
-}
-
-// checkRecovery refuses an image that does not fit the plan.
-func (j *Job) checkRecovery() error {
-	if j.Recovery == nil {
-		return nil
-	}
-	source := j.Recovery.Source
-	system := j.Plan.Site.System.Describe().Name
-	if source.System != system || source.Workload != j.Plan.Workload {
-		err := fmt.Errorf("the image is of %s with the workload %s, and not of %s with %s", source.System, source.Workload, system, j.Plan.Workload)
-		return &plan.RefusedError{Err: err}
-	}
-	if !j.Plan.Site.StartsNodes || !load.CanResume(j.Plan.Work.Offer) {
-		return &plan.RefusedError{Err: errors.New("an image needs nodes that stalemate starts, and a workload without sessions")}
-	}
-	return nil
 }
 
 // recoverCluster starts the nodes, and returns once they all run and serve. If they do not, it sets
