@@ -46,7 +46,7 @@ func ReadFile(path string) (x Experiment, err error) {
 }
 
 // fileSettings are the settings that name files, which are relative to the experiment file.
-var fileSettings = []string{"schedule", "password-file", "tls-ca", "tls-cert", "tls-key", "command-config", "creds"}
+var fileSettings = []string{"schedule", "crash-image", "password-file", "tls-ca", "tls-cert", "tls-key", "command-config", "creds"}
 
 // withBuiltInClient returns the experiment of a file whose client is that of a built-in system. Its
 // workload is the first that has the file's read paths.

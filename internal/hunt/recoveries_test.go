@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -125,6 +126,7 @@ func wantInSummary(t *testing.T, s *State, texts ...string) {
 }
 
 func TestOperationsComeFirstThenTheirVariantsAndThenTheOtherWays(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	s := newFakeServer(t, t.TempDir(), 200)
 	state := s.hunt(t)
 	operations := map[systems.FileOp]bool{}
@@ -143,6 +145,7 @@ func TestOperationsComeFirstThenTheirVariantsAndThenTheOtherWays(t *testing.T) {
 }
 
 func TestTrialsKeepTheirShareOfAHunt(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for minutes, want := range map[time.Duration]float64{24: 1.0 / 3, 260: 0.65} {
 		s := newFakeServer(t, t.TempDir(), minutes)
 		s.hunt(t)
@@ -234,6 +237,7 @@ func TestAFindingKeepsItsImageAndGetsASchedule(t *testing.T) {
 }
 
 func TestFindingsAtDifferentStepsAreToldApartAndSurviveRounds(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	dir := t.TempDir()
 	for round := range 3 {
 		var dirs []string
@@ -277,6 +281,7 @@ func TestAServerThatFailsFromAnyCopyIsNotBlamed(t *testing.T) {
 }
 
 func TestImagesAndExploringTrialsHaveOnlyTheFaultsThatWereAskedFor(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for faults, want := range map[string]string{
 		"kill,kill-all": "kill", "power-loss-all,pause-leader": "power loss", "kill-all,power-loss-node": "kill, power loss", "kill-node,power-loss-leader": "", "isolate": "",
 	} {

@@ -30,6 +30,7 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 	}
 	x.Faults = "none"
 	x.Schedule = ""
+	x.CrashImage = ""
 	settings := x.Settings() // once, as the command line does
 	if err := lab.Apply(settings, flags); err != nil {
 		return lab.Experiment{}, err
