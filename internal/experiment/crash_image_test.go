@@ -39,22 +39,24 @@ func experimentWith(t *testing.T, words string) Experiment {
 	return x
 }
 
-// recoverFromLastImage lets a node restart under load, and then starts a new cluster from the file of the last image.
+// recoverFromLastImage lets a node restart under load, and then starts a new cluster from the file of the leader's last image.
 func recoverFromLastImage(t *testing.T, words string, majorityFirst bool) Result {
 	t.Helper()
 	x := experimentWith(t, words)
 	x.Schedule = filepath.Join(t.TempDir(), "schedule.txt")
-	if err := os.WriteFile(x.Schedule, []byte("at 500ms for 10ms kill-node\nat 600ms for 20s await recovery\n"), 0o644); err != nil {
+	// A server that syncs once a second needs two syncs for its first crash point.
+	if err := os.WriteFile(x.Schedule, []byte("at 3s for 10ms kill-node\nat 3100ms for 20s await recovery\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	x.Healthy = 100 * time.Millisecond
 	x.FitLoad()
 	first, err := x.Record(t.Context(), Watch{Images: &crashimage.Request{PowerLosses: true, PassOf: func(nemesis.CrashPoint) int { return 1 }}})
 	first.Images.Release()
-	if err != nil || len(first.Images.Images) == 0 {
-		t.Fatalf("no images: %v, %+v", err, first.Images)
+	ofLeader := slices.DeleteFunc(first.Images.Images, func(i *crashimage.Image) bool { return i.Crashes[0].Role != string(nemesis.AtLeader) })
+	if err != nil || len(ofLeader) == 0 {
+		t.Fatalf("no image of the leader: %v, %+v", err, first.Images)
 	}
-	image := slices.MaxFunc(first.Images.Images, func(a, b *crashimage.Image) int { return len(a.History) - len(b.History) })
+	image := slices.MaxFunc(ofLeader, func(a, b *crashimage.Image) int { return len(a.History) - len(b.History) })
 
 	x = experimentWith(t, words)
 	x.CrashImage = filepath.Join(t.TempDir(), crashimage.FileName)

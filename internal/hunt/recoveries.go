@@ -166,8 +166,9 @@ func (r *searcher) takeImages(j *trialJob) {
 	if len(set.Images) == 0 && set.Failure != nil {
 		j.covered.WhyNoRecovery = set.Failure.Error()
 	}
-	if j.result == failed || j.result == suspected || hasNewSymptom(j.symptoms) { // its images may all have that damage
+	if j.result == failed || j.result == suspected || hasNewSymptom(j.symptoms) {
 		source.untried = nil
+		j.covered.WhyNoRecovery = "the trials that saved images failed or had a finding, and their images may have the same damage"
 	}
 	r.sources = append(r.sources, source)
 }
