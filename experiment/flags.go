@@ -20,8 +20,8 @@ type flag struct{ name, value string }
 // flags lists the calls of Set in their order, which matters for a flag that may be repeated.
 type flags []flag
 
-// hostFlags name the user's containers or pods.
-var hostFlags = []string{"compose", "containers", "pods"}
+// hostFlags name the user's containers, pods or hosts.
+var hostFlags = systems.HostSettings()
 
 // randomFaultFlags describe random faults, which a schedule replaces.
 var randomFaultFlags = []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}

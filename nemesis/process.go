@@ -18,8 +18,16 @@ import (
 func processActions() []action {
 	return Processes.assignTo(
 		action{name: "pause", traits: histories.Pauses, available: nodesNeeded(1), deposes: true, stopsNodes: true, disrupt: pauseNodes},
-		action{name: "kill", traits: killTraits, available: nodesNeeded(1), deposes: true, stopsNodes: true, disrupt: killNodes},
+		action{name: "kill", traits: killTraits, available: restartsNeeded, deposes: true, stopsNodes: true, disrupt: killNodes},
 	)
+}
+
+// restartsNeeded returns an error unless a node that was ended can be started again.
+func restartsNeeded(s systems.Shape) error {
+	if s.WhyUnkillable != "" {
+		return errors.New(s.WhyUnkillable)
+	}
+	return nodesNeeded(1)(s)
 }
 
 // killNodes stops nodes without warning, and later restarts them with the data on their disks.

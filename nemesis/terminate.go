@@ -26,11 +26,11 @@ func terminateAction() action {
 
 // signalsNeeded returns an error unless the cluster's nodes can be sent SIGTERM.
 func signalsNeeded(s systems.Shape) error {
-	if err := nodesNeeded(1)(s); err != nil {
+	if err := restartsNeeded(s); err != nil {
 		return err
 	}
 	if !s.Terminable {
-		return errors.New("SIGTERM needs processes, containers or pods, or a Go test with the seeded runtime")
+		return errors.New("SIGTERM needs processes, containers, pods or hosts, or a Go test with the seeded runtime")
 	}
 	return nil
 }

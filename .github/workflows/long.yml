@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [race, all-cases, more-servers, more-browser, more-docker, compose, kafka, pods, versions, next-go, virtual-time, platforms, examples, fuzz]
+        part: [race, all-cases, more-servers, more-browser, more-docker, compose, kafka, pods, hosts, versions, next-go, virtual-time, platforms, examples, fuzz]
     env:
       # The part platforms downloads ZooKeeper without Maven, which needs the address of Maven Central or of a mirror.
       MVNW_REPOURL: ${{ vars.MVNW_REPOURL }}

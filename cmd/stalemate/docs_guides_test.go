@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/hosttest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
@@ -80,6 +81,10 @@ var (
 		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader --dry-run": {zooKeeperPods, "", `isolate-leader: partitions`},
 		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader":           {zooKeeperPods, "--yes", anyVerdict},
 	}
+	hostScenes = map[string]guideScene{
+		"stalemate doctor --ssh zk1,zk2,zk3":                                {zooKeeperHosts, "", `ok +h3`},
+		"stalemate run zookeeper --ssh zk1,zk2,zk3 --faults isolate-leader": {zooKeeperHosts, "--yes", `FAIL: the deposed leader h\d served stale reads`},
+	}
 	containerScenes = map[string]guideScene{
 		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader": {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml":                             {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
@@ -108,7 +113,7 @@ func TestEachCommandOfTheGuidesHasAScene(t *testing.T) {
 			}
 		}
 	}
-	for _, scenes := range []map[string]guideScene{fileScenes, serverScenes, podScenes, containerScenes} {
+	for _, scenes := range []map[string]guideScene{fileScenes, serverScenes, podScenes, hostScenes, containerScenes} {
 		staged = slices.AppendSeq(staged, maps.Keys(scenes))
 	}
 	for _, command := range shown {
@@ -137,6 +142,16 @@ func TestGuidesOnDocker(t *testing.T) {
 func TestGuidesOnKubernetes(t *testing.T) {
 	needs.Declare(t, needs.Kubernetes)
 	playScenes(t, podScenes)
+}
+
+func TestGuidesOnHosts(t *testing.T) {
+	needs.Declare(t, needs.Hosts)
+	playScenes(t, hostScenes)
+}
+
+func zooKeeperHosts(t *testing.T, _ string) []string {
+	hosttest.Install(t, "zookeeper")
+	return []string{"zk1,zk2,zk3", hosttest.List}
 }
 
 // zooKeeperPods starts the StatefulSet of the examples, which ends with its cluster.

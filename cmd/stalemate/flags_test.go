@@ -19,7 +19,7 @@ func TestCommandLinesThatWouldDoSomethingElseAreRefused(t *testing.T) {
 		"":                            `expected a command after "stalemate"`,
 		"chek x":                      "did you mean check?",
 		"run":                         `expected a system or an experiment file after "stalemate run"`,
-		"run kafka":                   "needs --addr host:port,…, --compose, --containers or --pods; kafka-kraft and kafka-zk start their own",
+		"run kafka":                   "needs --addr host:port,…, --compose, --containers, --pods or --ssh; kafka-kraft and kafka-zk start their own",
 		"run zookeper --time 1s":      "did you mean zookeeper?",
 		"run consul":                  `no system "consul"; see stalemate run --help`,
 		"help runn":                   "did you mean run?",

@@ -151,7 +151,7 @@ func TestHelpListsTheFaultsOfOneSystem(t *testing.T) {
 		{"postgres", "failover-kill    kills the primary", "broker-kill"},
 		{"kafka-kraft", "broker-kill      kills the broker", "failover-kill"},
 		{"etcd", "\n  kill ", "late-push"},
-		{"kafka", "need --compose, --containers or --pods", "power-loss"},
+		{"kafka", "need --compose, --containers, --pods or --ssh", "power-loss"},
 	} {
 		if out, code := stalemate(t, "", "help", "faults", x.system); code != exitHolds || !strings.Contains(out, x.has) || strings.Contains(out, x.lacks) {
 			t.Errorf("%s: exit code %d, want %q and not %q in\n%s", x.system, code, x.has, x.lacks, out)

@@ -42,7 +42,7 @@ func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
 		{"run kafka --containers a,b,c --trouble last-replica", "", "--yes allows it"},
 		{"hunt etcd --containers a,b,c", "", "--yes allows it"},
 		{"hunt etcd --containers a,b,c --faults isolate-leader", "", "--yes allows it"},
-		{"hunt kafka", "", "--compose, --containers or --pods"},
+		{"hunt kafka", "", "--compose, --containers, --pods or --ssh"},
 		{"run x.yaml", file + "reads: {get: linearizable}", "x.yaml:3: expected read paths of etcd: "},
 		{"run x.yaml", file + "leader: e1", "x.yaml:3: leader has no effect with the client etcd"},
 		{"run x.yaml", "processes: {e1: etcd}\nclient: etcd", "x.yaml:2: the client etcd needs compose, containers or pods"},

@@ -18,10 +18,11 @@ const (
 	composeSetting    = "compose"
 	containersSetting = "containers"
 	podsSetting       = "pods"
+	sshSetting        = "ssh"
 )
 
-// Adopts reports whether the nodes are containers that the user names with Compose, Containers or Pods.
-func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" || x.Pods != "" }
+// Adopts reports whether the nodes are containers that the user names with Compose, Containers or Pods, or hosts of SSH.
+func (x *Experiment) Adopts() bool { return cmp.Or(x.Compose, x.Containers, x.Pods, x.SSH) != "" }
 
 // canAdopt reports whether the system can be given such containers.
 func (x *Experiment) canAdopt() bool { return x.System.Abilities().Adoption != nil }

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
+	"github.com/stalemate-io/stalemate/internal/places/ssh"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -93,6 +94,10 @@ type Experiment struct {
 	// for each word of kubernetes.Choice, which also explains the other three.
 	Pods, Namespace, Context, HelperImage string
 
+	// SSH has hosts that ssh reaches, separated by commas, whose nodes are used and broken likewise. StartCommand starts
+	// a killed server there, unless that is a unit of systemd.
+	SSH, StartCommand string
+
 	// Confirmed allows faults on nodes that the run did not start, as --yes does: see [Experiment.Harm]. It is
 	// no setting, so neither an experiment file nor a stored run can give it.
 	Confirmed bool
@@ -109,6 +114,7 @@ type Experiment struct {
 	given      givenSettings
 	recovery   *crashimage.Recovery // takes the place of CrashImage
 	pods       *kubernetes.Pods     // once they were found
+	hosts      *ssh.Hosts           // nil unless several runs share the connections
 	clientPort int                  // at which those nodes listen, if a file says so
 	promises   *promises            // if a file gives other ones than the system
 	fitted     bool                 // Load is what the faults need, and grows if the cluster turns out to be slower
@@ -130,7 +136,7 @@ type givenSettings struct {
 	faults, trouble, schedule, crashImage, faultsAtOnce                         bool
 	faultEvery, faultFor, healthy, delay, deposeWithin, restartWithin           bool
 	compose, services, containers, projectName, profiles, envFiles              bool
-	pods, namespace, context, helperImage                                       bool
+	pods, namespace, context, helperImage, ssh, startCommand                    bool
 }
 
 // New returns the default experiment on a system.
@@ -190,7 +196,7 @@ func (x *Experiment) Settings() []systems.Setting {
 		ofWorkload[i].Group = systems.GroupLoad
 		ofWorkload[i].Usual = ofWorkload[i].To != &x.WriteOnce && ofWorkload[i].To != &x.Require
 	}
-	return slices.Concat(all, x.adoptionSettings(), x.podSettings(), x.faultSettings(d), ofWorkload, x.preflightSettings(), x.System.Settings())
+	return slices.Concat(all, x.adoptionSettings(), x.podSettings(), x.sshSettings(), x.faultSettings(d), ofWorkload, x.preflightSettings(), x.System.Settings())
 }
 
 // faultSettings returns the settings of what breaks: faults where nodes are ours, and
@@ -202,7 +208,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		ours = d.Places
 	}
 	adopts := x.canAdopt()
-	if x.fileInPods() != nil {
+	if x.fileInPods() != nil || x.fileOnHosts() != nil {
 		ours = d.Places
 	} else if slices.Equal(d.Places, []systems.Place{systems.Connected}) && own == nil && !adopts {
 		return nil // the nodes always belong to somebody else
@@ -237,7 +243,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	}
 	for i := range all {
 		if all[i].Group = systems.GroupFaults; adopts {
-			all[i].Unless = []string{composeSetting, containersSetting, podsSetting}
+			all[i].Unless = systems.HostSettings()
 		}
 	}
 	simulated := slices.Contains(d.Places, systems.Simulator)
@@ -278,7 +284,8 @@ func (x *Experiment) effective() map[string]string {
 		if s.To == &x.Read && x.Read == "all" && x.hasBrokers() { // as in their runs from before they had this setting
 			continue
 		}
-		if s.To == &x.CrashImage && x.CrashImage == "" {
+		isOnlyKeptIfSet := s.To == &x.CrashImage || s.To == &x.SSH || s.To == &x.StartCommand
+		if isOnlyKeptIfSet && s.String() == "" {
 			continue
 		}
 		if (s.To == &x.RestartWithin && x.RestartWithin == 0) || (s.To == &x.Require && x.Require == "") {

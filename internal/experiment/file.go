@@ -28,6 +28,7 @@ func ReadFile(path string) (x Experiment, err error) {
 		}
 	}
 	x.Pods = strings.Join(s.Pods(), "\n")
+	x.SSH = strings.Join(s.SSH(), ",")
 	settings := x.Settings()
 	names := xslices.ConvertAll(settings, func(setting systems.Setting) string { return setting.Name })
 	for _, g := range s.Given() {

@@ -28,7 +28,7 @@ func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 		}
 	}
 	x.isSeedOpen = !given("seed")
-	if slices.ContainsFunc([]string{"compose", "containers", "pods"}, given) {
+	if slices.ContainsFunc(systems.HostSettings(), given) {
 		x.UseContainerDefaults(given)
 	}
 	x.useTopicSettingsOfTrouble(given)

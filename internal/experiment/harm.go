@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/containers"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -41,6 +42,8 @@ func (x Experiment) Harm(ctx context.Context, further ...nemesis.Fault) (string,
 		return harmToContainers(ctx, contained, faults)
 	}
 	switch site := in.Describe(); {
+	case x.SSH != "":
+		return "injects faults into the servers on " + english.List(x.HostNames()), nil
 	case site.UsersHosts:
 		return "injects faults into pods that stalemate did not start", nil
 	case site.Remote || site.Shape.Foreign:

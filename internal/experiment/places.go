@@ -9,13 +9,18 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place/containers"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/guest"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/pods"
+	"github.com/stalemate-io/stalemate/internal/experiment/place/remote"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/simulator"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/started"
+	"github.com/stalemate-io/stalemate/internal/places/ssh"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
 // chosenPlace returns the place that the settings choose. No other file knows all places.
 func (x Experiment) chosenPlace() (place.Deployment, error) {
+	if x.SSH != "" {
+		return x.sshPlace()
+	}
 	if x.Pods != "" {
 		return x.podsPlace()
 	}
@@ -37,6 +42,8 @@ func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Dep
 	switch {
 	case isGuest && hosts.Pods != nil:
 		return pods.Recorded(ctx, g, hosts)
+	case isGuest && hosts.SSH != nil:
+		return remote.Deployment{Guest: g, Choice: ssh.Choice{Destinations: hosts.SSH}}, nil
 	case isGuest && hosts.Containers != nil:
 		return containers.Recorded(g, hosts), nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place/placetest"
 	"github.com/stalemate-io/stalemate/internal/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/testing/hosttest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
@@ -92,6 +93,14 @@ func TestPlaceOfTheUsersPods(t *testing.T) {
 	defer command(t, "kubectl", "delete", "namespace", "--wait=false", x.Namespace)
 	command(t, "kubectl", "apply", "--namespace", x.Namespace, "--filename", "../../examples/kubernetes/etcd.yaml")
 	command(t, "kubectl", "rollout", "status", "--namespace", x.Namespace, "--timeout", "2m", x.Pods)
+	passesTheSuite(t, x)
+}
+
+func TestPlaceOfTheUsersHosts(t *testing.T) {
+	needs.Declare(t, needs.Hosts)
+	hosttest.Install(t, "zookeeper")
+	x := New(Named("zookeeper"))
+	x.SSH = hosttest.List
 	passesTheSuite(t, x)
 }
 

@@ -27,6 +27,9 @@ type Adoption struct {
 	// Usable, if not nil, is for nodes that serve at several ports, of which clients may not be able to
 	// use all. It returns nil if they can use the one of a container that this program reaches at address.
 	Usable func(ctx context.Context, site Site, container, address string) error
+	// PeersUseOtherPorts is true if the nodes never reach each other at their port for clients. On the user's own
+	// hosts, faults then spare that port, which other programs there may need.
+	PeersUseOtherPorts bool
 	// OtherPorts are the usual ports of servers for which Serves returns ErrOtherRole.
 	OtherPorts []int
 	// Roster returns the system's own list of its members. It is called again and again while they
@@ -42,6 +45,9 @@ type Adoption struct {
 	// Instances is zero unless the nodes belong to an application.
 	Instances Instances
 }
+
+// HostSettings lists the settings that name the user's containers, pods or hosts, among which a cluster is looked for.
+func HostSettings() []string { return []string{"compose", "containers", "pods", "ssh"} }
 
 // ErrOtherRole is returned by Adoption.Serves for a server that belongs to the system, but is no node.
 var ErrOtherRole = errors.New("it has another role than to serve clients")

@@ -91,6 +91,8 @@ type Shape struct {
 	FixedLeader bool
 	// WhyUnbreakable says why links cannot be cut, and what to change, if the system knows.
 	WhyUnbreakable string
+	// WhyUnkillable, if not empty, says why a node that was ended could not be started again, and what to change.
+	WhyUnkillable string
 	// Equipment is set by ShapeIn.
 	Equipment Equipment
 	// Reconfigurable and Upgradable say that ClusterAbilities.RemoveMember and Upgrade can be used.

@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// containerFlags are the flags that name the user's containers or pods.
-var containerFlags = []string{"compose", "containers", "pods"}
+// containerFlags are the flags that name the user's containers, pods or hosts.
+var containerFlags = systems.HostSettings()
 
 // implyOnConnect sets --on to connect if one of the containerFlags is given. The user's containers
 // are an existing cluster, so the flags for logging in to one must apply to them too.
@@ -45,5 +45,5 @@ func AdoptableSystems() (names []string) {
 // containersHint returns the advice for a user who gave one of the containerFlags to a command that
 // does not have it.
 func containersHint(flag string) string {
-	return fmt.Sprintf("to test containers that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(AdoptableSystems()))
+	return fmt.Sprintf("to test a cluster that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(AdoptableSystems()))
 }

@@ -42,7 +42,7 @@ const MaxExplainedFlags = 20
 
 // CommonFlags are the flags that a shortened page explains, in the order in which it lists them.
 var CommonFlags = []string{
-	"on", "compose", "pods", "addr", "command-config", "size", "try",
+	"on", "compose", "pods", "ssh", "addr", "command-config", "size", "try",
 	"time", "workload", "read", "faults", "schedule", "trouble", "seed",
 	"model", "format", "merge", "explain-input", "require", "max-staleness",
 	"allow", "output", "out", "report",
@@ -169,7 +169,7 @@ func GroupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 		title := string(g)
 		if prerequisite := sharedPrerequisite(members[g]); prerequisite != "" {
 			if g == systems.GroupConnection && c.Flags().Lookup("compose") != nil {
-				prerequisite += "; logins also in containers and pods"
+				prerequisite += "; logins also in containers, pods and hosts"
 			}
 			title += " (with " + prerequisite + ")"
 		}

@@ -79,9 +79,9 @@ func systemFaultsPage(s systems.System) string {
 	if cli.CanAdopt(s) {
 		adopted := availableFaults(nemesis.Settings{}, shapes[len(shapes)-1])
 		if len(faults) == 0 { // stalemate cannot start this system itself
-			return ListFaults(adopted, nil) + "\n\nThese faults need --compose, --containers or --pods."
+			return ListFaults(adopted, nil) + "\n\nThese faults need --compose, --containers, --pods or --ssh."
 		}
-		notes = append(notes, "Not with --compose, --containers or --pods: "+strings.Join(faultsMissingFrom(faults, adopted), ", ")+".")
+		notes = append(notes, "Not with --compose, --containers, --pods or --ssh: "+strings.Join(faultsMissingFrom(faults, adopted), ", ")+".")
 		// Of these faults, add only the deletion of a pod, which no other place has.
 		faults = append(faults, slices.DeleteFunc(adopted, func(f nemesis.Fault) bool { return f.Action() != nemesis.DeletePod })...)
 	}

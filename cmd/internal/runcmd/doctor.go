@@ -44,7 +44,7 @@ type Diagnosis struct {
 
 func NewDoctor(all []systems.System) *cobra.Command {
 	var asJSON bool
-	var get []string
+	var get, hosts []string
 	var pods kubernetes.Choice
 	software := softwareOf(all)
 	c := &cobra.Command{
@@ -72,10 +72,14 @@ The exit code is 0 if ZooKeeper can run on this machine, and 3 if it cannot. Wit
 
 --pods checks pods of Kubernetes instead: your permissions, the security level of
 their namespace, and the image of the helpers that a run adds to them. The exit
-code is then 0 if all faults are possible.`,
+code is then 0 if all faults are possible.
+
+--ssh checks hosts likewise: the login, sudo, the kernel and the clock. It also
+lists their servers, and says which of them systemd can start again.`,
 		Example: `  stalemate doctor
   stalemate doctor --get java,zookeeper
   stalemate doctor --pods statefulset/zk --namespace staging
+  stalemate doctor --ssh zk1,zk2,zk3
   ZOOKEEPER_HOME=~/apache-zookeeper-3.9.3-bin stalemate doctor
   stalemate doctor --json | jq .local_zookeeper`,
 		Args: cli.ExpectArguments(0, 0),
@@ -85,6 +89,9 @@ code is then 0 if all faults are possible.`,
 			}
 			if pods.Pods != nil {
 				return diagnosePods(c, pods, asJSON)
+			}
+			if c.Flags().Changed("ssh") {
+				return diagnoseHosts(c, hosts, asJSON)
 			}
 			d := diagnose(c.Context(), all)
 			var err error
@@ -105,6 +112,8 @@ code is then 0 if all faults are possible.`,
 	c.Flags().BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	c.Flags().StringSliceVar(&get, "get", nil, "software to get if it is missing, separated by commas: "+strings.Join(namesOf(software), ", "))
 	addPodCheckFlags(c, &pods)
+	c.Flags().StringSliceVar(&hosts, "ssh", nil, "check `hosts` that your ssh reaches, separated by commas")
+	c.MarkFlagsMutuallyExclusive("ssh", "pods", "get")
 	c.MarkFlagsMutuallyExclusive("json", "get")
 	return c
 }
@@ -275,6 +284,26 @@ func findTool(ctx context.Context, absent finding, run func(*exec.Cmd) ([]byte, 
 		return absent, ""
 	}
 	return finding{Name: absent.Name, Found: true, Where: path}, string(out)
+}
+
+// placeDiagnosis is the output of doctor --json for pods or hosts.
+type placeDiagnosis struct {
+	Usable   bool      `json:"usable"`
+	Findings []finding `json:"findings"`
+}
+
+// printPlaceDiagnosis prints the findings about pods or hosts. The command fails if any check has.
+func printPlaceDiagnosis(c *cobra.Command, findings []finding, asJSON bool) (err error) {
+	d := placeDiagnosis{Findings: findings, Usable: !slices.ContainsFunc(findings, func(f finding) bool { return !f.Found })}
+	if asJSON {
+		err = cli.PrintJSON(c.OutOrStdout(), d)
+	} else {
+		err = printFindings(c.OutOrStdout(), d.Findings)
+	}
+	if err != nil || !d.Usable {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	return nil
 }
 
 func printFindings(w io.Writer, findings []finding) error {

@@ -3,7 +3,6 @@ package runcmd
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,12 +15,6 @@ import (
 // user's Kubernetes pods. Faults are injected by helpers: ephemeral containers that stalemate adds
 // to each pod. A finding is one line of doctor's output.
 
-// podDiagnosis is the output of doctor --pods --json.
-type podDiagnosis struct {
-	Usable   bool      `json:"usable"`
-	Findings []finding `json:"findings"`
-}
-
 // addPodCheckFlags adds the flags of doctor that select pods, and stores their values in to.
 func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	f := c.Flags()
@@ -32,25 +25,14 @@ func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	f.Bool("yes", false, "also start a helper, whose record stays in its pod")
 	// These flags are refused without --pods.
 	cli.OnlyWith(f, "--pods", "", "namespace", "context", "helper-image", "yes")
-	c.MarkFlagsMutuallyExclusive("pods", "get")
 }
 
 // diagnosePods prints the findings for the chosen pods. The command fails if any check does.
-func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err error) {
+func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) error {
 	if err := choice.Check(); err != nil {
 		return fmt.Errorf("--pods: %w", err)
 	}
-	d := podDiagnosis{Findings: podFindings(c.Context(), choice, hasYesFlag(c))}
-	d.Usable = !slices.ContainsFunc(d.Findings, func(f finding) bool { return !f.Found })
-	if asJSON {
-		err = cli.PrintJSON(c.OutOrStdout(), d)
-	} else {
-		err = printFindings(c.OutOrStdout(), d.Findings)
-	}
-	if err != nil || !d.Usable {
-		return cli.ExitWith(cli.ExitFailed, err)
-	}
-	return nil
+	return printPlaceDiagnosis(c, podFindings(c.Context(), choice, hasYesFlag(c)), asJSON)
 }
 
 // podFindings checks everything that a run with all kinds of faults needs. If startHelper is set,

@@ -160,6 +160,13 @@ func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 			defer end()
 		}
+		if x.SSH != "" {
+			end, err := prepareHuntOnHosts(c, &h, &trials, &x)
+			if end == nil {
+				return err
+			}
+			defer end()
+		}
 		if err := confirmHunt(c, &h, &trials, &x); err != nil {
 			return err
 		}
@@ -220,7 +227,7 @@ func addSearchFlags(c *cobra.Command, h *hunt.Hunt) (shard *string, asJSON *bool
 func validateHunt(h *hunt.Hunt, x *experiment.Experiment) error {
 	switch {
 	case !canHuntIn(x.Place) && !x.Adopts():
-		return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose, --containers or --pods, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
+		return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose, --containers, --pods or --ssh, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
 	case h.Parallel > 1 && x.Adopts():
 		return fmt.Errorf("--parallel %d: all trials use your one cluster, so they cannot run side by side", h.Parallel)
 	case h.For <= 0:

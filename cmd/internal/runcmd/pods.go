@@ -6,15 +6,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/servers"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
-	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -22,21 +19,6 @@ import (
 // Faults are injected by helpers: ephemeral containers that stalemate adds to each pod. Before
 // that, the pods are shown to the user, who has to confirm. --dry-run stops after printing the
 // plan.
-
-// addDryRunFlag adds --dry-run to a command that has --pods.
-func addDryRunFlag(set *pflag.FlagSet) {
-	if set.Lookup("pods") == nil {
-		return
-	}
-	set.Bool("dry-run", false, "with --pods, check the permissions and print the plan, but change nothing")
-	cli.SetFlagGroup(set, systems.GroupFaults, "dry-run")
-	cli.OnlyWith(set, "--pods", "", "dry-run") // refuse it without --pods
-}
-
-func isDryRun(c *cobra.Command) bool {
-	dry, _ := c.Flags().GetBool("dry-run")
-	return dry
-}
 
 // prepareRunInPods finds and shows the pods of a run. goOn reports whether the run should start.
 // It is true for a run without --pods, and false after an error or a dry run.
@@ -69,18 +51,7 @@ func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x *e
 		return nil, err
 	}
 	if isDryRun(c) {
-		var kinds []string
-		for _, f := range faults {
-			kind := f.Name()
-			// By default there are hundreds of combinations of action and target, so list only the
-			// actions.
-			if h.Faults == "" && f.Target() != "" {
-				kind = f.Action()
-			}
-			kinds = xslices.AppendNew(kinds, kind)
-		}
-		_, err := fmt.Fprintf(c.OutOrStdout(), "for %v, trials choose from these faults, as far as the cluster can have them: %s\n", h.For, strings.Join(kinds, ", "))
-		return nil, err
+		return nil, printHuntFaults(c.OutOrStdout(), h, faults)
 	}
 	fresh := trials.New
 	trials.New = func() (experiment.Experiment, error) {
@@ -108,12 +79,7 @@ func findAndShowPods(c *cobra.Command, x *experiment.Experiment, extraFaults ...
 	if err != nil {
 		return nil, needs, cli.ExitWith(cli.FailureCode(err), err)
 	}
-	if isDryRun(c) {
-		printPods(c.OutOrStdout(), pods, needs)
-		return pods, needs, nil
-	}
-	printPods(c.ErrOrStderr(), pods, needs)
-
+	printPods(planOutput(c), pods, needs)
 	return pods, needs, nil
 }
 

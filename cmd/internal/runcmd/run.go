@@ -37,6 +37,7 @@ SYSTEM --help" lists all:
   --faults none             no faults; the default is to partition the leader
   --size 5                  number of servers
   --compose compose.yml     test the cluster of your Docker Compose file
+  --ssh zk1,zk2,zk3         test the cluster on your hosts
   --on connect --addr HOST:PORT
                             test a cluster that already runs, without faults
   --allow lost-writes       accept a weakness; see "stalemate help exit-codes"
@@ -83,7 +84,7 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 	var try bool
 	f := c.Flags()
 	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path; of an election, show who leads")
-	if x.Pods == "" { // for which newRunOf has added it
+	if f.Lookup("dry-run") == nil { // for pods and hosts, newRunOf has added it
 		f.Bool("dry-run", false, "print the planned faults without injecting them")
 	}
 	if of.IsElection() {
@@ -103,7 +104,7 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 			return cli.ExitWith(cli.FailureCode(err), err)
 		}
 		switch {
-		case x.Pods != "" && (!try || isDryRun(c)):
+		case x.Adopts() && (!try || isDryRun(c)):
 			return run(c, args)
 		case try:
 			return cli.ExitOnError(cli.ExitFailed, of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()))
@@ -140,6 +141,13 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			x.Required = o.Required()
 			if goOn, err := prepareRunInPods(c, x); !goOn {
 				return err
+			}
+			if x.SSH != "" {
+				end, err := prepareRunOnHosts(c, x)
+				if end == nil {
+					return err
+				}
+				defer end()
 			}
 			if err := confirmHarm(c, x); err != nil {
 				return err

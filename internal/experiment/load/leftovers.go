@@ -50,6 +50,8 @@ type Hosts struct {
 	Containers []string `json:"containers,omitempty"`
 	// Pods is a kubernetes.Choice as JSON.
 	Pods json.RawMessage `json:"pods,omitempty"`
+	// SSH has the hosts as ssh takes them.
+	SSH []string `json:"ssh,omitempty"`
 	// AreTemporary is true if the hosts and all their data are removed at the end of the run.
 	AreTemporary bool `json:"-"`
 }

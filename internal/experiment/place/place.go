@@ -5,10 +5,11 @@
 //	connected   a cluster that somebody else runs
 //	containers  containers of the user
 //	pods        pods of the user
+//	remote      hosts of the user, through ssh
 //	simulator   the toys in virtual time
 //
 // Virtual time is a place too, in experiment/inprocess/internal/virtual. Each place implements [Deployment].
-// Package guest has what containers and pods share. CONTRIBUTING.md says how to add a place.
+// Package guest has what containers, pods and hosts share. CONTRIBUTING.md says how to add a place.
 package place
 
 import (

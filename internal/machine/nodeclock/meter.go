@@ -95,6 +95,13 @@ func (m *Meter) readQuickest(ctx context.Context) (best sample, err error) {
 	return best, nil
 }
 
+// WallOffset measures once how far a node's wall clock is ahead of ours.
+func WallOffset(ctx context.Context, source Source) (time.Duration, error) {
+	s, err := (&Meter{source: source}).readQuickest(ctx)
+	ours := time.Now().Add(s.Sent + s.roundTrip()/2 - clock.Now())
+	return s.Node.Wall.Sub(ours), err
+}
+
 // Err returns an error as long as there is no sample.
 func (m *Meter) Err() error {
 	m.mu.Lock()

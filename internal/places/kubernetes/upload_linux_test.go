@@ -3,9 +3,7 @@ package kubernetes
 import (
 	"bytes"
 	"math/rand/v2"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"testing"
 )
@@ -21,32 +19,18 @@ func TestEachEncodingIsUndoneByItsTool(t *testing.T) {
 		}
 	}
 	for _, e := range encodings {
-		t.Run(e.tool, func(t *testing.T) {
-			if _, err := exec.LookPath(e.tool); err != nil {
-				t.Skip("the test needs ", e.tool)
+		t.Run(e.Tool, func(t *testing.T) {
+			if _, err := exec.LookPath(e.Tool); err != nil {
+				t.Skip("the test needs ", e.Tool)
 			}
 			for _, want := range [][]byte{nil, {0}, make([]byte, partSize), content} {
 				c := exec.Command("sh", "-c", e.decode)
-				c.Stdin = bytes.NewReader(e.encode(want))
+				c.Stdin = bytes.NewReader(e.Encode(want))
 				if got, err := c.Output(); err != nil || !bytes.Equal(got, want) {
 					t.Errorf("%d bytes became %d others: %v", len(want), len(got), err)
 				}
 			}
 		})
-	}
-}
-
-func TestTheLoadedPartOfAProgramRuns(t *testing.T) {
-	whole, err := os.ReadFile("/proc/self/exe")
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "part")
-	if err := os.WriteFile(file, stripDebugSections(whole), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.Command(file, "-test.list", t.Name()).Output(); string(out) != t.Name()+"\n" {
-		t.Errorf("it printed %q: %v", out, err)
 	}
 }
 

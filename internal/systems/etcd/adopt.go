@@ -13,7 +13,10 @@ import (
 
 // Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 2379, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster, FixedRoster: true}
+	return systems.Adoption{
+		CheckFiles: s.access.CheckFiles, Port: 2379, PeersUseOtherPorts: true,
+		Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster, FixedRoster: true,
+	}
 }
 
 // needsMajority is the advice for a member that runs and does not serve.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
@@ -188,7 +189,7 @@ func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 		// A voter whose id belongs to no broker is a dedicated controller.
 		if name := q.site.Locate(voters[id]); name != "" && q.containers[id] == "" {
 			q.containers[id] = name
-			q.nodes = append(q.nodes, name)
+			q.nodes = xslices.AppendNew(q.nodes, name) // a host may have a broker too
 		}
 		if name := q.containers[id]; name != "" {
 			q.controllers[name] = responsePattern(voters[id])

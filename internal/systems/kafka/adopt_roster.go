@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/systems/internal/roster"
 )
 
 // This file queries a Kafka in the user's containers for its own list of members, which package
@@ -57,7 +58,11 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	}
 	if config["process.roles"] == "" { // the cluster uses ZooKeeper
 		for _, address := range systems.Spread(site, zooKeeperAddresses(config)...) {
-			members = append(members, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
+			server := systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}}
+			if site.Locate(address) == "" && roster.Local(address) { // such as localhost:2181
+				server.Container = node
+			}
+			members = append(members, server)
 		}
 		return members, nil
 	}

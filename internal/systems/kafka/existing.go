@@ -86,7 +86,7 @@ With --workload leadership, clients move the leaders of their topic and ask each
 broker who leads. With --workload data, they check whether a fetch returns the
 newest value. --workload mixed does both.
 
-Faults need containers, which --compose, --containers or --pods names. There
+Faults need containers, which --compose, --containers, --pods or --ssh names. There
 the default is --workload mixed with --faults isolate-leader. "stalemate run
 kafka-kraft" and "stalemate run kafka-zk" start their own cluster. To check who
 leads your existing topics, use "stalemate watch kafka".`,
@@ -150,7 +150,7 @@ var secret = regexp.MustCompile(`password|secret|jaas|\.key(\.pem)?$`)
 // Check returns what is wrong with the settings.
 func (k *Existing) Check(systems.Place) error {
 	if len(k.bootstrap) == 0 {
-		return errors.New("kafka is an existing cluster, which needs --addr host:port,…, --compose, --containers or --pods; kafka-kraft and kafka-zk start their own")
+		return errors.New("kafka is an existing cluster, which needs --addr host:port,…, --compose, --containers, --pods or --ssh; kafka-kraft and kafka-zk start their own")
 	}
 	if err := systems.Foreign(k.bootstrap).Check(); err != nil {
 		return err

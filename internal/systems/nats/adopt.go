@@ -14,7 +14,10 @@ import (
 
 // Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.checkFiles, Port: 4222, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster}
+	return systems.Adoption{
+		CheckFiles: s.checkFiles, Port: 4222, PeersUseOtherPorts: true,
+		Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster,
+	}
 }
 
 func (s *System) checkServes(ctx context.Context, address string) error {

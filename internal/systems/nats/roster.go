@@ -74,7 +74,7 @@ func (c *cluster) askViews(ctx context.Context) ([]clusterView, error) {
 		}
 		// Two clusters may have the same name.
 		if len(first.all) > 0 && !slices.ContainsFunc(first.all, func(server serverIdentity) bool { return server.ID == v.ID }) {
-			return nil, fmt.Errorf("%s has no route to %s; if they belong to different clusters, name the nodes of one with --services, --containers or --pods", first.node, v.node)
+			return nil, fmt.Errorf("%s has no route to %s; if they belong to different clusters, name the nodes of one with --services, --containers, --pods or --ssh", first.node, v.node)
 		}
 	}
 	return views, nil

@@ -69,7 +69,7 @@ func (f *file) readInstances(n *yaml.Node) error {
 
 // completeApplication adds the nodes that only instances and store name. It needs all keys of the file.
 func (f *file) completeApplication() error {
-	if f.command != "" && (f.usesContainersOrPods() || f.foreign) {
+	if f.command != "" && (f.usesUsersHosts() || f.foreign) {
 		return f.fail(f.line["command"], "command is for instances that stalemate starts as processes")
 	}
 	if f.command != "" && f.instances == nil {
@@ -93,7 +93,7 @@ func (f *file) addNodes(key string, names []string, command string) error {
 		case slices.Contains(f.names(), name) || slices.Contains(f.pods, name):
 		case f.pods != nil:
 			f.pods = append(f.pods, name)
-		case !f.usesContainersOrPods() && command == "":
+		case !f.usesUsersHosts() && command == "":
 			return f.fail(f.line[key], "%s: nothing says how to start %s; expected command, or an entry under processes", key, name)
 		default:
 			if err := f.nodeName(&yaml.Node{Kind: yaml.ScalarNode, Value: name, Line: f.line[key]}); err != nil {

@@ -60,7 +60,7 @@ type cluster struct {
 // Start starts the nodes, and returns once they are set up and ready. The first operation of each
 // client shows whether they serve.
 func (s *System) Start(ctx context.Context, _ systems.Place, dir string, needs systems.Needs) (systems.Running, error) {
-	if s.usesContainersOrPods() && !s.foreign {
+	if s.usesUsersHosts() && !s.foreign {
 		return s.findHostsAndConnect(ctx, dir, needs)
 	}
 	c := &cluster{file: &s.file, Group: new(places.Group), needs: needs, contenders: s.newContenders(dir)}

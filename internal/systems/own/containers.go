@@ -29,9 +29,9 @@ func (f *file) checkProject() error {
 	return nil
 }
 
-// usesContainersOrPods reports whether the nodes are containers or pods of the user.
-func (f *file) usesContainersOrPods() bool {
-	return f.compose.files != nil || f.containers || f.pods != nil
+// usesUsersHosts reports whether the nodes are containers, pods or hosts of the user.
+func (f *file) usesUsersHosts() bool {
+	return f.compose.files != nil || f.containers || f.pods != nil || f.ssh != nil
 }
 
 // Choice returns the containers that are the nodes, if they are containers.
@@ -47,7 +47,7 @@ func (s *System) Choice() (c docker.Choice, ok bool) {
 		c.Profiles = s.compose.profiles
 		c.EnvFiles = s.resolvePaths(s.compose.envFiles)
 	}
-	return c, s.usesContainersOrPods() && s.pods == nil
+	return c, s.containers || s.compose.files != nil
 }
 
 // findReplicas replaces each service among the instances that has several containers by these
@@ -103,8 +103,8 @@ func (s *System) Client() string { return s.client }
 // Delegate checks a file whose client belongs to a built-in system, which then takes the place of s.
 // It returns the first workload that has the file's read paths, and these with their promises.
 func (s *System) Delegate(to systems.Description) (workload string, reads []systems.Path, err error) {
-	if !s.usesContainersOrPods() {
-		return "", nil, s.fail(s.line["client"], "the client %s needs compose, containers or pods. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
+	if !s.usesUsersHosts() {
+		return "", nil, s.fail(s.line["client"], "the client %s needs compose, containers, pods or ssh. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
 	}
 	unusedKeys := []string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader", "role", "leader-only"}
 	if key := s.firstKey(append(unusedKeys, applicationKeys...)...); key != "" {

@@ -28,7 +28,7 @@ func (f *file) newContenders(dir string) contenders {
 	application := rolelines.NewApplication(f.patterns)
 	for _, name := range f.memberNodes() {
 		all[name] = &contender{Instance: application.Add(name, f.logDelays()), application: application}
-		if !f.usesContainersOrPods() {
+		if !f.usesUsersHosts() {
 			all[name].Output = &serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)}
 		}
 	}
@@ -39,7 +39,7 @@ func (f *file) logDelays() rolelines.Delays {
 	switch {
 	case f.pods != nil:
 		return podDelays
-	case f.usesContainersOrPods():
+	case f.usesUsersHosts():
 		return containerDelays
 	case f.hasTerminal && f.logFile == "":
 		return terminalDelays

@@ -37,6 +37,7 @@ type file struct {
 	compose      composeProject // whose services the nodes are, if it has files
 	containers   bool           // the nodes are containers that run already
 	pods         []string       // the words that choose pods as the nodes
+	ssh          []string       // the hosts that are the nodes, as ssh takes them
 	ports        []string       // names of the ports of each process
 	client       string         // the command of a client, or redisClient
 	http         *requests      // instead of a client
@@ -124,6 +125,7 @@ var keys = map[string]func(*file, *yaml.Node) error{
 		}
 		return nil
 	},
+	"ssh":    (*file).readSSH,
 	"faults": (*file).readFaults,
 	"ports": func(f *file, n *yaml.Node) error {
 		if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
@@ -246,7 +248,7 @@ func parse(path string, text []byte) (*file, error) {
 	})
 	if err == nil {
 		f.outline = outlineOf(document.Content[0])
-		err = cmp.Or(f.checkProject(), f.checkPods(), f.completeApplication())
+		err = cmp.Or(f.checkProject(), f.checkPods(), f.checkSSH(), f.completeApplication())
 	}
 	if slices.Equal(f.writes, []string{"leader"}) && !slices.Contains(f.names(), "leader") {
 		f.writes, f.leaderWrites = nil, true

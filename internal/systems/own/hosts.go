@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
+	"github.com/stalemate-io/stalemate/internal/places/ssh"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -50,6 +51,17 @@ func (s *System) findHostsAndConnect(ctx context.Context, dir string, needs syst
 			return nil, err
 		}
 		return adoption.Connect(ctx, pods)
+	}
+	if s.ssh != nil {
+		hosts, err := ssh.Connect(ctx, ssh.Choice{Destinations: s.ssh}, false)
+		if err != nil {
+			return nil, err
+		}
+		adopted, err := hosts.Adopt(ctx, ssh.Run{Dir: dir, Hide: needs.Hide, ClosesHosts: true}, adoption)
+		if err != nil {
+			return nil, err
+		}
+		return adoption.Connect(ctx, adopted)
 	}
 	choice, _ := s.Choice()
 	choice.Instances = adoption.Instances

@@ -26,9 +26,9 @@ func (f *file) checkLineSource() error {
 		return nil
 	case f.firstKey("leads", "works") == "":
 		return f.fail(line, "%s has no effect without the pattern leads or works", key)
-	case f.usesContainersOrPods() && f.logFile != "":
+	case f.usesUsersHosts() && f.logFile != "":
 		return f.fail(line, "log-file is for processes; in a container, log to standard output, or make the file a link to /dev/stdout")
-	case f.usesContainersOrPods():
+	case f.usesUsersHosts():
 		return f.fail(line, "terminal is for processes; a container gets one from tty: true in its Compose file or its pod")
 	case f.logFile != "" && !uses(f.logFile, "dir") && !uses(f.logFile, "node"):
 		return f.fail(line, "log-file: each instance needs a file of its own, so expected ${dir} or ${node} in the path")
@@ -65,7 +65,7 @@ func (f *file) followLogFile(in *contender, dir string) error {
 // flushRemedy says how to get each line of an instance at once.
 func (f *file) flushRemedy() string {
 	switch {
-	case f.usesContainersOrPods():
+	case f.usesUsersHosts():
 		return "Let the program flush each line, or give its container a terminal with tty: true"
 	case f.logFile != "" || f.hasTerminal:
 		return "Let the program flush each line"

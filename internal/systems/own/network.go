@@ -16,7 +16,7 @@ import (
 // command names such an address, or if ports gives the number of the port that all of them use.
 func (f *file) ownAddresses() bool {
 	switch {
-	case f.foreign || f.usesContainersOrPods() || len(f.nodes) == 0 || slices.Contains(f.ports, ipName):
+	case f.foreign || f.usesUsersHosts() || len(f.nodes) == 0 || slices.Contains(f.ports, ipName):
 		return false
 	case portNumber(f.ports[0]) != 0 && !f.nodesUse(f.ports[0]):
 		return true

@@ -59,7 +59,7 @@ func (f *file) addressValues(address func(node string) string) map[string]string
 	for _, n := range f.names() {
 		addHostAndPort(values, n+".", address(n))
 	}
-	if !f.usesContainersOrPods() {
+	if !f.usesUsersHosts() {
 		maps.Copy(values, f.store.placeholderValues(address))
 	}
 	return values
@@ -90,7 +90,7 @@ func (f *file) nodeValues(name, dir string, address func(node string) string, po
 // of that and of every other node, the path on which it reads and, for containers, their proxy.
 func (f *file) clientValues(node, path string, address func(node string) string, proxy string) map[string]string {
 	values := f.addressValues(address)
-	if f.usesContainersOrPods() {
+	if f.usesUsersHosts() {
 		values["proxy"] = proxy
 	}
 	addHostAndPort(values, "", address(node))
@@ -111,7 +111,7 @@ func (f *file) setupValues(address func(node string) string, peerPorts map[strin
 	for _, node := range f.names() {
 		values[node] = address(node)
 		for _, port := range f.ports {
-			if !f.usesContainersOrPods() {
+			if !f.usesUsersHosts() {
 				values[node+"."+port] = peerPorts[node+"."+port]
 			}
 		}

@@ -95,7 +95,7 @@ func (f *file) completeStore() error {
 		s.title = "the API server"
 	case word == apiServerName:
 		return f.fail(f.line[storeName], "the store kubernetes is for pods; for processes, give the host:port of the API server")
-	case f.usesContainersOrPods() || f.foreign:
+	case f.usesUsersHosts() || f.foreign:
 		return nil
 	case isBuiltIn:
 		s.setKind(kind)
@@ -177,7 +177,7 @@ func (f *file) checkStore() error {
 	}
 	taken := f.nodesWhere(func(node string) bool { return slices.Contains(s.otherServers(), node) })
 	switch {
-	case line == 0 || f.usesContainersOrPods() || f.foreign:
+	case line == 0 || f.usesUsersHosts() || f.foreign:
 	case len(taken) > 0:
 		return f.fail(line, "%s is the name of a server of the store, so no node can have it", taken[0])
 	case s.nodes == nil && f.ownAddresses():

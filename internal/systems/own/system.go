@@ -52,7 +52,8 @@ func (s *System) Connect(addresses []string) error {
 		return err
 	}
 	s.foreign, s.compose, s.containers = true, composeProject{}, false
-	for _, key := range []string{"processes", "compose", "services", "containers"} {
+	s.ssh = nil
+	for _, key := range []string{"processes", "compose", "services", "containers", "ssh"} {
 		delete(s.line, key)
 	}
 	for i := range s.nodes {
@@ -73,9 +74,9 @@ func (s *System) Given() []Given { return s.given }
 func (s *System) Describe() systems.Description {
 	place := systems.Processes
 	switch {
-	case s.foreign || s.pods != nil:
+	case s.foreign || s.pods != nil || s.ssh != nil:
 		place = systems.Connected
-	case s.usesContainersOrPods():
+	case s.usesUsersHosts():
 		place = systems.Containers
 	}
 	var workloads []systems.Workload
@@ -192,8 +193,8 @@ func (s *System) checkPlace() error {
 	if (last == "services") != (s.compose.files != nil) {
 		return s.fail(max(s.line["services"], s.line["compose"]), "expected compose, the Compose file, and services, those of it that are nodes; found one of the two")
 	}
-	if s.usesContainersOrPods() && s.needsPort() && portNumber(s.ports[0]) == 0 {
-		return s.fail(max(s.line["compose"], s.line["containers"], s.line["pods"]), "expected ports, the number of the port at which the services listen for clients")
+	if s.usesUsersHosts() && s.needsPort() && portNumber(s.ports[0]) == 0 {
+		return s.fail(max(s.line["compose"], s.line["containers"], s.line["pods"], s.line["ssh"]), "expected ports, the number of the port at which the services listen for clients")
 	}
 	return nil
 }
@@ -224,7 +225,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 	shape.Election = s.isElection()
 	s.addRoles(&shape)
 	switch {
-	case s.usesContainersOrPods():
+	case s.usesUsersHosts():
 		shape.Links = systems.CutAndSlowed
 	case s.ownAddresses() && len(s.nodes) > 1:
 		shape.Links = systems.CutAndSlowed
@@ -247,7 +248,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 // from a run may have fixed ones.
 func (s *System) SharesMachine() bool {
 	fixed := func(n node) bool { return !uses(n.command, "dir") }
-	return !s.foreign && !s.usesContainersOrPods() && (s.ownAddresses() || s.nodesUse(s.ports[0])) && !slices.ContainsFunc(s.nodes, fixed)
+	return !s.foreign && !s.usesUsersHosts() && (s.ownAddresses() || s.nodesUse(s.ports[0])) && !slices.ContainsFunc(s.nodes, fixed)
 }
 
 func (f *file) nodesNamePeers() bool {

@@ -53,7 +53,7 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 		}
 	}
 	run := "try"
-	if s.foreign || s.usesContainersOrPods() { // they may have the keys of an earlier try
+	if s.foreign || s.usesUsersHosts() { // they may have the keys of an earlier try
 		run += strconv.FormatInt(time.Now().UnixNano(), 36)
 	}
 	r := running.(*cluster).Registers(run, model).(*registers)

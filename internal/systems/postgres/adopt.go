@@ -74,7 +74,7 @@ func onlyPrimary(views []serverView) (serverView, error) {
 	case 1:
 		return primaries[0], nil
 	}
-	return serverView{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services, --containers or --pods", primaries[0].node, primaries[1].node)
+	return serverView{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services, --containers, --pods or --ssh", primaries[0].node, primaries[1].node)
 }
 
 // Elects implements systems.ClusterAbilities.Elects. The servers cannot tell whether something would promote a

@@ -15,7 +15,10 @@ import (
 
 // Adoption implements systems.SystemAbilities.Adoption.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 2181, Serves: s.checkServesClients, Connect: s.adopt, Roster: s.listMembers, FixedRoster: true}
+	return systems.Adoption{
+		CheckFiles: s.Access.CheckFiles, Port: 2181, PeersUseOtherPorts: true,
+		Serves: s.checkServesClients, Connect: s.adopt, Roster: s.listMembers, FixedRoster: true,
+	}
 }
 
 // checkServesClients implements systems.Adoption.Serves. It returns nil if the server at an address

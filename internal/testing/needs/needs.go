@@ -23,6 +23,7 @@ const (
 	Kafka        Need = "Kafka"        // real Kafka, with ZooKeeper and with KRaft
 	KafkaSources Need = "KafkaSources" // the source of each minor release of Kafka
 	Kubernetes   Need = "Kubernetes"   // a cluster with our images
+	Hosts        Need = "Hosts"        // the hosts of scripts/with-hosts, and the jars of ZooKeeper and Kafka
 	Delve        Need = "Delve"        // the debugger
 
 	// Corpus stands for histories of other projects, which are not in this repository because of their licences. A tier

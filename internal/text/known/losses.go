@@ -35,7 +35,7 @@ type lossyRun struct {
 
 // hasUsersServers reports whether the user has configured the servers, so that their settings are not known.
 func (r lossyRun) hasUsersServers() bool {
-	return slices.ContainsFunc([]string{"compose", "containers", "pods", "addr"}, func(flag string) bool { return r.settings[flag] != "" })
+	return slices.ContainsFunc([]string{"compose", "containers", "pods", "ssh", "addr"}, func(flag string) bool { return r.settings[flag] != "" })
 }
 
 // adviceOnSyncing is for a system that keeps its writes unless noSync, such as "forceSync=no", stops it from syncing them.

@@ -85,14 +85,14 @@ var keptFrom = map[string][]string{
 	".":                    clientPackages,
 	"experiment/inprocess": clientPackages,
 	"internal/experiment/run": {
-		"internal/places/docker", "internal/places/kubernetes", "internal/toys", "internal/systems/own",
+		"internal/places/docker", "internal/places/kubernetes", "internal/places/ssh", "internal/toys", "internal/systems/own",
 		"internal/experiment/place/started", "internal/experiment/place/connected", "internal/experiment/place/guest",
 	},
 }
 
 // clientPackages import the clients of Docker and of the built-in systems.
 var clientPackages = []string{
-	"internal/places/docker", "internal/places/kubernetes", "internal/toys", "internal/systems/own",
+	"internal/places/docker", "internal/places/kubernetes", "internal/places/ssh", "internal/toys", "internal/systems/own",
 	"internal/systems/etcd", "internal/systems/kafka", "internal/systems/nats", "internal/systems/postgres", "internal/systems/redis", "internal/systems/zookeeper",
 }
 

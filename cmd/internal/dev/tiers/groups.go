@@ -25,12 +25,13 @@ var (
 	kafkaTests       = longServerTests.with(needs.Kafka)
 	longDockerTests  = kafkaTests.with(needs.Docker)
 	kubernetesTests  = longServerTests.with(needs.Kubernetes)
+	hostTests        = kafkaTests.with(needs.Hosts)
 	debuggerTests    = longTests.with(needs.Delve)
 	wordingTests     = longTests.with(needs.KafkaSources)
 
 	groups = []*group{
 		quickTests, zooKeeperTests, slowTests, serverTests, browserTests, dockerTests, longTests, longServerTests,
-		longBrowserTests, kafkaTests, longDockerTests, kubernetesTests, debuggerTests, wordingTests,
+		longBrowserTests, kafkaTests, longDockerTests, kubernetesTests, hostTests, debuggerTests, wordingTests,
 	}
 )
 

@@ -56,6 +56,7 @@ var steps = []step{
 	{longTier, "kafka", "wordings", "scripts/kafka-sources bin/kafka-sources", &suite{groups: in(wordingTests), wrapper: `KAFKA_SOURCES="$PWD/bin/kafka-sources"`}},
 	{longTier, "pods", "tests", getServers, &suite{groups: in(kubernetesTests), wrapper: "scripts/with-images pods", flags: alone + patient}},
 	{longTier, "pods", "election", getServers + " && scripts/with-images pods scripts/test-election-in-pods", nil},
+	{longTier, "hosts", "", getKafka, &suite{groups: in(hostTests), wrapper: "scripts/with-hosts", flags: alone + patient}},
 	{longTier, "versions", "", "make test-versions", nil},
 	{longTier, "next-go", "", "", &suite{groups: in(quickTests, slowTests), dir: "experiment/inprocess", wrapper: `GOTOOLCHAIN="$NEXT_GO"`, flags: patient}},
 	{longTier, "virtual-time", "linux", "make test-linux", nil},

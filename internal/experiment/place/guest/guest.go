@@ -1,5 +1,5 @@
-// Package guest has what the places containers and pods share. A guest is a system whose nodes are looked
-// for among hosts of the user, which are such containers or pods.
+// Package guest has what the places containers, pods and remote share. A guest is a system whose nodes are looked
+// for among hosts of the user, which are containers, pods or machines.
 package guest
 
 import (
@@ -87,7 +87,7 @@ func (g Guest) Check() error {
 	}
 	addr := settings[i]
 	if addr.String() != "" {
-		return errors.New("--addr cannot be used with --compose, --containers or --pods, which find the addresses")
+		return errors.New("--addr cannot be used with --compose, --containers, --pods or --ssh, which find the addresses")
 	}
 	return errors.Join(addr.Set("container:1"), g.System.Check(g.Kind), addr.Set(""))
 }
@@ -117,7 +117,7 @@ func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, hosts Hos
 	running, err := adoption.Connect(ctx, hosts)
 	if err != nil {
 		if _, denied := errors.AsType[*systems.DeniedError](err); !denied && !g.Described {
-			err = fmt.Errorf("%w; --services, --containers or --pods names the nodes", err)
+			err = fmt.Errorf("%w; --services, --containers, --pods or --ssh names the nodes", err)
 		}
 		return nil, errors.Join(err, hosts.Close())
 	}

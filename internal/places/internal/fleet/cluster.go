@@ -17,6 +17,8 @@ type Cluster struct {
 	Nodes, Others []string
 	// Roles says what the members are, as far as the system tells.
 	Roles []Role
+	// Ports has the ports of the addresses that the system lists for each member.
+	Ports map[string][]int
 	// Fronts answer for the cluster without being members, as proxies do.
 	Fronts []string
 	// Strangers has a sentence for each member that is none of the hosts, and Limits for anything
@@ -72,8 +74,8 @@ func (s *search) buildCluster(ctx context.Context) (c Cluster, err error) {
 		}
 	}
 	if len(c.Nodes) == 0 {
-		return c, fmt.Errorf("%s passes requests on, but is no member of the cluster: its members are %s; name their containers with --services, --containers or --pods",
-			strings.Join(s.servingHosts(), ", "), describeAll(s.roster))
+		return c, fmt.Errorf("%s passes requests on, but is no member of the cluster: its members are %s; name their %ss with --services, --containers, --pods or --ssh",
+			strings.Join(s.servingHosts(), ", "), describeAll(s.roster), s.fleet.Noun)
 	}
 	for _, name := range s.servingHosts() {
 		if !slices.Contains(c.Nodes, name) {
@@ -109,10 +111,10 @@ func (s *search) errIfHostsMissing() error {
 	case denied >= 0 && (required != nil || len(s.servingHosts()) == 0):
 		return failures[denied]
 	case required != nil:
-		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services, --containers or --pods:\n%w", errors.Join(required...))
+		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services, --containers, --pods or --ssh:\n%w", errors.Join(required...))
 	case len(s.servingHosts()) == 0:
-		return fmt.Errorf("no container serves clients of this system, whose usual port is %d; check that you named the right system, and see in the containers' logs whether they have started:\n%w",
-			s.Port, errors.Join(failures...))
+		return fmt.Errorf("no %s serves clients of this system, whose usual port is %d; check that you named the right system, and see in the %[1]ss' logs whether they have started:\n%[3]w",
+			s.fleet.Noun, s.Port, errors.Join(failures...))
 	}
 	return nil
 }
@@ -134,7 +136,7 @@ func (s *search) whyNot(c *candidate) error {
 	case h.helper == nil:
 		return fmt.Errorf("%s publishes no port", c.name)
 	}
-	return fmt.Errorf("%s listens at no port", c.name)
+	return fmt.Errorf("%s listens at no port that may be of this system", c.name)
 }
 
 // checkFront returns an error if a host that serves and is not in the roster belongs to another cluster.
@@ -144,16 +146,22 @@ func (s *search) checkFront(ctx context.Context, name string) error {
 	if !slices.ContainsFunc(roster, func(m member) bool { return m.Container == name }) {
 		return nil
 	}
-	return fmt.Errorf("expected one cluster, but %s is not among %s; name the nodes of one with --services, --containers or --pods", name, describeAll(s.roster))
+	return fmt.Errorf("expected one cluster, but %s is not among %s; name the nodes of one with --services, --containers, --pods or --ssh", name, describeAll(s.roster))
 }
 
 // addRoster adds the members that are no nodes, and the roles of all.
 func (s *search) addRoster(c *Cluster) {
+	c.Ports = map[string][]int{}
 	for _, m := range s.roster {
 		name := m.Container
 		if name == "" {
-			c.Strangers = append(c.Strangers, describeMember(m)+" is in none of the given containers, and cannot be cut off; name its container too")
+			c.Strangers = append(c.Strangers, fmt.Sprintf("%s is in none of the given %ss, and cannot be cut off; name its %[2]s too", describeMember(m), s.fleet.Noun))
 			continue
+		}
+		for _, address := range m.Addresses {
+			if _, port := splitAddress(address); port != 0 {
+				c.Ports[name] = append(c.Ports[name], port)
+			}
 		}
 		if !slices.Contains(c.Members(), name) {
 			c.Others = append(c.Others, name)

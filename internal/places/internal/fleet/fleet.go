@@ -20,6 +20,8 @@ type Host struct {
 	// Aliases and Addresses are what other containers can dial to reach it.
 	Aliases   []string
 	Addresses []netip.Addr
+	// Ports, if not nil, limits its links to the connections at these ports of its own, and at those of its peers.
+	Ports []int
 	// Stems are aliases that any domain may follow, as cluster.local follows zk-1.zk.default.svc.
 	Stems []string
 	// Balanced are addresses that lead to it or to another host, such as the address of a Service.
@@ -62,6 +64,10 @@ const requestTimeout = 30 * time.Second
 
 // Fleet is a set of hosts. Its methods may be called at the same time.
 type Fleet struct {
+	// Noun is what messages call a host.
+	Noun string
+	// Resolve, if not nil, returns the addresses of a name that is no alias of a host.
+	Resolve func(name string) []netip.Addr
 	// Remote is true if published ports are on another machine.
 	Remote bool
 	// Unattended is true if a host may run while it has no helper, so that its cuts are not in force.
@@ -80,6 +86,7 @@ type Fleet struct {
 	forwarders map[endpoint]*forwarder // the entry for the zero endpoint is the proxy
 	published  map[endpoint]string     // see tryPublished
 	machine    map[string]bool         // see isMachine
+	resolved   map[string][]netip.Addr // see Resolve
 	links      *Links                  // nil until they are opened
 
 	slowestProbe time.Duration // see noteProbe
@@ -98,7 +105,11 @@ type host struct {
 
 // New returns a fleet without hosts.
 func New() *Fleet {
-	return &Fleet{hosts: map[string]*host{}, forwarders: map[endpoint]*forwarder{}, published: map[endpoint]string{}, machine: map[string]bool{}}
+	return &Fleet{
+		Noun:  "container",
+		hosts: map[string]*host{}, forwarders: map[endpoint]*forwarder{}, published: map[endpoint]string{},
+		machine: map[string]bool{}, resolved: map[string][]netip.Addr{},
+	}
 }
 
 // Set adds a host, or describes it again after a restart. It ends the host's earlier helper, and puts

@@ -140,7 +140,7 @@ func (l *Links) updateHelpers() error {
 		if h.helper == nil {
 			return nil
 		}
-		peers, changed := l.peersOf(h.Name, addresses)
+		peers, changed := l.peersOf(h.Name, hosts, addresses)
 		if !changed && !h.helper.Ended() {
 			return nil
 		}
@@ -182,14 +182,14 @@ func addressesOf(hosts map[string]host) map[string][]netip.Addr {
 }
 
 // peersOf returns what the helper of a host has to know, and whether it was told something else.
-func (l *Links) peersOf(from string, addresses map[string][]netip.Addr) (peers map[string]helper.Peer, changed bool) {
+func (l *Links) peersOf(from string, hosts map[string]host, addresses map[string][]netip.Addr) (peers map[string]helper.Peer, changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	peers = map[string]helper.Peer{}
 	for to := range addresses {
 		if to != from {
 			c := l.broken[systems.Link{From: from, To: to}]
-			peers[to] = helper.Peer{Addresses: addresses[to], Cut: c.cut, Delay: c.delay}
+			peers[to] = helper.Peer{Addresses: addresses[to], OwnPorts: hosts[from].Ports, Ports: hosts[to].Ports, Cut: c.cut, Delay: c.delay}
 		}
 	}
 	return peers, !reflect.DeepEqual(peers, l.told[from])

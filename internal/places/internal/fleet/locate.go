@@ -40,10 +40,11 @@ func (f *Fleet) Spread(address string) (all []string) {
 //	localhost:12379  by a port at which it listens in a network that it shares
 func (f *Fleet) locateAddress(address string) endpoint {
 	name, port := splitAddress(address)
+	resolved := f.resolve(name)
 	var named, published, listening []endpoint
 	for _, other := range f.hostNames() {
 		h := f.get(other)
-		if h.isCalled(name) {
+		if h.isCalled(name) || slices.ContainsFunc(resolved, func(ip netip.Addr) bool { return slices.Contains(h.Addresses, ip.Unmap()) }) {
 			named = append(named, endpoint{other, port})
 		}
 		for inside, at := range h.Published {
@@ -65,6 +66,24 @@ func (f *Fleet) locateAddress(address string) endpoint {
 		return byPort[0]
 	}
 	return endpoint{}
+}
+
+// resolve calls Resolve once for each name that no host has.
+func (f *Fleet) resolve(name string) []netip.Addr {
+	if f.Resolve == nil || slices.ContainsFunc(f.hostNames(), func(host string) bool { return f.get(host).isCalled(name) }) {
+		return nil
+	}
+	f.mu.Lock()
+	addresses, isKnown := f.resolved[name]
+	f.mu.Unlock()
+	if isKnown {
+		return addresses
+	}
+	addresses = f.Resolve(name)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.resolved[name] = addresses
+	return addresses
 }
 
 // splitAddress returns the parts of host:port. The port is 0 if there is none.

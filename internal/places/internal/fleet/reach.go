@@ -29,7 +29,7 @@ func (f *Fleet) Port(name string) int { return f.get(name).port }
 func (f *Fleet) Reach(address string) (string, error) {
 	to := f.locateAddress(address)
 	if to.port == 0 {
-		return "", fmt.Errorf("%s leads to none of the containers", address)
+		return "", fmt.Errorf("%s leads to none of the %ss", address, f.Noun)
 	}
 	return f.localAddressFor(to)
 }

@@ -121,7 +121,7 @@ func TestTheClusterIsFoundAmongTheHosts(t *testing.T) {
 		{"a denial has its remedy", []server{{"a", "db", map[int]string{usualPort: "locked"}}},
 			nil, "refused: a, port 100: wrong password; set it"},
 		{"another system is refused", []server{app, {"idle", "sleep", nil}},
-			nil, "usual port is 100; check that you named the right system, and see in the containers' logs whether they have started:\napp, port 80: it says \"web\"\nidle listens at no port"},
+			nil, "usual port is 100; check that you named the right system, and see in the containers' logs whether they have started:\napp, port 80: it says \"web\"\nidle listens at no port that may be of this system"},
 	} {
 		for _, fixed := range []bool{false, true} {
 			p := newProject(t)

@@ -21,6 +21,7 @@ import (
 type detour struct {
 	tun   *os.File
 	index int // of its interface
+	table int // of its routes; 0 for the main one
 
 	mu sync.RWMutex
 	// exits has a raw socket for each diverted address. They share none, since the packets to a peer
@@ -105,7 +106,7 @@ func (d *detour) divertAddresses(addresses []netip.Addr) (err error) {
 
 // routeFor returns the route into the detour. It is more specific than any other to the address.
 func (d *detour) routeFor(to netip.Addr) *netlink.Route {
-	return &netlink.Route{LinkIndex: d.index, Dst: &net.IPNet{IP: to.AsSlice(), Mask: net.CIDRMask(to.BitLen(), to.BitLen())}}
+	return &netlink.Route{LinkIndex: d.index, Table: d.table, Dst: prefixOf(to)}
 }
 
 func (d *detour) add(address netip.Addr) error {

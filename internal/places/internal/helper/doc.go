@@ -12,5 +12,7 @@
 //
 // Where no engine pauses and kills a container, the helper does so with ptrace: see tracer.
 //
-// Nothing here is specific to Docker or to Kubernetes.
+// A helper can also run directly on a host: see host.go.
+//
+// Nothing here is specific to Docker, to Kubernetes or to SSH.
 package helper

@@ -44,6 +44,8 @@ type lab struct {
 	onPeer chan func()
 	served chan error
 	peer   Peer
+
+	handler handler
 }
 
 // newLab returns nil after it has run the test in namespaces of its own.
@@ -77,7 +79,7 @@ func newLab(t *testing.T) *lab {
 		l.peer.Addresses = append(l.peer.Addresses, netip.MustParsePrefix(farAddresses[i]).Addr())
 	}
 	ours, theirs := net.Pipe()
-	go func() { l.served <- serveSession(theirs, sessionConfig()) }()
+	go func() { l.served <- l.handler.serveSession(theirs, sessionConfig()) }()
 	var err error
 	l.Client, err = NewClient(ours)
 	l.must(err)

@@ -23,6 +23,8 @@ type request struct {
 	OwnPorts bool            `json:",omitempty"`
 	Peers    map[string]Peer `json:",omitempty"`
 	Message  *Message        `json:",omitempty"`
+
+	Management Management `json:",omitzero"`
 }
 
 type action string
@@ -44,6 +46,16 @@ const (
 	doThaw    action = "thaw"
 	doKill    action = "kill"
 	doClock   action = "clock"
+
+	doSurvey      action = "survey"
+	doResolve     action = "resolve"
+	doManage      action = "manage"
+	doKillServer  action = "kill-server"
+	doStopServer  action = "stop-server"
+	doStartServer action = "start-server"
+	doCrashCause  action = "crash-cause"
+	doFollowLog   action = "follow-log"
+	doRestore     action = "restore"
 )
 
 type response struct {
@@ -53,6 +65,10 @@ type response struct {
 	Reset  int               `json:",omitempty"`
 	Counts map[string]Counts `json:",omitempty"`
 	Clock  clock.Moment      `json:",omitzero"`
+
+	Host          Host          `json:",omitzero"`
+	TimedOutAfter time.Duration `json:",omitempty"`
+	CrashCause    string        `json:",omitempty"`
 }
 
 // View is what a helper sees of its container.
@@ -76,8 +92,10 @@ type Connection struct{ Near, Far netip.AddrPort }
 // Peer is another container, and the state of the link to it.
 type Peer struct {
 	Addresses []netip.Addr
-	Cut       bool
-	Delay     time.Duration
+	// On a host, the link has only the packets from OwnPorts and those to the peer's Ports. Neither may change.
+	OwnPorts, Ports []int `json:",omitempty"`
+	Cut             bool
+	Delay           time.Duration
 }
 
 // Message is a message to hold back, and for how long. Without a delay it is caught until its release.

@@ -2,6 +2,7 @@ package helper
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -19,15 +21,15 @@ import (
 
 // The helper is here and not a command, so that it also works in tests and in users' programs.
 func init() {
-	if len(os.Args) != 2 || (os.Args[1] != Flag && os.Args[1] != RemoteFlag) {
+	configs := map[string]*yamux.Config{Flag: sessionConfig(), RemoteFlag: leasedConfig(Lease), HostFlag: leasedConfig(HostLease)}
+	if len(os.Args) != 2 || configs[os.Args[1]] == nil {
 		return
 	}
-	config := sessionConfig()
-	if os.Args[1] == RemoteFlag {
-		config = leasedConfig(Lease)
-	}
-	signal.Ignore(syscall.SIGPIPE) // which would end it before it has restored the network
-	if err := serveSession(standardStreams{os.Stdin, os.Stdout}, config); err != nil {
+	// SIGPIPE would end it before it has restored the network. If it were ignored, a server would inherit that.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	h := new(handler)
+	h.shaper.onHost = os.Args[1] == HostFlag
+	if err := h.serveSession(standardStreams{os.Stdin, os.Stdout}, configs[os.Args[1]]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -42,28 +44,46 @@ type standardStreams struct {
 // Close does nothing, since a read of the input could not be interrupted.
 func (standardStreams) Close() error { return nil }
 
-func serveSession(conn io.ReadWriteCloser, config *yamux.Config) error {
+// handler has the state of a helper.
+type handler struct {
+	shaper shaper
+	target targetProcesses
+	server atomic.Pointer[managedServer] // nil except on a host
+}
+
+func (h *handler) serveSession(conn io.ReadWriteCloser, config *yamux.Config) error {
 	session, err := yamux.Server(conn, config)
 	if err != nil {
 		return err
 	}
 	ReapOrphans()
-	var s shaper
-	var t targetContainer
-	defer t.thaw()
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT)
+	defer stop()
 	for {
-		stream, err := session.AcceptStream()
+		stream, err := session.AcceptStreamWithContext(ctx)
 		if err != nil {
-			return s.close()
+			break
 		}
-		go serveStream(stream, &s, &t)
+		go h.serveStream(stream)
 	}
+	err = h.restore()
+	return errors.Join(err, h.shaper.close()) // a request that was under way may have shaped a link again
+}
+
+// restore ends all faults, the quickest first.
+func (h *handler) restore() error {
+	err := h.shaper.close()
+	h.target.thaw()
+	if server := h.server.Load(); server != nil {
+		err = errors.Join(err, server.restore())
+	}
+	return err
 }
 
 // dialTimeout limits a dial inside the container.
 const dialTimeout = 10 * time.Second
 
-func serveStream(stream *yamux.Stream, s *shaper, t *targetContainer) {
+func (h *handler) serveStream(stream *yamux.Stream) {
 	defer stream.Close()
 	in := bufio.NewReader(stream)
 	r, err := readLine[request](in)
@@ -71,8 +91,9 @@ func serveStream(stream *yamux.Stream, s *shaper, t *targetContainer) {
 		return
 	}
 	var (
-		a      response
-		server net.Conn
+		a          response
+		server     net.Conn
+		logCommand []string
 	)
 	switch r.Do {
 	case doLook:
@@ -80,23 +101,27 @@ func serveStream(stream *yamux.Stream, s *shaper, t *targetContainer) {
 	case doDial:
 		server, err = net.DialTimeout("tcp", r.Name, dialTimeout)
 	case doRead:
-		a.File, err = t.readFile(r.Name)
+		a.File, err = h.target.readFile(r.Name)
 	case doClock:
 		a.Clock = clock.ThisMoment()
 	case doClaim:
 		err = claimNetwork()
 	case doAttach:
-		err = t.attach(r.Name)
+		err = h.target.attach(r.Name)
 	case doFreeze:
-		err = t.freeze()
+		err = h.target.freeze()
 	case doThaw:
-		t.thaw()
+		h.target.thaw()
 	case doKill:
-		err = t.kill()
+		err = h.target.kill()
 	case doPause, doResume:
 		err = SetPaused(r.Do == doPause)
+	case doShape, doCount, doReset, doHold, doRelease:
+		a, err = h.shaper.serve(r)
+	case doFollowLog:
+		logCommand, err = h.logCommand()
 	default:
-		a, err = s.serve(r)
+		a, err = h.serveHost(r)
 	}
 	if err != nil {
 		a.Error = err.Error()
@@ -104,6 +129,9 @@ func serveStream(stream *yamux.Stream, s *shaper, t *targetContainer) {
 	_ = json.NewEncoder(stream).Encode(a) // without a client, the relay ends at once
 	if server != nil {
 		Relay(streamConn{in, stream}, server.(*net.TCPConn))
+	}
+	if logCommand != nil {
+		copyOutput(logCommand, streamConn{in, stream})
 	}
 }
 

@@ -21,6 +21,9 @@ const self = "(self)"
 // shaper has the links from a container to its peers. The packets to a peer pass the mesh from the
 // first fault on that link.
 type shaper struct {
+	// onHost limits the links to the ports of their Peer.
+	onHost bool
+
 	mu     sync.Mutex
 	mesh   *links.Mesh // nil until the peers are known
 	detour *detour
@@ -28,8 +31,8 @@ type shaper struct {
 }
 
 type peer struct {
-	addresses []netip.Addr
-	diverted  bool
+	Peer
+	diverted bool
 	// caught and release belong to the latest hold, and are nil before the first.
 	caught  func() int
 	release func()
@@ -66,7 +69,7 @@ func (s *shaper) serve(r request) (a response, err error) {
 }
 
 // createMesh makes the mesh, and plugs the container in.
-func (s *shaper) createMesh(names []string) error {
+func (s *shaper) createMesh(peers map[string]Peer) error {
 	own, err := ownAddresses()
 	if err != nil {
 		return err
@@ -74,6 +77,13 @@ func (s *shaper) createMesh(names []string) error {
 	if s.detour, err = openDetour(); err != nil {
 		return err
 	}
+	if s.onHost {
+		s.detour.table = detourTable
+		if err := addPortRules(peers); err != nil {
+			return errors.Join(err, s.detour.tun.Close(), removePortRules())
+		}
+	}
+	names := slices.Collect(maps.Keys(peers))
 	s.mesh = links.New("", append(names, self)...)
 	s.mesh.PlugAll(self, own, containerWire{s.detour})
 	s.peers = map[string]*peer{}
@@ -95,7 +105,7 @@ func ownAddresses() (all []netip.Addr, err error) {
 
 func (s *shaper) applyLinkFaults(wanted map[string]Peer) error {
 	if s.mesh == nil {
-		if err := s.createMesh(slices.Collect(maps.Keys(wanted))); err != nil {
+		if err := s.createMesh(wanted); err != nil {
 			return err
 		}
 	}
@@ -105,10 +115,10 @@ func (s *shaper) applyLinkFaults(wanted map[string]Peer) error {
 	for name, p := range s.peers {
 		want := wanted[name]
 		p.diverted = p.diverted || want.Cut || want.Delay > 0
-		if !slices.Equal(p.addresses, want.Addresses) {
-			p.addresses = want.Addresses
-			s.mesh.PlugAll(name, p.addresses, newOutward(s.detour))
+		if !slices.Equal(p.Addresses, want.Addresses) {
+			s.mesh.PlugAll(name, want.Addresses, newOutward(s.detour))
 		}
+		p.Peer = want
 	}
 	return s.mesh.Together(func() error {
 		errs := []error{s.updateRoutes()}
@@ -128,7 +138,7 @@ func (s *shaper) updateRoutes() error {
 	var addresses []netip.Addr
 	for _, p := range s.peers {
 		if p.diverted {
-			addresses = append(addresses, p.addresses...)
+			addresses = append(addresses, p.Addresses...)
 		}
 	}
 	return s.detour.divertAddresses(addresses)
@@ -143,7 +153,7 @@ func (s *shaper) trackPeer(name string) error {
 	}
 	sockets, err := listSockets()
 	for _, socket := range sockets {
-		if socket.state == netlink.TCP_ESTABLISHED && slices.Contains(p.addresses, socket.far.Addr()) {
+		if socket.state == netlink.TCP_ESTABLISHED && p.carries(socket.near, socket.far) {
 			s.mesh.Track(self, name, socket.near, socket.far)
 		}
 	}
@@ -182,12 +192,18 @@ func (s *shaper) trafficCounts() map[string]Counts {
 	return all
 }
 
-// close heals all links.
+// close heals all links, and forgets the peers.
 func (s *shaper) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mesh == nil {
 		return nil
 	}
-	return errors.Join(s.mesh.Close(), s.detour.close())
+	err := errors.Join(s.mesh.Close(), s.detour.close())
+	if s.onHost {
+		err = errors.Join(err, removePortRules())
+	}
+	s.mesh = nil
+	s.peers = nil
+	return err
 }

@@ -9,48 +9,63 @@ import (
 	"sync"
 )
 
-// targetContainer is the container on whose processes a helper acts.
-type targetContainer struct {
+// targetProcesses are the processes on which a helper acts: those of a container, or of a host's server.
+type targetProcesses struct {
 	mu      sync.Mutex
-	id      string // empty until attach
-	release func() // nil unless it is frozen
+	list    func() []int // nil until they are chosen
+	release func()       // nil unless they are frozen
 }
 
-var errNoProcess = errors.New("no process of the container is visible")
+var errNoProcess = errors.New("no process of the server is visible")
 
-// listProcesses lists the processes of the container. The helper may see others too, such as a sidecar's processes.
+func (t *targetProcesses) listProcesses() []int {
+	if t.list == nil {
+		return nil
+	}
+	return t.list()
+}
+
+// attach chooses the processes of a container. The helper may see others too, such as a sidecar's processes.
 // Every runtime puts the id of a container into the path of its control group.
-func (t *targetContainer) listProcesses() []int {
-	return slices.DeleteFunc(numbersIn("/proc"), func(process int) bool {
-		groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", process))
-		return t.id == "" || !bytes.Contains(groups, []byte(t.id))
+func (t *targetProcesses) attach(id string) error {
+	return t.choose(func() []int {
+		return slices.DeleteFunc(numbersIn("/proc"), func(process int) bool {
+			groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", process))
+			return id == "" || !bytes.Contains(groups, []byte(id))
+		})
 	})
 }
 
-func (t *targetContainer) attach(id string) error {
+func (t *targetProcesses) choose(list func() []int) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.id = id
-	if len(t.listProcesses()) == 0 {
+	t.list = list
+	if len(list()) == 0 {
 		return errNoProcess
 	}
 	return nil
 }
 
-func (t *targetContainer) readFile(path string) ([]byte, error) {
+func (t *targetProcesses) readFile(path string) ([]byte, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.id == "" {
+	if t.list == nil {
 		return ReadFile(path)
 	}
-	all := t.listProcesses()
+	all := t.list()
 	if len(all) == 0 {
 		return nil, errNoProcess
 	}
 	return readFileOf(all[0], path)
 }
 
-func (t *targetContainer) freeze() error {
+func (t *targetProcesses) isFrozen() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.release != nil
+}
+
+func (t *targetProcesses) freeze() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.release != nil {
@@ -63,7 +78,7 @@ func (t *targetContainer) freeze() error {
 	return err
 }
 
-func (t *targetContainer) thaw() {
+func (t *targetProcesses) thaw() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.release != nil {
@@ -72,7 +87,7 @@ func (t *targetContainer) thaw() {
 	}
 }
 
-func (t *targetContainer) kill() error {
+func (t *targetProcesses) kill() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	release, err := (&tracer{processes: t.listProcesses, kills: true}).stopAllThreads()

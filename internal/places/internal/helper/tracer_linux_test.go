@@ -80,7 +80,7 @@ func TestATracerKills(t *testing.T) {
 
 func TestNoProcessBelongsToAnUnknownContainer(t *testing.T) {
 	for _, id := range []string{"", "no-such-container"} {
-		if err := new(targetContainer).attach(id); !errors.Is(err, errNoProcess) {
+		if err := new(targetProcesses).attach(id); !errors.Is(err, errNoProcess) {
 			t.Errorf("%q: %v", id, err)
 		}
 	}
@@ -91,7 +91,7 @@ func TestARemoteHelperEndsWhenItsClientFallsSilent(t *testing.T) {
 	defer near.Close()
 	go func() { _, _ = io.Copy(io.Discard, near) }() // until the pipe is closed
 	ended := make(chan error)
-	go func() { ended <- serveSession(far, leasedConfig(quiet)) }()
+	go func() { ended <- new(handler).serveSession(far, leasedConfig(quiet)) }()
 	select {
 	case err := <-ended:
 		if err != nil {

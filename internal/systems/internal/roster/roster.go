@@ -54,7 +54,7 @@ func Ask[T any](ctx context.Context, nodes []string, ask func(ctx context.Contex
 func Apart(one, other string) error {
 	return &systems.DeniedError{
 		Err:    fmt.Errorf("expected one cluster, but %s and %s belong to different ones", one, other),
-		Advice: "name the nodes of one with --services, --containers or --pods",
+		Advice: "name the nodes of one with --services, --containers, --pods or --ssh",
 	}
 }
 
@@ -93,7 +93,7 @@ func Behind(site systems.Site, nodes, advertised []string) (string, error) {
 	if len(known) != 1 {
 		return "", &systems.DeniedError{
 			Err:    fmt.Errorf("%s answer as the same server, and the cluster does not tell which is a proxy or a copy", strings.Join(nodes, " and ")),
-			Advice: "name the nodes with --services, --containers or --pods",
+			Advice: "name the nodes with --services, --containers, --pods or --ssh",
 		}
 	}
 	return known[0], nil
