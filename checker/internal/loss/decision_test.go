@@ -191,3 +191,21 @@ func TestAStoredVerdictKeepsItsDecisionAboutLostWrites(t *testing.T) {
 		}
 	}
 }
+
+// The write of 2 is sent while a leads, and acknowledged after b has taken over. The cache learns of it a little later.
+func TestTheCacheOfADistantClientMayLagBehindANewLeader(t *testing.T) {
+	const (
+		failover = "0s a leads; 1s a write x 1; 1.5s a read x 1 path=db; 2s a write x 2; 2.1s start-kill a; 2.2s b leads; "
+		hasCache = "; 20s b write y 1; 21s b read y nil path=cache; 22s b read y 1 path=cache; 23s b read y 1 path=db"
+	)
+	for story, want := range map[string]verdicts.LossStatus{
+		"2.3s b read x 1 path=cache; 2.4s b write x 3; 3s b read x 3 path=cache": verdicts.LossUnknown,
+		"4s b read x 1 path=cache; 4.1s b write x 3; 5s b read x 3 path=cache":   verdicts.LossSuspected,
+		"2.3s b read x 1 path=db; 2.4s b write x 3; 3s b read x 3 path=cache":    verdicts.LossSuspected,
+	} {
+		loss := lossOf(t, checker.Options{Model: checker.Register, Promise: checker.None}, strings.Split(failover+story+hasCache, ";")...)
+		if loss.Status != want {
+			t.Errorf("%s: %+v", story, loss)
+		}
+	}
+}

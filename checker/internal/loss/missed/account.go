@@ -74,7 +74,8 @@ type Entry struct {
 	// IsEndangered is set if something but the reads themselves suggests that the write may be gone: its holder failed or
 	// was replaced before them, or is the reader.
 	IsEndangered bool
-	// IsOnlyCached is set if the reads came from a cache, and a linearizable path shows that the store had the write.
+	// IsOnlyCached is set if the reads came from a cache, and that was only just behind, or a linearizable path shows
+	// that the store had the write.
 	IsOnlyCached bool
 	// Lost has the writes that are gone, some perhaps twice.
 	Lost []*histories.Operation

@@ -318,13 +318,15 @@ func (s *situation) mayLackInheritedAddition() bool {
 //
 // The reader must have returned the write since its holder was at risk, and must not have restarted after that. A cache
 // that keeps no order may skip a write for good, so there a later linearizable read at any node counts for a brief miss.
-// Any other linearizable read of the write only keeps the entry from raising a suspicion.
+// Any other linearizable read of the write only keeps the entry from raising a suspicion. So does a lag of under a
+// second, which the cache of a distant client has after most writes.
 func (s *situation) isOnlyMissingFromCache() bool {
 	if !slices.Contains(s.IsPathLinearizable, true) || !s.isCache()[s.Read.Path] {
 		return false
 	}
 	isLinearizable := func(read *histories.Operation) bool { return s.IsPathLinearizable[read.Path] }
-	s.IsOnlyCached = s.hasEvidence(isLinearizable)
+	isOnItsWay := s.Had == nil && s.Next != nil && 0 < s.lag() && s.lag() < briefLag
+	s.IsOnlyCached = isOnItsWay || s.hasEvidence(isLinearizable)
 	return s.hasEvidence(func(read *histories.Operation) bool {
 		isAfterRisk := !s.isAtRisk() || read.Invoked > s.riskFrom
 		isAtReader := read.Node == s.Read.Node && read.Node != 0
