@@ -201,8 +201,11 @@ func (c *recovery) nodesNotRestarted(err, died error) []runs.NotRestarted {
 	if failed == nil {
 		return nil
 	}
-	failed.Fault = c.crashOf(c.Node).Name
-	return notRestarted(fmt.Errorf("%s: %w", failed.Fault, failed), died)
+	down := notRestarted(fmt.Errorf("the recovery: %w", failed), died)
+	for i := range down {
+		down[i].Fault = c.crashOf(down[i].Node).Name
+	}
+	return down
 }
 
 func (c *recovery) reportFaults() {
