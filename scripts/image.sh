@@ -55,8 +55,8 @@ add_server() {
 	add_libraries "$program"
 }
 
-# import_to_node is like import for the node of with-kubernetes. It writes the format of docker save.
-import_to_node() (
+# import_to_nodes is like import for the nodes of with-kubernetes. It writes the format of docker save.
+import_to_nodes() (
 	name=$1 entrypoint=null command=null variable=PATH=/bin
 	shift
 	for change; do
@@ -76,13 +76,15 @@ import_to_node() (
 		 "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -c 1-64)"]}}
 	END
 	printf '[{"Config": "config.json", "RepoTags": ["%s"], "Layers": ["layer.tar"]}]' "$name" >manifest.json
-	tar -c manifest.json config.json layer.tar | ctr --address "$STALEMATE_CONTAINERD" --namespace k8s.io images import - >/dev/null
+	for socket in $STALEMATE_CONTAINERD; do
+		tar -c manifest.json config.json layer.tar | ctr --address "$socket" --namespace k8s.io images import - >/dev/null
+	done
 )
 
 # import NAME CHANGE... makes the image, with settings in the words of a Dockerfile.
 import() {
 	if [ -n "${STALEMATE_CONTAINERD:-}" ]; then
-		import_to_node "$@"
+		import_to_nodes "$@"
 		return
 	fi
 	name=$1

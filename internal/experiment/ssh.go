@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places/ssh"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -36,17 +37,27 @@ func (x *Experiment) sshSettings() []systems.Setting {
 	}
 }
 
-// sshPlace returns the place of an experiment that names hosts. An experiment file gets them as its nodes.
+// GiveHostsToFile makes the hosts of SSH the nodes of an experiment file that has hosts. A flag may have replaced them.
+func (x *Experiment) GiveHostsToFile() {
+	if file := x.fileOnHosts(); file != nil {
+		file.UseSSH(splitList(x.SSH))
+	}
+}
+
+// sshPlace returns the place of an experiment that names hosts.
 func (x Experiment) sshPlace() (remote.Deployment, error) {
 	in := remote.Deployment{Choice: ssh.Choice{Destinations: splitList(x.SSH), StartCommand: x.StartCommand}, Hosts: x.hosts}
 	if err := in.Choice.Check(); err != nil {
 		return in, fmt.Errorf("--ssh: %w", err)
 	}
+	if secrets.IsWrittenInCommand(x.StartCommand) {
+		return in, errors.New("--start-command seems to have a secret, which the run would store; put the command into a script on the hosts, and name that")
+	}
 	if x.Compose != "" || x.Containers != "" || x.Pods != "" {
 		return in, errors.New("--ssh cannot be used with --compose, --containers or --pods")
 	}
 	if file := x.fileOnHosts(); file != nil {
-		file.UseSSH(in.Choice.Destinations)
+		x.GiveHostsToFile()
 		in.Guest = guestOf(file, systems.Connected)
 		return in, nil
 	}

@@ -107,6 +107,7 @@ func NewRunOfFile(x experiment.Experiment) *cobra.Command {
 		case x.Adopts() && (!try || isDryRun(c)):
 			return run(c, args)
 		case try:
+			x.GiveHostsToFile()
 			return cli.ExitOnError(cli.ExitFailed, of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()))
 		case isDryRun(c):
 			return cli.ExitOnError(cli.ExitUsage, x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()))

@@ -126,14 +126,13 @@ func (a *Adopted) tellFleet(view hostView, ports []int, of systems.Adoption) err
 }
 
 // mayBeOfSystem reports whether a port may belong to a server of a system. A question in the wrong protocol could
-// disturb any other service. Without root, the program behind a port is usually unknown.
+// disturb any other service. Without root, only the user behind a port is known.
 func mayBeOfSystem(view hostView, port int, marks systems.Marks) bool {
-	const firstUnprivilegedPort = 1024
-	server, isKnown := serverAt(view.Servers, port)
-	if !isKnown {
-		return port >= firstUnprivilegedPort
+	programs := strings.Join(view.OwnersPrograms[port], "\n")
+	if server, isKnown := serverAt(view.Servers, port); isKnown {
+		programs = server.Program
 	}
-	return slices.ContainsFunc(slices.Concat(marks.Names, marks.Programs), func(name string) bool { return strings.Contains(server.Program, name) })
+	return slices.ContainsFunc(slices.Concat(marks.Names, marks.Programs), func(name string) bool { return strings.Contains(programs, name) })
 }
 
 // borrowedHelper is a helper as a fleet uses it for one run.

@@ -106,6 +106,24 @@ func concealArgument(arg string) string {
 	return prefix + HideInURLs(value)
 }
 
+// IsWrittenInCommand reports whether a shell command has a literal value under a name such as password, or in a URL.
+func IsWrittenInCommand(command string) bool {
+	previous := ""
+	for _, word := range shellWords(command) {
+		name, value, isPair := strings.Cut(word, "=")
+		if !isPair && isSecretFlag(previous) {
+			name = previous
+			value = word
+		}
+		isLiteral := value != "" && !strings.ContainsAny(value[:1], "$-")
+		if (isLiteral && IsSecretKey(name)) || HideInURLs(word) != word {
+			return true
+		}
+		previous = word
+	}
+	return false
+}
+
 func isSecretFlag(word string) bool { return flagName.MatchString(word) && IsSecretKey(word) }
 
 // HasReference reports whether a text has some ${NAME}.

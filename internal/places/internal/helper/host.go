@@ -31,6 +31,8 @@ type Host struct {
 	Addresses []netip.Addr
 	// Servers has only the processes of the helper's own user, unless that is root.
 	Servers []Server
+	// OwnersPrograms has, for each open port, the programs of the user who has opened it. Anybody can see these.
+	OwnersPrograms map[int][]string
 }
 
 // Server is a process that listens at TCP ports, together with its descendants.

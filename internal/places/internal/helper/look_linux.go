@@ -17,9 +17,9 @@ import (
 
 // socket is a TCP socket of this network namespace.
 type socket struct {
-	near, far netip.AddrPort
-	state     uint8
-	inode     uint32
+	near, far   netip.AddrPort
+	state       uint8
+	inode, user uint32
 }
 
 func listSockets() (all []socket, err error) {
@@ -33,7 +33,7 @@ func listSockets() (all []socket, err error) {
 			far, _ := netip.AddrFromSlice(s.ID.Destination)
 			all = append(all, socket{
 				near: netip.AddrPortFrom(near.Unmap(), s.ID.SourcePort), far: netip.AddrPortFrom(far.Unmap(), s.ID.DestinationPort),
-				state: s.State, inode: s.INode,
+				state: s.State, inode: s.INode, user: s.UID,
 			})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -36,6 +37,8 @@ var errRestored = errors.New("the run has ended")
 // managedServer is the server of a host that faults hit.
 type managedServer struct {
 	port int
+	// isShuttingDown is set while mu is held for a shutdown, which may take minutes. Questions do not wait for that.
+	isShuttingDown atomic.Bool
 
 	mu      sync.Mutex
 	control control
@@ -79,12 +82,18 @@ func (s *managedServer) processLister() func() []int {
 }
 
 func (s *managedServer) listProcesses() []int {
+	if s.isShuttingDown.Load() {
+		return nil
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.processLister()()
 }
 
 func (s *managedServer) findCrashCause() string {
+	if s.isShuttingDown.Load() {
+		return ""
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isDown {
@@ -135,6 +144,8 @@ func (s *managedServer) shutDown() (timedOutAfter time.Duration, err error) {
 	}
 	listener := s.listener
 	s.noteStop()
+	s.isShuttingDown.Store(true)
+	defer s.isShuttingDown.Store(false)
 	return s.control.shutDown(listener)
 }
 

@@ -14,6 +14,9 @@ import (
 	"strings"
 
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 )
 
 // Some fields of /proc/PID/stat, counted from the state.
@@ -170,6 +173,24 @@ func commandName(process int) string {
 	return strings.TrimSpace(string(name))
 }
 
+func listOwnersPrograms(tree processTree) map[int][]string {
+	byUser := map[uint32][]string{}
+	for process := range tree {
+		var status unix.Stat_t
+		if unix.Stat(fmt.Sprint("/proc/", process), &status) == nil {
+			byUser[status.Uid] = xslices.AppendNew(byUser[status.Uid], programName(process))
+		}
+	}
+	byPort := map[int][]string{}
+	sockets, _ := listSockets() // listServers reports the error
+	for _, s := range sockets {
+		if s.state == netlink.TCP_LISTEN {
+			byPort[int(s.near.Port())] = byUser[s.user]
+		}
+	}
+	return byPort
+}
+
 func surveyHost() (Host, error) {
 	name, nameErr := os.Hostname()
 	addresses, addressErr := ownAddresses()
@@ -179,5 +200,5 @@ func surveyHost() (Host, error) {
 		servers[i].Unit = ownUnitOf(tree, servers[i].PID)
 	}
 	addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return !a.IsGlobalUnicast() })
-	return Host{Name: name, Addresses: addresses, Servers: servers}, cmp.Or(nameErr, addressErr, err)
+	return Host{Name: name, Addresses: addresses, Servers: servers, OwnersPrograms: listOwnersPrograms(tree)}, cmp.Or(nameErr, addressErr, err)
 }
