@@ -11,7 +11,7 @@ func TestAStartCommandWithASecretIsRefused(t *testing.T) {
 		"sudo supervisorctl start kafka":                         false,
 		"cd kafka_2.13-3.9.2 && KAFKA_HEAP_OPTS=-Xmx1G bin/kafka-server-start.sh -daemon config/server.properties":                                 false,
 		"nohup java -Xmx256m -cp '/opt/apache-zookeeper-3.9.3-bin/lib/*' org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg >zk.out 2>&1 &": false,
-		"etcd --name $(hostname) --initial-cluster-token etcd-cluster-1 --data-dir /var/lib/etcd":                                                  false,
+		"etcd --name $(hostname) --data-dir /var/lib/etcd":                                                                                         false,
 	} {
 		x := New(Named("zookeeper"))
 		x.SSH = "zk1,zk2,zk3"
