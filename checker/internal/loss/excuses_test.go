@@ -27,9 +27,11 @@ func requireVerifiedAbsenceOfLoss(t *testing.T, o checker.Options, story string)
 func TestWhatShowsThatAWriteSurvivedAFailover(t *testing.T) {
 	t.Parallel()
 	const (
-		lacked    = "1s a write x 1; 2s a write x 2; 4s b write y 1; 5s c read x 1; 6s b write x 3; 7s c read x 3; "
-		leaders   = "0s a leads; 3s b leads; "
-		oneCount  = leaders + "1s a write x 1 version=6; 1.5s a write y 1 version=7; 2s a write x 2 version=8; 4s b read x 1 version=6; "
+		lacked   = "1s a write x 1; 2s a write x 2; 4s b write y 1; 5s c read x 1; 6s b write x 3; 7s c read x 3; "
+		leaders  = "0s a leads; 3s b leads; "
+		oneCount = leaders + "1s a write x 1 version=6; 1.5s a write y 1 version=7; 2s a write x 2 version=8; 4s b read x 1 version=6; "
+		returns  = "0s b leads; 0.5s b write x 1 version=1; 1s a leads; 2s a write x 2 version=2; 3s..4s b write x 7 info; 9s b read x 1 version=1; " +
+			"10s b resigns; 11s a write x 3 version=3; 12s b leads; 13s b write x 4 version=4; 14s b read x 4 version=4"
 		ownCounts = leaders + "1s a write x 1 version=1; 1.5s a write y 1 version=1; 2s a write x 2 version=2; 4s b read x 1 version=1; "
 	)
 	for _, c := range []struct{ story, old, new string }{
@@ -39,6 +41,7 @@ func TestWhatShowsThatAWriteSurvivedAFailover(t *testing.T) {
 		{oneCount + "5s b write y 2 version=9; 6s b write x 3 version=10", "9; 6s b write x 3 version=10", "8; 6s b write x 3 version=9"},
 		{oneCount + "2.5s..2.6s a write y 2 info; 6s b write x 3 version=10", "2.5s..2.6s", "0.5s..0.6s"},
 		{ownCounts + "5s b write y 2 version=2; 6s b write x 3 version=3", "version=3", "version=4"},
+		{returns, "b write x 7 info", "b write x 7 info; 5s..6s b write x 8 info"}, // b may have given them the versions 2 and 3
 	} {
 		o := checker.Options{Promise: checker.None}
 		requireVerifiedAbsenceOfLoss(t, o, c.story)

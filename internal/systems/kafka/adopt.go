@@ -54,8 +54,10 @@ type adopted struct {
 	// controllers has an entry for each node that can become the active controller. The value is a
 	// pattern by which a network fault recognises the metadata that this node sends to brokers.
 	controllers map[string]systems.Pattern
-	// zooKeeperServers maps the container of each ZooKeeper server to its advertised address.
-	zooKeeperServers map[string]string
+	// zooKeeperServers maps the container of each ZooKeeper server to its advertised address. It leaves out those
+	// beside a broker, which no fault can hit alone. allZooKeeperAddresses has them too.
+	zooKeeperServers      map[string]string
+	allZooKeeperAddresses []string
 
 	// lastController is the controller that Leader found last. It is unused with KRaft.
 	lastController atomic.Pointer[knownController]
@@ -116,7 +118,12 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	// Find the containers of ZooKeeper, from the addresses in the broker's settings. One address
 	// may stand for several containers, which Spread lists.
 	for _, address := range systems.Spread(a.site, zooKeeperAddresses(config)...) {
-		if name := a.site.Locate(address); name != "" && !slices.Contains(a.nodes, name) {
+		name := a.site.Locate(address)
+		if name == "" {
+			continue
+		}
+		a.allZooKeeperAddresses = append(a.allZooKeeperAddresses, address)
+		if !slices.Contains(a.nodes, name) {
 			a.zooKeeperServers[name] = address
 		}
 	}

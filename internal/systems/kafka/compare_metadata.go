@@ -79,8 +79,8 @@ func (a *adopted) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 // findZooKeeper returns the addresses at which this program reaches the ZooKeeper servers, and the
 // chroot path in the brokers' zookeeper.connect.
 func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot string, err error) {
-	if len(a.zooKeeperServers) == 0 {
-		return nil, "", errors.New("its servers were not found among the containers")
+	if len(a.allZooKeeperAddresses) == 0 {
+		return nil, "", errors.New("its servers were not found among the given containers or hosts")
 	}
 	var config map[string]string
 	err = systems.OnAny(ctx, slices.Sorted(maps.Keys(a.at)), func(ctx context.Context, id protocol.ID) (err error) {
@@ -93,8 +93,8 @@ func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot s
 	if config["zookeeper.ssl.client.enable"] == "true" {
 		return nil, "", errors.New("it needs TLS")
 	}
-	for _, name := range slices.Sorted(maps.Keys(a.zooKeeperServers)) {
-		server, err := a.site.Reach(a.zooKeeperServers[name])
+	for _, address := range a.allZooKeeperAddresses {
+		server, err := a.site.Reach(address)
 		if err != nil {
 			return nil, "", err
 		}
@@ -109,7 +109,7 @@ func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.Settled
 	copies := q.containerCopies(o.Run)
 	switch {
 	case len(q.voters) == 0:
-		copies.NotCompared = []string{"the metadata log (its controllers were not found among the containers)"}
+		copies.NotCompared = []string{"the metadata log (its controllers were not found among the given containers or hosts)"}
 	case !q.votersArePlaintext: // the clients' credentials are not meant for that listener
 		copies.NotCompared = []string{"the metadata log (the controllers' listener needs TLS or a login)"}
 	default:

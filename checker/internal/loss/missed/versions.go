@@ -63,12 +63,16 @@ const maxConcurrentOperations = 100
 // areVersionsUsedBetween reports whether other writes account for every version between the versions of
 // two writes. A write of unknown outcome may have used any one of them. If it went to another node than the
 // holder, it may also have taken the version of a lost write, so there must be no such write to spare.
+//
+// The writes that a deposed reader was sent before it resigned are an exception, if the holder wrote on afterwards. They
+// must be too few to reach the holder's version, which the reader can then only have by catching up.
 func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) bool {
 	lacked := s.Write()
 	hasOwnCounter := s.versionUse().countsPerKey(lacked.Version)
 	unused := next.Version - write.Version - 1
-	var unknown, unknownElsewhere int64
+	var unknown, unknownElsewhere, leftBehind int64
 	isUsed := map[int64]bool{}
+	hasResigned := s.nodes.ResignsUnderHolder(s.holder, s.Read)
 	operations := s.History.Operations
 	for i := max(0, int(s.indexOf(lacked))-maxConcurrentOperations); i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
@@ -79,6 +83,7 @@ func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) boo
 			continue
 		}
 		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
+		isLeftBehind := hasResigned && op.Node == s.Read.Node && op.Invoked < write.Invoked && s.Read.Precedes(write)
 		switch {
 		case gotVersionAgain(op, lacked):
 			return false
@@ -86,11 +91,16 @@ func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) boo
 			unused--
 			isUsed[op.Version] = true
 		case op.Outcome != histories.Unknown, s.History.WaitedUntil(op) < lacked.Call:
+		case isLeftBehind:
+			leftBehind++
 		case s.holder.Node == "" || s.nodeOf(op) != s.holder.Node:
 			unknownElsewhere++
 		default:
 			unknown++
 		}
+	}
+	if leftBehind > write.Version-lacked.Version {
+		unknownElsewhere += leftBehind
 	}
 	return unknownElsewhere <= unused && unused <= unknown+unknownElsewhere
 }
