@@ -227,11 +227,6 @@ func (a *Adopted) memberHosts() []*host {
 	return xslices.ConvertAll(a.members, func(m *member) *host { return a.host(m.name) })
 }
 
-// managedHosts lists the members whose helpers know their server.
-func (a *Adopted) managedHosts() []*host {
-	return slices.DeleteFunc(a.memberHosts(), func(h *host) bool { return len(a.member(h.name).servers) == 0 })
-}
-
 // Close undoes all faults, and returns once each server that was killed listens again. It is safe to call twice.
 func (a *Adopted) Close() (err error) {
 	a.closed.Do(func() {

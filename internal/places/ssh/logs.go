@@ -24,22 +24,28 @@ func (a *Adopted) followLogs(ctx context.Context) error {
 	}
 	var copiers []func(context.Context)
 	defer func() { a.stopLogs = background.Start(context.Background(), copiers...) }()
-	for _, h := range a.managedHosts() {
-		lines, err := h.FollowLog(ctx)
-		if err != nil {
-			a.warnings = append(a.warnings, fmt.Sprintf("the log of %s is not kept: %v", h.name, err))
-			continue
+	for _, m := range a.members {
+		for i, server := range m.servers {
+			name := m.name
+			if i > 0 { // such as kafka1-2181 for the ZooKeeper beside a broker
+				name = fmt.Sprint(m.name, "-", server.Ports[0])
+			}
+			lines, err := a.host(m.name).FollowLog(ctx, server.Ports[0])
+			if err != nil {
+				a.warnings = append(a.warnings, fmt.Sprintf("the log of %s is not kept: %v", name, err))
+				continue
+			}
+			file, err := createLog(a.Log(name))
+			if err != nil {
+				lines.Close()
+				return err
+			}
+			copiers = append(copiers, func(ctx context.Context) {
+				defer file.Close()
+				context.AfterFunc(ctx, func() { lines.Close() })
+				copyLines(secrets.Writer{To: file, Hide: a.run.Hide.OrDefault()}, lines)
+			})
 		}
-		file, err := createLog(a.Log(h.name))
-		if err != nil {
-			lines.Close()
-			return err
-		}
-		copiers = append(copiers, func(ctx context.Context) {
-			defer file.Close()
-			context.AfterFunc(ctx, func() { lines.Close() })
-			copyLines(secrets.Writer{To: file, Hide: a.run.Hide.OrDefault()}, lines)
-		})
 	}
 	return nil
 }

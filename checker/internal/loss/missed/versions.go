@@ -63,16 +63,12 @@ const maxConcurrentOperations = 100
 // areVersionsUsedBetween reports whether other writes account for every version between the versions of
 // two writes. A write of unknown outcome may have used any one of them. If it went to another node than the
 // holder, it may also have taken the version of a lost write, so there must be no such write to spare.
-//
-// The writes that a deposed reader was sent before it resigned are an exception, if the holder wrote on afterwards. They
-// must be too few to reach the holder's version, which the reader can then only have by catching up.
 func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) bool {
 	lacked := s.Write()
 	hasOwnCounter := s.versionUse().countsPerKey(lacked.Version)
 	unused := next.Version - write.Version - 1
-	var unknown, unknownElsewhere, leftBehind int64
+	var unknown, unknownElsewhere int64
 	isUsed := map[int64]bool{}
-	hasResigned := s.nodes.ResignsUnderHolder(s.holder, s.Read)
 	operations := s.History.Operations
 	for i := max(0, int(s.indexOf(lacked))-maxConcurrentOperations); i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
@@ -83,7 +79,6 @@ func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) boo
 			continue
 		}
 		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
-		isLeftBehind := hasResigned && op.Node == s.Read.Node && op.Invoked < write.Invoked && s.Read.Precedes(write)
 		switch {
 		case gotVersionAgain(op, lacked):
 			return false
@@ -91,18 +86,27 @@ func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) boo
 			unused--
 			isUsed[op.Version] = true
 		case op.Outcome != histories.Unknown, s.History.WaitedUntil(op) < lacked.Call:
-		case isLeftBehind:
-			leftBehind++
 		case s.holder.Node == "" || s.nodeOf(op) != s.holder.Node:
 			unknownElsewhere++
 		default:
 			unknown++
 		}
 	}
-	if leftBehind > write.Version-lacked.Version {
-		unknownElsewhere += leftBehind
+	return unknownElsewhere <= unused+s.versionsSinceResigning(write) && unused <= unknown+unknownElsewhere
+}
+
+// versionsSinceResigning returns how far the holder's versions have gone on after the lacked writes, up to a later write.
+// It is 0 unless the reader was a deposed leader that has resigned meanwhile. Such a node was sent writes that timed out,
+// but it needs more than this many of them to reach that version without catching up.
+func (s *situation) versionsSinceResigning(later *histories.Operation) int64 {
+	if !s.Read.Precedes(later) || !s.nodes.ResignsUnderHolder(s.holder, s.Read) {
+		return 0
 	}
-	return unknownElsewhere <= unused && unused <= unknown+unknownElsewhere
+	lastLacked := s.Write().Version
+	for write := range s.Acknowledged {
+		lastLacked = max(lastLacked, write.Version)
+	}
+	return max(0, later.Version-lastLacked)
 }
 
 // gotVersionAgain reports whether a write got the version of a lacked write from the same counter. A node may keep the

@@ -98,9 +98,9 @@ func (c *Client) CrashCause(ctx context.Context) (string, error) {
 	return a.CrashCause, err
 }
 
-// FollowLog returns what the server logs from now on, also after restarts. Closing the result ends that.
-func (c *Client) FollowLog(ctx context.Context) (io.ReadCloser, error) {
-	_, conn, err := c.openStream(ctx, request{Do: doFollowLog})
+// FollowLog returns what the server at a port logs from now on, also after restarts. Closing the result ends that.
+func (c *Client) FollowLog(ctx context.Context, port int) (io.ReadCloser, error) {
+	_, conn, err := c.openStream(ctx, request{Do: doFollowLog, Port: port})
 	return conn, err
 }
 

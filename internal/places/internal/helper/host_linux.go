@@ -67,11 +67,3 @@ func (h *handler) killServer(server *managedServer) error {
 	defer h.target.thaw()
 	return server.kill(h.target.isFrozen())
 }
-
-func (h *handler) logCommand() ([]string, error) {
-	server := h.server.Load()
-	if server == nil {
-		return nil, errNoServer
-	}
-	return server.logCommand()
-}

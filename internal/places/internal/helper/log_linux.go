@@ -14,16 +14,14 @@ import (
 	"syscall"
 )
 
-// logCommand returns a command that prints what the server logs from now on.
-func (s *managedServer) logCommand() ([]string, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.findListener()
-	if file := logFileOf(s.listener); file != "" {
+// logCommandFor returns a command that prints what the server at a port logs from now on.
+func logCommandFor(port int) ([]string, error) {
+	server := serverAt(port)
+	if file := logFileOf(server); file != "" {
 		return []string{"tail", "-n", "0", "-F", file}, nil
 	}
-	if u, isUnit := s.control.(*unitControl); isUnit {
-		return []string{"journalctl", "--follow", "--lines=0", "--quiet", "--output=cat", "--unit=" + u.unit}, nil
+	if unit := ownUnitOf(readProcessTree(), server); unit != "" {
+		return []string{"journalctl", "--follow", "--lines=0", "--quiet", "--output=cat", "--unit=" + unit}, nil
 	}
 	return nil, errors.New("its server writes to no log file, and is no unit of systemd")
 }

@@ -24,6 +24,7 @@ type request struct {
 	Peers    map[string]Peer `json:",omitempty"`
 	Message  *Message        `json:",omitempty"`
 
+	Port       int        `json:",omitempty"`
 	Management Management `json:",omitzero"`
 }
 

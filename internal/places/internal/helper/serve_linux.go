@@ -119,7 +119,7 @@ func (h *handler) serveStream(stream *yamux.Stream) {
 	case doShape, doCount, doReset, doHold, doRelease:
 		a, err = h.shaper.serve(r)
 	case doFollowLog:
-		logCommand, err = h.logCommand()
+		logCommand, err = logCommandFor(r.Port)
 	default:
 		a, err = h.serveHost(r)
 	}
