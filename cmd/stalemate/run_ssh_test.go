@@ -167,6 +167,13 @@ func TestKafkaBesideItsZooKeeperPassesLastReplica(t *testing.T) {
 	hosttest.Await(t, nothingIsLeft)
 }
 
+func TestAHuntSharesTheConnections(t *testing.T) {
+	needs.Declare(t, needs.Hosts)
+	hosttest.Install(t, "zookeeper")
+	requireOutput(t, onHosts(t, "hunt zookeeper --time 2m --shrink-for 0 --repeat 0 --yes"), `(?m)^Faults that took effect, \d+ a minute`)
+	requireOnEachHost(t, nothingIsLeft)
+}
+
 func TestAFileNamesHosts(t *testing.T) {
 	needs.Declare(t, needs.Hosts)
 	hosttest.Install(t, "zookeeper")

@@ -47,6 +47,9 @@ func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit sched
 			}
 		}
 		x, err := h.prepareExperiment(t.Flags)
+		if err == nil && x.Adopts && needsOwnNodes(workloadOf(x)) && !h.isSetByUser(Flag{Name: "workload"}) {
+			continue
+		}
 		if err == nil && x.Adopts { // its servers have their own settings
 			t.Flags = slices.DeleteFunc(t.Flags, func(f Flag) bool {
 				s, _ := lab.Find(x.Settings, f.Name)
@@ -152,6 +155,11 @@ func describeTarget(target string) systems.Description {
 // workloadOf returns the workload of an experiment.
 func workloadOf(x lab.Experiment) systems.Workload {
 	return xslices.Find(x.System.Describe().Workloads, func(w systems.Workload) bool { return w.Name == x.Workload })
+}
+
+// needsOwnNodes reports whether a workload works only on nodes that the run starts.
+func needsOwnNodes(w systems.Workload) bool {
+	return w.Places != nil && !slices.Contains(w.Places, systems.Connected)
 }
 
 // pickFlags draws a flag for each choice.

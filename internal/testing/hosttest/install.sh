@@ -22,7 +22,7 @@ zookeeper)
 	printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 dataDir=/var/lib/zookeeper/data clientPort=2181 admin.enableServer=false \
 		'4lw.commands.whitelist=*' server.{1=h1,2=h2,3=h3}.internal:2888:3888 |
 		sed "s/h$id.internal/0.0.0.0/" >/var/lib/zookeeper/zoo.cfg
-	start_unit zookeeper "$java -cp '/opt/cache/zookeeper-3.8.4/lib/*' org.apache.zookeeper.server.quorum.QuorumPeerMain /var/lib/zookeeper/zoo.cfg"
+	start_unit zookeeper "$java -cp '/opt/cache/zookeeper-3.9.5/lib/*' org.apache.zookeeper.server.quorum.QuorumPeerMain /var/lib/zookeeper/zoo.cfg"
 	;;
 kafka)
 	printf '%s\n' "broker.id=$id" listeners=PLAINTEXT://:9092 "advertised.listeners=PLAINTEXT://h$id.internal:9092" log.dirs=/var/lib/kafka/data \
