@@ -129,7 +129,8 @@ func TestFaultsEndWhenTheConnectionIsLost(t *testing.T) {
 	}
 	// The hosts are asked without the network, so that they have not heard from stalemate.
 	for _, host := range strings.Split(hosttest.List, ",") {
-		if out, err := exec.Command("ip", "netns", "exec", host, "bash", "-ec", hosttest.ZooKeeperServes).CombinedOutput(); err != nil {
+		const retry = `until bash -ec "$0"; do sleep 1; done`
+		if out, err := exec.Command("ip", "netns", "exec", host, "timeout", "90", "bash", "-c", retry, hosttest.ZooKeeperServes).CombinedOutput(); err != nil {
 			t.Errorf("%s: %v: %s", host, err, out)
 		}
 	}

@@ -90,6 +90,9 @@ type Cluster struct {
 	Listens func(ctx context.Context, node string) error
 	// LateCrashes waits until the place has shown all nodes that have ended, and returns how they did.
 	LateCrashes func(context.Context) error
+	// AwaitLoss returns true once the nodes are out of reach for good, and false when the context is over. The run then
+	// ends at once, with the error of Died.
+	AwaitLoss func(context.Context) bool
 	// Warnings returns what the verdict should say about the place.
 	Warnings func() []string
 

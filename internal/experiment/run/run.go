@@ -35,6 +35,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -199,6 +200,16 @@ func (r *activeRun) startAndRun(ctx context.Context, needs place.Needs) (outcome
 	defer func() { err = errors.Join(err, r.cluster.Close(), r.readServerLogs(err)) }()
 	if err := r.fitToCluster(ctx); err != nil {
 		return outcome, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if awaitLoss := r.cluster.AwaitLoss; awaitLoss != nil {
+		stop := background.Start(ctx, func(ctx context.Context) {
+			if awaitLoss(ctx) {
+				cancel()
+			}
+		})
+		defer stop()
 	}
 	return r.recordHistory(ctx)
 }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -21,6 +23,17 @@ func (h *host) errIfLost() error {
 		return fmt.Errorf("%s: %w", h.name, errLost)
 	}
 	return nil
+}
+
+// AwaitLoss returns true once the connection to a member is lost, and false when ctx is over.
+func (a *Adopted) AwaitLoss(ctx context.Context) bool {
+	const pollInterval = 200 * time.Millisecond
+	for sleep.For(ctx, pollInterval) {
+		if slices.ContainsFunc(a.memberHosts(), (*host).Ended) {
+			return true
+		}
+	}
+	return false
 }
 
 // actOn does something to the server of a member. It finishes even if ctx is over, so that its outcome is known.

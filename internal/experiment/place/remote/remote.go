@@ -81,6 +81,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err != nil {
 		return nil, err
 	}
+	c.AwaitLoss = found.AwaitLoss
 	c.Hosts.SSH = p.Choice.Destinations
 	if why := found.WhyUnkillable(); why != "" {
 		if c.Shape == nil { // an experiment file cannot know that, so the run has to plan again
