@@ -168,6 +168,20 @@ func TestKafkaBesideItsZooKeeperPassesLastReplica(t *testing.T) {
 	hosttest.Await(t, nothingIsLeft)
 }
 
+func TestACrashOnAHostIsReportedAlthoughSystemdRestartsTheServer(t *testing.T) {
+	needs.Declare(t, needs.Hosts)
+	hosttest.Install(t, "zookeeper")
+	c := onHosts(t, "run zookeeper --yes", "at 1s for 1s slow-link", "at 15s for 1s kill-node h1")
+	var said strings.Builder
+	c.Stdout = &said
+	c.Stderr = &said
+	startUntilFault(t, c)
+	requireOnEachHost(t, `[ "$(hostname)" != h1 ] || pkill -KILL -u server java`)
+	if err := c.Wait(); err == nil || !regexp.MustCompile(`h1 (ended by itself|crashed)`).MatchString(said.String()) {
+		t.Errorf("%v: %s", err, &said)
+	}
+}
+
 func TestAHuntSharesTheConnections(t *testing.T) {
 	needs.Declare(t, needs.Hosts)
 	hosttest.Install(t, "zookeeper")

@@ -284,7 +284,10 @@ func (x *Experiment) effective() map[string]string {
 		if s.To == &x.Read && x.Read == "all" && x.hasBrokers() { // as in their runs from before they had this setting
 			continue
 		}
-		isOnlyKeptIfSet := s.To == &x.CrashImage || s.To == &x.SSH || s.To == &x.StartCommand
+		if s.To == &x.StartCommand { // a run keeps no command of an experiment file
+			continue
+		}
+		isOnlyKeptIfSet := s.To == &x.CrashImage || s.To == &x.SSH
 		if isOnlyKeptIfSet && s.String() == "" {
 			continue
 		}

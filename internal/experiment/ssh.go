@@ -51,7 +51,7 @@ func (x Experiment) sshPlace() (remote.Deployment, error) {
 		return in, fmt.Errorf("--ssh: %w", err)
 	}
 	if secrets.IsWrittenInCommand(x.StartCommand) {
-		return in, errors.New("--start-command seems to have a secret, which the run would store; put the command into a script on the hosts, and name that")
+		return in, errors.New("--start-command seems to have a secret, which others could read; put the command into a script on the hosts, and name that")
 	}
 	if x.Compose != "" || x.Containers != "" || x.Pods != "" {
 		return in, errors.New("--ssh cannot be used with --compose, --containers or --pods")

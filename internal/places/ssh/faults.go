@@ -51,13 +51,24 @@ func (a *Adopted) actOn(ctx context.Context, name string, do func(context.Contex
 	return nil
 }
 
+// stopServer is actOn for a fault that ends a server. It reports an earlier crash instead, which systemd may have
+// repaired already, and which the next start would erase.
+func (a *Adopted) stopServer(ctx context.Context, name string, stop func(context.Context, *host) error) error {
+	return a.actOn(ctx, name, func(ctx context.Context, h *host) error {
+		if died := a.errIfDied(h); died != nil {
+			return died
+		}
+		return stop(ctx, h)
+	})
+}
+
 // Kill implements systems.Hosts, as the following methods do.
 func (a *Adopted) Kill(ctx context.Context, name string) error {
-	return a.actOn(ctx, name, func(ctx context.Context, h *host) error { return h.KillServer(ctx) })
+	return a.stopServer(ctx, name, func(ctx context.Context, h *host) error { return h.KillServer(ctx) })
 }
 
 func (a *Adopted) Terminate(ctx context.Context, name string) error {
-	return a.actOn(ctx, name, func(ctx context.Context, h *host) error {
+	return a.stopServer(ctx, name, func(ctx context.Context, h *host) error {
 		timedOutAfter, err := h.StopServer(ctx)
 		if err == nil && timedOutAfter > 0 {
 			return &systems.ShutdownTimeoutError{Node: name, GracePeriod: timedOutAfter}

@@ -57,16 +57,12 @@ func (tree processTree) isInFamily(process, root int) bool {
 		}
 		process = tree[process]
 	}
-	return process == root
+	return process == root && root != 0
 }
 
 // selectProcesses returns the matching processes in ascending order.
 func (tree processTree) selectProcesses(matches func(process int) bool) []int {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(tree)), func(process int) bool { return !matches(process) })
-}
-
-func (tree processTree) familyOf(root int) []int {
-	return tree.selectProcesses(func(process int) bool { return tree.isInFamily(process, root) })
 }
 
 // socketHolders returns the processes that have each socket open, by its inode.
