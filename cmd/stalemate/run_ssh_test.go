@@ -68,7 +68,7 @@ func startUntilFault(t *testing.T, c *exec.Cmd) {
 	}
 	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		// The history has one event before the fault is injected, and one after.
-		history, _ := os.ReadFile(filepath.Join(c.Dir, "store", c.Args[2], "latest", "history.jsonl"))
+		history, _ := os.ReadFile(filepath.Join(c.Dir, "store", "latest", "history.jsonl"))
 		if strings.Count(string(history), `"f":"start-`) >= 2 {
 			return
 		}
@@ -158,7 +158,7 @@ func TestKafkaBesideItsZooKeeperPassesLastReplica(t *testing.T) {
 	hosttest.Install(t, "zookeeper", "kafka")
 	requireOutput(t, onHosts(t, "run kafka --trouble last-replica --yes"), `(?ms)ports 2181, 2888, 3888 and 9092.*^PASS: `)
 	// A broker exits at its start as long as its old session lasts.
-	c := onHosts(t, "run kafka --yes", "at 1s for 5m kill-leader")
+	c := onHosts(t, "run kafka --workload data --yes", "at 1s for 5m kill-leader")
 	startUntilFault(t, c)
 	if err := c.Process.Kill(); err != nil {
 		t.Fatal(err)
