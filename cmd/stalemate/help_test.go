@@ -66,7 +66,7 @@ func TestHelpListsGroupsAndUsualFlagsFirst(t *testing.T) {
 	for command, order := range map[string][]string{
 		"run etcd": {
 			"Cluster:", "  --on ", "  --size ", "  --image ", "  --election-timeout ", "Load:", "  --time ", "  --rate ", "  --settle ",
-			"Faults:", "  --schedule ", "  --delay ", "Connection (with --on connect; logins also in containers and pods):", "  --addr ", "Output:", "  --report ",
+			"Faults:", "  --schedule ", "  --delay ", "Connection (with --on connect; logins also in containers, pods and hosts):", "  --addr ", "Output:", "  --report ",
 		},
 		"run kafka":   {"Connection:", "  --addr ", "Load:", "Messages (with --workload log):", "Check:"},
 		"hunt etcd":   {"hunt searches etcd", "Search:", "  --time ", "Cluster:", "  --size "},

@@ -42,7 +42,7 @@ const MaxExplainedFlags = 20
 
 // CommonFlags are the flags that a shortened page explains, in the order in which it lists them.
 var CommonFlags = []string{
-	"on", "compose", "pods", "ssh", "addr", "command-config", "size", "try",
+	"on", "compose", "pods", "addr", "command-config", "size", "try",
 	"time", "workload", "read", "faults", "schedule", "trouble", "seed",
 	"model", "format", "merge", "explain-input", "require", "max-staleness",
 	"allow", "output", "out", "report",
