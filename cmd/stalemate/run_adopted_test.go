@@ -45,7 +45,7 @@ func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
 		{"hunt kafka", "", "--compose, --containers, --pods or --ssh"},
 		{"run x.yaml", file + "reads: {get: linearizable}", "x.yaml:3: expected read paths of etcd: "},
 		{"run x.yaml", file + "leader: e1", "x.yaml:3: leader has no effect with the client etcd"},
-		{"run x.yaml", "processes: {e1: etcd}\nclient: etcd", "x.yaml:2: the client etcd needs compose, containers or pods"},
+		{"run x.yaml", "processes: {e1: etcd}\nclient: etcd", "x.yaml:2: the client etcd needs compose, containers, pods or ssh"},
 		{"run x.yaml", "containers: [a, b]\nclient: etcd\nfaults: kill", "--yes allows it"},
 	} {
 		t.Run(test.args, func(t *testing.T) {

@@ -52,7 +52,8 @@ type managedServer struct {
 
 func manageServer(m Management) (*managedServer, error) {
 	s := &managedServer{port: m.Port, control: &commandControl{Management: m}}
-	if s.findListener(); s.listener == 0 {
+	s.findListener()
+	if s.listener == 0 {
 		return nil, fmt.Errorf("no process listens at port %d", m.Port)
 	}
 	if unit := ownUnitOf(readProcessTree(), s.listener); unit != "" {
@@ -99,7 +100,8 @@ func (s *managedServer) findCrashCause() string {
 	if s.isDown {
 		return ""
 	}
-	if s.findListener(); s.listener == 0 && s.crashCause == "" {
+	s.findListener()
+	if s.listener == 0 && s.crashCause == "" {
 		if err := s.control.errIfStartFailed(); err != nil {
 			s.crashCause = err.Error()
 		}
@@ -179,7 +181,8 @@ func (s *managedServer) restore() (err error) {
 	defer s.mu.Unlock()
 	s.isRestored = true
 	for end := time.Now().Add(restoreTimeout); ; time.Sleep(serverPollInterval) {
-		if s.findListener(); !s.isOwed {
+		s.findListener()
+		if !s.isOwed {
 			return nil
 		}
 		if time.Now().After(end) {
