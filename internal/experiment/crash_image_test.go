@@ -50,7 +50,9 @@ func recoverFromLastImage(t *testing.T, words string, majorityFirst bool) Result
 	}
 	x.Healthy = 100 * time.Millisecond
 	x.FitLoad()
-	first, err := x.Record(t.Context(), Watch{Images: &crashimage.Request{PowerLosses: true, PassOf: func(nemesis.CrashPoint) int { return 1 }}})
+	isUnsynced := strings.HasPrefix(words, "kafka") // so a leader that loses power may lose messages by design
+	request := crashimage.Request{Kills: isUnsynced, PowerLosses: !isUnsynced, PassOf: func(nemesis.CrashPoint) int { return 1 }}
+	first, err := x.Record(t.Context(), Watch{Images: &request})
 	first.Images.Release()
 	ofLeader := slices.DeleteFunc(first.Images.Images, func(i *crashimage.Image) bool { return i.Crashes[0].Role != string(nemesis.AtLeader) })
 	if err != nil || len(ofLeader) == 0 {
@@ -88,6 +90,14 @@ func TestCorrectServersRecoverFromAnImage(t *testing.T) {
 				t.Errorf("%s: %s; the majority served: %v", r.Verdict.Kept, r.Verdict.Reason, r.MajorityServed)
 			}
 		})
+	}
+}
+
+// ZooKeeper's files have the old sessions of all brokers, so each broker exits until its session has expired.
+func TestKafkaWithZooKeeperRecoversFromAnImage(t *testing.T) {
+	needs.Declare(t, needs.Kafka)
+	if r := recoverFromLastImage(t, "kafka-zk workload=log", false); r.Verdict.Kept != verdicts.Holds {
+		t.Errorf("%s: %s", r.Verdict.Kept, r.Verdict.Reason)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
@@ -164,11 +165,23 @@ func (c *Cluster) Start(ctx context.Context, name string) error {
 			return err
 		}
 		err := c.awaitAnswer(ctx, protocol.ID(name))
-		var died *places.DiedError
-		if err == nil || !errors.As(c.Members[name].Died(), &died) || !strings.Contains(died.Tail, "NodeExistsException") {
+		// Another broker may have exited for that reason. Its own Start is about to try again.
+		for foundNameTaken(err) && c.Members[name].Died() == nil && sleep.For(ctx, otherBrokerPause) {
+			err = c.awaitAnswer(ctx, protocol.ID(name))
+		}
+		if err == nil || !foundNameTaken(c.Members[name].Died()) {
 			return err
 		}
 	}
+}
+
+// otherBrokerPause is how long Start waits for the next attempt of another broker.
+const otherBrokerPause = 50 * time.Millisecond
+
+// foundNameTaken reports whether an error is the exit of a broker whose old session still exists.
+func foundNameTaken(err error) bool {
+	died, hasDied := errors.AsType[*places.DiedError](err)
+	return hasDied && strings.Contains(died.Tail, "NodeExistsException")
 }
 
 // Close kills every node, closes the links, and removes the containers.
