@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/places"
@@ -50,7 +51,8 @@ func recoverFromLastImage(t *testing.T, words string, majorityFirst bool) Result
 	}
 	x.Healthy = 100 * time.Millisecond
 	x.FitLoad()
-	isUnsynced := strings.HasPrefix(words, "kafka") // so a leader that loses power may lose messages by design
+	workload := xslices.Find(x.System.Describe().Workloads, func(w systems.Workload) bool { return w.Name == x.Workload })
+	isUnsynced := len(workload.Unsynced) > 0 // so a leader that loses power may lose writes by design
 	request := crashimage.Request{Kills: isUnsynced, PowerLosses: !isUnsynced, PassOf: func(nemesis.CrashPoint) int { return 1 }}
 	first, err := x.Record(t.Context(), Watch{Images: &request})
 	first.Images.Release()
