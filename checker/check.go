@@ -58,6 +58,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	asRecorded := h.Fork()             // the verifier must not see what the checks infer
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
+	h.RegistersAreLogs = o.Names.RegistersAreLogs
 	state := prepare.NewState(h)
 	if log == nil {
 		log = ownlog.LastLists(h)
@@ -208,6 +209,7 @@ func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *ca
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
+	v.RegistersAreLogs = h.RegistersAreLogs
 	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
@@ -44,6 +45,7 @@ func TestMain(m *testing.M) {
 	ballast := make([]byte, 48<<20)
 	code := m.Run()
 	runtime.KeepAlive(ballast)
+	browsertest.Stop()
 	if builtIn != "" {
 		_ = os.RemoveAll(builtIn)
 	}

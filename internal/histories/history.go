@@ -36,6 +36,8 @@ type History struct {
 	// NilMayBeUnknown is true if the source is in one of Jepsen's formats, in which a read may return nil for a
 	// result that is unknown. Otherwise a read of nil found no value.
 	NilMayBeUnknown bool
+	// RegistersAreLogs changes only how operations are worded: as messages with offsets, and not as values with versions.
+	RegistersAreLogs bool
 	// Notes describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.
 	Notes []Note

@@ -165,7 +165,7 @@ func WitnessTable(v *verdicts.Verdict, a *verdicts.Anomaly, width int) *Table {
 	if len(ops) > 0 {
 		place = PlaceHeading(&ops[0])
 	}
-	t := NewTable(place, "called s", "returned s", "client", "node", "operation", "version", "")
+	t := NewTable(place, "called s", "returned s", "client", "node", "operation", naming.Version(v), "")
 	nodes := naming.ShortenNodes(v, ops, maxNodeWidth)
 	ops, show := naming.ShortenOperations(ops, width)
 	for _, op := range ops {

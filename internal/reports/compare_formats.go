@@ -47,16 +47,29 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 
 func anomalyRuns(r CompareRow) string { return cmp.Or(strings.Join(anomalyCounts(r), ", "), "none") }
 
-// CompareMarkdown writes many runs as a job summary: the result and its reasons, the table of troubles by systems and their
-// stories, the requirements, and the read paths.
+// CompareMarkdown writes many runs as a job summary: the result and its reasons, and the table of troubles by systems. Their
+// stories, the requirements and the read paths are folded away.
 func CompareMarkdown(w io.Writer, c *Comparison) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
 	o := c.Opening()
-	m.part("## stalemate" + cmp.Or(prefixed(" compare: ", inline(o.Answer)), ": troubles by systems") + "\n\n")
-	m.labelled("- ", o.Reasons)
-	m.paragraphs(o.Gaps...)
 	g := grid.Of(c.Troubles)
-	m.troubleTable(g)
+	m.oneScreen(
+		section{always, func(m *markdown) {
+			m.part("## stalemate" + cmp.Or(prefixed(" compare: ", inline(o.Answer)), ": troubles by systems") + "\n\n")
+		}},
+		section{essential, func(m *markdown) { m.labelled("- ", o.Reasons) }},
+		section{important, func(m *markdown) { m.paragraphs(o.Gaps...) }},
+		section{always, func(m *markdown) { m.troubleTable(g) }},
+		section{useful, func(m *markdown) { m.troubleLegend(g) }},
+		section{folded, func(m *markdown) { m.comparisonDetails(c, g) }},
+	)
+	return m.write(w, "tables", "The JSON report contains everything.")
+}
+
+func (m *markdown) comparisonDetails(c *Comparison, g grid.Grid) {
+	if len(g.Rows) > 0 {
+		m.labelled("- ", g.Glossary())
+	}
 	for _, r := range g.Rows {
 		m.troubleStories(r)
 	}
@@ -71,7 +84,6 @@ func CompareMarkdown(w io.Writer, c *Comparison) error {
 		m.part("### " + inline(paths.Title) + "\n\n")
 		m.table(paths.Table)
 	}
-	return m.write(w, "tables", "The JSON report contains everything.")
 }
 
 // CompareTable has the rows of one kind of trouble, or of one simulated system.

@@ -24,7 +24,7 @@ func TestAComparisonAsASummary(t *testing.T) {
 	if err := CompareMarkdown(&out, &Comparison{Rows: surveyed(), Ruling: nil}); err != nil {
 		t.Fatal(err)
 	}
-	text := out.String()
+	text := withoutFolds(out.String())
 	if !strings.HasPrefix(text, "## stalemate: troubles by systems\n") || strings.Count(text, "**BROKEN**") != 1 {
 		t.Errorf("the broken row is not told of:\n%s", text)
 	}
@@ -71,7 +71,7 @@ func TestAComparisonHeldAgainstAPolicy(t *testing.T) {
 		if err := CompareMarkdown(&out, &Comparison{Rows: surveyed(), Ruling: askedOf()}); err != nil {
 			t.Fatal(err)
 		}
-		text := out.String()
+		text := withoutFolds(out.String())
 		if !strings.Contains(text, "| storm | push | broker: ordered-lag | p.yaml:7 | **BROKEN** | 2 violated of 3 |") {
 			t.Errorf("the broken request is not told of:\n%s", text)
 		}

@@ -27,7 +27,15 @@ type Comparison struct {
 	Ruling *CompareRuling `json:"policy,omitempty"`
 	// Troubles has the cells of the table of troubles by systems. Unlike Rows, it also has push with the guard that a trouble switches off.
 	Troubles []CompareCell `json:"troubles,omitempty"`
+	// StaleLeaders are the demo's runs that show a deposed leader, and have no place in that table.
+	StaleLeaders []StaleLeaderRun `json:"-"`
+	// Dirs are the folders of all stored runs. PageDir is the folder of the page that links to them.
+	Dirs    []string `json:"-"`
+	PageDir string   `json:"-"`
 }
+
+// StaleLeaderRun tells what the deposed leader of a system did, in the run that is stored in Dir.
+type StaleLeaderRun struct{ System, Text, Dir string }
 
 // CompareRow is the result for one read path of one system over many runs under one kind
 // of trouble.

@@ -77,8 +77,12 @@ func (m *markdown) troubleTable(g grid.Grid) {
 		rows = append(rows, row)
 	}
 	m.part(markdownTable(rows))
-	m.paragraphs(g.Legend(), grid.Moral)
-	m.labelled("- ", g.Glossary())
+}
+
+func (m *markdown) troubleLegend(g grid.Grid) {
+	if len(g.Rows) > 0 {
+		m.paragraphs(g.Legend(), grid.Moral)
+	}
 }
 
 func (m *markdown) troubleStories(r grid.Row) {
@@ -86,7 +90,7 @@ func (m *markdown) troubleStories(r grid.Row) {
 	m.paragraphs(strings.Join(r.Sentences(), " "))
 	for _, s := range append(r.Stories(), r.FurtherStories()...) {
 		m.part("#### " + inline(s.Subject+": "+s.Word) + "\n\n")
-		m.paragraphs(s.Text, s.Cause, s.MomentText)
+		m.paragraphs(s.Text, s.Cause, s.DeposedText, s.MomentText)
 		if s.Copies != nil && s.Verdict == verdicts.ClassDivergent {
 			m.writeCopies(s.Episode)
 		}

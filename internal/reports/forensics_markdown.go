@@ -9,18 +9,31 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
-// ForensicsMarkdown writes what Kafka's logs show as a job summary: the verdict, a
-// table of the checks, the nodes that appear in the files, and the worst findings
-// with their lines collapsed.
+// ForensicsMarkdown writes what Kafka's logs show as a job summary: the verdict and the differences. A table of the
+// checks, the nodes that appear in the files, and the worst findings with their lines are folded away.
 func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
 	summary, reservations := j.headline()
-	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(summary)))
-	m.labelled("- ", reservations)
-	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
+	m.oneScreen(
+		section{always, func(m *markdown) { m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(summary))) }},
+		section{essential, func(m *markdown) { m.labelled("- ", reservations) }},
+		section{essential, func(m *markdown) { m.paragraphs("Verdict on divergence: " + logsVerdict(j.Report) + ".") }},
+		section{essential, func(m *markdown) { m.logDifferences(j) }},
+		section{folded, func(m *markdown) { m.logDetails(j) }},
+		section{important, func(m *markdown) { m.labelled("> warning: ", j.Report.Warnings) }},
+		section{important, func(m *markdown) { m.labelled("> ", j.blindSpots()) }},
+		section{always, func(m *markdown) { m.command("To check them again: ", j.Again) }},
+	)
+	return m.write(w, "parts", "The JSON report contains everything.")
+}
+
+func (m *markdown) logDifferences(j *JudgedLogs) {
 	if len(j.Report.Differences) > 0 {
 		m.writeDifferences(j.Report.Differences, closingNotesOn(j.Report.Differences))
 	}
+}
+
+func (m *markdown) logDetails(j *JudgedLogs) {
 	m.labelled("> input: ", j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")
 	for _, k := range forensics.Kinds() {
@@ -42,12 +55,6 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	read := newPrinter(TextOptions{Verbose: true, Width: 100})
 	read.files(j.Report.Files)
 	m.fold("what was read", "Lines of each file, and what was skipped.", read.String())
-	m.labelled("> warning: ", j.Report.Warnings)
-	m.labelled("> ", j.blindSpots())
-	if j.Again != "" {
-		m.part("To check them again: " + code(j.Again) + "\n\n")
-	}
-	return m.write(w, "parts", "The JSON report contains everything.")
 }
 
 // comparisons returns how much a check could compare; empty for kinds that the lines

@@ -129,22 +129,22 @@ func (j *Judged) lossClause(f *finding.Finding) string {
 	v := j.Verdict
 	story := f.Story()
 	if story == nil {
-		return v.LostText() + j.whereAndWhen(f)
+		return lostText(v) + j.whereAndWhen(f)
 	}
 	isOnlyLoss := v.Lost.Writes == 1 && !v.LostAtLeast
 	// If another value took the place of the lost one, the summary has the whole proof.
 	wasReplaced := slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return fact.Role == divergence.Conflicting })
 	switch {
 	case story.LostChange == "":
-		return v.LostText() + ", since " + story.Summary
+		return lostText(v) + ", since " + story.Summary
 	case wasReplaced && isOnlyLoss:
-		return v.LostText() + ": " + story.Summary
+		return lostText(v) + ": " + story.Summary
 	case wasReplaced:
-		return v.LostText() + "; for example, " + story.Summary
+		return lostText(v) + "; for example, " + story.Summary
 	case isOnlyLoss:
-		return v.LostText() + ", namely " + story.LostChange
+		return lostText(v) + ", namely " + story.LostChange
 	default:
-		return v.LostText() + ", such as " + story.LostChange
+		return lostText(v) + ", such as " + story.LostChange
 	}
 }
 
@@ -248,4 +248,12 @@ func timeOfLastWrongFact(story *divergence.Story) (ms *float64) {
 		}
 	}
 	return ms
+}
+
+// lostText says how many acknowledged writes or messages are lost.
+func lostText(v *verdicts.Verdict) string {
+	if v.RegistersAreLogs {
+		return v.LostTextOf("message")
+	}
+	return v.LostText()
 }

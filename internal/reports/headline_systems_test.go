@@ -53,7 +53,8 @@ func TestKafkasLostMessageIsShownByTheOtherMessageAtItsOffset(t *testing.T) {
 	for _, report := range []string{text, summary} {
 		for _, want := range []string{
 			"message 173 was acknowledged at offset 10 of partition 1, which now has message 245",
-			"Set unclean.leader.election.enable", "write partition 1 173", "write partition 1 245",
+			"Set unclean.leader.election.enable", "send 173 to partition 1", "fetch partition 1 up to 173", "send 245 to partition 1",
+			"1 of 3 acknowledged messages", " offset ",
 		} {
 			if !strings.Contains(report, want) {
 				t.Errorf("no %q in:\n%s", want, report)

@@ -202,7 +202,7 @@ func TestMarkdownOfAHostileHistory(t *testing.T) {
 	if at := strings.IndexAny(outside, "<`@![\x00\x1b"); at >= 0 {
 		t.Errorf("markup from the history: %q", outside[at:min(len(outside), at+60)])
 	}
-	if n, m := strings.Count(text, "<details>"), strings.Count(text, "</details>"); n != 1 || m != n+strings.Count(blocks[0][2], "</details>") {
+	if n, m := strings.Count(text, "<details>"), strings.Count(text, "</details>"); n != 3 || m != n+strings.Count(blocks[0][2], "</details>") {
 		t.Errorf("%d folds opened, %d closed", n, m)
 	}
 	columns := 0

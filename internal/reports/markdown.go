@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
-	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -20,62 +19,28 @@ import (
 // summary beyond 1 MiB. Some space is left for the output of other steps.
 const MaxMarkdown = 1<<20 - 1<<16
 
-// Markdown writes a job summary: the result of each history, a table of its read
-// paths, and its worst anomalies, collapsed. What does not fit into MaxMarkdown is
-// left out, and the summary says how much that is.
+// Markdown writes a job summary. For one history, that is a screen with the headline, the story, the proof and the next
+// command, and the rest is folded away. Several histories get a table, and a folded section each unless they plainly
+// passed. What does not fit into MaxMarkdown is left out, and the summary says how much that is.
 func Markdown(w io.Writer, all []Judged) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
-	if len(all) > 1 {
+	if len(all) == 1 {
+		m.judged(&all[0])
+	} else if len(all) > 1 {
 		m.overview(all)
-	}
-	for i := range all {
-		isPlainPass := all[i].answer() == verdicts.Holds && !all[i].ToleratedFinding() && outageClause(all[i].Verdict) == ""
-		if len(all) == 1 || !isPlainPass {
-			m.judged(&all[i])
-		}
+		m.foldedSections(all)
 	}
 	return m.write(w, "parts", "`verdict.json` and `report.html` contain everything.")
 }
 
-// roomForEnd is reserved for the sentence on what was left out.
-const roomForEnd = 1 << 10
-
-// markdown builds a summary from parts, each of which is written completely or not at
-// all.
-type markdown struct {
-	text strings.Builder
-	room int
-	left int // parts that did not fit
-}
-
-func (m *markdown) part(s string) {
-	if s = inert.Lines(s); len(s) > m.room {
-		m.left++
-		return
+func (m *markdown) foldedSections(all []Judged) {
+	for i := range all {
+		j := &all[i]
+		isPlainPass := j.answer() == verdicts.Holds && !j.ToleratedFinding() && outageClause(j.Verdict) == ""
+		if !isPlainPass {
+			m.foldParts(j.result()+": "+j.Name, func() { m.judged(j) })
+		}
 	}
-	m.room -= len(s)
-	m.text.WriteString(s)
-}
-
-// write ends the summary with how many parts of what kind did not fit, and where to
-// find them.
-func (m *markdown) write(w io.Writer, parts, where string) error {
-	if m.left > 0 {
-		fmt.Fprintf(&m.text, "\n%d %s of this summary are left out, because job summaries have a size limit. %s\n", m.left, parts, where)
-	}
-	_, err := io.WriteString(w, m.text.String())
-	return err
-}
-
-// fold writes a collapsed section with a heading, a text and, below it, lines without
-// changes.
-func (m *markdown) fold(head, text, lines string) {
-	fence := "```"
-	for run := range strings.FieldsFuncSeq(lines, func(r rune) bool { return r != '`' }) {
-		fence = max(fence, run+"`")
-	}
-	m.part(fmt.Sprintf("<details><summary>%s</summary>\n\n%s\n\n%s\n%s%s\n\n</details>\n\n",
-		inline(head), inline(text), fence, lines, fence))
 }
 
 // overview is a table with a row for each of several histories.
@@ -140,7 +105,56 @@ func (m *markdown) judged(j *Judged) {
 	}
 	found := j.findings()
 	o := j.openingOf(found)
-	m.opening(j, o)
+	m.oneScreen(
+		section{always, func(m *markdown) { m.part("## " + inline(o.FirstLine()) + "\n\n") }},
+		section{essential, func(m *markdown) { m.paragraphs(joinSentences(o.NextStep, o.Advice)) }},
+		section{important, func(m *markdown) { m.labelled("- ", o.Reservations) }},
+		section{essential, func(m *markdown) { m.story(j.Verdict, o) }},
+		section{folded, func(m *markdown) { m.copies(o.Incident) }},
+		section{useful, func(m *markdown) { m.paragraphs(o.Why) }},
+		section{essential, func(m *markdown) { m.mainProof(j, &found.Finding, o) }},
+		section{essential, func(m *markdown) { m.metadataDifferences(j.Verdict) }},
+		section{important, func(m *markdown) { m.paragraphs(o.Assumed) }},
+		section{important, func(m *markdown) { m.labelled("Also, ", xslices.ConvertAll(o.OtherFindings, sentenceEnd)) }},
+		section{useful, func(m *markdown) { m.paragraphs("Checked " + subject(j) + ". " + o.Scope) }},
+		section{useful, func(m *markdown) { m.labelled("> warning: ", histories.Texts(j.WarningsAfterOpening())) }},
+		section{folded, func(m *markdown) { m.details(j, &found, o) }},
+		section{always, func(m *markdown) { m.command("To check it again: ", j.Again) }},
+	)
+}
+
+func (m *markdown) story(v *verdicts.Verdict, o Opening) {
+	m.paragraphs(fatalText(v))
+	for _, step := range o.story() {
+		if step.When == "" {
+			m.paragraphs(step.Text)
+		} else {
+			m.part("- **" + inline(step.When) + ":** " + inline(step.Text) + "\n\n")
+		}
+	}
+}
+
+func (m *markdown) copies(incident *verdicts.Incident) {
+	if incident != nil && incident.Copies != nil {
+		m.writeCopies(&incident.Episode)
+	}
+}
+
+// mainProof writes the operations that prove the finding. If that has no story, the proof is also told in words.
+func (m *markdown) mainProof(j *Judged, f *finding.Finding, o Opening) {
+	if f.Proof == nil {
+		return
+	}
+	a := naming.Anomaly(j.Verdict, f.Proof)
+	text := sentenceEnd(heading(f, j.Verdict))
+	if o.story() == nil {
+		text = heading(f, j.Verdict) + ": " + whatHappened(a)
+	}
+	m.part(inline(text) + "\n\n" + fenced(proof(a, TextOptions{Width: 100, named: j.Verdict}, "")))
+}
+
+// details writes the figures, the requirements, what was tested, and the further proofs.
+func (m *markdown) details(j *Judged, found *finding.Result, o Opening) {
 	if j.Verdict.Election == nil {
 		m.paths(j)
 	}
@@ -150,36 +164,16 @@ func (m *markdown) judged(j *Judged) {
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Class)+"; "+Settled(w)) + ".\n\n")
 	}
-	m.anomalies(j, &found)
+	m.anomalies(j, found)
 	m.labelled("> input: ", briefInput(j.Verdict, TextOptions{}))
-	m.labelled("> warning: ", histories.Texts(j.WarningsAfterOpening()))
 	m.labelled("What to do: ", o.MoreAdvice)
-	if j.Again != "" {
-		m.part("To check it again: " + code(j.Again) + "\n\n")
-	}
 }
 
-func (m *markdown) opening(j *Judged, o Opening) {
-	m.part("## " + inline(o.FirstLine()) + "\n\n")
-	m.paragraphs(joinSentences(o.NextStep, o.Advice))
-	m.labelled("- ", o.Reservations)
-	m.paragraphs(fatalText(j.Verdict))
-	for _, step := range o.story() {
-		if step.When == "" {
-			m.paragraphs(step.Text)
-		} else {
-			m.part("- **" + inline(step.When) + ":** " + inline(step.Text) + "\n\n")
-		}
+// command writes a command after a label, unless it is empty.
+func (m *markdown) command(label, command string) {
+	if command != "" {
+		m.part(label + code(command) + "\n\n")
 	}
-	if o.Incident != nil && o.Incident.Copies != nil {
-		m.writeCopies(&o.Incident.Episode)
-	}
-	m.paragraphs(o.Why, o.Assumed)
-	m.metadataDifferences(j.Verdict)
-	for _, other := range o.OtherFindings {
-		m.paragraphs("Also, " + sentenceEnd(other))
-	}
-	m.paragraphs("Checked " + subject(j) + ". " + o.Scope)
 }
 
 func (m *markdown) paragraphs(texts ...string) {
@@ -200,7 +194,7 @@ func (m *markdown) paths(j *Judged) {
 	v := j.Verdict
 	m.table(j.PathTable())
 	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
-		m.table(NodeTable(&v.PathResult))
+		m.table(NodeTable(v, &v.PathResult))
 	}
 }
 
@@ -229,7 +223,8 @@ func (m *markdown) events(j *Judged) {
 	line("Behind ", RecordsBehind(v))
 	line("Linearizability: ", Confirmed(v))
 	line("Proof: ", j.verified())
-	if len(v.Outages) > 0 {
+	isOfLocks := v.Election != nil && v.Election.OfLocks // a free lock is no outage
+	if len(v.Outages) > 0 && !isOfLocks {
 		line("The ", outageCaption(v))
 		m.table(OutageTable(v, maxOutageRows))
 	}
@@ -269,13 +264,15 @@ func (m *markdown) requirements(r *policy.Ruling) {
 	m.labelled("> ", RulingNotes(r))
 }
 
-// anomalies writes the proof of the main finding, and those that break a requirement or show a divergence. Each is
-// collapsed, with the operations inside.
+// anomalies tells the proof of the main finding in words. It adds the proofs that break a requirement or show a
+// divergence, each collapsed with its operations inside.
 func (m *markdown) anomalies(j *Judged, found *finding.Result) {
 	for _, f := range j.examples(found.Proofs) {
 		breaks := slices.ContainsFunc(j.Ruling.Findings, func(r policy.Finding) bool { return r.Counts() == verdicts.Violated && f.Shows(&r, j.Ruling) })
 		isExcused := j.Ruling.Excuses(f.Path, f.Proof.Kind) != ""
-		if !breaks && !isExcused && f.Kind < finding.Divergence && finding.ProofID(f.Proof) != finding.ProofID(found.Proof) {
+		isMain := finding.ProofID(f.Proof) == finding.ProofID(found.Proof)
+		matters := breaks || isExcused || f.Kind >= finding.Divergence
+		if !isMain && !matters {
 			continue
 		}
 		head := heading(&f, j.Verdict)
@@ -283,7 +280,12 @@ func (m *markdown) anomalies(j *Judged, found *finding.Result) {
 			head += ", allowed"
 		}
 		a := naming.Anomaly(j.Verdict, f.Proof)
-		m.fold(head, whatHappened(a)+sentenceEnd(prefixed(" Cause: ", a.Cause)), proof(a, TextOptions{Width: 100, named: j.Verdict}, ""))
+		text := whatHappened(a) + sentenceEnd(prefixed(" Cause: ", a.Cause))
+		if isMain { // mainProof has its operations
+			m.paragraphs(head + ": " + text)
+			continue
+		}
+		m.fold(head, text, proof(a, TextOptions{Width: 100, named: j.Verdict}, ""))
 	}
 }
 

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // PathTable returns a table with a row for each read path of a verdict, and one for a
 // verdict without paths if its staleness was measured: its promise, whether that held, its
 // verdict, how many reads were stale, and by how much.
 func (j *Judged) PathTable() *Table {
-	t := NewTable("path", "promise", "", "verdict", "stale/reads", "p50 ms", "p99", "max", "versions")
+	t := NewTable("path", "promise", "", "verdict", "stale/reads", "p50 ms", "p99", "max", behindHead(j.Verdict))
 	for _, path := range j.Paths() {
 		x := path.Verdict
 		if x.Reads == 0 || path.Name == "" && !x.Measured && x.StaleReads == 0 {
@@ -43,12 +44,15 @@ func keptWord(p PathAnswer) string {
 	return answerWord(p.Answer)
 }
 
+// behindHead is the head of the column that says how far the worst read was behind.
+func behindHead(v *verdicts.Verdict) string { return words.Versions(v.RegistersAreLogs) }
+
 // mostNodes is how many nodes a table has.
 const mostNodes = 50
 
 // NodeTable returns the numbers of PathTable for each node, or for those with the most stale reads.
-func NodeTable(v *verdicts.PathResult) *Table {
-	t := NewTable("node", "stale/reads", "p50 ms", "p99", "max", "versions")
+func NodeTable(whole *verdicts.Verdict, v *verdicts.PathResult) *Table {
+	t := NewTable("node", "stale/reads", "p50 ms", "p99", "max", behindHead(whole))
 	nodes := v.Nodes
 	if len(nodes) > mostNodes {
 		nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b verdicts.Share) int { return b.StaleReads - a.StaleReads })[:mostNodes]
@@ -98,7 +102,7 @@ func (p *printer) numbers(j *Judged) {
 	v := j.Verdict
 	tables := []*Table{p.pathTable(j)}
 	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
-		tables = append(tables, NodeTable(&v.PathResult))
+		tables = append(tables, NodeTable(v, &v.PathResult))
 	}
 	p.tables(j, tables...)
 }
@@ -107,7 +111,7 @@ func (p *printer) numbers(j *Judged) {
 func (p *printer) pathTable(j *Judged) *Table {
 	t := j.PathTable()
 	t.dropEmptyColumns()
-	t.fit(p.Width, "p99", "versions") // the reports have them
+	t.fit(p.Width, "p99", behindHead(j.Verdict)) // the reports have them
 	return t
 }
 

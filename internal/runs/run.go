@@ -38,6 +38,8 @@ const (
 type Run struct {
 	Dir  string
 	Info Info
+	// lock is the locked folder of a run that this process has created, until the run has a verdict or has failed.
+	lock *os.File
 }
 
 // Create creates the folder of a new run in a store (and the store if it is missing),
@@ -49,7 +51,7 @@ func Create(store string, info Info) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{Dir: dir}
+	r := &Run{Dir: dir, lock: lockFolder(dir)}
 	if err := r.SetInfo(info); err != nil {
 		return nil, err
 	}
@@ -111,6 +113,9 @@ func (r *Run) End(outcome Outcome, failure error) error {
 	info.Outcome = outcome
 	if failure != nil {
 		info.Outcome, info.Error = Broken, failure.Error()
+	}
+	if info.Outcome == Broken {
+		defer r.Unlock()
 	}
 	return r.SetInfo(info)
 }

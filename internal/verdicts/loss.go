@@ -16,12 +16,14 @@ type Lost struct {
 	Acknowledged int `json:"acknowledged"` // The number of acknowledged writes, including the lost ones.
 }
 
-func (l *Lost) String() string {
+func (l *Lost) String() string { return l.text("write") }
+
+func (l *Lost) text(noun string) string {
 	are := "are"
 	if l.Writes == 1 {
 		are = "is"
 	}
-	return fmt.Sprintf("%d of %s %s lost", l.Writes, english.Count(l.Acknowledged, "acknowledged write"), are)
+	return fmt.Sprintf("%d of %s %s lost", l.Writes, english.Count(l.Acknowledged, "acknowledged "+noun), are)
 }
 
 // LossStatus says how much a history shows about lost writes.
@@ -49,14 +51,17 @@ type LossDecision struct {
 }
 
 // LostText says how many acknowledged writes are proven to be lost. It is empty if none is.
-func (v *PathResult) LostText() string {
+func (v *PathResult) LostText() string { return v.LostTextOf("write") }
+
+// LostTextOf is LostText with another word for a write, such as "message".
+func (v *PathResult) LostTextOf(noun string) string {
 	switch {
 	case v.Lost == nil || v.Lost.Writes == 0:
 		return ""
 	case v.LostAtLeast:
-		return "at least " + v.Lost.String()
+		return "at least " + v.Lost.text(noun)
 	}
-	return v.Lost.String()
+	return v.Lost.text(noun)
 }
 
 // SetLost records how many writes are lost. If any are, it puts their count in front of v.Reason. So set Reason and

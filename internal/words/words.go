@@ -119,3 +119,19 @@ func Place(h *histories.History, op *histories.Operation) string {
 	}
 	return fmt.Sprintf("event %d", op.Invoked)
 }
+
+// Version returns the word for the version of a value. If registers stand for logs of messages, that is an offset.
+func Version(registersAreLogs bool) string {
+	if registersAreLogs {
+		return "offset"
+	}
+	return "version"
+}
+
+// Versions returns the unit in which a stale read is behind.
+func Versions(registersAreLogs bool) string {
+	if registersAreLogs {
+		return "messages"
+	}
+	return "versions"
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // MaxOperations is the most operations that a drawing by porcupine can have: its verbose
@@ -112,8 +113,10 @@ type drawnState struct {
 func newDrawing(h *histories.History, s *model.Spec, operations []int32) (*drawing, error) {
 	d := &drawing{h: h, machines: make(map[int32]model.Machine)}
 	byKey := make(map[int32][]int32)
+	var clients []int32 // porcupine draws a row for each number up to the highest, so the clients are numbered anew
 	for _, i := range operations {
 		byKey[h.Operations[i].Key] = append(byKey[h.Operations[i].Key], i)
+		clients = xslices.AppendNew(clients, h.Operations[i].Process)
 	}
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		p, err := model.Compile(h, byKey[key], s, key)
@@ -132,7 +135,7 @@ func newDrawing(h *histories.History, s *model.Spec, operations []int32) (*drawi
 				end = math.MaxInt64
 			}
 			d.history = append(d.history, porcupine.Operation{
-				ClientId: int(h.Operations[c.Op].Process), Input: &drawn{c, key}, Call: int64(c.Invoked), Return: end,
+				ClientId: slices.Index(clients, h.Operations[c.Op].Process), Input: &drawn{c, key}, Call: int64(c.Invoked), Return: end,
 			})
 		}
 	}
@@ -161,7 +164,8 @@ func (d *drawing) model() porcupine.Model {
 		DescribeOperation: func(input, _ any) string {
 			x := explain.Explainer{History: d.h}
 			c := input.(*drawn)
-			text := x.Deed(&d.h.Operations[c.Op])
+			op := &d.h.Operations[c.Op]
+			text := fmt.Sprintf("%s: %s (%s)", d.h.DescribeClient(op.Process), x.Deed(op), words.Place(d.h, op))
 			if !c.Known {
 				text += ", outcome unknown"
 			}

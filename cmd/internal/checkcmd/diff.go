@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/cmd/internal/diff"
+	"github.com/stalemate-io/stalemate/internal/judging/diff"
 	"github.com/stalemate-io/stalemate/internal/runs"
 )
 

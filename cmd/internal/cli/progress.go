@@ -21,7 +21,7 @@ type Progress struct {
 	Terminal       bool
 	width          func() int // of the terminal
 	WithoutClients bool
-	// MayEndEarly is set if the length of the run is only a limit.
+	// MayEndEarly is set if the length of the run is only a limit, which may be many times what the run takes.
 	MayEndEarly bool
 	// Transient is set if progress must not stay in the output. A terminal then shows only the latest
 	// line, until End erases it. Other outputs get only what Say writes.
@@ -111,9 +111,12 @@ func (p *Progress) Load(elapsed, length time.Duration, c workloads.Counts) {
 	rate := float64(c.OK-p.completed) / (elapsed - p.last).Seconds()
 	p.last, p.completed = elapsed, c.OK
 	var b strings.Builder
-	if p.WithoutClients || p.MayEndEarly {
+	switch {
+	case p.MayEndEarly:
+		fmt.Fprintf(&b, "%3.0fs", elapsed.Seconds())
+	case p.WithoutClients:
 		fmt.Fprintf(&b, "%3.0fs of at most %.0fs", elapsed.Seconds(), length.Seconds())
-	} else {
+	default:
 		fmt.Fprintf(&b, "%3.0fs of %.0fs", elapsed.Seconds(), length.Seconds())
 	}
 	if !p.WithoutClients {

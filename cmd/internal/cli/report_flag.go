@@ -92,12 +92,12 @@ func WriteReports(c *cobra.Command, all []*Reported) error {
 // SaveReports writes what render returns for each report that --report names. One that fails does not prevent
 // the others.
 func SaveReports(c *cobra.Command, render func(format string) ([]byte, error)) error {
-	return ReportsOf(c).save(c, render)
+	return ReportsOf(c).save(c, func(t ReportTarget) ([]byte, error) { return render(t.Format) })
 }
 
-func (r ReportTargets) save(c *cobra.Command, render func(format string) ([]byte, error)) (failed error) {
+func (r ReportTargets) save(c *cobra.Command, render func(ReportTarget) ([]byte, error)) (failed error) {
 	for _, t := range r {
-		text, err := render(t.Format)
+		text, err := render(t)
 		if err == nil {
 			err = saveOutputFile(c, t.File, text)
 		}
@@ -121,8 +121,8 @@ func ReportFailure(c *cobra.Command, err error) error {
 // FailedReports writes reports that say why there is no verdict.
 func FailedReports(c *cobra.Command, name string, why error) error {
 	targets := slices.DeleteFunc(slices.Clone(ReportsOf(c)), func(t ReportTarget) bool { return !ReportFormats[t.Format].Several })
-	return targets.save(c, func(format string) ([]byte, error) {
-		return ReportFormats[format].Of([]*Reported{{Result: judge.Failed(name, why)}})
+	return targets.save(c, func(t ReportTarget) ([]byte, error) {
+		return ReportFormats[t.Format].Of([]*Reported{{Result: judge.Failed(name, why)}})
 	})
 }
 
@@ -144,9 +144,14 @@ func (w ReportWriters[T]) Validate(c *cobra.Command, subject string) error {
 // Finish writes the reports that --report names. The error has the exit code, which
 // is that of the result or of a report that could not be written.
 func (w ReportWriters[T]) Finish(c *cobra.Command, judged T, code int) error {
-	err := SaveReports(c, func(format string) ([]byte, error) {
+	return w.FinishEach(c, code, func(ReportTarget) T { return judged })
+}
+
+// FinishEach is like Finish, for a result that depends on where its report is written.
+func (w ReportWriters[T]) FinishEach(c *cobra.Command, code int, judgedFor func(ReportTarget) T) error {
+	err := ReportsOf(c).save(c, func(t ReportTarget) ([]byte, error) {
 		var out bytes.Buffer
-		err := w[format](&out, judged)
+		err := w[t.Format](&out, judgedFor(t))
 		return out.Bytes(), err
 	})
 	if err != nil {

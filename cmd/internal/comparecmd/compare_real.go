@@ -221,6 +221,7 @@ func (l *realComparison) survey(c *cobra.Command, all []troubleRun) *reports.Com
 	}
 	result.Rows = slices.Concat(rows...)
 	result.Troubles = l.table.cells()
+	result.Dirs = l.table.dirs()
 	result.Ruling = l.asked.ruling(result.Rows)
 	if r := result.Ruling; r.Answer == verdicts.Holds && len(result.Failed) > 0 {
 		r.Answer, r.Notes = verdicts.Undecided, append(r.Notes, "runs that failed could not be judged")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -94,5 +95,13 @@ func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool, prin
 	if len(r.Failed) > 0 && code != cli.ExitViolated {
 		code = cli.ExitFailed
 	}
-	return ReportFormats.Finish(c, r, code)
+	return finishReports(c, ReportFormats, r, code)
+}
+
+// finishReports writes the reports that --report names. Each links to the runs from its own folder.
+func finishReports(c *cobra.Command, formats cli.ReportWriters[*reports.Comparison], r *reports.Comparison, code int) error {
+	return formats.FinishEach(c, code, func(target cli.ReportTarget) *reports.Comparison {
+		r.PageDir = filepath.Dir(target.File)
+		return r
+	})
 }

@@ -172,6 +172,7 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		return nil, err
 	}
 	result.Troubles = s.table.cells()
+	result.Dirs = s.table.dirs()
 	sortRowsLikeCells(result.Rows, result.Troubles)
 	slices.Sort(result.Invariants)
 	result.Notes = slices.Sorted(maps.Values(s.doubts))

@@ -62,6 +62,7 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	if r.Run != nil {
 		run.Dir = r.Run.Dir
 		run.Episode = bestBrokerEpisode(r.Verdict)
+		run.DeposedLeader = deposedLeaderOffBrokerPath(r.Verdict)
 	}
 	c := table.cellOf(t)
 	c.runs = append(c.runs, run)
@@ -174,6 +175,28 @@ func bestBrokerEpisode(v *verdicts.Verdict) *verdicts.Episode {
 		return n
 	}
 	return new(slices.MaxFunc(all, func(a, b verdicts.Episode) int { return score(a) - score(b) }))
+}
+
+// deposedLeaderOffBrokerPath returns the worst episode of a deposed leader on another path than BrokerPath, or nil.
+func deposedLeaderOffBrokerPath(v *verdicts.Verdict) *verdicts.Episode {
+	for _, e := range v.RankedEpisodes(nil) {
+		if e.DeposedLeader && e.Path != BrokerPath {
+			return &e
+		}
+	}
+	return nil
+}
+
+// dirs returns the folders of the runs that were stored.
+func (table *troubleTable) dirs() (dirs []string) {
+	for _, c := range table.tallies {
+		for _, run := range c.runs {
+			if run.Dir != "" {
+				dirs = append(dirs, run.Dir)
+			}
+		}
+	}
+	return dirs
 }
 
 // notesOnOtherDivergentPaths returns a note for each read path that diverged although BrokerPath

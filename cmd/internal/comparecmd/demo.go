@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -87,8 +88,8 @@ type demo struct {
 	seed   int64
 	place  systems.Place
 	report *cli.Progress
-	// pictures has a line for each stale leader that was shown, which names the page of its run.
-	pictures []string
+	// staleLeaders are the runs in which a deposed leader was shown to serve stale reads.
+	staleLeaders []reports.StaleLeaderRun
 
 	mu      sync.Mutex // for the rest, while runs overlap
 	missing []string
@@ -166,7 +167,9 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	if err := d.printTroubleTable(); err != nil {
 		return err
 	}
-	d.print("%s", strings.Join(d.pictures, ""))
+	for _, run := range d.staleLeaders {
+		d.print("\nThe picture of %s's stale leader: %s", run.System, filepath.Join(run.Dir, cli.ReportFormats["html"].File))
+	}
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/toys"
@@ -35,9 +35,9 @@ type leaderRun struct {
 	// sync followed by a get.
 	stalePath, freshPath string
 
-	// verdict is the result of the latest attempt, and page the path of its report.
+	// verdict is the result of the latest attempt, and dir the folder of its run.
 	verdict *verdicts.Verdict
-	page    string
+	dir     string
 }
 
 // maxDemoAttempts is how often a run on real nodes is tried. An attempt can show nothing: for
@@ -115,9 +115,10 @@ func (d *demo) showStaleLeader(ctx context.Context, run *leaderRun) error {
 		return fmt.Errorf("%s: %w", run.title, err)
 	}
 	d.print("\n")
-	d.tell(run.describeStaleReads() + run.describeFreshPath())
+	text := run.describeStaleReads() + run.describeFreshPath()
+	d.tell(text)
 	if run.deposedEpisode() != nil {
-		d.pictures = append(d.pictures, fmt.Sprintf("\nThe picture of %s's stale leader: %s", run.title, run.page))
+		d.staleLeaders = append(d.staleLeaders, reports.StaleLeaderRun{System: run.title, Text: text, Dir: run.dir})
 	}
 	return nil
 }
@@ -136,7 +137,7 @@ func (d *demo) runUntilStaleRead(ctx context.Context, run *leaderRun) error {
 		if err != nil {
 			return "", err
 		}
-		run.page = r.Run.Path(cli.ReportFormats["html"].File)
+		run.dir = r.Run.Dir
 		return d.evaluateAttempt(run, r), nil
 	})
 }

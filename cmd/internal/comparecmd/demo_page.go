@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/html"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // This file ends the demo with the table of troubles, and saves the page that tells their stories.
@@ -41,7 +43,8 @@ const tableIntroduction = "Each row below is a race, called a trouble. A guard i
 // printTroubleTable prints the demo's notes and the table of troubles, if a scene had troubles. It
 // writes the reports that --report names, and also saves the page in the store.
 func (d *demo) printTroubleTable() error {
-	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
+	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes), StaleLeaders: d.staleLeaders}
+	r.Dirs = xslices.ConvertAll(d.runs, func(run *runs.Run) string { return run.Dir })
 	if len(r.Troubles) == 0 {
 		return nil
 	}
@@ -55,7 +58,7 @@ func (d *demo) printTroubleTable() error {
 		return cli.ExitWith(cli.ExitFailed, err)
 	}
 	unsaved := d.savePage(r)
-	unreported := pageFormats.Finish(d.c, r, cli.ExitHolds) // writes the files of --report
+	unreported := finishReports(d.c, pageFormats, r, cli.ExitHolds) // writes the files of --report
 	if err := errors.Join(unsaved, unreported); err != nil {
 		return cli.ExitWith(cli.ExitFailed, err)
 	}
@@ -76,6 +79,7 @@ func (d *demo) pageInStore() outfile.File {
 
 // savePage writes the page, and marks the demo's runs so that "stalemate serve" lists the page in their place.
 func (d *demo) savePage(r *reports.Comparison) error {
+	r.PageDir = d.store
 	err := d.pageInStore().WriteWith(func(w io.Writer) error { return html.WriteComparison(w, r) })
 	if err != nil {
 		return fmt.Errorf("%w: %w", cli.ErrReport, err)

@@ -236,6 +236,7 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 
 // SaveVerdict writes a run's verdict into its folder.
 func SaveVerdict(run *runs.Run, v *verdicts.Verdict) error {
+	defer run.Unlock()
 	text, err := VerdictJSON(v)
 	if err == nil {
 		err = backUpStoredVerdict(run, v)

@@ -11,7 +11,7 @@ var (
 )
 
 // The scripts are one program, in this order.
-var script = joinScripts("data", "lanes", "story", "draw", "view", "events", "then", "messages", "panels", "main")
+var script = joinScripts("data", "address", "lanes", "story", "draw", "view", "selection", "events", "then", "messages", "panels", "timeline", "main")
 
 func joinScripts(names ...string) string {
 	program := []byte("'use strict';\n(() => {\n")

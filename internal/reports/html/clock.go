@@ -18,11 +18,18 @@ type clock struct {
 	timed bool
 	// end is the time of the last event, in microseconds.
 	end float64
+	// unitName names a position on an axis without times. Operations from a user's log go by their lines, so there a
+	// position must not look like the number of an operation.
+	unitName string
 }
 
 func newClock(h *histories.History) *clock {
 	lacksTime := func(op histories.Operation) bool { return op.Call == histories.UnknownTime }
 	c := &clock{h: h.Fork(), timed: !slices.ContainsFunc(h.Operations, lacksTime)} // a fork keeps its labels
+	c.unitName = "event"
+	if len(h.Operations) > 0 && h.OriginOf(&h.Operations[0]).Line > 0 {
+		c.unitName = "step"
+	}
 	for i := range h.Operations {
 		call, _, _ := c.span(&h.Operations[i])
 		c.end = max(c.end, call, c.endOf(&h.Operations[i]))
@@ -75,7 +82,7 @@ func (c *clock) window(f *checker.FaultWindow) (from, to float64) {
 // text formats a time in seconds, or a position.
 func (c *clock) text(us float64) string {
 	if !c.timed {
-		return fmt.Sprintf("event %.0f", us/perPosition)
+		return fmt.Sprintf("%s %.0f", c.unitName, us/perPosition)
 	}
 	return timetext.Timestamp(timetext.FromMS(us / 1000))
 }

@@ -3,8 +3,12 @@ package html
 import (
 	"bytes"
 	_ "embed"
+	"fmt"
 	"html/template"
 	"io"
+	"net/url"
+	"path/filepath"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/reports"
@@ -28,14 +32,50 @@ type comparePage struct {
 	Moral, Explanation string
 	Marks              map[divergence.Mark]string
 	Paths              []reports.CompareTable
+	StaleLeaders       []reports.StaleLeaderRun
+
+	runDirs []string
+	pageDir string
+}
+
+// linkedStory is a story with the link to its run.
+type linkedStory struct {
+	grid.Story
+	Link template.HTML
+}
+
+// WithLink adds the link to its run to a story.
+func (p comparePage) WithLink(s grid.Story) linkedStory { return linkedStory{s, p.LinkRuns(s.Dir)} }
+
+// LinkRuns escapes a text, and turns each folder of a run in it into a link to that run's report.
+func (p comparePage) LinkRuns(text string) template.HTML {
+	escape := template.HTMLEscapeString
+	var pairs []string
+	for _, dir := range p.runDirs {
+		link := fmt.Sprintf(`<a href="%s">%s</a>`, escape(relativeURL(p.pageDir, filepath.Join(dir, "report.html"))), escape(dir))
+		pairs = append(pairs, escape(dir), link)
+	}
+	return template.HTML(strings.NewReplacer(pairs...).Replace(escape(text)))
+}
+
+// relativeURL returns the address of a file for a page in a folder. It stays valid if both are moved together.
+func relativeURL(folder, file string) string {
+	folder, _ = filepath.Abs(folder) // without a working directory, Rel fails below
+	target, _ := filepath.Abs(file)
+	if relative, err := filepath.Rel(folder, target); err == nil {
+		file = relative
+	}
+	address := url.URL{Path: filepath.ToSlash(file)}
+	return address.String()
 }
 
 // WriteComparison writes one page with the table of troubles by systems, and the pictures of each trouble side by side.
 // The page has no script, and loads nothing.
 func WriteComparison(w io.Writer, c *reports.Comparison) error {
 	p := comparePage{
-		CompareOpening: c.Opening(), Grid: grid.Of(c.Troubles), Style: template.CSS(style + compareStyle),
+		CompareOpening: c.Opening(), Grid: grid.Of(c.Troubles), Style: pageStyle(compareStyle),
 		Moral: grid.Moral, Explanation: cells.Explanation, Marks: cells.Meanings, Paths: c.PathTables(),
+		StaleLeaders: c.StaleLeaders, runDirs: c.Dirs, pageDir: c.PageDir,
 	}
 	return writeStaticPage(w, compareText, p)
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/stalemate-io/stalemate/internal/reports/internal/browsertest"
+	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 

@@ -161,7 +161,7 @@ func (f *incidentFigure) drawAxis(top, bottom float64) {
 		f.drawRect(x, top, 1, bottom-top+4, hairColor)
 		label := number(n*step) + " s"
 		if !f.timed {
-			label = "event " + number(n*step)
+			label = f.unitName + " " + number(n*step)
 		}
 		f.drawTextIfFree(x, bottom+17, style, label)
 	}
@@ -368,7 +368,7 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 		drawn = right
 		shade = 1 - shade
 		f.drawRect(left, y, right-left, height, calmColors[shade])
-		value := f.h.Label(shownValue(f.h, &ops[run[0]], ops[run[0]].Result))
+		value := f.h.Label(shownResult(f.h, &ops[run[0]]))
 		if stale >= 0 {
 			since := min(f.x(f.endOf(&ops[run[stale]])), right-2)
 			f.drawRect(since, y, right-since, height, lagColor)

@@ -9,7 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/internal/reports/internal/browsertest"
+	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
@@ -88,7 +88,7 @@ func TestBrowserShowsWhatHappenedThen(t *testing.T) {
 	b := open(t, render(t, laggingRun(t, 1, append([]string{"lost the quorum", "\tat a.Frame"}, hostile...)...), MaxDrawn), browsertest.Desktop)
 	b.Run(chromedp.Click(".episode > button.when"))
 	b.Await(`document.getElementById('then-title').textContent === 'What happened at 3.000 s'`)
-	outline := b.text("then-outline")
+	outline := b.text("incident-outline")
 	if last, line := strings.Index(outline, "3.000 sn1last stale read"), strings.Index(outline, "3.020 sn1rare line lost the quorum"); last < 0 || line < last {
 		t.Errorf("the outline is %q", outline)
 	}
@@ -115,7 +115,7 @@ func TestBrowserShowsWhatHappenedThen(t *testing.T) {
 	}
 
 	b.Run(chromedp.Click("p#faults > button"))
-	b.Await(`document.getElementById('then-title').textContent === 'What happened at 1.000 s' && document.getElementById('then-outline').textContent === ''`)
+	b.Await(`document.getElementById('then-title').textContent === 'What happened at 1.000 s' && document.getElementById('outline').hidden`)
 	x, y := b.Middle("#canvas")
 	b.Run(chromedp.MouseClickXY(x, y))
 	b.Await(`/at 1\.[5-9]|at 2\./.test(document.getElementById('then-title').textContent)`)
@@ -133,7 +133,7 @@ func TestBrowserSaysWhatItLeavesOutOfLargeLogs(t *testing.T) {
 	b := open(t, page, browsertest.Desktop)
 	t.Logf("drawn after %.0f ms", eval[float64](b, `performance.now()`))
 	b.Run(chromedp.Click(".episode > button.when"))
-	b.Await(`document.getElementById('then-outline').textContent.includes('lost the quorum')`)
+	b.Await(`document.getElementById('incident-outline').textContent.includes('lost the quorum')`)
 	t.Logf("the moment is shown after %.0f ms", eval[float64](b, `performance.now()`))
 	for _, want := range []string{"The servers logged 920001 lines, of which this page leaves out", "stalemate logs RUN --from"} {
 		if !strings.Contains(b.text("then"), want) {

@@ -37,7 +37,7 @@ func newNumbersView(in Input, d *picture) numbersView {
 		Tested: reports.Checked(v), Episodes: listedEpisodes(in), Outages: newOutages(v), Staleness: d.staleness(),
 	}
 	if first := pathsOf(in)[0]; first.Verdict.StaleReads > 0 && len(first.Verdict.Nodes) > 1 {
-		n.Nodes = reports.NodeTable(first.Verdict).Rows()
+		n.Nodes = reports.NodeTable(v, first.Verdict).Rows()
 		n.NodesOf = first.Name
 	}
 	if reports.ListsRequirements(j.Ruling) {

@@ -68,8 +68,7 @@ func (p *picture) operationRows(e verdicts.Episode, which string, position int) 
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
 	read := checker.Describe(p.h, i)
-	read.Key = naming.Key(p.in.Verdict, read.Key)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + reports.Deed(&read, " → ", p.h.Label, nil), Class: "stale"}
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + p.deed(i), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}
@@ -82,5 +81,6 @@ func (p *picture) operationRows(e verdicts.Episode, which string, position int) 
 	case seen.Lag >= 0:
 		row.Text += ", stale by " + reports.Number(float64(seen.Lag)/1e6) + " ms"
 	}
+	row.Text += " (" + placeOf(&read) + ")"
 	return []outlineRow{row}
 }

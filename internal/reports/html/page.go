@@ -140,7 +140,7 @@ func (p *pageView) addTimeline(in Input, picture *picture) error {
 	// Base64 contains no markup, and the style and the scripts are this package's own.
 	p.Data = template.HTML(data)
 	p.Logs = template.HTML(packed)
-	p.Style = template.CSS(style)
+	p.Style = pageStyle("")
 	p.Script = template.JS(script)
 	p.Policy = p.policy()
 	return err

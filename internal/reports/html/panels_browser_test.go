@@ -6,7 +6,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/stalemate-io/stalemate/internal/reports/internal/browsertest"
+	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
@@ -37,7 +37,7 @@ func TestBrowserOpensOnOneScreenWithTheRestOneLinkAway(t *testing.T) {
 	b.Await(shown + ` === 'timeline'`)
 
 	address := eval[string](b, `location.href.split('#')[0]`)
-	for hash, panel := range map[string]string{"#anomaly-1": "proofs", "#at=1000000-2000000": "timeline", "#no-such-part": "summary"} {
+	for hash, panel := range map[string]string{"#anomaly-1": "proofs", "#picture?from=1000000&to=2000000&op=none&key=none&episode=9": "timeline", "#no-such-part": "summary"} {
 		b.Visit("about:blank")
 		b.Visit(address + hash)
 		b.Await(shown + ` === '` + panel + `'`)

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/reports/internal/browsertest"
+	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 

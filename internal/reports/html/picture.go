@@ -19,6 +19,8 @@ type picture struct {
 	place  map[int32]int32 // index of an operation in chosen
 	values map[histories.Datum]int32
 	texts  []string
+	// witnesses are the operations that are part of a proof.
+	witnesses map[int32]bool
 }
 
 // newPicture chooses the operations; those of the anomalies' witnesses are always
@@ -30,7 +32,7 @@ func newPicture(in Input, line *checker.Timeline, clock *clock, anomalies []*ano
 			witnesses[i] = true
 		}
 	}
-	p := &picture{in: in, line: line, clock: clock, values: make(map[histories.Datum]int32)}
+	p := &picture{in: in, line: line, clock: clock, witnesses: witnesses, values: make(map[histories.Datum]int32)}
 	p.chosen = thin(in.History, line, witnesses, limit)
 	p.place = make(map[int32]int32, len(p.chosen))
 	for n, i := range p.chosen {
@@ -42,10 +44,10 @@ func newPicture(in Input, line *checker.Timeline, clock *clock, anomalies []*ano
 // maxText is the maximum length of a value in the page, in characters.
 const maxText = 120
 
-// shownValue returns the argument or the result of an operation. If the source has its own label for the operation, the
-// value is only a number that stands for it, so the label is shown.
-func shownValue(h *histories.History, op *histories.Operation, d histories.Datum) histories.Value {
-	value := h.Data.Unpack(d)
+// shownResult returns the result of a read. If the source has its own label for the operation, the value is only a
+// number that stands for it, so the label is shown.
+func shownResult(h *histories.History, op *histories.Operation) histories.Value {
+	value := h.Data.Unpack(op.Result)
 	if label := h.OriginOf(op).Label; label != "" && !value.IsNil() {
 		return histories.String(label)
 	}
@@ -67,6 +69,7 @@ func (p *picture) value(d histories.Datum, shown histories.Value) int32 {
 const (
 	flagStale  = 1 << iota // a read that missed a newer state
 	flagBroken             // contradicts one order
+	flagInProof
 )
 
 // pack returns the text that the page contains.
@@ -75,12 +78,13 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 	c := &columns{}
 	p.operations(c)
 	p.orders(c)
+	names := p.nameOperations(c)
 	pages := drawings(anomalies)
 	keys := p.keyTexts()
 	values := p.valueTexts()
 	header := map[string]any{
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),
-		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keys,
+		"names": names, "axisUnit": p.unitName, "nodes": h.Nodes, "paths": h.Paths, "keys": keys,
 		"nameLabels": canvasLabels(slices.Concat(h.Nodes, h.Paths, keys), nameWidths), "valueLabels": canvasLabels(values, valueWidths),
 		"values": values, "faults": p.faults(), "terms": p.termBands(), "anomalies": p.anomalies(anomalies),
 		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in), "broken": p.broken(),
@@ -102,7 +106,7 @@ func (p *picture) operations(c *columns) {
 	h, n := p.in.History, len(p.chosen)
 	call, took, lag, version := make([]float64, n), make([]float64, n), make([]float64, n), make([]float64, n)
 	index, process, key := make([]int32, n), make([]int32, n), make([]int32, n)
-	argument, result, place, behind, missed := make([]int32, n), make([]int32, n), make([]int32, n), make([]int32, n), make([]int32, n)
+	result, place, behind, missed := make([]int32, n), make([]int32, n), make([]int32, n), make([]int32, n)
 	node, path := make([]uint16, n), make([]uint16, n)
 	f, outcome, flags := make([]uint8, n), make([]uint8, n), make([]uint8, n)
 	last := 0.0
@@ -118,8 +122,9 @@ func (p *picture) operations(c *columns) {
 			lag[k] /= 1000
 		}
 		index[k], process[k], key[k] = op.Invoked, op.Process, op.Key
-		argument[k] = p.value(op.Argument, shownValue(h, op, op.Argument))
-		result[k] = p.value(op.Result, shownValue(h, op, op.Result))
+		if op.F == histories.Read {
+			result[k] = p.value(op.Result, shownResult(h, op))
+		}
 		version[k], place[k], behind[k], missed[k] = float64(op.Version), seen.Place, seen.Behind, -1
 		if seen.Missed != checker.NoPlace {
 			flags[k] |= flagStale
@@ -129,6 +134,9 @@ func (p *picture) operations(c *columns) {
 		}
 		if p.line.Broken[i] != "" {
 			flags[k] |= flagBroken
+		}
+		if p.witnesses[i] {
+			flags[k] |= flagInProof
 		}
 		node[k], path[k] = uint16(op.Node), uint16(op.Path)
 		f[k], outcome[k] = uint8(op.F), uint8(op.Outcome)
@@ -140,7 +148,6 @@ func (p *picture) operations(c *columns) {
 	add(c, "index", index)
 	add(c, "process", process)
 	add(c, "key", key)
-	add(c, "argument", argument)
 	add(c, "result", result)
 	add(c, "place", place)
 	add(c, "behind", behind)

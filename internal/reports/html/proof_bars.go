@@ -118,12 +118,12 @@ func newBars(v *verdicts.Verdict, a *verdicts.Anomaly, c *clock) (bars []*bar, o
 			return nil, nil
 		}
 		b := &bar{op: &c.h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar}
-		if w.CallMS != nil || !c.timed {
+		if w.CallMS != nil && c.timed {
 			call, _, _ := c.span(b.op)
 			b.time = c.text(call)
 		}
 		b.label = reports.Deed(w, " → ", show, reports.CycleKeys(a, n))
-		b.above = joinKnown(nodes.Of(w.Node), placeOf(w), versionOf(w))
+		b.above = joinKnown(nodes.Of(w.Node), placeOf(w), versionOf(v, w))
 		bars = append(bars, b)
 		labels = append(labels, b.label)
 		operations = append(operations, i)
@@ -140,22 +140,14 @@ func joinKnown(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), ", ")
 }
 
-// placeOf returns the line of an operation in the user's log, if it has one.
-func placeOf(w *verdicts.Witness) string {
-	if w.Line == 0 {
-		return ""
-	}
-	return fmt.Sprint("line ", w.Line)
-}
+// placeOf returns the number by which all parts of a report know an operation, such as "line 10" or "event 18".
+func placeOf(w *verdicts.Witness) string { return reports.PlaceHeading(w) + " " + reports.PlaceCell(w) }
 
-func versionOf(w *verdicts.Witness) string {
-	switch {
-	case w.Version == nil:
+func versionOf(v *verdicts.Verdict, w *verdicts.Witness) string {
+	if w.Version == nil {
 		return ""
-	case w.F == "send" || w.F == "poll":
-		return fmt.Sprint("offset ", *w.Version)
 	}
-	return fmt.Sprint("version ", *w.Version)
+	return fmt.Sprint(naming.Version(v), " ", *w.Version)
 }
 
 func markDeadEnd(bars []*bar, end *verdicts.DeadEnd) {

@@ -27,7 +27,7 @@ func TestThePageDrawsTheCycleOfTransactions(t *testing.T) {
 	if err := Write(&page, Input{Name: "skew", History: h, Verdict: v}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"Write skew", ">T1: read :x → [], append 1 to :y, 1 more step</text>", "<td>read :other -&gt; [], read :x -&gt; [], append 1 to :y</td>", `<section id="picture" hidden>`, "T1 read key :x before T2 appended 1", "T2 read key :y before T1 appended 1"} {
+	for _, want := range []string{"Write skew", ">T1: read :x → [], append 1 to :y, 1 more step</text>", ">read :other -&gt; [], read :x -&gt; [], append 1 to :y</td>", `<section id="picture" hidden>`, "T1 read key :x before T2 appended 1", "T2 read key :y before T1 appended 1"} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("the page does not say %q", want)
 		}

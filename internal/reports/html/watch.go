@@ -29,7 +29,7 @@ func WriteWatch(w io.Writer, r *reports.WatchResult) error {
 	headlines := r.Headlines()
 	brokers := r.BrokerTable().Rows()
 	page := watchPage{
-		WatchResult: r, Style: template.CSS(style), First: headlines[0], Others: headlines[1:],
+		WatchResult: r, Style: pageStyle(""), First: headlines[0], Others: headlines[1:],
 		Heads: table.Rows()[0], Rows: table.Rows()[1:], Notes: notes, BrokerHeads: brokers[0], BrokerRows: brokers[1:],
 	}
 	return writeStaticPage(w, watchText, page)

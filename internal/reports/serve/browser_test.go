@@ -7,8 +7,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/stalemate-io/stalemate/internal/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
@@ -30,7 +30,7 @@ func TestBrowserWalksThroughAStore(t *testing.T) {
 		t.Errorf("the filter forgets what was chosen: %q", got)
 	}
 	b.Run(chromedp.Click(`input[value^="first/"]`), chromedp.Click(`input[value^="third/"]`), chromedp.Click(`.under button`))
-	b.Await(`document.querySelector('h1')?.textContent.includes('the right run linearizable')`)
+	b.Await(`document.querySelector('h1')?.textContent.includes('to PASS (linearizable)')`)
 	b.Shot("serve-compare")
 	b.Run(chromedp.Click(`.card a`))
 	b.Await(`location.pathname.startsWith('/run/first/') && getComputedStyle(document.querySelector('.class.ordered-lag'), '::before').backgroundColor === 'rgb(224, 161, 0)'`)
@@ -92,4 +92,48 @@ func TestBrowserFitsAPhone(t *testing.T) {
 	}
 	b.Visit(s.URL)
 	b.Shot("serve-phone")
+}
+
+func TestBrowserListsOnlyTheFailures(t *testing.T) {
+	needs.Declare(t, needs.Browser)
+	s := serveStore(t, storeOfStories(t, map[string]string{"fresh": freshStory, "divergent": divergentStory, "one": oneLeader, "two": twoLeaders}))
+	b := browsertest.Open(t, browsertest.Desktop)
+	expectRuns := func(names string) {
+		t.Helper()
+		b.Await(`[...document.querySelectorAll('tbody th a')].map((a) => a.text).sort().join() === '` + names + `'`)
+	}
+	b.Visit(s.URL)
+	b.Choose("select[name=result]", "FAIL")
+	b.Click(".filter button")
+	expectRuns("divergent,two")
+	b.Choose("select[name=verdict]", "two leaders")
+	b.Click(".filter button")
+	expectRuns("two")
+	b.Back()
+	expectRuns("divergent,two")
+}
+
+func TestBrowserWaitsForARunThatIsBeingChecked(t *testing.T) {
+	needs.Declare(t, needs.Browser)
+	store := t.TempDir()
+	checked := aRun(t, store, "first", "push", 1, len(lines), false)
+	killed := aRun(t, store, "second", "push", 2, 4, false)
+	if err := checked.End(runs.Finished, nil); err != nil {
+		t.Fatal(err)
+	}
+	makeOld(t, checked)
+	makeOld(t, killed)
+	s := serveStore(t, store)
+	b := browsertest.Open(t, browsertest.Desktop)
+	b.Visit(s.URL)
+	b.Await(`/running.*second.*being checked.*first/s.test(document.querySelector('tbody').innerText)`)
+	b.Click("tbody tr:last-child td:last-child a")
+	b.Await(`document.getElementById('state').textContent.includes('the history is being checked')`)
+	finish(t, checked)
+	b.Await(`document.querySelector('.headline .result').textContent === 'PASS'`)
+
+	b.Visit(s.URL + "/latest")
+	b.Await(`document.getElementById('live').dataset.events === '4'`)
+	killed.Unlock()
+	b.Await(`document.querySelector('.headline').textContent.includes('probably killed')`)
 }

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/judging/diff"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -16,6 +16,7 @@ type compareView struct {
 	Title    string
 	Sides    [2]*run
 	Sentence string
+	Changes  []diff.Change // the reasons for the sentence
 	Paths    []pair[*pathRow]
 	Kinds    []pair[int]
 	Differ   []pair[string]
@@ -48,7 +49,7 @@ func (s *Server) compare(w http.ResponseWriter, r *http.Request) error {
 	if v.Sides[1].Info.Started.Before(v.Sides[0].Info.Started) {
 		v.Sides[0], v.Sides[1] = v.Sides[1], v.Sides[0]
 	}
-	v.Sentence = v.sentence()
+	v.Sentence, v.Changes = rankRuns(v.Sides[0], v.Sides[1])
 	v.Paths = pairUp(v.Sides, pathsByName)
 	v.Kinds = pairUp(v.Sides, anomaliesByKind)
 	all := pairUp(v.Sides, settingsByName)
@@ -57,30 +58,33 @@ func (s *Server) compare(w http.ResponseWriter, r *http.Request) error {
 	return show(w, "compare.tmpl", v)
 }
 
-// rank orders the decided classes from best to worst.
-var rank = map[verdicts.Class]int{verdicts.ClassLinearizable: 0, verdicts.ClassOrderedLag: 1, verdicts.ClassDivergent: 2}
+// trendClauses say how the newer run compares with the older one.
+var trendClauses = map[diff.Trend]string{
+	diff.Worse:  "The newer run is worse",
+	diff.Better: "The newer run is better",
+	diff.Same:   "Neither run is better",
+	diff.Open:   "It is not known which run is better",
+}
 
-// sentence returns what changed.
-func (v *compareView) sentence() string {
-	a, b := v.Sides[0].Verdict, v.Sides[1].Verdict
-	if a == nil || b == nil {
-		return "One of the runs was not checked yet."
+// rankRuns compares two runs as "stalemate diff OLDER NEWER" does. It returns the result as a sentence, and the changes
+// that count.
+func rankRuns(older, newer *run) (string, []diff.Change) {
+	if older.Verdict == nil || newer.Verdict == nil {
+		return "One of the runs was not checked yet.", nil
 	}
-	left := resultOf(v.Sides[0].Info.System, a).Word
-	right := resultOf(v.Sides[1].Info.System, b).Word
-	switch {
-	case a.Class == b.Class && fateOf(a) == fateOf(b) && left != right:
-		return fmt.Sprintf("Both runs are judged %s, but the result is “%s” on the left and “%s” on the right.", reports.VerdictWord(&a.PathResult), left, right)
-	case a.Class == b.Class && fateOf(a) == fateOf(b):
-		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(&a.PathResult), fateOf(a).Clause())
-	case a.Class == b.Class:
-		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.VerdictWord(&a.PathResult), fateOf(a).Clause(), fateOf(b).Clause())
-	case a.Class == verdicts.ClassUndecided || b.Class == verdicts.ClassUndecided:
-		return fmt.Sprintf("The left run is judged %s, the right run %s, so it is not known which is better.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
-	case rank[b.Class] > rank[a.Class]:
-		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
+	d := diff.Against([]*verdicts.Verdict{older.Verdict}, newer.Verdict, diff.Options{LevelsOnly: true})
+	changes := slices.DeleteFunc(d.Changes, func(c diff.Change) bool { return c.Trend == diff.Same || c.Trend == diff.Unpromised })
+	left := describeResult(older)
+	right := describeResult(newer)
+	if left == right {
+		return fmt.Sprintf("%s. Both have the result %s.", trendClauses[d.Trend], left), changes
 	}
-	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.VerdictWord(&a.PathResult), reports.VerdictWord(&b.PathResult))
+	return fmt.Sprintf("%s. The result went from %s to %s.", trendClauses[d.Trend], left, right), changes
+}
+
+// describeResult returns the result and the verdict of a checked run, such as "FAIL (two leaders)".
+func describeResult(x *run) string {
+	return fmt.Sprintf("%s (%s)", resultOf(x.Info.System, x.Verdict).Word, finalBadge(x.Verdict).Word)
 }
 
 // pairUp returns what either run has, in the order of the names.

@@ -37,16 +37,3 @@ func newFate(promised bool, a verdicts.Answer) fate {
 	}
 	return undecided
 }
-
-// Clause returns the fate in words.
-func (f fate) Clause() string {
-	switch f {
-	case unpromised:
-		return "nothing was promised"
-	case undecided:
-		return "a promise is undecided"
-	case broken:
-		return "a promise was broken"
-	}
-	return "every promise was kept"
-}

@@ -183,3 +183,13 @@ func contents(t *testing.T, dir string) map[string]string {
 	}
 	return all
 }
+
+// makeOld makes a run look as if it had written nothing for an hour.
+func makeOld(t *testing.T, run *runs.Run) {
+	t.Helper()
+	for _, file := range []string{runs.InfoFile, runs.HistoryFile} {
+		if err := os.Chtimes(run.Path(file), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

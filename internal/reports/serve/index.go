@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -25,8 +27,10 @@ type indexView struct {
 	Total    int  // that match the filter
 	Stored   int  // all runs
 	Systems  []string
+	Results  []string
 	Verdicts []string
 	System   string
+	Result   string
 	Verdict  string
 	Newer    string // the previous page, if there is one
 	Older    string
@@ -36,6 +40,9 @@ type indexView struct {
 // notJudged is the filter's name for runs that have no verdict.
 const notJudged = "not checked"
 
+// results are the choices of the filter for the result.
+var results = []string{reports.Result(verdicts.Violated), reports.Result(verdicts.Undecided), reports.Result(verdicts.Holds), notJudged}
+
 func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.store.list()
 	if err != nil {
@@ -43,16 +50,13 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	}
 	q := r.URL.Query()
 	v := indexView{
-		Title: "Runs", DemoPage: runfolder.DemoPage, Store: s.o.Store, Stored: len(all), System: q.Get("system"), Verdict: q.Get("verdict"), OnlyDemo: q.Has("demo"),
-		Verdicts: []string{string(verdicts.ClassDivergent), string(verdicts.ClassOrderedLag), string(verdicts.ClassLinearizable), string(verdicts.ClassUndecided), notJudged},
+		Title: "Runs", DemoPage: runfolder.DemoPage, Store: s.o.Store, Stored: len(all), Pages: s.store.savedPages(),
+		System: q.Get("system"), Result: q.Get("result"), Verdict: q.Get("verdict"), OnlyDemo: q.Has("demo"),
+		Systems: choices(all, (*entry).system), Results: results, Verdicts: choices(all, (*entry).verdictWord),
 	}
-	v.Pages = s.store.savedPages()
-	groupsDemo := !v.OnlyDemo && v.System == "" && v.Verdict == "" && slices.Contains(v.Pages, runfolder.DemoPage)
+	groupsDemo := !v.OnlyDemo && !v.IsFiltered() && slices.Contains(v.Pages, runfolder.DemoPage)
 	var chosen []*entry
 	for _, e := range all {
-		if e.Info.System != "" && !slices.Contains(v.Systems, e.Info.System) {
-			v.Systems = append(v.Systems, e.Info.System)
-		}
 		if groupsDemo && e.isOfDemo {
 			v.DemoRuns++
 		} else if v.matches(e) {
@@ -65,7 +69,6 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	if v.OnlyDemo {
 		slices.Reverse(chosen) // the order in which the demo tells them
 	}
-	slices.Sort(v.Systems)
 	v.Total = len(chosen)
 	from := 0
 	if text := q.Get("from"); text != "" {
@@ -85,16 +88,40 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	return show(w, "index.tmpl", v)
 }
 
+// IsFiltered reports whether the user has chosen a value in any filter.
+func (v *indexView) IsFiltered() bool { return v.System != "" || v.Result != "" || v.Verdict != "" }
+
 func (v *indexView) matches(e *entry) bool {
-	return (v.System == "" || e.Info.System == v.System) && (v.Verdict == "" || e.class() == v.Verdict) && (!v.OnlyDemo || e.isOfDemo)
+	if v.OnlyDemo && !e.isOfDemo {
+		return false
+	}
+	fits := func(chosen, value string) bool { return chosen == "" || chosen == value }
+	return fits(v.System, e.system()) && fits(v.Result, e.resultWord()) && fits(v.Verdict, e.verdictWord())
 }
 
-// class returns the value that the filter compares.
-func (e *entry) class() string {
+// choices returns the values of a column that some run has, sorted.
+func choices(all []*entry, column func(*entry) string) []string {
+	values := slices.DeleteFunc(xslices.ConvertAll(all, column), func(value string) bool { return value == "" })
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+func (e *entry) system() string { return e.Info.System }
+
+// resultWord returns the first word of the run's headline, such as "FAIL".
+func (e *entry) resultWord() string {
 	if e.Verdict == nil {
 		return notJudged
 	}
-	return string(e.Verdict.Badge.Class)
+	return e.Verdict.Result.Word
+}
+
+// verdictWord returns the verdict as the list shows it, such as "two leaders", or "" if there is none.
+func (e *entry) verdictWord() string {
+	if e.Verdict == nil {
+		return ""
+	}
+	return e.Verdict.Badge.Word
 }
 
 // listFrom returns the address of the list starting at a run, with the filter of a query.

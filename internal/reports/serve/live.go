@@ -32,7 +32,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) (err error) {
 		http.Error(w, fmt.Sprintf("%d live views are open; close one", maxWatching), http.StatusServiceUnavailable)
 		return nil
 	}
-	f := &follower{store: s.store, id: x.ID, tally: newTally(), grew: time.Now()}
+	f := &follower{store: s.store, id: x.ID, tally: newTally()}
 	defer func() { err = errors.Join(err, f.close()) }()
 	w.Header().Set("Content-Type", "text/event-stream")
 	out := http.NewResponseController(w)
@@ -48,7 +48,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) (err error) {
 		done, outcome := f.over()
 		if now := [3]any{f.name, f.at, outcome}; now != before || time.Since(sent) > heartbeat {
 			shot := f.tally.snapshot()
-			shot.Quiet, shot.Outcome = time.Since(f.grew).Seconds(), outcome
+			shot.Outcome = outcome
 			if err := send(w, out, "tally", shot); err != nil {
 				return nil // the client has disconnected
 			}
@@ -88,7 +88,6 @@ type follower struct {
 	store *store
 	id    string
 	tally *tally
-	grew  time.Time
 
 	name string // of the file that it reads
 	file *os.File
@@ -112,9 +111,6 @@ func (f *follower) read() (behind bool, err error) {
 	chunk := make([]byte, 1<<18)
 	for step := 0; step < maxStep; {
 		n, err := f.file.ReadAt(chunk, f.at)
-		if n > 0 {
-			f.grew = time.Now()
-		}
 		f.at += int64(n)
 		step += n
 		f.lines(chunk[:n])
@@ -172,11 +168,11 @@ func (f *follower) close() error {
 }
 
 // over reports whether the run is finished, and how it ended: it has a verdict, even
-// if it was killed, or it failed and will have none.
+// if it was killed, or it will have none.
 func (f *follower) over() (bool, string) {
 	r, err := f.store.open(f.id)
 	if err != nil {
 		return false, "" // it may just be being written
 	}
-	return r.Verdict != nil || r.Info.Outcome == runs.Broken, string(r.Info.Outcome)
+	return r.Verdict != nil || !f.store.awaitsVerdict(f.id, r.Info.Outcome), string(r.Info.Outcome)
 }

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"bytes"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -21,17 +22,30 @@ func (s *store) savedPages() (names []string) {
 
 func pageAddress(name string) string { return "/pages/" + url.PathEscape(name) }
 
+// linkToList is added to a saved page, which does not know that it is served.
+const linkToList = `<nav style="padding: 12px 24px 0"><a href="/">All runs</a></nav>`
+
 // savedPage sends one of the store's savedPages.
 func (s *Server) savedPage(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("file")
 	if !slices.Contains(s.store.savedPages(), name) {
 		return errNotHere
 	}
-	f, err := s.store.file(name)
+	page, err := s.store.read(name)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // it was only read
-	sendSandboxed(w, r, f)
+	page = bytes.Replace(page, []byte("<body>"), []byte("<body>"+linkToList), 1)
+	sendSandboxed(w, r, bytes.NewReader(page))
+	return nil
+}
+
+// runOfSavedPage follows a saved page's relative link to a report, and redirects to the page of that run.
+func (s *Server) runOfSavedPage(w http.ResponseWriter, r *http.Request) error {
+	x, err := s.opened(r)
+	if err != nil {
+		return err
+	}
+	http.Redirect(w, r, address(x.ID), http.StatusSeeOther)
 	return nil
 }

@@ -15,7 +15,7 @@ func TestARunOpensOnItsReport(t *testing.T) {
 	aRun(t, store, "first", "push", 1, 9, true)
 	s := serveStore(t, store)
 	_, body, _ := s.get(first)
-	inOrder(t, body, `<iframe class="report" src="report.html" sandbox="allow-scripts"`, `class="headline"`)
+	inOrder(t, body, `<iframe class="report" src="report.html" sandbox="allow-scripts allow-downloads allow-forms"`, `class="headline"`)
 	if _, _, h := s.get(first + "report.html"); !strings.HasSuffix(h.Get("Content-Security-Policy"), "frame-ancestors 'self'") {
 		t.Error("the report cannot be shown in the page of its run, or can be in any page:", h)
 	}

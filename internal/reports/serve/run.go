@@ -26,7 +26,7 @@ type runView struct {
 	Settings  []setting
 	Files     []fileRow
 	More      int  // files that are not listed
-	Live      bool // the run is in progress, or its end was never written
+	Live      bool // the run is in progress, or is being checked
 	HasPage   bool // a report can be shown
 	Command   string
 }
@@ -72,7 +72,7 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) error {
 	}
 	v := runView{
 		Title: x.ID, Run: x, Verdict: x.Verdict, Paths: pathRows(x), Anomalies: anomalies(x), Settings: settings(&x.Info), Command: command(&x.Info),
-		Live: x.Info.Outcome == runs.Running && x.Verdict == nil && s.store.busy(x.ID),
+		Live: x.Verdict == nil && s.store.awaitsVerdict(x.ID, x.Info.Outcome),
 	}
 	if v.Files, v.More, err = s.store.inside(x.ID); err != nil {
 		return err
@@ -124,8 +124,9 @@ const reportFile = "report.html"
 
 // reportPolicy isolates a report: its own scripts run, without this server's origin,
 // and without access to anything. The page's own policy is even stricter. Only this
-// server may put it in a frame, as the page of a run does.
-const reportPolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
+// server may put it in a frame, as the page of a run does. A report saves its pictures as
+// downloads, and closes a dialog with a form that is sent nowhere.
+const reportPolicy = "sandbox allow-scripts allow-downloads allow-forms; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
 
 // report sends the report of a run, which is created if there is none.
 func (s *Server) report(w http.ResponseWriter, r *http.Request) error {

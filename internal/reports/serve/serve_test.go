@@ -2,13 +2,11 @@ package serve
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -44,13 +42,13 @@ func TestTheListOfRuns(t *testing.T) {
 		}
 	})
 	t.Run("a run without an end that was written to a moment ago is running", func(t *testing.T) {
-		_, body, _ := s.get("/?system=push&verdict=not+checked")
+		_, body, _ := s.get("/?system=push&result=not+checked")
 		inOrder(t, body, "running", "third", ">watch<")
 	})
 	for _, x := range []struct{ rule, query, with, without string }{
 		{"the system filters", "system=kraft", ">second<", ">first<"},
-		{"the verdict filters", "verdict=ordered-lag", ">first<", ">second<"},
-		{"both filter together", "system=kraft&verdict=ordered-lag", "No run matches the filter", ">second<"},
+		{"the verdict filters", "verdict=ordered+lag", ">first<", ">second<"},
+		{"both filter together", "system=kraft&verdict=ordered+lag", "No run matches the filter", ">second<"},
 	} {
 		t.Run(x.rule, func(t *testing.T) {
 			_, body, _ := s.get("/?" + x.query)
@@ -91,9 +89,8 @@ func TestTheListOfRuns(t *testing.T) {
 			err = run.WriteFile(runs.VerdictFile, append([]byte(`{"unfinished": {"ran_ms": 4100, "planned_ms": 30000},`), text[1:]...))
 		}
 		silent := aRun(t, store, "silent", "push", 2, 7, false)
-		for _, file := range []string{runs.InfoFile, runs.HistoryFile} {
-			err = errors.Join(err, os.Chtimes(silent.Path(file), time.Time{}, time.Now().Add(-time.Hour)))
-		}
+		silent.Unlock()
+		makeOld(t, silent)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -188,8 +185,8 @@ func TestTwoRunsSideBySide(t *testing.T) {
 	s := serveStore(t, store)
 	// Whatever the order in which they are ticked, the older one is on the left.
 	_, body, _ := s.get("/compare?run=second/20261202T120200.000Z&run=first/20261202T120100.000Z")
-	inOrder(t, body, "The left run is judged ordered lag, the right run linearizable, which is better", ">first<", "1 of 2 reads stale, by up to 100 ms and 1 version.",
-		">second<", "0 of 1 reads stale", "all reads", "left", "1 / 2", "right", "0 / 1", "Settings that differ", "faults", "push faults", "kraft faults", "seed", "others are the same")
+	inOrder(t, body, "Neither run is better. The result went from PASS (ordered lag) to PASS (linearizable).", ">first<", "1 of 2 reads stale, by up to 100 ms and 1 version.",
+		">second<", "0 of 1 reads stale", "all reads", "older", "1 / 2", "newer", "0 / 1", "Settings that differ", "faults", "push faults", "kraft faults", "seed", "others are the same")
 	for _, query := range []string{"", "?run=first/20261202T120100.000Z", "?run=a&run=b&run=c"} {
 		if status, body, _ := s.get("/compare" + query); status != http.StatusBadRequest || !strings.Contains(body, "select two") {
 			t.Errorf("compare%s: %d %s", query, status, body)

@@ -76,6 +76,8 @@ func New(o Options) (*Server, error) {
 	s.mux.HandleFunc("GET /run/{name}/{start}/live", s.page(s.live))
 	s.mux.HandleFunc("GET /run/{name}/{start}/files/{file...}", s.page(s.file))
 	s.mux.HandleFunc("GET /pages/{file}", s.page(s.savedPage))
+	s.mux.HandleFunc("GET /pages/{name}/{start}/report.html", s.page(s.runOfSavedPage))
+	s.mux.HandleFunc("GET /frame.js", s.asset("text/javascript; charset=utf-8"))
 	s.mux.HandleFunc("GET /style.css", s.asset("text/css; charset=utf-8"))
 	s.mux.HandleFunc("GET /live.js", s.asset("text/javascript; charset=utf-8"))
 	return s, nil

@@ -10,7 +10,6 @@ import (
 	"path"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reports"
@@ -36,8 +35,7 @@ type entry struct {
 	Verdict *summary // nil if the run has no verdict yet
 	// Err is why the folder cannot be read as a run.
 	Err string
-	// Busy is set while the run is in progress: it has no end, and its history grew a
-	// moment ago.
+	// Busy is set while the run is in progress or is being checked.
 	Busy bool
 
 	isOfDemo bool
@@ -140,9 +138,9 @@ func (s *store) entry(id string) *entry {
 		s.known[id] = e
 		s.mu.Unlock()
 	}
-	if e.Err == "" && e.Verdict == nil && e.Info.Outcome == runs.Running {
+	if e.Err == "" && e.Verdict == nil {
 		now := *e
-		now.Busy = s.busy(id)
+		now.Busy = s.awaitsVerdict(id, e.Info.Outcome)
 		return &now
 	}
 	return e
@@ -157,20 +155,6 @@ func (s *store) stamp(id, file string) string {
 		return noFile
 	}
 	return fmt.Sprintf("%d@%d ", info.Size(), info.ModTime().UnixNano())
-}
-
-// quietAfter is how long the history of an unfinished run may stay the same before
-// the run is considered dead.
-const quietAfter = 30 * time.Second
-
-// busy reports whether anything in a run's folder was written a moment ago.
-func (s *store) busy(id string) bool {
-	for _, file := range []string{runs.HistoryFile, runfolder.ClientsFile, runs.InfoFile} {
-		if info, err := s.root.Stat(path.Join(id, file)); err == nil && time.Since(info.ModTime()) < quietAfter {
-			return true
-		}
-	}
-	return false
 }
 
 func summarize(system string, v *verdicts.Verdict) *summary {

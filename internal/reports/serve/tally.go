@@ -238,9 +238,7 @@ type snapshot struct {
 	Nodes   []*nodeTally `json:"nodes"`
 	Seconds []second     `json:"seconds"`
 	Faults  []fault      `json:"faults"`
-	// Quiet is how long the history has not grown, in seconds.
-	Quiet   float64 `json:"quiet"`
-	Outcome string  `json:"outcome"`
+	Outcome string       `json:"outcome"`
 }
 
 func (t *tally) snapshot() snapshot {

@@ -25,7 +25,7 @@ var errFrom = errors.New("expected from to be the number of a run, from 0")
 // functions are the functions for the templates.
 var functions = template.FuncMap{
 	"address": address, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
-	"count": count, "versions": versions, "episodes": reports.Episodes, "result": resultOf, "page": pageAddress,
+	"count": count, "versions": versions, "episodes": reports.Episodes, "result": resultOf, "page": pageAddress, "phase": phase,
 }
 
 // badge is the word for a verdict, and the class that gives it its colour.

@@ -35,7 +35,7 @@ var layers = slices.Concat(
 		"internal/toys/...",
 		"internal/systems/... internal/reports/...",
 		"internal/troubles internal/crashimage",
-		"workloads/... nemesis internal/judging/finding",
+		"workloads/... nemesis internal/judging/finding internal/judging/diff",
 		"internal/driving/...",
 		"internal/policy internal/places/... internal/reading/...",
 		"internal/systems internal/runs internal/forensics internal/text/known",
@@ -59,7 +59,7 @@ var commandLayers = []string{
 	"cmd/internal/comparecmd",
 	"cmd/internal/checkcmd cmd/internal/runcmd cmd/internal/watchcmd cmd/internal/labcmd",
 	"cmd/internal/commandline",
-	"cmd/internal/cli cmd/internal/diff cmd/internal/notify cmd/internal/zkcompare",
+	"cmd/internal/cli cmd/internal/notify cmd/internal/zkcompare",
 }
 
 var checkerLayers = []string{

@@ -1,7 +1,7 @@
 // The operations that the page carries, unpacked: a header in JSON and columns of
 // numbers read in place. Times are microseconds since the start of the run.
 
-const STALE = 1, BROKEN = 2; // flags
+const STALE = 1, BROKEN = 2, IN_PROOF = 4; // flags
 const READ = 0, HAPPENED = 1, FAILED = 2;
 const ARRAYS = { uint8: Uint8Array, uint16: Uint16Array, int32: Int32Array, float64: Float64Array };
 
@@ -34,7 +34,7 @@ function end(data, i) {
 
 // clock writes a time: seconds, or a position where the history has no times.
 function clock(data, us, digits) {
-  return data.timed ? (us / 1e6).toFixed(digits === undefined ? 3 : digits) + ' s' : 'event ' + Math.round(us / 1000);
+  return data.timed ? (us / 1e6).toFixed(digits === undefined ? 3 : digits) + ' s' : data.axisUnit + ' ' + Math.round(us / 1000);
 }
 
 // lowest gives the first index of a sorted list whose value is not below x.
@@ -58,4 +58,27 @@ function statesOf(data) {
     k.op.push(data.stateOp[i]);
   }
   return keys;
+}
+
+const byID = (id) => document.getElementById(id);
+const naturally = new Intl.Collator('en', { numeric: true }).compare;
+
+// numberOf gives the number by which the proofs know an operation: its line in the user's log, or else its event.
+function numberOf(data, i) {
+  if (!data.line[i]) return 'event ' + data.index[i];
+  const file = data.names.files[data.file[i]];
+  return 'line ' + (file ? file + ':' : '') + data.line[i];
+}
+
+// addressOf names an operation in the address, such as "line-10". Further operations on that line are "line-10.1" and so on.
+function addressOf(data, i) {
+  let earlier = 0;
+  for (let k = 0; data.line[i] && k < i; k++) if (data.line[k] === data.line[i] && data.file[k] === data.file[i]) earlier++;
+  return numberOf(data, i).replace(' ', '-') + (earlier ? '.' + earlier : '');
+}
+
+// operationAt is the reverse of addressOf. It gives -1 if the page has no such operation.
+function operationAt(data, address = '') {
+  const number = Number(/(\d+)(\.\d+)?$/.exec(address)?.[1]);
+  return data.index.findIndex((event, i) => (data.line[i] || event) === number && addressOf(data, i) === address);
 }

@@ -10,11 +10,15 @@ const LEADERS = ['#0072b2', '#009e73', '#cc79a7', '#d55e00', '#56b4e9', '#999933
 const ON_LAG = '#1d2126'; // words on amber, dark and light
 
 function palette() {
-  const s = getComputedStyle(document.documentElement);
-  const get = (name) => s.getPropertyValue('--' + name).trim();
+  // A variable has a light and a dark colour, and only a property that uses it tells which one applies.
+  const canvas = byID('canvas'), style = getComputedStyle(canvas);
+  const get = (name) => {
+    canvas.style.color = 'var(--' + name + ')';
+    return style.color;
+  };
   return {
     paper: get('paper'), ink: get('ink'), soft: get('soft'), hair: get('hair'), calm: [get('calm-a'), get('calm-b')],
-    lag: get('lag'), divergence: get('divergence'), fault: get('fault'), faultLine: get('fault-line'), second: get('second'), sans: get('sans'),
+    lag: get('lag'), divergence: get('divergence'), fault: get('fault'), faultLine: get('fault-line'), second: get('second'), sans: style.getPropertyValue('--sans'),
   };
 }
 
@@ -286,14 +290,16 @@ function drawMarks(scene, row, y) {
   }
 }
 
-// drawSelected rings the operations of the anomaly that was asked for.
+// drawSelected rings the selected operation and those of the selected anomaly, and marks the selected lane.
 function drawSelected(scene) {
   const { ctx, data, colors } = scene;
-  if (!scene.selected) return;
+  const laneY = scene.found?.truth ? scene.truthY : scene.found?.lane?.y;
+  ctx.fillStyle = colors.second;
+  if (laneY !== undefined) ctx.fillRect(scene.gutter, laneY + scene.lanes.keys.length * scene.rowHeight - 1, scene.breadth, 2);
   ctx.strokeStyle = colors.ink;
   ctx.lineWidth = 2;
   const ring = (x, y) => { ctx.beginPath(); ctx.arc(x, y, 8, 0, 7); ctx.stroke(); };
-  for (const i of scene.selected.operations) {
+  for (const i of [...scene.anomaly?.operations ?? [], scene.found?.op]) {
     const n = scene.lanes.keys.indexOf(data.key[i]);
     if (n < 0) continue;
     const middle = n * scene.rowHeight + (scene.rowHeight - 2) / 2;

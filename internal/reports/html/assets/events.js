@@ -23,10 +23,10 @@ function eventsOf(data, logs) {
 function textOf(data, e) {
   if (e.op === undefined) return e.text;
   const i = e.op, path = data.paths[data.path[i]];
-  let text = 'client ' + data.process[i] + ': ' + deed(data, i) + (path ? ', path ' + path : '');
+  let text = clientOf(data, i) + ': ' + deed(data, i) + (path ? ', path ' + path : '');
   if (data.flags[i] & STALE) text += ', stale' + (data.lag[i] >= 0 ? ' by ' + milliseconds(data.lag[i]) : '');
   if (data.flags[i] & BROKEN) text += ', contradicts one order';
-  return text;
+  return text + ' (' + numberOf(data, i) + ')';
 }
 
 // passes tells whether an event fits a filter. Faults and leaders concern every node.

@@ -42,14 +42,13 @@ function buildLanes(data, filter) {
   let list = [...lanes.values()];
   const allLanes = list.length;
   if (list.length > MOST_LANES) list = list.sort((a, b) => b.weight - a.weight).slice(0, MOST_LANES);
-  const collator = new Intl.Collator('en', { numeric: true });
-  list.sort((a, b) => collator.compare(a.name, b.name));
+  list.sort((a, b) => naturally(a.name, b.name));
   for (const lane of list) for (const row of lane.rows) finish(row);
   return { keys, allKeys, lanes: list, allLanes };
 }
 
 function newLane(data, i, filter, keys) {
-  const observer = data.node[i] > 0 ? data.nodes[data.node[i]] : 'client ' + data.process[i];
+  const observer = data.node[i] > 0 ? data.nodes[data.node[i]] : clientOf(data, i);
   const node = data.node[i] > 0 ? observer : '';
   const path = filter.path < 0 && data.paths.length > 1 ? data.paths[data.path[i]] : '';
   const labels = laneLabels(data, observer, path), name = labels[0];

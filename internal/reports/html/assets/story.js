@@ -8,22 +8,8 @@ function element(tag, text, name) {
   return e;
 }
 
-function deed(data, i) {
-  const f = data.functions[data.f[i]] || '?';
-  const key = data.keys[data.key[i]];
-  let text = f + (key ? ' ' + key : '');
-  const value = (n) => data.values[n];
-  if (f === 'read' || f === 'dequeue' || f === 'pop') {
-    if (data.outcome[i] === HAPPENED) text += ' → ' + value(data.result[i]);
-  } else if (f === 'cas') {
-    text += ' ' + value(data.argument[i]) + ' → ' + value(data.result[i]);
-  } else {
-    text += ' ' + value(data.argument[i]);
-  }
-  if (data.outcome[i] === FAILED) text += ' (failed)';
-  if (data.outcome[i] === 0) text += ' (outcome unknown)';
-  return text;
-}
+const deed = (data, i) => data.names.deeds[data.deed[i]];
+const clientOf = (data, i) => data.names.clients[data.process[i]];
 
 function milliseconds(us) {
   const ms = us / 1000;
@@ -32,31 +18,30 @@ function milliseconds(us) {
 
 function plural(n, word) { return n + ' ' + word + (n === 1 ? '' : 's'); }
 
+function spanOf(data, i) {
+  const called = 'called ' + clock(data, data.call[i], 6);
+  if (data.took[i] < 0) return called + ', never returned';
+  return called + ', returned ' + clock(data, end(data, i), 6) + ' (' + milliseconds(data.took[i]) + ')';
+}
+
+function stalenessOf(data, i) {
+  const missed = data.missed[i];
+  const text = 'Stale' + (data.lag[i] >= 0 ? ' by ' + milliseconds(data.lag[i]) : '') + ', and ' + plural(data.behind[i], data.names.behind.slice(0, -1)) + ' behind.';
+  if (missed < 0) return text;
+  return text + ' It began after ' + clientOf(data, missed) + ' had completed ' + deed(data, missed) + ' (' + numberOf(data, missed) + ').';
+}
+
 // storyOf tells all of an operation.
 function storyOf(data, i) {
   const out = [element('p')];
-  out[0].append(element('b', deed(data, i)));
-  let who = 'client ' + data.process[i];
+  out[0].append(element('b', deed(data, i)), ' (' + numberOf(data, i) + ')');
+  let who = clientOf(data, i);
   if (data.node[i] > 0) who += ' through ' + data.nodes[data.node[i]];
   if (data.paths[data.path[i]]) who += ', path ' + data.paths[data.path[i]];
-  if (data.version[i] !== -1) who += ', version ' + data.version[i];
+  if (data.version[i] !== -1) who += ', ' + data.names.version + ' ' + data.version[i];
   out.push(element('p', who));
-  let span = 'called ' + clock(data, data.call[i], 6);
-  if (data.took[i] < 0) span += ', never returned';
-  else span += ', returned ' + clock(data, end(data, i), 6) + (data.timed ? ' (' + milliseconds(data.took[i]) + ')' : '');
-  out.push(element('p', span + ', event ' + data.index[i]));
-  if (data.flags[i] & STALE) {
-    let text = 'Stale';
-    const m = data.missed[i];
-    if (m >= 0) {
-      const f = data.functions[data.f[m]];
-      text += ': ' + data.values[f === 'read' || f === 'cas' ? data.result[m] : data.argument[m]] +
-        (f === 'read' ? ' had been read by client ' : ' had been acknowledged to client ') + data.process[m];
-    }
-    if (data.lag[i] >= 0) text += ' ' + milliseconds(data.lag[i]) + ' earlier';
-    text += '; ' + plural(data.behind[i], 'version') + ' behind';
-    out.push(element('p', text, 'lag'));
-  }
+  if (data.timed) out.push(element('p', spanOf(data, i)));
+  if (data.flags[i] & STALE) out.push(element('p', stalenessOf(data, i), 'lag'));
   if (data.broken[i]) out.push(element('p', 'Contradicts one order: ' + data.broken[i], 'divergence'));
   const active = data.faults.filter((f) => f.from <= end(data, i) && f.to >= data.call[i]);
   if (active.length) out.push(element('p', 'Fault then: ' + active.map((f) => f.text).join('; ')));
@@ -79,7 +64,25 @@ function storyOfState(data, key, states, n) {
   p.append(element('b', 'True value: ' + (data.keys[key] ? data.keys[key] + ' = ' : '') + data.values[states.value[n]]));
   const until = n + 1 < states.at.length ? clock(data, states.at[n + 1]) : 'the end';
   const out = [p, element('p', 'known from ' + clock(data, states.at[n]) + ' to ' + until +
-    (states.version[n] !== -1 ? ', version ' + states.version[n] : '') + ', state ' + n + ' of ' + (states.at.length - 1))];
-  if (states.op[n] >= 0) out.push(...storyOf(data, states.op[n]).slice(1, 3));
+    (states.version[n] !== -1 ? ', ' + data.names.version + ' ' + states.version[n] : '') + ', state ' + n + ' of ' + (states.at.length - 1))];
+  if (states.op[n] >= 0) out.push(...storyOf(data, states.op[n]).slice(0, data.timed ? 3 : 2));
   return out;
+}
+
+// tell gives the story of what hit has found in the picture, or null.
+function tell(data, found) {
+  if (found?.op !== undefined) return storyOf(data, found.op);
+  if (found?.run !== undefined) return storyOfRun(data, found.lane, found.row, found.run);
+  if (found?.state !== undefined) return storyOfState(data, found.key, found.states, found.state);
+  return null;
+}
+
+// linksToProofs gives a line for each proof that an operation is part of.
+function linksToProofs(data, i) {
+  return data.anomalies.filter((a) => a.operations.includes(i)).map((a) => {
+    const line = element('p'), link = element('a', 'part of ' + a.id.replace('-', ' ') + ' (' + a.kind + ')');
+    link.href = '#' + a.id;
+    line.append(link);
+    return line;
+  });
 }

@@ -2,19 +2,21 @@
 // click for stories. The wheel zooms only once the picture has been clicked, or
 // with Ctrl held, so that it does not get in the way of reading the page.
 
+const shortestPeriod = (data) => Math.max(20, data.end / 1e6);
+
+// withinRun gives the period nearest to the given one that the picture can show.
+function withinRun(data, from, to) {
+  const span = Math.min(Math.max(to - from, shortestPeriod(data)), data.end);
+  const start = Math.min(Math.max(from, 0), data.end - span);
+  return [start, start + span];
+}
+
 function attach(scene, on) {
   const canvas = scene.canvas, data = scene.data;
-  const shortest = () => Math.max(20, data.end / 1e6);
-  const show = (from, to) => {
-    const span = Math.min(Math.max(to - from, shortest()), data.end);
-    from = Math.min(Math.max(from, 0), data.end - span);
-    scene.from = from;
-    scene.to = from + span;
-    on.redraw();
-  };
+  const show = (from, to) => on.move(...withinRun(data, from, to));
   const zoom = (x, factor) => {
     const at = scene.time(x);
-    const span = Math.min(Math.max((scene.to - scene.from) * factor, shortest()), data.end);
+    const span = Math.min(Math.max((scene.to - scene.from) * factor, shortestPeriod(data)), data.end);
     const share = (at - scene.from) / (scene.to - scene.from);
     show(at - span * share, at - span * share + span);
   };
@@ -77,10 +79,11 @@ function attach(scene, on) {
     const keys = {
       ArrowLeft: () => pan(step), ArrowRight: () => pan(-step),
       '+': () => zoom(middle(), 0.6), '=': () => zoom(middle(), 0.6), '-': () => zoom(middle(), 1 / 0.6), 0: () => show(0, data.end),
+      ...on.keys,
     };
     if (keys[e.key] && !e.ctrlKey && !e.metaKey) { e.preventDefault(); keys[e.key](); }
   });
-  return { show, zoom: (factor) => zoom(middle(), factor) };
+  return { zoom: (factor) => zoom(middle(), factor) };
 }
 
 // hit finds what is at a point: a read, a run of equal reads, or a state.
@@ -90,20 +93,23 @@ function hit(scene, p) {
   const us = scene.time(p.x), near = 7 * (scene.to - scene.from) / scene.breadth;
   const found = rowAt(scene, p);
   if (!found) return null;
-  if (found.truth) {
-    const states = scene.states[found.key];
-    const n = lowest(states.at, us + 1e-9) - 1;
-    return n < 0 ? null : { ...found, states, state: n };
-  }
+  if (found.truth) return stretchAt(scene, found, us);
   const row = found.row;
   let best = -1, distance = near;
   for (let k = Math.max(0, firstOp(data, row, us - near - 5e6)), last = row.ops.length; k < last && data.call[row.ops[k]] < us + near; k++) {
     const d = Math.abs(end(data, row.ops[k]) - us) / (data.flags[row.ops[k]] ? 2 : 1);
     if (d < distance) { best = row.ops[k]; distance = d; }
   }
-  if (best >= 0) return { ...found, op: best };
-  const n = lowest(row.start, us + 1e-9) - 1;
-  return n >= 0 && row.stop[n] >= us ? { ...found, run: n } : { ...found };
+  return best >= 0 ? { ...found, op: best } : stretchAt(scene, found, us);
+}
+
+// stretchAt adds to a row the state or the run of equal reads that it has at a time, if any.
+function stretchAt(scene, found, us) {
+  const states = scene.states[found.key];
+  const n = lowest(found.truth ? states.at : found.row.start, us + 1) - 1; // the address has whole microseconds
+  if (n < 0) return found;
+  if (found.truth) return { ...found, states, state: n };
+  return found.row.stop[n] + 1 >= us ? { ...found, run: n } : found;
 }
 
 function rowAt(scene, p) {

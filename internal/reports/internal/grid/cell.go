@@ -43,6 +43,8 @@ type Run struct {
 	Dir     string `json:"run,omitempty"`
 	// Episode is the worst of the brokers, or nil.
 	Episode *verdicts.Episode `json:"-"`
+	// DeposedLeader is the worst episode of a deposed leader on another read path, or nil.
+	DeposedLeader *verdicts.Episode `json:"-"`
 }
 
 // Column returns the head of the column of a system.

@@ -15,6 +15,8 @@ type Story struct {
 	Subject, Word string
 	// Text says what happened. Cause and MomentText are a sentence each, or empty.
 	Text, Cause, MomentText string
+	// DeposedText says what a deposed leader answered on another read path, or is empty.
+	DeposedText string
 	// Copies is nil if there is nothing to draw.
 	Copies *divergence.Copies
 }
@@ -36,6 +38,9 @@ func StoryOf(c *Cell) Story {
 		if e.Proof != nil && e.Proof.Cause != "" {
 			s.Cause = withFullStop("Cause: " + e.Proof.Cause)
 		}
+	}
+	if e := s.DeposedLeader; e != nil {
+		s.DeposedText = "A deposed leader also served stale reads, on a path that the table leaves out. " + e.Text
 	}
 	switch m := s.Moment; {
 	case m == nil:

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Key returns what reports on a verdict call a key. The verdict may be nil.
@@ -21,7 +22,7 @@ func Key(v *verdicts.Verdict, key string) string {
 
 // Anomaly returns an anomaly of a verdict as reports show it. It does not change its argument. The verdict may be nil.
 func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
-	if v == nil || len(v.KeyNames) == 0 {
+	if v == nil || (len(v.KeyNames) == 0 && !v.RegistersAreLogs) {
 		return a
 	}
 	rename := replacerOf(v.KeyNames).Replace
@@ -43,7 +44,7 @@ func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
 	shown.Witness = slices.Clone(a.Witness)
 	for i := range shown.Witness {
 		op := &shown.Witness[i]
-		op.Key = Key(v, op.Key)
+		*op = Operation(v, *op)
 		op.Text = rename(op.Text)
 		if hasUnknownCall(v, op) {
 			op.CallMS = nil
@@ -51,6 +52,32 @@ func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
 	}
 	return &shown
 }
+
+// Operation returns an operation with the name of its key. If it sent or fetched a message, it gets a label that says so.
+func Operation(v *verdicts.Verdict, op verdicts.Witness) verdicts.Witness {
+	op.Key = Key(v, op.Key)
+	switch {
+	case !v.RegistersAreLogs:
+	case op.F == "write":
+		op.Label = "send " + op.Value.Display() + " to " + op.Key
+	case op.F != "read":
+	case op.Outcome != "ok":
+		op.Label = "fetch " + op.Key
+	case op.Value.IsNil():
+		op.Label = "fetch " + op.Key + ", empty"
+	default:
+		op.Label = "fetch " + op.Key + " up to " + op.Value.Display()
+	}
+	return op
+}
+
+// Version returns what reports call the version of an operation. The verdict may be nil.
+func Version(v *verdicts.Verdict) string {
+	return words.Version(v != nil && (v.RegistersAreLogs || v.Model == logModel))
+}
+
+// logModel is the data model whose operations are sends and polls.
+const logModel = "log"
 
 // replacerOf prefers the longest key, so that t-1 is not found in t-12.
 func replacerOf(names map[string]string) *strings.Replacer {

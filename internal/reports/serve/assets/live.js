@@ -71,9 +71,10 @@
     at('faults').className = now.length ? 'now' : '';
     rows(at('kinds'), t.kinds.map((k) => [k.path ? k.f + ' · ' + k.path : k.f, k.ok, k.fail, k.info, k.pending, k.f === 'read' ? k.stale : '']));
     rows(at('nodes'), t.nodes.map((n) => [n.name, n.reads, n.stale, n.behind]));
-    let state = 'In progress.';
-    if (t.ended || t.outcome !== 'running') state = 'The clients have finished; the history is being checked.';
-    else if (t.quiet > 30) state = 'Nothing was recorded for ' + Math.round(t.quiet) + ' s: it was probably killed. What it recorded can still be checked.';
+    const isChecking = t.ended || t.outcome !== 'running';
+    let state = t.events ? 'In progress.' : 'The servers are starting.';
+    if (isChecking) state = 'The clients have finished; the history is being checked.';
+    at('phase').textContent = isChecking ? 'being checked' : 'running';
     at('state').textContent = state + (t.error ? ' Last error: ' + t.error : '');
     chart(t);
     live.dataset.events = t.events;

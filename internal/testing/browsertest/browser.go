@@ -20,10 +20,15 @@ const Variable = "STALEMATE_CHROMIUM"
 // package's TestMain calls it.
 func Main(m *testing.M) {
 	code := m.Run()
+	Stop()
+	os.Exit(code)
+}
+
+// Stop ends the browser, if a test has started it. It is for a TestMain that cannot call Main.
+func Stop() {
 	if stop != nil {
 		stop()
 	}
-	os.Exit(code)
 }
 
 var (
@@ -32,7 +37,9 @@ var (
 	start   = sync.OnceValue(func() error {
 		// A sandbox needs what containers and root do not have; the pages are ours.
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(findChromium()), chromedp.NoSandbox,
-			chromedp.Flag("disable-dev-shm-usage", true))
+			chromedp.Flag("disable-dev-shm-usage", true),
+			// A tab can look into a sandboxed frame only if that has no process of its own.
+			chromedp.Flag("disable-features", "Translate,IsolateSandboxedIframes"))
 		allocator, stopAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, end := chromedp.NewContext(allocator)
 		browser, stop = ctx, func() { end(); stopAllocator() }

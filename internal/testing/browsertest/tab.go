@@ -3,10 +3,10 @@ package browsertest
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -42,6 +42,8 @@ var (
 type Tab struct {
 	t   testing.TB
 	ctx context.Context
+	// InFrame makes Eval, Await and the reader's actions apply to the page in the first frame.
+	InFrame bool
 
 	mu         sync.Mutex
 	complaints []string
@@ -137,7 +139,14 @@ func (tab *Tab) VisitFile(name, text string) {
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		tab.t.Fatal(err)
 	}
-	tab.Visit("file://" + path)
+	tab.VisitPath(path)
+}
+
+// VisitPath opens a file by its absolute path.
+func (tab *Tab) VisitPath(path string) {
+	tab.t.Helper()
+	address := url.URL{Scheme: "file", Path: path}
+	tab.Visit(address.String())
 }
 
 // Run does steps one after the other.
@@ -166,14 +175,14 @@ func sendCommand[P, R any](tab *Tab, command cdp.Command[P, R], params P) R {
 // Eval returns the value of an expression, or of the promise that it is.
 func Eval[T any](tab *Tab, expression string) T {
 	tab.t.Helper()
-	return runAction(tab, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
+	return runAction(tab, evaluate[T](expression, tab.InFrame))
 }
 
 // Await waits until an expression is true, on whatever page is open by then. It may throw
 // meanwhile, as when it needs an element that is not loaded yet.
 func (tab *Tab) Await(expression string) {
 	tab.t.Helper()
-	look := chromedp.Evaluate[bool](`new Promise((done) => setTimeout(done, 10)).then(() => Boolean(`+expression+`)).catch(() => false)`, chromedp.EvalAwaitPromise)
+	look := evaluate[bool](`new Promise((done) => setTimeout(done, 10)).then(() => Boolean(`+expression+`)).catch(() => false)`, tab.InFrame)
 	ctx, cancel := context.WithTimeout(tab.ctx, actionTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
@@ -189,18 +198,6 @@ func (tab *Tab) Await(expression string) {
 func (tab *Tab) Overflow() float64 {
 	tab.t.Helper()
 	return Eval[float64](tab, `document.documentElement.scrollWidth - document.documentElement.clientWidth`)
-}
-
-// Middle scrolls to an element and gives the middle of what is seen of it.
-func (tab *Tab) Middle(selector string) (x, y float64) {
-	tab.t.Helper()
-	tab.Run(chromedp.ScrollIntoView(selector))
-	at := Eval[[]float64](tab, `(() => {
-		const r = document.querySelector(`+strconv.Quote(selector)+`).getBoundingClientRect();
-		const middle = (from, to, most) => (Math.max(from, 0) + Math.min(to, most)) / 2;
-		return [middle(r.left, r.right, innerWidth), middle(r.top, r.bottom, innerHeight)];
-	})()`)
-	return at[0], at[1]
 }
 
 // Shot keeps a picture of what is seen as a PNG of this name in the folder of

@@ -1,0 +1,87 @@
+package html
+
+import (
+	"path/filepath"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reports"
+	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/internal/words"
+)
+
+// maxDeed is the maximum length of what an operation did, in characters.
+const maxDeed = 3 * maxText
+
+// operationNames has the words for operations that the script shows. They are the words of the proofs.
+type operationNames struct {
+	// Deeds and Files are indexed by the columns deed and file.
+	Deeds []string `json:"deeds"`
+	Files []string `json:"files"`
+	// Clients has the name of each process, such as "client 3" or "Thread-1".
+	Clients map[int32]string `json:"clients"`
+	// Version is what the system calls the version of an operation, and Behind the unit in which a read is behind.
+	Version string `json:"version"`
+	Behind  string `json:"behind"`
+}
+
+// deedKey has all that decides how an operation is worded.
+type deedKey struct {
+	f                histories.Func
+	outcome          histories.Outcome
+	key              int32
+	argument, result histories.Datum
+	function, label  string
+}
+
+// nameOperations adds the columns that say what each operation did, and where it stands in the user's log.
+func (p *picture) nameOperations(c *columns) operationNames {
+	names := operationNames{Clients: map[int32]string{}, Version: naming.Version(p.in.Verdict), Behind: words.Versions(p.in.Verdict.RegistersAreLogs)}
+	deeds := make([]int32, len(p.chosen))
+	files := make([]int32, len(p.chosen))
+	lines := make([]int32, len(p.chosen))
+	knownDeeds := map[deedKey]int32{}
+	knownFiles := map[string]int32{}
+	for n, i := range p.chosen {
+		op := &p.h.Operations[i]
+		origin := p.h.OriginOf(op)
+		key := deedKey{op.F, op.Outcome, op.Key, op.Argument, op.Result, origin.Function, origin.Label}
+		deeds[n] = intern(knownDeeds, key, &names.Deeds, func() string { return p.deed(i) })
+		files[n] = intern(knownFiles, origin.File, &names.Files, func() string { return fileLabel(origin.File) })
+		lines[n] = int32(origin.Line)
+		if names.Clients[op.Process] == "" {
+			names.Clients[op.Process] = p.h.DescribeClient(op.Process)
+		}
+	}
+	names.Deeds = xslices.ConvertAll(names.Deeds, shorten.Among(names.Deeds, maxDeed).Of)
+	add(c, "deed", deeds)
+	add(c, "file", files)
+	add(c, "line", lines)
+	return names
+}
+
+// intern returns the index of a key's text in texts. It appends the text if the key is new.
+func intern[Key comparable](known map[Key]int32, key Key, texts *[]string, text func() string) int32 {
+	index, isKnown := known[key]
+	if !isKnown {
+		index = int32(len(*texts))
+		known[key] = index
+		*texts = append(*texts, text())
+	}
+	return index
+}
+
+// deed returns what an operation did, such as "read k → 2".
+func (p *picture) deed(operation int32) string {
+	op := naming.Operation(p.in.Verdict, checker.Describe(p.h, operation))
+	return reports.Deed(&op, " → ", histories.Value.Display, nil)
+}
+
+func fileLabel(path string) string {
+	if path == "" {
+		return ""
+	}
+	return filepath.Base(path)
+}
