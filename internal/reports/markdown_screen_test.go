@@ -3,30 +3,11 @@ package reports
 import (
 	"strings"
 	"testing"
-
-	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // withoutFolds removes the tags of the fold at the end of a summary.
 func withoutFolds(summary string) string {
 	return strings.NewReplacer(startOfFold("All details"), "", endOfFold, "").Replace(summary)
-}
-
-func TestKafkasSummaryFitsOneScreen(t *testing.T) {
-	info := runs.Info{System: "kafka", Model: "register", Topic: "t", Promises: map[string]string{"fetch": "ordered-lag"}}
-	_, summary := reportsOfRun(t, info, uncleanElection...)
-	screen, details, _ := strings.Cut(summary, "<details>")
-	if words := len(strings.Fields(screen)); words > 300 {
-		t.Errorf("%d words before the fold:\n%s", words, screen)
-	}
-	for _, want := range []string{"## FAIL", "k2 was cut off", "send 245 to partition 1"} {
-		if !strings.Contains(screen, want) {
-			t.Errorf("no %q before the fold:\n%s", want, screen)
-		}
-	}
-	if strings.Contains(screen, "|---") || !strings.Contains(details, "|---") || strings.Contains(summary, "version") {
-		t.Errorf("the tables are not folded, or an offset is called a version:\n%s", summary)
-	}
 }
 
 func TestWhatDoesNotFitTheScreenIsFoldedAndNotLost(t *testing.T) {

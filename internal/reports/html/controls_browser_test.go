@@ -204,8 +204,10 @@ func TestBrowserSelectsWithTheKeyboardAsWithTheMouse(t *testing.T) {
 		b.Focus("#canvas")
 		b.Press(kb.Escape)
 		b.Await(`document.querySelector('.selected') === null`)
-		b.Click("#canvas")
-		b.AwaitAddress("lane=")
+		x, y := b.Middle("#canvas")
+		b.Run(chromedp.MouseClickXY(x, y+20)) // the middle is between two lanes
+		b.AwaitAddress("lane=n1")
+		b.awaitText("story", "n1")
 	})
 }
 

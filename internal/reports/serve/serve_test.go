@@ -172,7 +172,7 @@ func TestARunsPage(t *testing.T) {
 		if body != "<!doctype html>the run's own" || h.Get("Content-Type") != "text/html; charset=utf-8" {
 			t.Error(body, h)
 		}
-		if p := h.Get("Content-Security-Policy"); !strings.HasPrefix(p, "sandbox allow-scripts; default-src 'none'") || strings.Contains(p, "allow-same-origin") {
+		if p := h.Get("Content-Security-Policy"); !strings.HasPrefix(p, "sandbox allow-scripts allow-downloads allow-forms; default-src 'none'") || strings.Contains(p, "allow-same-origin") {
 			t.Error("its policy is", p)
 		}
 	})
