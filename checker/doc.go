@@ -16,7 +16,7 @@
 // # For those who change it
 //
 // This package has the steps of a check, and the rules that turn findings into a result. The checks themselves are in the
-// packages below internal, each of which answers one question. docs/architecture.md lists them. The types of the result
+// packages below internal, each of which answers the one question that its comment names. The types of the result
 // are in the module's package internal/verdicts, and aliases.go names those that users need.
 //
 //	check.go              the steps of a check, in the function checkInSteps

@@ -13,9 +13,7 @@ import (
 func TestTheMapOfTheArchitectureMatchesTheFolders(t *testing.T) {
 	t.Parallel()
 	page := fileIn(t, root, "docs/architecture.md")
-	for heading, folder := range map[string]string{
-		"# Architecture": ".", "### In cmd": "cmd/internal", "### In checker": "checker/internal", "### In internal": "internal",
-	} {
+	for heading, folder := range map[string]string{"# Architecture": ".", "### In internal": "internal"} {
 		_, section, _ := strings.Cut(page, heading+"\n")
 		section, _, _ = strings.Cut(section, "\n#")
 		var listed []string
