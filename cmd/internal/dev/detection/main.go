@@ -56,11 +56,11 @@ func allSubjects(zoo, raft string) []subject {
 		return subject{name: name, args: []string{name}, paths: []string{"fetch"}, runs: 5, atOnce: 1, mayLag: true}
 	}
 	return []subject{
-		store("planted store, `lease-read`", planted.LeaseRead, 10, 1),
-		store("planted store, `early-read`", planted.EarlyRead, 10, 1),
-		store("planted store, `stale-round`", planted.StaleRound, 10, 1),
+		store("planted database, `lease-read`", planted.LeaseRead, 10, 1),
+		store("planted database, `early-read`", planted.EarlyRead, 10, 1),
+		store("planted database, `stale-round`", planted.StaleRound, 10, 1),
 		usual("examples/raft", []string{"local", "state", "verified"}, 2, raft),
-		store("planted store, no bug", planted.None, 20, 4),
+		store("planted database, no bug", planted.None, 20, 4),
 		usual("etcd", []string{"linearizable"}, 4, "etcd"),
 		usual("ZooKeeper", []string{"sync", "write"}, 4, "zookeeper"),
 		usual("kraft", []string{"quorum"}, 4, "kraft", "--on", "local"),

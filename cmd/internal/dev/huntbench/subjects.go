@@ -29,20 +29,20 @@ func (g subjectGroup) membersAmong(subjects []subject) []subject {
 }
 
 var (
-	given   = subjectGroup{name: "given", title: "Raft store as processes, first set"}
-	known   = subjectGroup{name: "known", title: "Raft store as processes, second set"}
-	heldOut = subjectGroup{name: "held-out", title: "Raft store as processes, third set"}
-	inSync  = subjectGroup{name: "isr", title: "Store of Kafka's design as processes"}
-	guards  = subjectGroup{name: "toy", title: "Our models of Kafka without a guard, as processes"}
+	given   = subjectGroup{name: "given", title: "Raft database as processes, first set"}
+	known   = subjectGroup{name: "known", title: "Raft database as processes, second set"}
+	heldOut = subjectGroup{name: "held-out", title: "Raft database as processes, third set"}
+	inSync  = subjectGroup{name: "isr", title: "Database of Kafka's design as processes"}
+	guards  = subjectGroup{name: "toy", title: "Toys without a guard, as processes"}
 	correct = subjectGroup{name: "correct", title: "Correct systems as processes", correct: true}
 
 	recovery        = subjectGroup{name: "recovery", title: "Bugs of recovery as processes"}
 	recoveryHeldOut = subjectGroup{name: "recovery-held-out", title: "Bugs of recovery as processes, held out"}
 
-	virtualRaft    = subjectGroup{name: "virtual-raft", title: "Raft store in virtual time", virtual: true}
-	virtualInSync  = subjectGroup{name: "virtual-isr", title: "Store of Kafka's design in virtual time", virtual: true}
-	virtualPaxos   = subjectGroup{name: "virtual-paxos", title: "Multi-Paxos store in virtual time", virtual: true}
-	virtualHeldOut = subjectGroup{name: "virtual-held-out", title: "Multi-Paxos store in virtual time, held out", virtual: true}
+	virtualRaft    = subjectGroup{name: "virtual-raft", title: "Raft database in virtual time", virtual: true}
+	virtualInSync  = subjectGroup{name: "virtual-isr", title: "Database of Kafka's design in virtual time", virtual: true}
+	virtualPaxos   = subjectGroup{name: "virtual-paxos", title: "Multi-Paxos database in virtual time", virtual: true}
+	virtualHeldOut = subjectGroup{name: "virtual-held-out", title: "Multi-Paxos database in virtual time, held out", virtual: true}
 	virtualClocks  = subjectGroup{name: "virtual-clocks", title: "Leases on wrong clocks, in virtual time", virtual: true}
 	virtualCorrect = subjectGroup{name: "virtual-correct", title: "Correct systems in virtual time", virtual: true, correct: true}
 	virtualPlays   = subjectGroup{name: "virtual-plays", virtual: true} // see samePlays

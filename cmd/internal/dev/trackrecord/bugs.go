@@ -20,7 +20,6 @@ type bug struct {
 	schedule                string          // in examples/schedules, if there is one
 	flags                   string          // of run, for a bug that needs no fault
 	apart                   string          // flags for the replays of a finding, which keep another bug out of them
-	lacks                   string          // what a miss lacks
 	afterUpgrade            bool            // affected and fixed are the versions that nodes are upgraded to
 }
 
@@ -69,7 +68,7 @@ var bugs = []bug{
 		id: "ZOOKEEPER-2355", source: zookeeperPulls + "112", effect: "an ephemeral node outlives its session",
 		system: "zookeeper", affected: "3.4.10", fixed: "3.4.11", schedule: "zookeeper-2355",
 		symptom: anomalyPattern("orphan"),
-		lacks:   "A version without ZOOKEEPER-2845, which makes nearly every trial diverge.",
+		// A hunt misses it, because ZOOKEEPER-2845 makes nearly every trial of this version diverge.
 	},
 	{
 		id: "ZOOKEEPER-2845", source: zookeeperPulls + "453", effect: "a server keeps changes that were never committed",
@@ -80,7 +79,7 @@ var bugs = []bug{
 		id: "ZOOKEEPER-3145", source: zookeeperCommits + "42ea26b75", effect: "a watch is missed",
 		system: "zookeeper", affected: "3.5.9", fixed: "3.6.0", symptom: anomalyPattern("missed-watch", "conflict"),
 		unless: anomalyPattern("lost", "orphan", "phantom", "undeleted"), // it changes a parent's pzxid, but no children
-		lacks:  "A fault that holds a snapshot between a parent and its children. Other bugs of 3.5.9 make many trials diverge.",
+		// It needs a fault that holds a snapshot between a parent and its children, which stalemate lacks.
 	},
 	{
 		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
@@ -90,7 +89,7 @@ var bugs = []bug{
 	{
 		id: "KAFKA-15489", source: kafkaIssues + "KAFKA-15489", effect: "two controllers are active",
 		system: "kafka-kraft", affected: "3.5.1", fixed: "3.7.0", schedule: "kafka-15489", warning: verdicts.CodeDeposedController,
-		lacks: "A hunt keeps only runs that break a requirement, and no client reads from a controller. The run's warning and its logs show the bug.",
+		// A hunt cannot find it: it keeps only runs that break a requirement, and no client reads from a controller.
 	},
 	{
 		id: "KAFKA-14616", source: kafkaIssues + "KAFKA-14616", effect: "a broker never creates its replica of a re-created topic",
@@ -121,7 +120,7 @@ var bugs = []bug{
 	{
 		id: "etcd-15271", source: etcdIssues + "15271", effect: "a watch goes back in time",
 		system: "etcd", affected: "3.5.7", fixed: "3.5.8", schedule: "etcd-15271",
-		lacks:   "A schedule that repeats it. The member of a watch must get a snapshot, which few trials bring about.",
+		// The member of a watch must get a snapshot, which few trials of a hunt bring about.
 		symptom: anomalyPattern("nonmonotonic-poll", "int-nonmonotonic-poll"),
 	},
 	{

@@ -4,18 +4,24 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-func renderTables(all results) string { return bugTable(all) + missTable(all) + surveyTable(all) }
+func renderTables(all results) string { return bugTable(all) + otherHuntsNote(all) + surveyTable(all) }
 
 func bugTable(all results) string {
 	var rows strings.Builder
 	reproduced := 0
+	hunts := 0
 	found := 0
 	for _, b := range bugs {
 		written, hunted := all[b.scheduleName()], all[b.huntName()]
 		if written.isExplainedByBug() || hunted.isExplainedByBug() {
 			reproduced++
+		}
+		if hunted.Attempt != "" {
+			hunts++
 		}
 		if hunted.isExplainedByBug() {
 			found++
@@ -23,20 +29,13 @@ func bugTable(all results) string {
 		fmt.Fprintf(&rows, "| [%s](%s) | %s | %s | %s | %s | %s |\n",
 			b.id, b.source, b.effect, b.affected, huntCell(hunted), scheduleCell(b, written), fixedCell(b, written, hunted))
 	}
-	return fmt.Sprintf("\nOf %d bugs, %d are reproduced. An unaided hunt found %d of these.\n\n", len(bugs), reproduced, found) +
+	return fmt.Sprintf("\nOf %d bugs, %d are reproduced. An unaided hunt was run for %d, and found %d of these.\n\n", len(bugs), reproduced, hunts, found) +
 		"| bug | effect | affected | unaided hunt | written schedule | fixed version |\n|---|---|---|---|---|---|\n" + rows.String()
 }
 
 func (t tally) formatShown() string { return fmt.Sprintf("%d of %d", t.Shown, t.Runs) }
 
 func huntCell(r result) string {
-	if r.Earlier.Runs == 0 {
-		return latestHunt(r)
-	}
-	return fmt.Sprintf("%s; seen in %s earlier hunts", latestHunt(r), r.Earlier.formatShown())
-}
-
-func latestHunt(r result) string {
 	after := ""
 	if r.Searched > 0 {
 		after = fmt.Sprintf(" after %v", r.Searched.Round(time.Second))
@@ -80,15 +79,19 @@ func fixedCell(b bug, written, hunted result) string {
 	return text
 }
 
-// missTable says what is lacking for the bugs that no hunt found.
-func missTable(all results) string {
-	text := "\n### Why hunts missed some\n\n| bug | what is lacking |\n|---|---|\n"
+// otherHuntsNote names the bugs that the table shows as found, although an earlier hunt missed them. Without it,
+// repeating a hunt until it succeeds would make the table look better.
+func otherHuntsNote(all results) string {
+	var missed []string
 	for _, b := range bugs {
-		if b.lacks != "" && !all[b.huntName()].isExplainedByBug() {
-			text += fmt.Sprintf("| %s | %s |\n", b.id, b.lacks)
+		if r := all[b.huntName()]; r.isExplainedByBug() && r.Earlier.Shown < r.Earlier.Runs {
+			missed = append(missed, b.id)
 		}
 	}
-	return text
+	if len(missed) == 0 {
+		return ""
+	}
+	return "\nNot every hunt finds " + english.List(missed) + ".\n"
 }
 
 func surveyTable(all results) string {

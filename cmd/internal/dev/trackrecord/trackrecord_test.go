@@ -112,12 +112,18 @@ func TestOnlyBrokenPromisesShowASymptom(t *testing.T) {
 	}
 }
 
-func TestEveryHuntIsCounted(t *testing.T) {
+func TestAHuntThatMissedIsNotForgotten(t *testing.T) {
 	all := results{}
-	for _, seen := range []bool{true, false, false} {
-		all.add(result{Attempt: "a hunt", Trials: 7, Seen: seen})
+	found := result{Attempt: bugs[0].huntName(), Trials: 7, Seen: true, Affected: tally{3, 3, 0}, Fixed: tally{3, 0, 3}}
+	all.add(found)
+	all.add(found)
+	if note := otherHuntsNote(all); note != "" {
+		t.Errorf("no hunt missed the bug, but the note is %q", note)
 	}
-	if got, want := huntCell(all["a hunt"]), "missed, in 7 trials; seen in 1 of 2 earlier hunts"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	all.add(result{Attempt: found.Attempt, Trials: 7})
+	all.add(found)
+	all.add(found)
+	if note := otherHuntsNote(all); !strings.Contains(note, bugs[0].id) {
+		t.Errorf("a hunt missed the bug, but the note is %q", note)
 	}
 }
