@@ -12,7 +12,7 @@ import (
 //
 //	n1 leads; n2 leads; write 2 at n2; read 1 at n1
 //
-// docs/reference/verifier-leaders.md has the definition.
+// The package documentation has the definition.
 
 // Leaders has what a recorded history shows about its leaders. It is not safe for concurrent use.
 type Leaders struct {

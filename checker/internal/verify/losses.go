@@ -13,7 +13,7 @@ import (
 //
 //	write 1 at n1; write 2 at n1; read 1 at n2
 //
-// This file finds the misses in a replayed order, and applies the definitions of docs/reference/verifier-losses.md to each.
+// This file finds the misses in a replayed order, and applies the definitions of the package documentation to each.
 // The reader is the node of the read, n2 above. The holder is the node on which the write depends until it is replicated, n1.
 //
 //	loss_succession.go    who led when, and which node is the holder?

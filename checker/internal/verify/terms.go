@@ -10,7 +10,7 @@ import (
 
 // This file finds the terms of each leadership in a history as it was recorded. A leadership is whatever has a leader of
 // its own: the cluster, a shard or a key. An epoch is the system's number for a term. The definitions are those of
-// docs/reference/verifier-leaders.md.
+// the package documentation.
 
 // Leaderships has all leaderships of a history.
 type Leaderships struct {
