@@ -71,7 +71,7 @@ func (t *System) Describe() systems.Description {
 		Name: t.Cluster.System, About: t.about,
 		Long: t.about + `.
 
-This is a small model that is part of stalemate, not Apache Kafka. Clients move
+This is a small toy that is part of stalemate, not Apache Kafka. Clients move
 the leaders of partitions, and ask who leads. Afterwards, their answers are
 compared with what the cluster committed.
 

@@ -48,7 +48,8 @@ A history is a log in JSON, CSV or Jepsen's EDN, with a line for each operation:
 
   {"client":1,"op":"read","value":7,"start_ms":10,"end_ms":15,"node":"db2"}
 
-By default, any stale read or lost write fails. These flags change that:
+By default, such a history fails on a stale read or a lost write. These flags
+change that:
 
   --require ordered-lag                         allow replicas to lag
   --require ordered-lag --max-staleness 200ms   but only by this much

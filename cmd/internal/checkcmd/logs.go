@@ -47,7 +47,7 @@ Two kinds of repeats are folded: the lines that stalemate's own polling and
 reconnecting cause, and the frames of a stack trace that the node has printed
 before. --all prints them too, and --grep searches them.
 
---messages adds what the nodes sent each other, which a play in go test records.
+--messages adds what the nodes sent each other, which a replay in go test records.
 Each message is printed when it was sent, with what became of it. One that was
 held or took over 0.1 s is printed again when it was delivered. --node chooses
 the messages from and to a node.`,

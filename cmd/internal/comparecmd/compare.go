@@ -30,10 +30,10 @@ func NewCompare() *cobra.Command {
 read path of every run, and prints the results as tables. To compare two results
 that you already have, use "stalemate diff BEFORE AFTER".
 
-By default, it simulates two small models of Kafka's control plane: push and
-kraft. The same flags then give the same table on any machine. The simulator
-gives the two models different faults, aimed at the weak points of each design.
-So their verdicts can be compared, but their lags cannot.
+By default, it simulates the toys push and kraft, two small control planes that
+work like Kafka's. The same flags then give the same table on any machine. The
+simulator gives the two toys different faults, aimed at the weak points of each
+design. So their verdicts can be compared, but their lags cannot.
 
 --on local runs real servers as processes, and --on docker in containers. Each
 system gets its default workload, and each of --faults once. If a run fails, the

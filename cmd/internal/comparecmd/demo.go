@@ -37,17 +37,18 @@ func NewDemo() *cobra.Command {
 
 The default scene is stale-leaders, and takes about a minute. It partitions the
 leader of a real ZooKeeper, which then serves stale reads. Next, a late update
-reaches a broker in each of our two models of Kafka: push diverges, and kraft
-only lags. A table has this and five simulated races, which "stalemate help
-troubles" explains. Their stories are saved as troubles.html below --store, and
---report writes that page to another file.
+reaches a broker in each of two toys, which are small control planes that work
+like Kafka's: push diverges, and kraft only lags. A table has this and five
+simulated races, which "stalemate help troubles" explains. Their stories are
+saved as troubles.html below --store, and --report writes that page to another
+file.
 
 The other scenes are:
 
   divergence      five ways in which metadata diverges with ZooKeeper, and not
                   with KRaft; simulated, in a few seconds
   kafka           real Kafka in both modes, when metadata reaches a broker late
-  kraft           a stale leader in the model kraft; needs no server
+  kraft           a stale leader in the toy kraft; needs no server
   slow-follower   a ZooKeeper follower with a slow link to its leader
   paused-leader   a ZooKeeper leader that is paused and resumed
   cut-off-leader  a ZooKeeper leader that is cut off, with a short tick

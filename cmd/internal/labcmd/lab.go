@@ -7,7 +7,7 @@ func NewLab() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "lab",
 		Short: "Simulate two Kafka control planes and search them for failures",
-		Long: `lab simulates two small models of Kafka's control plane. In push, a controller
+		Long: `lab simulates two toys: small control planes that work like Kafka's. In push, a controller
 sends changes to the brokers, as Kafka does with ZooKeeper. In kraft, the brokers
 follow a replicated metadata log.`,
 	}

@@ -26,7 +26,7 @@ func newScenario() *cobra.Command {
 		Long: `scenario replays a known divergence in a simulated cluster, step by step. Time runs down the page,
 and each node has a column.
 
-  W t-0=b2/1   the controller writes leader b2, epoch 1, to the store
+  W t-0=b2/1   the controller writes leader b2, epoch 1, to ZooKeeper
   A, C         a record is appended to the log (A) or committed (C)
   t-0=b2/1     a broker updates its metadata cache to that
   MISSES b3    the controller's push to b3 gets no answer

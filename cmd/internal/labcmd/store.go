@@ -13,9 +13,9 @@ func newStore() *cobra.Command {
 	var o keyvalue.Options
 	c := &cobra.Command{
 		Use:   "store --port PORT",
-		Short: "Run one node of a small key-value store, to try experiment files",
-		Long: `store serves a key-value store over HTTP: GET /KEY gives a value, PUT /KEY
-sets it. It sends every write to its followers, in order. "stalemate init" creates an experiment that uses this store.`,
+		Short: "Run one node of a small key-value database, to try experiments",
+		Long: `This command serves a key-value database over HTTP: GET /KEY gives a value, PUT /KEY
+sets it. It sends every write to its followers, in order. "stalemate init" creates an experiment that uses this database.`,
 		Args: cli.ExpectArguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return cli.ExitOnError(cli.ExitFailed, keyvalue.Serve(c.Context(), o))

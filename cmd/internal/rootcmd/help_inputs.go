@@ -9,8 +9,9 @@ of fields are recognized, and --explain-input shows how they were understood.
 See "stalemate help fields" and docs/check-a-history.md. For several histories,
 check prints one line each, then the details of those that failed.
 
-A run is a folder that "stalemate run" wrote. It records what was required: its
-promises. check updates its verdict.json, unless flags require something else.
+A run is a folder that "stalemate run" wrote. It records what was required, and
+check judges it by that again. Flags such as --fail-on add to those requirements.
+check changes its verdict.json only if that is missing, damaged or wrong.
 
 Any other folder is searched for histories, runs and Kafka's logs. The output
 says what was taken and what was left. In a folder of runs, check takes the

@@ -45,7 +45,7 @@ var LevelMeanings = map[verdicts.Level]string{
 	"strong-session-read-uncommitted":   "Like read-uncommitted" + withClientOrder,
 	verdicts.ReadUncommitted:            "Transactions do not overwrite each other in a cycle.",
 
-	verdicts.ExactlyOnce: "Each acknowledged message is delivered once and in order, and no uncommitted one is.",
+	verdicts.ExactlyOnce: "Each acknowledged message is delivered once, and no uncommitted one is. A log must also keep the order of the sends, but a queue need not.",
 	verdicts.AtLeastOnce: "No acknowledged message is lost, and no consumer skips one.",
 	verdicts.AtMostOnce:  "No message is in a log twice, and no consumer receives one twice.",
 }
@@ -54,8 +54,8 @@ var LevelMeanings = map[verdicts.Level]string{
 // one says that reads only move forward, but a consumer may seek back to an earlier offset.
 const orderedLagOfMessages = "Everyone who polls an offset gets the same message, and a client had sent it."
 
-// GuardMeanings describes each guard: a protection that can be switched on or off in our two models
-// of Kafka. The first block is for the model push, and the second for kraft.
+// GuardMeanings describes each guard: a protection that can be switched on or off in the two toys.
+// The first block is for push, and the second for kraft.
 var GuardMeanings = map[string]string{
 	"controller-epoch-gate":  "A broker refuses a controller that is older than the newest one it has seen.",
 	"controller-epoch-check": "A deposed controller cannot write to ZooKeeper.",

@@ -36,10 +36,10 @@ func addHelpTopics(root *cobra.Command) {
 		{"troubles", "The races that --trouble aims at in Kafka", listTroubles},
 		{"exit-codes", "What the exit codes mean", listExitCodes},
 		{"inputs", "What check reads", func() string { return inputsHelp }},
-		{"models", "The models of histories", listModels},
+		{"models", "The data models of histories", listModels},
 		{"anomalies", "The kinds of anomaly", listAnomalies},
 		{"fields", "The roles of fields in a history", listRoles},
-		{"guards", "Protections in the two models of Kafka", listGuards},
+		{"guards", "Protections in the toys push and kraft", listGuards},
 		{"settings", "The keys of an experiment file", listSettings},
 	} {
 		c := &cobra.Command{Use: page.name, Short: page.about}
@@ -57,8 +57,9 @@ const nameColumn = 26
 // listLevels lists the consistency levels in a section for each kind of history. A section has the
 // levels that at least one model of that kind can check.
 func listLevels() string {
-	text := `--require, a policy and the reads of an experiment file take a level.
-docs/reference/verdict.md defines them. The model of a history decides which levels apply.`
+	text := `--require, a policy and the reads of an experiment file take a consistency
+level. docs/reference/verdict.md defines them. The data model of a history decides
+which levels apply.`
 	for _, subject := range []verdicts.Subject{verdicts.OfObjects, verdicts.OfTransactions, verdicts.OfMessages, verdicts.OfCoordination} {
 		levels := slices.DeleteFunc(verdicts.Levels(), func(l verdicts.Level) bool {
 			// Ask returns an error if the model cannot be checked for the level.
@@ -102,7 +103,7 @@ something got worse.`
 }
 
 func listModels() string {
-	return `--model takes a model. Without it, the model is detected from the operations.
+	return `--model takes a data model. Without it, the model is detected from the operations.
 docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection("Models", linesWithMeanings(checkcmd.ModelNames(), ModelMeanings))
 }
 
@@ -111,7 +112,7 @@ func listAnomalies() string {
 	return `Verdicts name anomalies by their kind, and so do --allow and a policy.
 These also take two names for several kinds: lost-writes, and divergence for all
 other results that no single order explains. docs/reference/verdict.md says
-which level each kind breaks.` + cli.HelpSection("Kinds of anomaly", lines)
+which consistency level the main kinds break.` + cli.HelpSection("Kinds of anomaly", lines)
 }
 
 // listRoles lists the roles that a field of a history can have, such as the key or the client, with
@@ -158,6 +159,8 @@ func listSettings() string {
 	}
 	slices.Sort(flags)
 	return `An experiment file describes a system, and may set the flags of "stalemate run".
-docs/reference/experiment-files.md explains the keys. "stalemate init" writes an example.` +
+docs/reference/experiment-files.md explains the keys. "stalemate init" writes an example.
+The keys for pods, hosts and the coordination service of an election, such as namespace,
+start-command and store-size, are in docs/reference/experiment.schema.json.` +
 		cli.HelpSection("Keys that describe the system", linesWithMeanings(keys, nil)) + cli.HelpSection("Keys that set a flag", linesWithMeanings(flags, nil))
 }

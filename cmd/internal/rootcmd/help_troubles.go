@@ -39,9 +39,9 @@ can come to disagree with their controller about who leads a partition.
   stalemate run kafka-zk --trouble lost-push     real Kafka with ZooKeeper
   stalemate run kafka-kraft --trouble lost-push  real Kafka with KRaft
   stalemate run kafka --compose compose.yml --trouble lost-push
-  stalemate compare                              all troubles on both models
+  stalemate compare                              all troubles on both toys
 
-push and kraft are stalemate's own models of Kafka's two designs. With
+push and kraft are toys: small control planes that follow Kafka's two designs. With
 ZooKeeper, the controller sends ("pushes") each change to the brokers. With
 KRaft, the brokers fetch the changes from one log. Where Kafka has a protection
 against a trouble, push runs without it, to show what it prevents.

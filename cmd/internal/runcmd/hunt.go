@@ -48,7 +48,7 @@ A hunt is saved after each trial. The same command resumes it.
 
 var huntCodes = cli.ExitCodesHelp(map[int]string{
 	cli.ExitHolds:     "nothing was found",
-	cli.ExitViolated:  "a promise was broken",
+	cli.ExitViolated:  "a trial diverged, lost a write or broke a requirement",
 	cli.ExitUndecided: "undecided, for example because a node did not recover or the hunt is not finished",
 	cli.ExitFailed:    "the trials could not run",
 })

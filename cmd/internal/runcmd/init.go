@@ -20,7 +20,7 @@ func NewInit() *cobra.Command {
 directory: experiment.yaml, which says how to start the nodes, and a client that
 reads and writes.
 
-At first they test a small key-value store, so you can run them at once. Then
+At first they test a small key-value database, so you can run them at once. Then
 change them to use your system. See docs/own-system.md.
 
 LANGUAGE is ` + systems.Either(own.Languages()) + `.

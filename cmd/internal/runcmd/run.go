@@ -30,7 +30,7 @@ func NewRun(all []systems.System) *cobra.Command {
 what the clients saw. It saves each run in a folder below ./store.
 
 Name the system first. These flags are the most common, and "stalemate run
-SYSTEM --help" lists all:
+SYSTEM --help-all" explains all:
 
   --time 20s                how long clients run
   --faults kill,pause       what goes wrong; see "stalemate help faults"
