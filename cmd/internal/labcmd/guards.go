@@ -14,10 +14,10 @@ import (
 )
 
 // AddedToKafka keeps the help on guards from crediting Kafka with what only the toys have.
-const AddedToKafka = `The toys have some things that Kafka lacks: the read paths leader and quorum, the guard
-quorum-confirm, the optional guards, and the refusal of a produce with another
-leader epoch. Kafka has no linearizable read of who leads, not even with KRaft.
-Timeouts differ too: a push times out after 2 s, and in Kafka after 30 s.`
+const AddedToKafka = `The toys have some things that Kafka lacks: the read paths leader and quorum,
+the guard quorum-confirm, the optional guards, and the refusal of a produce with
+another leader epoch. Kafka has no linearizable read of who leads, not even with
+KRaft. Timeouts differ too: a push times out after 2 s, and in Kafka after 30 s.`
 
 // newGuards returns the command that shows what each guard of the toy systems
 // prevents.

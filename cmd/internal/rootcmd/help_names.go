@@ -58,8 +58,8 @@ const nameColumn = 26
 // levels that at least one model of that kind can check.
 func listLevels() string {
 	text := `--require, a policy and the reads of an experiment file take a consistency
-level. docs/reference/verdict.md defines them. The data model of a history decides
-which levels apply.`
+level. docs/reference/verdict.md says how the levels relate. The data model of a
+history decides which of them apply.`
 	for _, subject := range []verdicts.Subject{verdicts.OfObjects, verdicts.OfTransactions, verdicts.OfMessages, verdicts.OfCoordination} {
 		levels := slices.DeleteFunc(verdicts.Levels(), func(l verdicts.Level) bool {
 			// Ask returns an error if the model cannot be checked for the level.
