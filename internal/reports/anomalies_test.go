@@ -70,7 +70,11 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 	}
 	// Of a path that promises nothing, only a divergence is shown.
 	want = headings("c conflict", "b fork", "c regress", "c stuck", "a monotonic-reads")
-	want[1] += ", allowed"
+	if screen, _, _ := strings.Cut(summary.String(), "<details>"); !strings.Contains(screen, want[0]) {
+		t.Errorf("the summary does not begin with %q:\n%s", want[0], screen)
+	}
+	want = want[1:]
+	want[0] += ", allowed"
 	if got := heads(summary.String(), `<summary>([abc]: .*)</summary>`); !slices.Equal(got, want) {
 		t.Errorf("the summary has %v, want %v", got, want)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file turns a causal.Flaw, which proves a violation of sequential or causal consistency, into
@@ -150,7 +151,7 @@ func (x *Explainer) describeKeyAndValue(op *histories.Operation) (text string) {
 		}
 	}
 	if op.Version != histories.UnknownVersion {
-		text += fmt.Sprintf(" (version %d)", op.Version)
+		text += fmt.Sprintf(" (%s %d)", words.Version(x.History.RegistersAreLogs), op.Version)
 	}
 	return text
 }

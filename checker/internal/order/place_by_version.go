@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A state is one of the successive values of a register, and its maker is the write that led to it. This file places
@@ -65,7 +66,7 @@ func (r *resolver) placeWrite(reg *registerOrder, write, state int32) {
 	if !hasOtherValue && !needsOwnVersion {
 		return
 	}
-	why := "two writes were acknowledged with one version"
+	why := "two writes were acknowledged with one " + words.Version(r.view.History.RegistersAreLogs)
 	if maker == noOp || !isVersionedWrite(&ops[maker]) {
 		// "write 1, outcome unknown; read 1, version 3; cas from 2 to 2, version 3"
 		why = "the write was acknowledged with a version that a read shows to be taken"

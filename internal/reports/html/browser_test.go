@@ -148,7 +148,7 @@ func TestBrowserEveryAnomalyCanBeReached(t *testing.T) {
 		} else { // it is folded away, and a link to it opens what it is in
 			eval[string](b, fmt.Sprintf(`location.hash = %q`, id))
 		}
-		b.Await(fmt.Sprintf(`location.hash === '#%s' && Math.abs(document.getElementById(%q).getBoundingClientRect().top) < innerHeight`, id, id))
+		b.Await(fmt.Sprintf(`location.hash.split('?')[0] === '#%s' && Math.abs(document.getElementById(%q).getBoundingClientRect().top) < innerHeight`, id, id))
 		b.Run(chromedp.Click(`#` + id + ` button.show`))
 		b.Await(fmt.Sprintf(`document.getElementById('canvas').dataset.selected === %q`, id))
 		b.Await(`(() => { const r = document.getElementById('canvas').getBoundingClientRect(); return r.top < innerHeight && r.bottom > 0; })()`)

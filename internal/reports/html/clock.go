@@ -28,7 +28,7 @@ func newClock(h *histories.History) *clock {
 	c := &clock{h: h.Fork(), timed: !slices.ContainsFunc(h.Operations, lacksTime)} // a fork keeps its labels
 	c.unitName = "event"
 	if len(h.Operations) > 0 && h.OriginOf(&h.Operations[0]).Line > 0 {
-		c.unitName = "step"
+		c.unitName = "position"
 	}
 	for i := range h.Operations {
 		call, _, _ := c.span(&h.Operations[i])

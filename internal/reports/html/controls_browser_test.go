@@ -205,7 +205,7 @@ func TestBrowserSelectsWithTheKeyboardAsWithTheMouse(t *testing.T) {
 		b.Press(kb.Escape)
 		b.Await(`document.querySelector('.selected') === null`)
 		x, y := b.Middle("#canvas")
-		b.Run(chromedp.MouseClickXY(x, y+20)) // the middle is between two lanes
+		b.Run(chromedp.MouseClickXY(x+200, y+20)) // the middle is between two lanes
 		b.AwaitAddress("lane=n1")
 		b.awaitText("story", "n1")
 	})

@@ -77,7 +77,7 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 		t.Errorf("%d pixels show lag: the timeline is not on the page of its heading", amber)
 	}
 
-	if eval[int](b, `document.querySelectorAll('details[open]').length`) != 0 || !eval[bool](b, `document.documentElement.classList.contains('dark')`) {
+	if eval[int](b, `document.querySelectorAll('details[open]').length`) != 0 || !eval[bool](b, `getComputedStyle(document.getElementById('canvas')).colorScheme === 'light dark'`) {
 		t.Error("printing leaves its traces on the screen")
 	}
 }

@@ -36,7 +36,7 @@ func TestBrowserWalksThroughAStore(t *testing.T) {
 	b.Await(`location.pathname.startsWith('/run/first/') && getComputedStyle(document.querySelector('.class.ordered-lag'), '::before').backgroundColor === 'rgb(224, 161, 0)'`)
 	b.Shot("serve-run")
 	b.Await(`document.querySelector('iframe.report').getBoundingClientRect().top < innerHeight / 3`)
-	b.Run(chromedp.Click(`a[href="report.html"]`))
+	b.Run(chromedp.Click("#alone"))
 	b.Await(`document.title.startsWith('made of first')`)
 	if origin := browsertest.Eval[string](b, `self.origin`); origin != "null" {
 		t.Errorf("a report has the server's origin %q", origin)

@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"encoding/json"
+	"html/template"
 	"io"
 	"io/fs"
 	"net/http"
@@ -80,7 +81,7 @@ func finish(t *testing.T, run *runs.Run) {
 // made is the report of the tests: it names the run and the length of its history.
 func made(_ context.Context, name string, files fs.FS) ([]byte, error) {
 	text, err := fs.ReadFile(files, runs.HistoryFile)
-	return []byte("<!doctype html><title>made of " + name + "</title>" + string(text)), err
+	return []byte("<!doctype html><title>made of " + name + "</title>" + template.HTMLEscapeString(string(text))), err
 }
 
 // site is a server of a store that a test asks.

@@ -220,6 +220,9 @@ func (in *Interpreter) understandFound(s *layout.Signal, u SignalValue) SignalMe
 	switch {
 	case vocab.IsCalledForResult(u.Function) && (used || !u.HasResult):
 		return NewSignalMeaning(weightOfFound, vocab.Absent)
+	case vocab.IsCalledForResult(u.Function):
+		// Reads may not use the flag, or the value may be left over in a variable from an earlier read.
+		return NewSignalMeaning(weightOfFound, vocab.Happened, vocab.Absent)
 	case u.Function != "cas":
 		return NoObjection
 	case used:

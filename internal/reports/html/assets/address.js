@@ -79,12 +79,3 @@ window.addEventListener('message', (event) => {
   openAddress(event.data);
   history.replaceState(null, '', hashOf(state));
 });
-
-// A link within the page keeps the rest of the view.
-document.addEventListener('click', (event) => {
-  const link = event.target.closest('a[href^="#"]');
-  const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey;
-  if (!link || opensElsewhere) return;
-  event.preventDefault();
-  navigate(parseHash(link.getAttribute('href')));
-});

@@ -240,6 +240,23 @@ function drawRow(scene, row, y) {
     if (h >= 14) labelRun(scene, data.values[row.value[n]], x1, x2, lag, broken, y, h);
   }
   flush();
+  if (h >= 14) labelLastAnswer(scene, row, y, h);
+}
+
+// labelLastAnswer writes a row's last answer before its mark if it has no room after it. No zoom would give it any.
+function labelLastAnswer(scene, row, y, h) {
+  const { ctx, data, colors } = scene, n = row.start.length - 1;
+  if (n < 0 || row.start[n] > scene.until) return;
+  ctx.font = '11.5px ' + colors.sans;
+  const text = labelsOf(data.valueLabels, data.values[row.value[n]]).at(-1), width = ctx.measureText(text).width + 8;
+  const right = scene.x(row.start[n]);
+  const previous = Math.max(scene.gutter, n > 0 ? scene.x(row.start[n - 1]) : 0);
+  if (scene.x(row.stop[n]) - right >= width || right - previous < 3 * width) return;
+  const [fill, ink] = row.broken[n] >= 0 ? [colors.divergence, colors.paper] : row.lagFrom[n] >= 0 ? [colors.lag, ON_LAG] : [colors.calm[0], colors.ink];
+  ctx.fillStyle = fill;
+  ctx.fillRect(right - width - 3, y + h - 20, width, 15);
+  ctx.fillStyle = ink;
+  ctx.fillText(text, right - width + 1, y + h - 12);
 }
 
 // labelRun writes a run's answer into its widest part of one colour.
@@ -280,7 +297,7 @@ function drawMarks(scene, row, y) {
       if (x - dot < 4) continue;
       dot = x;
       ctx.fillStyle = colors.lag;
-      ctx.strokeStyle = colors.ink;
+      ctx.strokeStyle = ON_LAG;
       ctx.lineWidth = 0.8;
       ctx.beginPath(); ctx.arc(x, middle, Math.max(size - 1, 2.4), 0, 7); ctx.fill(); ctx.stroke();
     } else if (ticked) {

@@ -50,6 +50,16 @@ onView(renderTheme);
 for (const { details } of sections) details.addEventListener('toggle', () => { if (!isPrinting) recordSections(); });
 byID('theme').addEventListener('click', () => adjust({ theme: isDark() ? 'light' : 'dark' }));
 
+// A link within the page keeps the rest of the view.
+document.addEventListener('click', (event) => {
+  const link = event.target.closest('a[href^="#"]');
+  const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey;
+  if (!link || opensElsewhere) return;
+  event.preventDefault();
+  navigate(parseHash(link.getAttribute('href')));
+  renderPanel({}); // which scrolls to the part even if the address had it already
+});
+
 // Nothing can be unfolded on paper.
 let isPrinting = false;
 window.addEventListener('beforeprint', () => {
